@@ -26,7 +26,7 @@ export class RowEncoder {
     this.table = table;
     this.config = config;
     this.placeholder = placeholder;
-    this.isDescribed = description !== undefined;
+    this.isDescribed = description !== undefined && !description.partial;
     for (const described of description?.columns ?? [])
       this.columns.set(described.name, this.createColumn(described.name, describedSchema(described), described));
   }

@@ -93,7 +93,31 @@ export const schema = z.strictObject({
   id_field: text.meta({
     ...OUTPUT,
     "x-mqb-template": "required",
-    description: "The payload field, or a template of payload and metadata values, that becomes `_id`.",
+    description:
+      "The payload field, or a template of payload and metadata values, that becomes `_id`. Default with `format: raw`: the field `_id`, or else the whole key of the source's table.",
+  }),
+  upsert: z
+    .boolean()
+    .nullish()
+    .meta({
+      ...OUTPUT,
+      description:
+        "`true`: a message replaces the document with its `_id`. `false`: it counts as a duplicate. Default: on if `_id` is derived from the source's key, or if the input reads updated rows again, as a SQL cursor does.",
+    }),
+  typed_values: field(z.boolean(), true, {
+    ...OUTPUT,
+    description:
+      "With `format: raw`, store the columns that the input describes as Date, Decimal128, Binary, UUID and Int64. `false` stores their JSON values.",
+  }),
+  inexact_values: field(z.enum(["keep", "round", "fail"]), "keep", {
+    ...OUTPUT,
+    description:
+      "For a time with more than milliseconds, or a number with more than 34 digits. `keep` stores the rounded value, and the exact one as a string in the field `NAME__exact`. `round` stores only the rounded value. `fail` rejects the message.",
+  }),
+  merge_tables: field(z.boolean(), false, {
+    ...OUTPUT,
+    description:
+      "Apply the changes of several source tables to one collection. Their keys must be disjoint, and a truncate fails.",
   }),
   apply_changes: z
     .boolean()
@@ -184,6 +208,21 @@ export function changeModeOf(config: Config, context: Parameters<typeof changeMo
   return canApply || config.apply_changes ? changeMode(config.apply_changes, context) : "append";
 }
 
+/**
+ * Whether an ordinary message replaces the document with its `_id`.
+ * @param isDerived `_id` is derived from the source's key, so an existing document is a version of the same row.
+ */
+export function upsertsRows(
+  config: Config,
+  { routeInput }: Pick<CheckContext, "routeInput">,
+  isDerived: boolean,
+): boolean {
+  if (config.upsert != null) return config.upsert;
+  if (config.report_outcome || config.request_reply) return false;
+  if (routeInput?.rereadsRows) return config.id_field != null || formatOf(config) === "raw";
+  return isDerived && !config.load_mode;
+}
+
 /** MongoDB tools keep the certificate and its key in one file. */
 export function tlsOf(tls: TlsConfig | null | undefined): TlsConfig | undefined {
   return tls ? { ...tls, key_file: tls.key_file ?? tls.cert_file } : undefined;
@@ -236,6 +275,11 @@ function checkOutput(config: Config, report: Diagnostics): void {
   );
   if (roles.length > 1) report.error(roles[1]!, `${roles.join(" and ")} cannot be combined`, "keep one of them");
   const reply = roles.find((role) => role !== "apply_changes");
+  if (config.upsert && reply) report.error("upsert", `upsert and ${reply} cannot be combined`, "keep one of them");
+  if (config.upsert && !config.id_field && formatOf(config) !== "raw")
+    report.error("upsert", "upsert needs an _id that identifies the row", "set format: raw, or id_field");
+  if (formatOf(config) !== "raw" && config.inexact_values !== "keep")
+    report.warning("inexact_values", "an envelope stores its payload unchanged", "set format: raw");
   if (config.load_mode && (reply || hasTokens(config.collection ?? "")))
     report.error("load_mode", `load_mode cannot be combined with ${reply ?? "a templated collection"}`);
   if (isLookup(config)) attempt(report, config.find ? "find" : "aggregate_query", () => analyzeLookup(config));

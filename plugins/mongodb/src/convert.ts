@@ -69,7 +69,7 @@ export function toMessage(members: Members, namespace: string, mode: JsonMode, u
 }
 
 /** The envelopes of other applications may lack `insert_order` and `metadata`. Old versions of mq-bridge add `seq`. */
-function isEnvelope(members: Members, unwrap: Unwrap): boolean {
+export function isEnvelope(members: Members, unwrap: Unwrap): boolean {
   if (unwrap === "none" || !members.has("payload")) return false;
   const hasOrder = members.get("insert_order")?.isUuid === true;
   const others = [...members.keys()].filter((name) => !ENVELOPE_FIELDS.has(name));

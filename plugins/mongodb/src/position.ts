@@ -13,6 +13,8 @@ import * as z from "zod";
 import { type Config, collectionOf, usesChangeStream } from "./config.ts";
 import { MongoStore } from "./store.ts";
 
+const ORDINAL_BITS = 32n;
+
 /** A resume token, as mq-bridge stores it, and optional progress within the snapshot or a transaction. */
 const position = z.object({
   _data: z
@@ -32,6 +34,28 @@ export type Position = z.output<typeof position>;
 
 export function parsePosition(text: string): Position {
   return position.parse(JSON.parse(text));
+}
+
+/** A token starts with a type byte and its cluster time. */
+export function timeOf(token: string): bigint {
+  return BigInt(`0x${token.slice(2, 18)}`);
+}
+
+/** A filter sees an updated document as it is when the event is read, so a replay could number the events differently. */
+export function tracksPositions(config: Config): boolean {
+  return usesChangeStream(config) && config.cursor_id != null && config.receive_query == null;
+}
+
+/** The events of one transaction have the same cluster time. */
+export function offsetOf(time: string | bigint, ordinal: number): bigint {
+  return (BigInt(time) << ORDINAL_BITS) + BigInt(ordinal);
+}
+
+/** Implements `CursorReader.offsetAfter`. */
+export function offsetAfter(stored: string): bigint {
+  const { _data, time, ordinal = 0 } = parsePosition(stored);
+  const tokenTime = timeOf(_data!);
+  return offsetOf(tokenTime, time === `${tokenTime}` ? ordinal + 1 : 0);
 }
 
 export function checkpointOf(

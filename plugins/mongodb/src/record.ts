@@ -1,118 +1,222 @@
-import { isJsonObject, type JsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
-import { batchOf, type ChangeEvent, type Clock, hasTokens, type Message, type MessageBatch, Template } from "@mqb/sdk";
-import { BSON } from "mongodb";
-import { type Config, type Format, formatOf } from "./config.ts";
+import { isJsonObject, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
+import {
+  batchOf,
+  CHANGE_METADATA,
+  type ChangeEvent,
+  type ConnectorContext,
+  Destination,
+  hasTokens,
+  type Message,
+  type MessageBatch,
+  Placement,
+  parseRowObject,
+  sourceKey,
+  type TableDescription,
+  Template,
+} from "@mqb/sdk";
+import { BSON, type MongoClient } from "mongodb";
+import { ColumnConverter } from "./columns.ts";
+import { type Config, collectionOf, type Format, formatOf, upsertsRows } from "./config.ts";
 import { parsePayload, wrap } from "./convert.ts";
-import { ConversionError, type Fields, toBson, toFields } from "./to-bson.ts";
+import { ConversionError, type Fields, toBson } from "./to-bson.ts";
+import { collectionProblem, destinationProblem } from "./url.ts";
 
+type Context = ConnectorContext<Config, MongoClient>;
+
+export interface Location {
+  readonly collection: string;
+  readonly id: unknown;
+}
+
+/** An insert or update of a change stream. */
 export interface Upsert {
   readonly type: "upsert";
+  readonly collection: string;
   readonly document: Fields;
-  /** The `_id` before an update that changed it. */
-  readonly previousId: unknown;
+  /** Where the document was before an update that moved it. */
+  readonly previous: Location | undefined;
   /** The stored fields that the document omits and that must be kept. */
   readonly unchanged: readonly string[];
 }
 
+/** An ordinary message that updates the document with its `_id`, if there is one. */
+export interface Replace {
+  readonly type: "replace";
+  readonly collection: string;
+  readonly document: Fields;
+  readonly isEnvelope: boolean;
+  /** The fields of the source's key, if `_id` does not imply them. A document with other values belongs to another row. */
+  readonly owner: readonly string[];
+}
+
 /** What a message does to its collection. */
 export type Write =
-  | { readonly type: "insert"; readonly document: Fields }
+  | { readonly type: "insert"; readonly collection: string; readonly document: Fields }
+  | Replace
   | Upsert
-  | { readonly type: "delete"; readonly id: unknown }
-  | { readonly type: "truncate" };
+  | ({ readonly type: "delete" } & Location)
+  | { readonly type: "truncate"; readonly collection: string };
 
 /** Converts messages to writes. Its methods throw a `ConversionError` for an invalid message. */
 export class WriteBuilder {
+  readonly destination: Destination;
+  /** Set if the collection depends on the payload, so that an update can move a document to another one. */
+  readonly collectionPlacement: Placement | undefined;
+  private readonly context: Context;
   private readonly format: Format;
   private readonly idField: string | undefined;
   private readonly idTemplate: Template | undefined;
-  private readonly isRequest: boolean;
-  private readonly clock: Clock;
+  private readonly idPlacement: Placement | undefined;
+  private readonly undescribed: ColumnConverter;
+  private readonly converters = new WeakMap<TableDescription, ColumnConverter>();
 
-  constructor(config: Config, clock: Clock) {
+  constructor(context: Context) {
+    const { config, clock } = context;
+    this.context = context;
     this.format = formatOf(config);
-    this.idField = config.id_field ?? undefined;
-    if (this.idField !== undefined && hasTokens(this.idField))
-      this.idTemplate = new Template(this.idField, { clock, env: process.env, counter: { next: 0 } });
-    this.isRequest = config.request_reply;
-    this.clock = clock;
+    this.undescribed = new ColumnConverter(undefined, config);
+    const name = collectionOf(config, context);
+    this.destination = new Destination(name, context, hasTokens(name) ? destinationProblem : collectionProblem);
+    const placement = new Placement({ option: "collection", template: name, unique: false }, context);
+    this.collectionPlacement = placement.fields.length > 0 ? placement : undefined;
+    const field = (this.idField = config.id_field ?? undefined);
+    if (field === undefined) return;
+    if (hasTokens(field)) this.idTemplate = new Template(field, { clock, env: process.env, counter: { next: 0 } });
+    const template = this.idTemplate ? field : `\${payload:${field}}`;
+    this.idPlacement = new Placement({ option: "id_field", template, unique: true }, context);
   }
 
-  build(batch: MessageBatch, index: number, event: ChangeEvent | undefined): Write {
+  build(batch: MessageBatch, index: number, event: ChangeEvent | undefined, table?: TableDescription): Write {
     const message = batch.at(index);
     const json = event || this.format === "raw" || this.idField ? parsePayload(message.payload) : undefined;
     const row = isJsonObject(json) ? json : undefined;
+    const columns = this.converterOf(table);
     // The rows of a table without a key can only be appended.
-    if (event && (event.operation !== "insert" || event.key || this.idField)) return this.change(message, row, event);
+    if (event && (event.operation !== "insert" || event.key || this.idField))
+      return this.change(message, row, event, columns);
+    const { config } = this.context;
+    const collection = this.destination.resolve(batch, index);
+    const key = this.identifiesRows(message) ? sourceKey(undefined, table, row) : undefined;
     // A request keeps its envelope, because the metadata holds the reply address.
-    const raw = this.format === "raw" && !this.isRequest ? row : undefined;
+    const raw = this.format === "raw" && !config.request_reply ? row : undefined;
+    const isDerived = !this.idField && raw !== undefined && key !== undefined && !raw.has("_id");
     let id: unknown;
-    if (this.idField) id = this.configuredId(batch, index, row);
-    else id = raw?.has("_id") ? this.toId(raw.get("_id")!, "_id") : new BSON.UUID(message.id);
-    return { type: "insert", document: this.document(message, id, raw) };
+    if (this.idField) {
+      if (config.upsert == null && !config.report_outcome) this.idPlacement!.check(undefined, key, row ?? new Map());
+      id = this.configuredId(batch, index, row, columns);
+    } else if (raw && key) id = this.keyId(key, raw, columns);
+    else id = raw?.has("_id") ? this.toId(raw.get("_id")!, "_id", columns) : new BSON.UUID(message.id);
+    const document = this.document(message, id, raw, columns);
+    if (!upsertsRows(config, this.context, isDerived)) return { type: "insert", collection, document };
+    const owner = raw && key && config.upsert == null ? this.uncovered(key) : [];
+    return { type: "replace", collection, document, isEnvelope: !raw, owner };
   }
 
-  private change(message: Message, row: JsonObject | undefined, event: ChangeEvent): Write {
-    if (event.operation === "truncate") return { type: "truncate" };
-    const key = parseKey(event.key);
-    if (event.operation === "delete")
-      return { type: "delete", id: this.rowId(message, new Map([...key, ...(row ?? [])]), key) };
+  /** A log of changes has several messages per key, and so can a queue, whose keys may be used again. */
+  private identifiesRows(message: Message): boolean {
+    const { routeInput, storesDeadLetters } = this.context;
+    if (storesDeadLetters || message.metadata.has(CHANGE_METADATA.operation)) return false;
+    return routeInput?.rereadsRows === true || !routeInput?.advances;
+  }
+
+  /** The key columns that `id_field` does not read, and that a query can name. */
+  private uncovered(key: JsonObject): string[] {
+    const fields = this.idPlacement?.fields;
+    return [...key.keys()].filter((name) => fields && !fields.includes(name) && !/^\$|\.|^_id$/.test(name));
+  }
+
+  private change(
+    message: Message,
+    payload: JsonObject | undefined,
+    event: ChangeEvent,
+    columns: ColumnConverter,
+  ): Write {
+    if (event.operation === "truncate")
+      return { type: "truncate", collection: this.destination.resolve(batchOf([message]), 0) };
+    const key = sourceKey(event, undefined, undefined);
+    const row = event.operation === "delete" ? new Map([...(key ?? []), ...(payload ?? [])]) : payload;
     if (!row) throw new ConversionError("the payload of a change event must be a JSON object");
-    if (this.format === "raw" && !this.idField && row.has("_id") && !key.has("_id"))
-      throw new ConversionError("the row has a field _id that is not its key; rename the field, or set id_field");
+    this.idPlacement?.check(event, key, row);
+    this.collectionPlacement?.check(event, key, row);
+    const current = batchOf([row === payload ? message : message.with({ payload: writeJson(row) })]);
+    const oldName = this.collectionPlacement?.before(event, message, row);
+    const oldId = this.formerId(message, row, event, columns);
+    const currentId = () =>
+      this.idField ? this.configuredId(current, 0, row, columns) : this.keyId(key, row, columns);
+    if (event.operation === "delete")
+      return { type: "delete", collection: this.destination.resolve(oldName ?? current, 0), id: oldId ?? currentId() };
     // A transform may have turned an omitted field into null.
     const unchanged = event.unchanged?.filter((name) => (row.get(name) ?? null) === null) ?? [];
     if (unchanged.length > 0 && this.format !== "raw")
       throw new ConversionError("the update omits unchanged fields; use format: raw, or REPLICA IDENTITY FULL");
-    const id = this.rowId(message, row, key);
-    const document = this.document(message, id, this.format === "raw" ? row : undefined);
+    const [collection, id] = [this.destination.resolve(current, 0), currentId()];
+    const document = this.document(message, id, this.format === "raw" ? row : undefined, columns);
     for (const name of unchanged) document.delete(name);
-    const previous = parseKey(event.previousKey);
-    if (this.idField && previous.size > 0 && [...key.keys()].some((name) => !row.has(name)))
-      throw new ConversionError("the update changes a key that the route renames; set split_key_change on the input");
-    const previousId = previous.size > 0 ? this.rowId(message, new Map([...row, ...previous]), previous) : id;
-    const moves = previousId !== id && Buffer.compare(BSON.serialize({ id }), BSON.serialize({ id: previousId })) !== 0;
-    return { type: "upsert", document, previousId: moves ? previousId : undefined, unchanged };
+    const previous = { collection: oldName ? this.destination.resolve(oldName, 0) : collection, id: oldId ?? id };
+    const moves = previous.collection !== collection || !isSameId(id, previous.id);
+    return { type: "upsert", collection, document, previous: moves ? previous : undefined, unchanged };
   }
 
-  /** Without `id_field`, `_id` is the value of the source's key, or a document if the key has several fields. */
-  private rowId(message: Message, row: JsonObject, key: JsonObject): unknown {
-    if (this.idTemplate) return this.configuredId(batchOf([message.with({ payload: writeJson(row) })]), 0, row);
-    if (this.idField) return this.fieldId(row);
-    if (key.size === 0) throw new ConversionError("the change event has no key; set id_field");
-    if (key.size > 1) return toFields(key);
+  /** Returns the `_id` before an update or delete, or `undefined` if it is the current one. */
+  private formerId(message: Message, row: JsonObject, event: ChangeEvent, columns: ColumnConverter): unknown {
+    if (this.idPlacement) {
+      const before = this.idPlacement.before(event, message, row);
+      return before && this.configuredId(before, 0, parseRowObject(before.payload(0)), columns);
+    }
+    if (event.previousKey === undefined) return undefined;
+    const key = sourceKey({ ...event, key: event.previousKey }, undefined, undefined)!;
+    return this.keyId(key, key, columns);
+  }
+
+  /** The value of the source's key, or a document of its columns if it has several or is an array. */
+  private keyId(key: JsonObject | undefined, row: JsonObject, columns: ColumnConverter): unknown {
+    if (!key) throw new ConversionError("the change event has no key; set id_field");
+    if (this.format === "raw" && row.has("_id") && !key.has("_id"))
+      throw new ConversionError("the row has a field _id that is not its key; rename the field, or set id_field");
     const [name, value] = [...key][0]!;
-    return this.toId(name === "_id" ? (row.get(name) ?? value) : value, name);
+    if (key.size > 1 || Array.isArray(value)) return this.compoundId(key, columns);
+    return this.toId(name === "_id" ? (row.get(name) ?? value) : value, name, columns);
   }
 
-  private configuredId(batch: MessageBatch, index: number, row: JsonObject | undefined): unknown {
-    if (!this.idTemplate) return this.fieldId(row);
-    const id = this.idTemplate.resolve(batch, index);
-    if (!id) throw new ConversionError(`id_field "${this.idField}" is empty, or one of its values is missing or null`);
-    return id;
+  private compoundId(key: JsonObject, columns: ColumnConverter): Fields {
+    // The server rejects a field of `_id` that starts with $.
+    return new Map(Array.from(key, ([name, value]) => [name.replace(/^_*\$/, "_$&"), columns.toKey(name, value)]));
   }
 
-  private fieldId(row: JsonObject | undefined): unknown {
+  private configuredId(batch: MessageBatch, index: number, row: JsonObject | undefined, columns: ColumnConverter) {
     const name = this.idField!;
+    if (this.idTemplate) {
+      const id = this.idTemplate.resolve(batch, index);
+      if (!id) throw new ConversionError(`id_field "${name}" is empty, or one of its values is missing or null`);
+      return id;
+    }
     if (!row) throw new ConversionError(`id_field "${name}" needs a payload that is a JSON object`);
     const value = row.get(name) ?? null;
     if (value === null) throw new ConversionError(`id_field "${name}" is missing or null`);
-    return this.toId(value, name);
+    return this.toId(value, name, columns);
   }
 
-  private toId(value: JsonValue, name: string): unknown {
-    const id = toBson(value, this.format === "raw" ? "document" : "envelope");
+  private toId(value: JsonValue, name: string, columns: ColumnConverter): unknown {
+    const id = this.format === "raw" ? columns.toKey(name, value) : toBson(value, "envelope");
     if (Array.isArray(id) || id instanceof BSON.BSONRegExp)
       throw new ConversionError(`"${name}" is an array or a regular expression, which cannot be an _id`);
     return id;
   }
 
-  private document(message: Message, id: unknown, raw: JsonObject | undefined): Fields {
-    if (!raw) return wrap(message, id, this.format, this.clock.now());
-    return new Map([["_id", id], ...toFields(raw)]).set("_id", id);
+  private document(message: Message, id: unknown, raw: JsonObject | undefined, columns: ColumnConverter): Fields {
+    if (!raw) return wrap(message, id, this.format, this.context.clock.now());
+    return new Map([["_id", id], ...columns.toDocument(raw)]).set("_id", id);
+  }
+
+  /** An envelope is read back as the same JSON, so its values keep their form. */
+  private converterOf(table: TableDescription | undefined): ColumnConverter {
+    if (!table || this.format !== "raw") return this.undescribed;
+    let converter = this.converters.get(table);
+    if (!converter) this.converters.set(table, (converter = new ColumnConverter(table, this.context.config)));
+    return converter;
   }
 }
 
-function parseKey(json: string | undefined): JsonObject {
-  return json === undefined ? new Map() : (parseJson(Buffer.from(json)) as JsonObject);
+function isSameId(a: unknown, b: unknown): boolean {
+  return a === b || Buffer.compare(BSON.serialize({ id: a }), BSON.serialize({ id: b })) === 0;
 }

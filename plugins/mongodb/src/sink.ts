@@ -1,6 +1,6 @@
 import { batchSink, hasTokens, type Idempotence, payloadPart, templateParts, type Writer } from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
-import { type Config, changeModeOf, formatOf, isLookup } from "./config.ts";
+import { type Config, changeModeOf, formatOf, isLookup, upsertsRows } from "./config.ts";
 import { analyzeLookup } from "./query.ts";
 
 export const sink = batchSink<Config, MongoClient, unknown>({
@@ -8,7 +8,7 @@ export const sink = batchSink<Config, MongoClient, unknown>({
     confirms: true,
     appliesChanges: changeModeOf(config, context) === "apply",
     ordered: !isLookup(config) && !config.request_reply,
-    idempotent: idempotenceOf(config, changeModeOf(config, context) === "apply"),
+    idempotent: idempotenceOf(config, changeModeOf(config, context) === "apply" || upsertsRows(config, context, false)),
     hazard: {
       reason: "may write a repeated message twice",
       remedy: "set id_field to a business key, without request_reply",
@@ -26,13 +26,13 @@ export const sink = batchSink<Config, MongoClient, unknown>({
   },
 });
 
-/** An ordinary message is inserted if its id is new. A change event replaces the document. */
-function idempotenceOf(config: Config, appliesChanges: boolean): Idempotence | false {
+/** An ordinary message is inserted if its id is new. A change event or an upsert replaces the document. */
+function idempotenceOf(config: Config, replaces: boolean): Idempotence | false {
   const { id_field: field, collection } = config;
   if (!field || config.request_reply || isLookup(config)) return false;
   const id = hasTokens(field) ? templateParts(field) : [payloadPart([field]), payloadPart(field.split("."))];
   const key = [...new Set([...id, ...templateParts(collection)])];
-  if (!appliesChanges) return { key };
+  if (!replaces) return { key };
   return { key, values: formatOf(config) === "raw" ? ["payload"] : ["payload", "metadata"] };
 }
 

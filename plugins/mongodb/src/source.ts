@@ -9,7 +9,7 @@ import {
 } from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
 import { type Config, capturesChanges, modeOf, usesChangeStream } from "./config.ts";
-import { checkpointOf } from "./position.ts";
+import { checkpointOf, tracksPositions } from "./position.ts";
 import type { Claimed } from "./queue.ts";
 
 // The modules that import the driver are loaded when an endpoint opens.
@@ -41,13 +41,15 @@ function capture(): Source<Config, MongoClient> {
         redelivery: restartsAtEnd ? "in-process" : "durable",
         // Each pass over a collection numbers its documents anew.
         positions: mode === "snapshot" || mode === "capture_all" ? "transient" : "replayable",
+        tracksPositions: tracksPositions(config),
         originKeys: [`${SOURCE_PREFIX}mongodb_*`, SOURCE_SNAPSHOT],
         metadataKeys: ["*"],
         stableIds: true,
       };
     },
     checkpoint: (...args) => (checkpoint = checkpointOf(...args)),
-    open: async (context, position) => (await import("./capture.ts")).openCapture(context, position, checkpoint),
+    open: async (context, position, partition) =>
+      (await import("./capture.ts")).openCapture(context, position, checkpoint, partition),
   });
 }
 

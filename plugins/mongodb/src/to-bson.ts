@@ -7,7 +7,7 @@ import {
   parseJson,
   writeJson,
 } from "@mqb/json";
-import { BSON } from "mongodb";
+import { BSON, BSONType } from "mongodb";
 import type { BsonValue } from "./to-json.ts";
 
 /** A document to be written. A map keeps the order of numeric field names and has no inherited fields. */
@@ -67,12 +67,17 @@ export function toBson(value: JsonValue, style: NumberStyle = "document"): unkno
   throw new ConversionError(`invalid or out-of-range ${first}`);
 }
 
-export function toFields(object: JsonObject, style: NumberStyle = "document"): Fields {
+/** @param convert Converts the value of each field. Default: `toBson`. */
+export function toFields(
+  object: JsonObject,
+  style: NumberStyle = "document",
+  convert?: (value: JsonValue, name: string) => unknown,
+): Fields {
   const fields: Fields = new Map();
   for (const [name, value] of object) {
     try {
       if (name.includes("\0") || LONE_SURROGATE.test(name)) throw new ConversionError("invalid field name");
-      fields.set(name, toBson(value, style));
+      fields.set(name, convert ? convert(value, name) : toBson(value, style));
     } catch (error) {
       if (error instanceof ConversionError) error.path.unshift(name);
       throw error;
@@ -83,6 +88,10 @@ export function toFields(object: JsonObject, style: NumberStyle = "document"): F
 
 /** Converts a stored value back to one that the driver can send. */
 export function copyValue(value: BsonValue): unknown {
+  // A stored field such as `$date` is not an Extended JSON wrapper.
+  if (value.type === BSONType.object)
+    return new Map(Array.from(value.members(), ([name, member]) => [name, copyValue(member)]));
+  if (value.type === BSONType.array) return Array.from(value.members().values(), copyValue);
   return toBson(parseJson(Buffer.from(value.json("canonical"))));
 }
 

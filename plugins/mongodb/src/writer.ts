@@ -2,41 +2,42 @@ import {
   ACCEPTED,
   Backoff,
   batchOf,
+  type ChangeEvent,
   type ChangeMode,
   changeToApply,
   classifyError,
   type ConnectorContext,
   DEDUPLICATED,
-  Destination,
   errors,
   failed,
   freshId,
-  hasTokens,
+  InputTables,
   type Message,
   type MessageBatch,
+  type MqbError,
   type Outcome,
-  payloadPart,
   replied,
   sleep,
-  templateParts,
   type Writer,
 } from "@mqb/sdk";
 import { BSON, type Collection, type Db, type Document, type MongoClient } from "mongodb";
 import { type Operation, provisionCollection, writeOrdered, writeUnordered } from "./collection.ts";
-import { type Config, changeModeOf, collectionOf, formatOf } from "./config.ts";
+import { type Config, changeModeOf, formatOf } from "./config.ts";
 import { toMessage } from "./convert.ts";
 import { classify, codeOf, DUPLICATE_KEY, ignore } from "./errors.ts";
-import { type Upsert, type Write, WriteBuilder } from "./record.ts";
-import { ConversionError, copyValue, type Fields } from "./to-bson.ts";
+import { isMove, Mover } from "./move.ts";
+import { operationsOf } from "./operations.ts";
+import { type Write, WriteBuilder } from "./record.ts";
+import { mergesTables, SourceTables } from "./source-tables.ts";
+import { ConversionError, copyValue } from "./to-bson.ts";
 import { BsonValue } from "./to-json.ts";
-import { collectionProblem, destinationProblem } from "./url.ts";
 
 type Context = ConnectorContext<Config, MongoClient>;
 
 export interface Entry {
-  readonly collection: string;
   readonly write: Write;
   readonly message: Message;
+  readonly event?: ChangeEvent | undefined;
   readonly correlationId?: string;
 }
 
@@ -51,49 +52,50 @@ export class CollectionWriter implements Writer<Entry> {
   readonly limits = { messageBytes: MAX_DOCUMENT_BYTES };
   private readonly context: Context;
   private readonly db: Db;
-  private readonly destination: Destination;
   private readonly builder: WriteBuilder;
   private readonly mode: ChangeMode;
+  private readonly tables: InputTables;
+  private readonly sourceTables: SourceTables;
+  private readonly mover: Mover;
   private readonly prepared = new Set<string>();
-  /** The source table of the change events for each collection, or `null` if there were several. */
-  private readonly sourceTables = new Map<string, string | null>();
-  /** Whether `id_field` includes the primary key of the input's table. */
-  private isKeyedBySource: boolean | undefined;
 
   private constructor(context: Context) {
     this.context = context;
     this.db = context.client.db(context.config.database, { readPreference: "primary" });
-    const collection = collectionOf(context.config, context);
-    this.destination = new Destination(
-      collection,
-      context,
-      hasTokens(collection) ? destinationProblem : collectionProblem,
-    );
     this.mode = changeModeOf(context.config, context);
-    this.builder = new WriteBuilder(context.config, context.clock);
+    this.builder = new WriteBuilder(context);
+    this.tables = new InputTables(context);
+    this.sourceTables = new SourceTables(context, this.db);
+    this.mover = new Mover(context, this.db);
   }
 
   static async open(context: Context): Promise<CollectionWriter> {
     const writer = new CollectionWriter(context);
-    if (writer.destination.constant !== undefined) await writer.prepare(writer.destination.constant);
+    const { constant } = writer.builder.destination;
+    if (constant !== undefined) await writer.prepare(constant);
     return writer;
   }
 
+  async beforeBatch(batch: MessageBatch): Promise<void> {
+    const { config } = this.context;
+    if (config.id_field || formatOf(config) === "raw") await this.tables.load(batch);
+  }
+
   toRecord(batch: MessageBatch, index: number): Entry {
-    const collection = this.destination.resolve(batch, index);
+    const { config } = this.context;
     const message = batch.at(index);
     try {
-      if (this.context.config.request_reply) {
+      if (config.request_reply) {
         const correlationId = freshId();
         const request = message.with({
-          metadata: { correlation_id: correlationId, reply_to: `${collection}_replies` },
+          metadata: { correlation_id: correlationId, reply_to: `${this.builder.destination.constant}_replies` },
         });
-        return { collection, message, correlationId, write: this.builder.build(batchOf([request]), 0, undefined) };
+        return { message, correlationId, write: this.builder.build(batchOf([request]), 0, undefined) };
       }
       const event = changeToApply(message.metadata, this.mode);
-      if (event?.table !== undefined && this.isShared(collection, event.table) && event.operation === "truncate")
+      if (event?.operation === "truncate" && mergesTables(config))
         throw new ConversionError(`truncating ${event.table} would also delete the documents of other source tables`);
-      return { collection, message, write: this.builder.build(batch, index, event) };
+      return { message, event, write: this.builder.build(batch, index, event, this.tables.of(message.metadata)) };
     } catch (error) {
       if (error instanceof ConversionError)
         throw errors.REJECTED({ target: this.context.target, reason: error.reason });
@@ -105,21 +107,31 @@ export class CollectionWriter implements Writer<Entry> {
     return "document" in write ? BSON.calculateObjectSize(write.document) : 0;
   }
 
-  groupBy(entry: Entry): string {
-    return entry.collection;
+  /** Changes that can move documents between collections need one order. */
+  groupBy({ write }: Entry): string {
+    return this.mode === "apply" && this.builder.collectionPlacement ? "" : write.collection;
   }
 
   async write(entries: readonly Entry[], signal: AbortSignal): Promise<Outcome[]> {
     const { config, stopsAtFailure } = this.context;
-    const collection = await this.prepare(entries[0]!.collection);
-    if (entries.some(({ write }) => write.type !== "insert")) return this.applyInOrder(collection, entries, signal);
+    const names = new Set<string>();
+    for (const { write, event } of entries) {
+      names.add(write.collection);
+      // Rows without a key are appended, so they cannot overwrite each other.
+      if (event?.table === undefined || write.type === "insert") continue;
+      if (this.sourceTables.needsClaim(write.collection, event.table))
+        await this.sourceTables.claim(write.collection, event.table);
+    }
+    for (const name of names) await this.prepare(name);
+    if (names.size > 1 || entries.some(({ write }) => write.type !== "insert"))
+      return this.applyInOrder(entries, signal);
+    const collection = this.db.collection(entries[0]!.write.collection);
     const operations = entries.flatMap(({ write }) => operationsOf(write));
     if (config.request_reply)
       return this.awaitReplies(collection, entries, await writeUnordered(collection, operations), signal);
     const failures = await (stopsAtFailure
       ? this.insertUntilFailure(collection, operations)
       : writeUnordered(collection, operations));
-    await this.updateRereadRows(collection, entries, failures);
     // A load starts empty and has no redeliveries, so a duplicate is a conflict unless the configuration expects it.
     const skipsDuplicates = !config.load_mode || config.id_field != null || config.report_outcome;
     return entries.map(({ message }, i) => {
@@ -135,23 +147,12 @@ export class CollectionWriter implements Writer<Entry> {
     return { database: this.context.config.database };
   }
 
-  private isShared(collection: string, table: string): boolean {
-    const known = this.sourceTables.get(collection);
-    if (known === table || known === null) return known === null;
-    if (this.sourceTables.size >= MAX_CACHED_COLLECTIONS) this.sourceTables.clear();
-    this.sourceTables.set(collection, known === undefined ? table : null);
-    if (known === undefined) return false;
-    const hint = "unless their keys are disjoint, set collection to ${metadata:mqb.change.table}";
-    this.context.log.warn(`changes of ${known} and ${table} are written to one collection; ${hint}`);
-    return true;
-  }
-
-  private async prepare(name: string): Promise<Collection> {
+  private async prepare(name: string): Promise<void> {
     const { config, log } = this.context;
     const { db } = this;
     const collection = db.collection(name);
     await provisionCollection(this.context, name);
-    if (this.prepared.has(name)) return collection;
+    if (this.prepared.has(name)) return;
     const keepExisting = (option: string, code: number) => (error: unknown) => {
       ignore(code)(error);
       log.warn(`${option} was not applied: ${collection.namespace} already exists with other settings`);
@@ -167,7 +168,6 @@ export class CollectionWriter implements Writer<Entry> {
     if (config.request_reply) await db.collection(`${name}_replies`).createIndex({ "metadata.correlation_id": 1 });
     if (this.prepared.size >= MAX_CACHED_COLLECTIONS) this.prepared.clear();
     this.prepared.add(name);
-    return collection;
   }
 
   /** Returns the errors by position. */
@@ -187,100 +187,66 @@ export class CollectionWriter implements Writer<Entry> {
     return failures;
   }
 
-  /**
-   * A cursor reads a row again after an update. If `_id` is the row's primary key, the existing document is therefore an
-   * older version, not a duplicate. Replaces each such failure with the result of the update.
-   */
-  private async updateRereadRows(
-    collection: Collection,
-    entries: readonly Entry[],
-    failures: Map<number, Error>,
-  ): Promise<void> {
-    const { config, routeInput } = this.context;
-    if (!routeInput?.rereadsRows || config.report_outcome) return;
-    const existing = [...entries.entries()].filter(([i]) => isDuplicateId(failures.get(i)));
-    if (existing.length === 0 || !(this.isKeyedBySource ??= await this.comparePrimaryKey())) return;
-    const isRaw = formatOf(config) === "raw";
-    const updates = existing.flatMap(([, { write }]) => ("document" in write ? updateOf(write.document, isRaw) : []));
-    const rejected = await writeUnordered(collection, updates);
-    for (const [position, [i]] of existing.entries()) {
-      const error = rejected.get(position);
-      if (error) failures.set(i, error);
-      else failures.delete(i);
+  /** Inserts rows until one exists, which is faster than upserting them. Returns their number. */
+  private async insertNewRows(entries: readonly Entry[]): Promise<number> {
+    const { collection } = entries[0]!.write;
+    const operations: Operation[] = [];
+    for (const { write } of entries) {
+      if (write.type !== "replace" || write.collection !== collection) break;
+      operations.push({ insertOne: { document: write.document } });
     }
+    if (operations.length === 0) return 0;
+    return (await writeOrdered(this.db.collection(collection), operations))?.[0] ?? operations.length;
   }
 
-  private async comparePrimaryKey(): Promise<boolean> {
-    const field = this.context.config.id_field;
-    if (!field) return false;
-    const [table] = await this.context.describeInput();
-    const key = table?.primaryKey ?? [];
-    const id = hasTokens(field) ? templateParts(field) : [payloadPart([field])];
-    return key.length > 0 && key.every((name) => id.includes(payloadPart([name])));
-  }
-
-  /** May continue after an invalid event. Any other failure also fails the later events, so that none overtakes it. */
-  private async applyInOrder(collection: Collection, entries: readonly Entry[], signal: AbortSignal) {
+  /** May continue after an invalid message. Any other failure also fails the later ones, so that none overtakes it. */
+  private async applyInOrder(entries: readonly Entry[], signal: AbortSignal): Promise<Outcome[]> {
+    const { target, stopsAtFailure } = this.context;
     const outcomes = entries.map((): Outcome => ACCEPTED);
-    for (let next = 0; next < entries.length; ) {
+    for (let next = await this.insertNewRows(entries); next < entries.length; ) {
       signal.throwIfAborted();
-      const first = entries[next]!.write;
-      const operations: Operation[] = [];
-      const owners: number[] = [];
-      let failure: [index: number, error: unknown] | undefined;
-      try {
-        if (isPartialMove(first)) {
-          await this.move(collection, first);
-          next += 1;
-          continue;
-        }
-        collectOperations(entries, next, operations, owners);
-        const result = await writeOrdered(collection, operations);
-        if (result) failure = [owners[result[0]]!, result[1]];
-      } catch (error) {
-        if (operations.length > 0) throw error;
-        failure = [next, error];
-      }
-      next = (failure?.[0] ?? owners.at(-1)!) + 1;
-      if (!failure) continue;
-      if (entries[failure[0]]!.write.type === "insert" && isDuplicateId(failure[1])) {
-        outcomes[failure[0]] = DEDUPLICATED;
+      const { end, failure } = await this.applyRun(entries, next);
+      next = end;
+      if (failure === undefined) continue;
+      const { write } = entries[end - 1]!;
+      if (write.type === "insert" && isDuplicateId(failure)) {
+        outcomes[end - 1] = DEDUPLICATED;
         continue;
       }
-      const { target, stopsAtFailure } = this.context;
-      const error = classifyError(failure[1], target, classify);
-      if (error.kind !== "permanent") return outcomes.fill(failed(error), failure[0]);
-      outcomes[failure[0]] = failed(error);
-      if (stopsAtFailure) return outcomes.fill(failed(errors.NOT_ATTEMPTED({ target })), next);
+      const error = this.errorOf(write, failure);
+      if (error.kind !== "permanent") return outcomes.fill(failed(error), end - 1);
+      outcomes[end - 1] = failed(error);
+      if (stopsAtFailure) return outcomes.fill(failed(errors.NOT_ATTEMPTED({ target })), end);
     }
     return outcomes;
   }
 
-  /** Changes the `_id` of a document whose unchanged fields exist only in the collection. */
-  private async move(collection: Collection, { document, previousId, unchanged }: Upsert): Promise<void> {
-    const { client, log, target } = this.context;
-    const id = document.get("_id");
-    // On redelivery the document has already moved, and another row may have taken its old key.
-    const stored =
-      (await collection.findOne(byId(id), { raw: true })) ??
-      (await collection.findOne(byId(previousId), { raw: true }));
-    const members = stored ? BsonValue.document(stored).members() : undefined;
-    if (!members) log.warn(`a document that changed its key is not in ${target}; ${unchanged.join(", ")} is omitted`);
-    const moved = new Map(document);
-    for (const name of unchanged) if (members?.has(name)) moved.set(name, copyValue(members.get(name)!));
-    try {
-      await collection.replaceOne(byId(id), moved, { upsert: true });
-      await collection.deleteOne(byId(previousId));
-    } catch (error) {
-      ignore(DUPLICATE_KEY)(error);
-      // A unique index does not admit both documents, and deleting first is safe only in a transaction.
-      await client.withSession((session) =>
-        session.withTransaction(async () => {
-          await collection.deleteOne(byId(previousId), { session });
-          await collection.replaceOne(byId(id), moved, { upsert: true, session });
-        }),
-      );
+  /** Applies one move, or the entries up to the next move or collection. `failure` belongs to the entry before `end`. */
+  private async applyRun(entries: readonly Entry[], start: number): Promise<{ end: number; failure?: unknown }> {
+    const { write: first, event } = entries[start]!;
+    if (isMove(first)) {
+      const failure = await this.mover.move(first, event!).catch((error: unknown) => error);
+      return { end: start + 1, failure };
     }
+    const operations: Operation[] = [];
+    const owners: number[] = [];
+    for (let i = start; i < entries.length; i++) {
+      const { write } = entries[i]!;
+      if (isMove(write) || write.collection !== first.collection) break;
+      for (const operation of operationsOf(write)) owners[operations.push(operation) - 1] = i;
+    }
+    const [index = -1, failure] = (await writeOrdered(this.db.collection(first.collection), operations)) ?? [];
+    return { end: owners.at(index)! + 1, failure };
+  }
+
+  private errorOf(write: Write, cause: unknown): MqbError {
+    const { target, config } = this.context;
+    if (write.type !== "replace" || write.owner.length === 0 || !isDuplicateId(cause))
+      return classifyError(cause, target, classify);
+    const reason = `a row with another ${write.owner.join(", ")} has the same id_field "${config.id_field}"`;
+    const hint =
+      "remove id_field to derive _id from the key, or set upsert to keep the last (true) or the first row (false)";
+    return errors.REJECTED({ target, reason }, { cause, hint });
   }
 
   private async awaitReplies(
@@ -333,49 +299,10 @@ export class CollectionWriter implements Writer<Entry> {
   }
 }
 
-/** `$eq` keeps an id such as `{"$ne": null}` from acting as a condition. */
-function byId(id: unknown): Document {
-  return { _id: { $eq: id } };
-}
-
-function isPartialMove(write: Write): write is Upsert {
-  return write.type === "upsert" && write.previousId !== undefined && write.unchanged.length > 0;
-}
-
-/** Appends the operations of the entries from `start` up to the next partial move, and the entry index of each. */
-function collectOperations(entries: readonly Entry[], start: number, operations: Operation[], owners: number[]): void {
-  for (let i = start; i < entries.length && !isPartialMove(entries[i]!.write); i++) {
-    for (const operation of operationsOf(entries[i]!.write)) owners[operations.push(operation) - 1] = i;
-  }
-}
-
 /** A duplicate `_id` means that the message is already stored. A duplicate in another unique index is an error. */
 function isDuplicateId(error: unknown): boolean {
   if (codeOf(error) !== DUPLICATE_KEY) return false;
   // The key's values follow the first marker. Any unique index that begins with `_id` implies an equal `_id`.
   const { message } = error as Error;
   return message.startsWith(`${KEY_MARKER}_id: `, message.indexOf(KEY_MARKER));
-}
-
-/** An envelope keeps its place in the queue, and an equal payload leaves it unchanged. */
-function updateOf(document: Fields, isRaw: boolean): Operation[] {
-  if (isRaw) return operationsOf({ type: "upsert", document, previousId: undefined, unchanged: [] });
-  const payload = { $literal: document.get("payload") };
-  const metadata = { $cond: [{ $eq: ["$payload", payload] }, "$metadata", { $literal: document.get("metadata") }] };
-  return [{ updateOne: { filter: byId(document.get("_id")), update: [{ $set: { payload, metadata } }] } }];
-}
-
-function operationsOf(write: Write): Operation[] {
-  if (write.type === "insert") return [{ insertOne: { document: write.document } }];
-  if (write.type === "delete") return [{ deleteOne: { filter: byId(write.id) } }];
-  if (write.type === "truncate") return [{ deleteMany: { filter: {} } }];
-  const { document, previousId, unchanged } = write;
-  const filter = byId(document.get("_id"));
-  // A replacement document cannot have field names that start with $.
-  const isReplacement = unchanged.length === 0 && ![...document.keys()].some((name) => name.startsWith("$"));
-  const merged = { $mergeObjects: [unchanged.length > 0 ? "$$ROOT" : {}, { $literal: document }] };
-  const upsert: Operation = isReplacement
-    ? { replaceOne: { filter, replacement: document, upsert: true } }
-    : { updateOne: { filter, update: [{ $replaceWith: merged }], upsert: true } };
-  return previousId === undefined ? [upsert] : [{ deleteOne: { filter: byId(previousId) } }, upsert];
 }

@@ -63,6 +63,23 @@ describe("sink", () => {
     expect(replies.map(({ metadata }) => metadata.get("mongodb.outcome"))).toEqual(["inserted", "existed"]);
   });
 
+  it.each([
+    ["raw", [{ n: 3 }, { n: 2 }]],
+    ["json", [{ payload: { n: 3 } }, { payload: { n: 2 } }]],
+  ])("keeps the last message of each id with upsert and format: %s", async (format, expected) => {
+    const { endpoint, documents } = testCollection(db);
+    const output = endpoint({ format, id_field: "id", upsert: true });
+    const results = await testBridge().send(
+      output,
+      '{"id":1,"n":0}',
+      '{"id":1,"n":1}',
+      '{"id":2,"n":2}',
+      '{"id":1,"n":3}',
+    );
+    expect(results).toEqual(Array(4).fill("ok"));
+    expect(await documents()).toMatchObject(expected);
+  });
+
   it("resolves a collection template and creates capped collections", async () => {
     const prefix = uniqueName();
     const output = testCollection(db).endpoint({ collection: `${prefix}_\${payload:to}`, capped_size_bytes: 4096 });

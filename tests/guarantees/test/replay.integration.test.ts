@@ -113,13 +113,15 @@ describe("MongoDB behind a cursor on an update time", () => {
 
   it.each([
     [{ format: "raw", id_field: "id" }, { body: "new" }],
+    [{ format: "raw", id_field: "code" }, { body: "new" }],
     [{ format: "json", id_field: "${payload:id}" }, { payload: { body: "new" } }],
   ])("replaces the document of an updated row with %j", async (options, expected) => {
     expect(await copyAroundUpdate(options)).toMatchObject([expected, {}]);
   });
 
-  it("keeps the first document if id_field is not the primary key", async () => {
-    expect(await copyAroundUpdate({ format: "raw", id_field: "code" })).toMatchObject([{ body: "old" }, {}]);
+  it("keeps the first document with upsert: false", async () => {
+    const options = { format: "raw", id_field: "code", upsert: false };
+    expect(await copyAroundUpdate(options)).toMatchObject([{ body: "old" }, {}]);
   });
 });
 

@@ -39,11 +39,26 @@ export interface ColumnDescription {
 export interface TableDescription {
   /** For a CDC source: the table's name as in `mqb.change.table`, such as `public.orders`. */
   readonly name?: string | undefined;
+  /** The fields whose type is known. */
   readonly columns: readonly ColumnDescription[];
+  /** The names of all known fields in order, including those whose type a sink must infer. Default: those of `columns`. */
+  readonly fields?: readonly string[] | undefined;
   /** The columns that identify a row, in key order. Empty if there are none. */
   readonly primaryKey: readonly string[];
-  /** The format has no types, as in CSV: every value is a string, and `columns` may be empty. */
+  /** The format has no types, as in CSV: a string in a field that `columns` omits may stand for another type. */
   readonly untyped?: boolean | undefined;
   /** Rows can have fields that `columns` omits, including those of `primaryKey`. A sink infers their types. */
   readonly partial?: boolean | undefined;
+}
+
+/** Describes payloads in which a middleware has added or replaced top-level fields. A key with one of them is lost. */
+export function withComputedFields(table: TableDescription, names: readonly string[]): TableDescription {
+  const { columns, fields = columns.map(({ name }) => name), primaryKey } = table;
+  return {
+    ...table,
+    columns: columns.filter(({ name }) => !names.includes(name)),
+    fields: [...new Set([...fields, ...names])],
+    primaryKey: primaryKey.some((name) => names.includes(name)) ? [] : primaryKey,
+    partial: true,
+  };
 }

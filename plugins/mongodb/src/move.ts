@@ -1,0 +1,93 @@
+import { hash } from "node:crypto";
+import type { ChangeEvent, ConnectorContext } from "@mqb/sdk";
+import type { ClientSession, Collection, Db, MongoClient } from "mongodb";
+import { exactName } from "./columns.ts";
+import type { Config } from "./config.ts";
+import { DUPLICATE_KEY, ignore } from "./errors.ts";
+import { byId, replaceDocument } from "./operations.ts";
+import type { Location, Upsert, Write } from "./record.ts";
+import { copyValue, type Fields } from "./to-bson.ts";
+import { BsonValue } from "./to-json.ts";
+
+type Context = ConnectorContext<Config, MongoClient>;
+
+export type Move = Upsert & { readonly previous: Location };
+
+const JOURNAL = "mqb_key_changes";
+const JOURNAL_TTL_SECONDS = 30 * 86_400;
+
+/** Whether a write moves a document in a way that one bulk write cannot express. */
+export function isMove(write: Write): write is Move {
+  if (write.type !== "upsert" || !write.previous) return false;
+  return write.unchanged.length > 0 || write.previous.collection !== write.collection;
+}
+
+/**
+ * Moves documents to another `_id` or collection. The fields that an update omits exist only in the old document, and when
+ * the update is redelivered, other rows may have taken both keys. They are therefore stored in a journal, by the change's
+ * position, before either document is written.
+ */
+export class Mover {
+  private readonly context: Context;
+  private readonly db: Db;
+  private hasIndex = false;
+
+  constructor(context: Context, db: Db) {
+    this.context = context;
+    this.db = db;
+  }
+
+  async move(write: Move, event: ChangeEvent): Promise<void> {
+    const moved = new Map([...write.document, ...(await this.omittedFields(write, event))]);
+    const [from, to] = [this.db.collection(write.previous.collection), this.db.collection(write.collection)];
+    const insert = (options: { session?: ClientSession }) => to.bulkWrite([replaceDocument(moved)], options);
+    try {
+      await insert({});
+      await from.deleteOne(byId(write.previous.id));
+    } catch (error) {
+      ignore(DUPLICATE_KEY)(error);
+      // A unique index does not admit both documents, and deleting first is safe only in a transaction.
+      await this.context.client.withSession((session) =>
+        session.withTransaction(async () => {
+          await from.deleteOne(byId(write.previous.id), { session });
+          await insert({ session });
+        }),
+      );
+    }
+  }
+
+  private async omittedFields(write: Move, { table, key, position }: ChangeEvent): Promise<Fields> {
+    if (write.unchanged.length === 0) return new Map();
+    const current = { collection: write.collection, id: write.document.get("_id") };
+    // Without a position, only a document at the new key shows that the change was applied before.
+    if (position === undefined) return this.readFields(write.unchanged, [current, write.previous]);
+    const journal = this.db.collection<{ _id: string }>(JOURNAL);
+    const _id = hash("sha256", JSON.stringify([write.collection, table, key, position]));
+    const recorded = (await findRaw(journal as unknown as Collection, _id))?.get("fields")!.members();
+    if (recorded) return new Map(Array.from(recorded, ([name, value]) => [name, copyValue(value)]));
+    const fields = await this.readFields(write.unchanged, [write.previous, current]);
+    if (!this.hasIndex) await journal.createIndex({ created_at: 1 }, { expireAfterSeconds: JOURNAL_TTL_SECONDS });
+    this.hasIndex = true;
+    const entry = { _id, created_at: new Date(this.context.clock.now()), fields };
+    if (fields.size > 0) await journal.insertOne(entry);
+    return fields;
+  }
+
+  /** Reads from the first of the documents that exists. */
+  private async readFields(names: readonly string[], locations: readonly Location[]): Promise<Fields> {
+    for (const { collection, id } of locations) {
+      const members = await findRaw(this.db.collection(collection), id);
+      if (!members) continue;
+      const stored = [...names, ...names.map(exactName)].filter((name) => members.has(name));
+      return new Map(stored.map((name) => [name, copyValue(members.get(name)!)]));
+    }
+    const { log, target } = this.context;
+    log.warn(`a document that changed its key is not in ${target}; ${names.join(", ")} is omitted`);
+    return new Map();
+  }
+}
+
+async function findRaw(collection: Collection, id: unknown): Promise<Map<string, BsonValue> | undefined> {
+  const raw = await collection.findOne(byId(id), { raw: true });
+  return raw ? BsonValue.document(raw).members() : undefined;
+}
