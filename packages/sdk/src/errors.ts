@@ -83,6 +83,15 @@ export const changeErrors = defineErrors("MQB_CHANGE", {
   }),
 });
 
+/** Errors thrown by a source from `openScan`. */
+export const scanErrors = defineErrors("MQB_SCAN", {
+  INTERRUPTED: errorRow<{ target: string; rows: number }>({
+    kind: "permanent",
+    message: (p) => `reading ${p.target} failed after ${p.rows} rows, and starting over would repeat them`,
+    hint: "run the copy again into an empty target, or set cursor_column to the primary key, which makes it resumable",
+  }),
+});
+
 /** Errors thrown while reading or writing a checkpoint. */
 export const checkpointErrors = defineErrors("MQB_CHECKPOINT", {
   WRONG_SOURCE: errorRow<{ id: string; stored: string; source: string }>({

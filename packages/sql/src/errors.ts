@@ -99,11 +99,6 @@ export const errors = defineErrors("MQB_SQL", {
       `${p.column} of ${p.target} is not a valid position: source_metadata needs unique, non-negative integers`,
     hint: "remove source_metadata; for a file or object_store output, set name_by: write_time",
   }),
-  INTERRUPTED: errorRow<{ target: string; rows: number }>({
-    kind: "permanent",
-    message: (p) => `reading ${p.target} failed after ${p.rows} rows, and starting over would repeat them`,
-    hint: "run the copy again into an empty target, or set cursor_column to the primary key, which makes it resumable",
-  }),
   NOT_AN_OBJECT: errorRow<{ what: string }>({
     kind: "permanent",
     message: (p) => `fields are read from a JSON object, and the payload is ${p.what}`,

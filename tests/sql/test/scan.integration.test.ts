@@ -59,7 +59,7 @@ describe.each(["postgres", "mariadb"] as const)("a query on %s", (server) => {
     await killOthers(source);
     await expect(async () => {
       for (;;) await next();
-    }).rejects.toMatchObject({ code: "MQB_SQL_INTERRUPTED", kind: "permanent" });
+    }).rejects.toMatchObject({ code: "MQB_SCAN_INTERRUPTED", kind: "permanent" });
   });
 
   it("closes while the statement is running", async () => {
