@@ -1,9 +1,11 @@
 import { type Coercion, type ColumnInfo, qualifiedName, type TableInfo, type TableName } from "@mqb/sql";
-import type { Session } from "./client/session.ts";
-import { neutralType } from "./column-types.ts";
+import { type Field, holdsBytes, type Session } from "./client/session.ts";
+import { baseOfCode, neutralType } from "./column-types.ts";
 import { quoteName, textLiteral } from "./literal.ts";
 
 const NO_SUCH_TABLE = 1146;
+const UNSIGNED_FLAG = 32;
+const ENUM_OR_SET_FLAGS = 256 | 2048;
 
 export interface MysqlColumn extends ColumnInfo {
   readonly base: string;
@@ -43,6 +45,23 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
   return { sql, ...(await propertiesOf(session, name)), columns, ...(await keysOf(session, sql)) };
 }
 
+/** Describes a column of a query's result. */
+export function columnOfField(field: Field): MysqlColumn {
+  const { name, columnType, columnLength = 0, decimals = 0, flags = 0 } = field;
+  const extended = [field.extendedFormat, field.extendedTypeName].find((one) => one === "json" || one === "uuid");
+  const base = extended ?? baseOfCode(columnType, holdsBytes(field) && (flags & ENUM_OR_SET_FLAGS) === 0);
+  const size = { decimal: `(65,${decimals})`, bit: `(${columnLength})` }[base] ?? `(${Math.min(decimals, 6)})`;
+  const type = `${base}${size}${flags & UNSIGNED_FLAG ? " unsigned" : ""}`;
+  return { name, base, type, neutral: neutralType(base, type), generated: false };
+}
+
+/** The server prints a FLOAT with six digits, and a DOUBLE(M,D) with D decimals, unless it is multiplied by 1e0. */
+export function isPrintedRounded({ columnType, decimals = 0 }: Field): boolean {
+  const base = baseOfCode(columnType, false);
+  // 31 or more stands for "not fixed".
+  return base === "float" || (base === "double" && decimals < 31);
+}
+
 function coercionOf(base: string, declared: string): Coercion | undefined {
   const scale = Number(/(\d+)\)/.exec(declared)?.[1] ?? 0);
   if (/^(?:tiny|small|medium|big)?int$/.test(base)) return { type: "decimal", scale: 0 };
@@ -51,7 +70,7 @@ function coercionOf(base: string, declared: string): Coercion | undefined {
     return { type: "time", scale, dropsZone: true, dropsDate: base === "time" };
   if (base === "json") return { type: "json", strings: "parse", rejectsNumbers: true };
   if (base === "varchar") return { type: "string", length: scale, padded: false };
-  if (base === "char") return { type: "trimmed" };
+  if (base === "char") return { type: "trimmed", length: scale };
   if (base === "binary") return { type: "binary", length: scale };
   if (base === "year") return { type: "year" };
   if (base === "enum" || base === "set")

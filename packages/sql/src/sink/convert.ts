@@ -1,21 +1,21 @@
-import { FieldKind, readString } from "@mqb/json";
-import type { ColumnType } from "@mqb/sdk";
-import type { Coercion, ColumnInfo, Kind } from "../contract.ts";
+import { FieldKind, JsonNumber, readString } from "@mqb/json";
+import { type ColumnType, fitsInferred } from "@mqb/sdk";
+import type { Coercion, ColumnInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { fitsInferred } from "./schema/infer.ts";
-import { type Field, readText, stringField } from "./values.ts";
+import { BOOLEANS, type Converter, castFor, type SourceType, storageOf } from "./cast.ts";
+import { type Field, textOf } from "./values.ts";
 
 /** What is known about the types of the input's fields. */
 export interface FieldTypes {
   /** The types that the input describes. */
-  readonly described: ReadonlyMap<string, ColumnType>;
+  readonly described: ReadonlyMap<string, SourceType>;
   /** The types of the columns that the sink created from a sample. */
   readonly inferred: ReadonlyMap<string, ColumnType>;
   /** Every value is a string, as in CSV. */
   readonly untyped: boolean;
   /** Reject a time with more fractional digits than its column has, instead of warning about it. */
   readonly rejectsRounding: boolean;
-  /** Also reject a floating-point number or an interval that its column would round. */
+  /** Also reject a floating-point number or an interval that its column would round. `isStrict` does for described fields. */
   readonly rejectsAllRounding?: boolean;
   /** Reject a string that the database would reinterpret, and a field without a column. */
   readonly isStrict: boolean;
@@ -23,16 +23,7 @@ export interface FieldTypes {
   readonly rejectFields?: ((fields: readonly string[]) => unknown) | undefined;
 }
 
-/** Returns a replacement for a value that is not null, or `undefined` to keep it. Throws if the value does not fit. */
-export type Converter = (kind: Kind, bytes: Buffer, start: number, end: number) => Field | undefined;
-
 const NULL: Field = { kind: FieldKind.null, bytes: Buffer.from("null") };
-const TRUE: Field = { kind: FieldKind.true, bytes: Buffer.from("true") };
-const FALSE: Field = { kind: FieldKind.false, bytes: Buffer.from("false") };
-const BOOLEANS: ReadonlyMap<string, Field> = new Map([
-  ...["true", "t", "1", "\u0001"].map((text) => [text, TRUE] as const),
-  ...["false", "f", "0", "\u0000"].map((text) => [text, FALSE] as const),
-]);
 /** A leading zero or plus sign marks a code or a phone number. */
 const PADDED_NUMBER = /^\s*(?:\+|-?0\d)/;
 /** The order of day and month depends on server settings, and PostgreSQL reads some words as the current time. */
@@ -43,25 +34,46 @@ const ZERO = 0x30;
 export function converterFor(field: string, column: ColumnInfo, types: FieldTypes): Converter | undefined {
   const { untyped } = types;
   const inferred = types.inferred.get(field);
-  const source = types.described.get(field) ?? inferred;
+  const described = types.described.get(field);
+  const source = described ?? (inferred && { type: inferred });
   const target = column.neutral;
   const takesStrings = (type: ColumnType | undefined): boolean =>
     !type || type.kind === "string" || type.kind === "binary";
   const isEmptyNull = untyped && !takesStrings(inferred ?? target);
   const checked = takesStrings(inferred) || inferred?.kind === "json" ? undefined : inferred;
-  const convertString = stringConverter(source, target, untyped);
-  const checkString = types.isStrict && (!source || source.kind === "string") ? stringCheck(column) : undefined;
-  if (!isEmptyNull && !checked && !convertString && !checkString) return undefined;
+  const cast = source ? castFor(source, column) : undefined;
+  const readsBoolean = untyped && (target?.kind === "boolean" || (target?.kind === "integer" && target.bits === 8));
+  const checkString =
+    types.isStrict && (!source || source.type.kind === "string") && !cast ? stringCheck(column) : undefined;
+  const checksDigits = types.isStrict && described?.type.kind === "decimal" && column.coercion?.type === "float64";
+  if (!isEmptyNull && !checked && !cast && !readsBoolean && !checkString && !checksDigits) return undefined;
   return (kind, bytes, start, end) => {
     if (checked && !fitsInferred(checked, untyped, kind, bytes, start, end))
       throw errors.INEXACT(
         { column: column.name, reason: `its type, ${checked.kind}, was inferred from earlier rows` },
         { hint: "create the table first, with a text column for this field" },
       );
-    if (kind !== FieldKind.string) return undefined;
-    checkString?.(bytes, start, end);
-    return isEmptyNull && end - start === 2 ? NULL : convertString?.(kind, bytes, start, end);
+    if (checksDigits) checkDouble(column.name, textOf(kind, bytes, start, end));
+    if (kind === FieldKind.string) {
+      checkString?.(bytes, start, end);
+      if (isEmptyNull && end - start === 2) return NULL;
+      if (readsBoolean) return BOOLEANS.get(readString(bytes, start, end));
+    }
+    return cast?.(kind, bytes, start, end);
   };
+}
+
+/** Any number of up to 17 digits may be the spelling of a double, but a decimal means exactly its digits. */
+function checkDouble(column: string, text: string): void {
+  const double = Number(text);
+  if (!/^-?\d+\.\d+$/.test(text) || (Number.isFinite(double) && JsonNumber.of(double).equals(new JsonNumber(text))))
+    return;
+  throw tooManyDigits(column);
+}
+
+export function tooManyDigits(column: string): Error {
+  const hint = "widen the column, or set columns=auto to round such values";
+  return errors.INEXACT({ column, reason: "it has too many digits" }, { hint });
 }
 
 function reinterpreted(column: string, reason: string): Error {
@@ -70,14 +82,22 @@ function reinterpreted(column: string, reason: string): Error {
 }
 
 /** Rejects strings that the database would accept for this column, but as another value. */
-function stringCheck({
-  name: column,
-  neutral,
-}: ColumnInfo): ((bytes: Buffer, start: number, end: number) => void) | undefined {
-  switch (neutral?.kind) {
-    case "integer":
-    case "decimal":
-    case "float":
+function stringCheck(info: ColumnInfo): ((bytes: Buffer, start: number, end: number) => void) | undefined {
+  const column = info.name;
+  switch (storageOf(info)) {
+    case "bitField":
+      // MySQL inputs emit one character per byte, so "5" is also their form of 53.
+      return info.neutral?.kind === "boolean"
+        ? undefined
+        : (bytes, start, end) => {
+            if (/^\d+$/.test(readString(bytes, start, end)))
+              throw reinterpreted(column, "a BIT column stores the character codes of a string of digits");
+          };
+    case "bitString":
+      return (bytes, start, end) => {
+        if (/[^01]/.test(readString(bytes, start, end))) throw reinterpreted(column, "it is not a string of bits");
+      };
+    case "number":
       return (bytes, start, end) => {
         // Most numbers start with another digit, and need no decoding.
         if (bytes[start + 1]! <= ZERO && PADDED_NUMBER.test(readString(bytes, start, end)))
@@ -94,43 +114,16 @@ function stringCheck({
   }
 }
 
-function stringConverter(
-  source: ColumnType | undefined,
-  target: ColumnType | undefined,
-  untyped: boolean,
-): Converter | undefined {
-  if (target?.kind === "binary" && !target.latin1) {
-    if (source?.kind === "string") return (_kind, bytes, start, end) => hexField(readText(bytes, start, end), "utf8");
-    if (source?.kind === "binary" && !source.latin1) return withoutHexPrefix;
-  }
-  // MySQL's BIT columns take one character per byte.
-  if (source?.kind === "binary" && source.latin1 && !(target?.kind === "binary" && target.latin1))
-    return (_kind, bytes, start, end) => hexField(readString(bytes, start, end), "latin1");
-  const isBoolean = target?.kind === "boolean" || (target?.kind === "integer" && target.bits === 8);
-  if (source?.kind === "boolean" ? target?.kind !== "string" : untyped && isBoolean)
-    return (_kind, bytes, start, end) => BOOLEANS.get(readString(bytes, start, end));
-  return undefined;
-}
-
-function withoutHexPrefix(_kind: Kind, bytes: Buffer, start: number, end: number): Field | undefined {
-  if (bytes[start + 1] !== 0x5c) return undefined;
-  return stringField(readString(bytes, start, end).replace(/^\\x/, ""));
-}
-
-function hexField(text: string, encoding: "utf8" | "latin1"): Field {
-  return stringField(Buffer.from(text, encoding).toString("hex"));
-}
-
 /** Whether a string from this field is JSON text or a JSON string, if its type settles that. */
 export function jsonStringsOf(field: string, types: FieldTypes): "parse" | "keep" | undefined {
-  const type = types.described.get(field) ?? types.inferred.get(field);
+  const type = types.described.get(field)?.type ?? types.inferred.get(field);
   if (type?.kind === "json") return type.serialized ? "parse" : "keep";
   return type?.kind === "array" ? "keep" : undefined;
 }
 
 /** Whether the field's type guarantees that its values fit the column, so that they need no further check. */
 export function isFullyChecked(field: string, { coercion }: ColumnInfo, types: FieldTypes): boolean {
-  if (holdsFloats(coercion, types.described.get(field))) return true;
+  if (holdsFloats(coercion, types.described.get(field)?.type)) return true;
   const type = types.inferred.get(field);
   if (type?.kind !== "timestamp" || coercion?.type !== "time") return false;
   return coercion.scale >= type.precision && !coercion.dropsDate && !(type.utc && coercion.dropsZone);

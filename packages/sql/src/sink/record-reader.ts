@@ -4,8 +4,9 @@ import type { MessageBatch } from "@mqb/sdk";
 import type { ColumnInfo, Kind, ValueWriter } from "../contract.ts";
 import { errors, rejected } from "../errors.ts";
 import { isJsonNull } from "../metadata.ts";
+import type { Converter } from "./cast.ts";
 import { ColumnMap, type Mapping } from "./column-map.ts";
-import { type Converter, converterFor, type FieldTypes, isFullyChecked, jsonStringsOf } from "./convert.ts";
+import { converterFor, type FieldTypes, isFullyChecked, jsonStringsOf, tooManyDigits } from "./convert.ts";
 import { kindAt, Members } from "./members.ts";
 import { payloadAt } from "./rows.ts";
 import type { Conversion, Conversions } from "./unstorable.ts";
@@ -117,6 +118,7 @@ export class RecordReader {
       const replacement = replacements?.get(i);
       if (replacement) {
         if (replacement.kind === FieldKind.null) writer.bound(i, null);
+        else if (replacement.isBlob) writer.bound(i, replacement.bytes);
         else writer.field(i, replacement.kind, replacement.bytes, 0, replacement.bytes.length);
         continue;
       }
@@ -164,7 +166,7 @@ export class RecordReader {
       if (field === undefined) return [];
       const convert = types && converterFor(field, column, types);
       const isCoerced = column.coercion !== undefined && !(types && isFullyChecked(field, column, types));
-      const conversion = this.setup.conversions?.(column, types?.described.get(field));
+      const conversion = this.setup.conversions?.(column, types?.described.get(field)?.type);
       return convert || isCoerced || conversion ? { index, field, convert, isCoerced, conversion } : [];
     });
     this.checks.set(mapping, checks);
@@ -223,10 +225,11 @@ export class RecordReader {
       },
       decodesHex: true,
       report: (loss, message) => warnings.report(loss, message, batch, index),
-      rounded({ name, coercion }) {
+      rounded: ({ name, coercion }, isLarge) => {
         if (types?.rejectsRounding && coercion?.type === "time")
           throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} fractional digits` });
-        if (types?.rejectsAllRounding) throw errors.INEXACT({ column: name, reason: "it has too many digits" });
+        if (types?.rejectsAllRounding || (types?.isStrict && (isLarge || types.described.has(this.field))))
+          throw tooManyDigits(name);
         warnings.rounded(name, batch, index);
       },
     };
@@ -274,6 +277,7 @@ function adaptField(
   context: ValueContext,
 ): Field | undefined {
   const converted = convert?.(kind, bytes, start, end);
+  if (converted?.isBlob) return converted;
   if (converted)
     return adaptValue(column, converted.kind, converted.bytes, 0, converted.bytes.length, context) ?? converted;
   return isCoerced ? adaptValue(column, kind, bytes, start, end, context) : undefined;

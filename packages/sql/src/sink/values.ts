@@ -8,6 +8,8 @@ import type { Loss } from "./warnings.ts";
 export interface Field {
   readonly kind: Kind;
   readonly bytes: Buffer;
+  /** `bytes` is not JSON but binary data, for a SQLite column without a type. */
+  readonly isBlob?: boolean;
 }
 
 /** Encoders pass the bytes of an object through as JSON text. */
@@ -20,11 +22,14 @@ export interface ValueContext {
   /** Whether a string of hexadecimal digit pairs is decoded for a binary column. */
   readonly decodesHex: boolean;
   report(loss: Loss, message: string): void;
-  rounded(column: ColumnInfo): void;
+  /** @param isLarge The value is beyond the integers that the floating-point column holds, so more than a fraction is lost. */
+  rounded(column: ColumnInfo, isLarge?: boolean): void;
 }
 
 /** A double holds every decimal number with this many digits. */
 const DOUBLE_DIGITS = 15;
+const EXACT_INTEGERS = { float32: 2 ** 24, float64: 2 ** 53 };
+const TEMPORAL_HINT = "write the value in ISO 8601, or change the column's type";
 const DECIMAL = /^[+-]?(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
 /** An ASCII character, or the octal escape that PostgreSQL emits for any other byte. */
 const ONE_BYTE = /^(?:\p{ASCII}?|\\[0-3][0-7]{2})$/u;
@@ -70,12 +75,18 @@ export function adaptValue(
     coercion.strings === "parse"
   )
     return { kind: FieldKind.object, bytes: bytes.subarray(start, end) };
-  if (kind !== FieldKind.string && kind !== FieldKind.number) return undefined;
+  if (kind !== FieldKind.string && kind !== FieldKind.number) return checkScalar(column);
   if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;
   if (coercion?.type === "decimal" && coercion.scale >= 0 && isInteger(bytes, start, end)) return undefined;
   if (coercion?.type === "json" && kind === FieldKind.number && coercion.rejectsNumbers)
     return { kind: FieldKind.object, bytes: bytes.subarray(start, end) };
   return adaptText(column, kind, textOf(kind, bytes, start, end), context);
+}
+
+/** PostgreSQL finds a date inside the text of an array, and MySQL reads `true` as the year 2001. */
+function checkScalar({ name, coercion }: ColumnInfo): undefined {
+  if (coercion?.type !== "date" && coercion?.type !== "time" && coercion?.type !== "year") return undefined;
+  throw errors.INEXACT({ column: name, reason: "it is a boolean, an array or an object" }, { hint: TEMPORAL_HINT });
 }
 
 /** The part of `adaptValue` that needs the text of a string or number. */
@@ -87,29 +98,28 @@ function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueC
       throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} decimal places` });
     case "float32":
     case "float64":
+      if (isRounded(coercion, text)) context.rounded(column, Math.abs(Number(text)) >= EXACT_INTEGERS[coercion.type]);
+      return undefined;
     case "interval":
       if (isRounded(coercion, text)) context.rounded(column);
       return undefined;
     case "date":
       return adaptDate(name, text);
     case "time":
-      if (coercion.dropsDate && /^\d{4}-\d\d-\d\d/.test(text))
-        throw errors.INEXACT({ column: name, reason: "it has a date" });
-      if (isRounded(coercion, text)) context.rounded(column);
-      return coercion.dropsZone ? toUtc(text) : undefined;
+      return adaptTime(column, coercion, text, context);
     case "binary": {
       const isHex = context.decodesHex && kind === FieldKind.string && /^(?:[0-9a-f]{2})*$/.test(text);
-      if (Buffer.byteLength(text, isHex ? "hex" : "utf8") < coercion.length)
-        context.report(
-          "coerced_values",
-          `column ${name} pads short values with zero bytes; use VARBINARY to keep them`,
-        );
-      return undefined;
+      if (Buffer.byteLength(text, isHex ? "hex" : "utf8") >= coercion.length) return undefined;
+      const reason = `it is shorter than ${coercion.length} bytes, and would be padded with zero bytes`;
+      throw errors.INEXACT({ column: name, reason }, { hint: "change the column to VARBINARY" });
     }
     case "trimmed":
-      if (text.endsWith(" "))
-        context.report("coerced_values", `column ${name} removes trailing spaces; use VARCHAR to keep them`);
-      return undefined;
+      // Spaces up to the column's length are the padding of a CHAR value.
+      if (!text.endsWith(" ") || [...text].length === coercion.length) return undefined;
+      throw errors.INEXACT(
+        { column: name, reason: "it has trailing spaces" },
+        { hint: "change the column to VARCHAR" },
+      );
     case "year":
       return checkYear(name, kind, text);
     case "json":
@@ -140,9 +150,34 @@ function isRounded(coercion: Coercion, text: string): boolean {
 }
 
 function adaptDate(column: string, text: string): Field | undefined {
-  const [, date, time] = /^(\d{4}-\d\d-\d\d)[T ](\d\d:[\d:.]+)/i.exec(text) ?? [];
+  checkTemporal(column, text, true);
+  const [, date, time] = /^([+-]?\d{4,}-\d\d-\d\d)[T ](\d\d:[\d:.]+)/i.exec(text) ?? [];
   if (time && /[1-9]/.test(time)) throw errors.INEXACT({ column, reason: "it has a time of day" });
-  return date === undefined ? undefined : stringField(date);
+  return date === undefined ? undefined : stringField(text.endsWith(" BC") ? `${date} BC` : date);
+}
+
+function adaptTime(
+  column: ColumnInfo,
+  coercion: Extract<Coercion, { type: "time" }>,
+  text: string,
+  context: ValueContext,
+): Field | undefined {
+  const { dropsDate, dropsZone } = coercion;
+  if (dropsDate && /^[+-]?\d{4,}-\d\d-\d\d/.test(text))
+    throw errors.INEXACT({ column: column.name, reason: "it has a date" });
+  if (dropsDate && dropsZone && /:\d\d(?:\.\d+)? ?[+-][\d:]*[1-9]/.test(text))
+    throw errors.INEXACT({ column: column.name, reason: "it has a time zone" });
+  checkTemporal(column.name, text, !dropsDate);
+  if (isRounded(coercion, text)) context.rounded(column);
+  return dropsZone ? toUtc(text) : undefined;
+}
+
+/** MySQL reads 127 as 00:01:27 or as January 27, 2000, and 03:04:05 as April 5, 2003. */
+function checkTemporal(column: string, text: string, needsDate: boolean): void {
+  if (text[4] === "-" && text[7] === "-") return;
+  const isBasicFormat = needsDate ? /^\d{8}(?:\d{6}(?:\.\d+)?)?$/.test(text) : /^\d{6}(?:\.\d+)?$/.test(text);
+  if (isBasicFormat || !(DECIMAL.test(text.trim()) || (needsDate && /^\s*-?\d{1,3}:/.test(text)))) return;
+  throw errors.INEXACT({ column, reason: `it is not a ${needsDate ? "date" : "time"}` }, { hint: TEMPORAL_HINT });
 }
 
 function checkYear(column: string, kind: Kind, text: string): undefined {
@@ -175,7 +210,8 @@ function exceedsScale(text: string, scale: number | undefined, store: (value: nu
   return scale !== undefined && Number.isFinite(value) && store(Number(value.toFixed(scale))) !== store(value);
 }
 
-function textOf(kind: Kind, bytes: Buffer, start: number, end: number): string {
+/** Returns a decoded string, or the JSON text of any other value. */
+export function textOf(kind: Kind, bytes: Buffer, start: number, end: number): string {
   return kind === FieldKind.string ? readString(bytes, start, end) : bytes.toString("utf8", start, end);
 }
 
@@ -206,7 +242,7 @@ function adaptLabel(column: string, labels: readonly string[], kind: Kind, text:
 }
 
 /** Significant digits and decimal places, without trailing zeros. Zero and non-numbers have neither. */
-function digitsOf(text: string): { precision: number; scale: number } {
+export function digitsOf(text: string): { precision: number; scale: number } {
   const [, whole = "", fraction = "", exponent = "0"] = DECIMAL.exec(text.trim()) ?? [];
   const digits = whole + fraction;
   let end = digits.length;
@@ -218,6 +254,7 @@ function digitsOf(text: string): { precision: number; scale: number } {
 function fitsFloat32(text: string): boolean {
   const { precision } = digitsOf(text);
   const value = Number(text);
+  if (precision > DOUBLE_DIGITS && !fitsFloat64(text)) return false;
   return precision === 0 || Number(Math.fround(value).toPrecision(Math.min(precision, 17))) === value;
 }
 
