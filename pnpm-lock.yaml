@@ -252,9 +252,6 @@ catalogs:
     sodium-native:
       specifier: 5.1.0
       version: 5.1.0
-    tinyglobby:
-      specifier: 0.2.17
-      version: 0.2.17
     tsx:
       specifier: 4.23.15
       version: 4.23.15
@@ -1383,9 +1380,6 @@ importers:
       '@mqb/state':
         specifier: workspace:*
         version: link:../../packages/state
-      tinyglobby:
-        specifier: 'catalog:'
-        version: 0.2.17
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -2789,9 +2783,6 @@ importers:
       '@mqb/clickhouse':
         specifier: workspace:*
         version: link:../../plugins/clickhouse
-      '@mqb/config':
-        specifier: workspace:*
-        version: link:../../packages/config
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core

@@ -1,7 +1,46 @@
 /** The code that the `file` and `object_store` endpoints share. They differ only in their `Bucket`. */
 
-export { type Bucket, type BucketOptions, compareKeys, IDLE_TIMEOUT_MS, type ObjectInfo } from "./bucket.ts";
-export { openLocal } from "./local-bucket.ts";
+export {
+  ABANDONED_MS,
+  type Content,
+  STATE_FOLDER,
+  type Staging,
+  type Bucket,
+  type BucketOptions,
+  compareKeys,
+  IDLE_TIMEOUT_MS,
+  type ObjectInfo,
+} from "./bucket.ts";
+export { localKey, openLocal } from "./local-bucket.ts";
 export { ignoring, statusOf } from "./status.ts";
 export { openParquetFormat, openSchema } from "./write/parquet-format.ts";
 export { ParquetRows, parquetSchemaConfig } from "./write/parquet-rows.ts";
+export { datasetErrors } from "./errors.ts";
+export { Losses } from "./losses.ts";
+export { checkHead, checkHeader, decoderOptions, reportOversize } from "./read/diagnostics.ts";
+export { download } from "./read/download.ts";
+export { describeCsv, FileDecoder } from "./read/file-decoder.ts";
+export { type DataFile, type Dataset, isPattern, listFiles } from "./read/listing.ts";
+export {
+  csvOfUri,
+  formatOfPath,
+  hasVaryingExtension,
+  optionsOfFile,
+  type RecordSettings,
+  readFields,
+  settingsOf,
+} from "./read/options.ts";
+export { createStamp, withOrigin } from "./read/origin.ts";
+export { DatasetReader } from "./read/reader.ts";
+export {
+  checkPartitions,
+  configuredNaming,
+  extensionConfig,
+  hasPositions,
+  rollingFields,
+  rollingOptionsOf,
+  type WriteMode,
+  writeCapabilities,
+  writeModeOf,
+} from "./write/options.ts";
+export { openWriter } from "./write/writer.ts";

@@ -6,7 +6,7 @@ export { bestEffort, Mutex, Notifier, once, openAll, settleAll, withTimeout } fr
 export * from "./avro-schema.ts";
 export * from "./change-event.ts";
 export * from "./checkpoint.ts";
-export { acquireClient, type ClientDefinition } from "./connector/connection.ts";
+export { acquireClient, type ClientDefinition, openWith } from "./connector/connection.ts";
 export { type Connector, type ConnectorOptions, defineConnector, probeClient } from "./connector/define.ts";
 export * from "./connector/provision.ts";
 export type * from "./connector/types.ts";

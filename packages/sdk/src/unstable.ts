@@ -1,10 +1,11 @@
 /**
- * Zero-copy optimizations: slab batches and buffer recycling. They are not covered by semantic versioning, and no plugin
+ * Zero-copy optimizations: slab batches and buffer recycling, and the `Coverage` of stored positions. They are not covered by semantic versioning, and no plugin
  * needs them to be correct. See `@mqb/core/unstable`, which this module includes.
  * @module
  */
 
 export * from "@mqb/core/unstable";
+export { Coverage } from "./position/coverage.ts";
 export { BatchBuilder } from "./batch-builder.ts";
 
 declare module "./stage/types.ts" {

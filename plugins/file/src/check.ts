@@ -1,6 +1,7 @@
+import { checkPartitions, rollingFields } from "@mqb/dataset";
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
 import { type CheckContext, checkDestination, type Diagnostic, isTemplate, literalsOf, type Side } from "@mqb/sdk";
-import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, modeOf, writesParts } from "./config.ts";
+import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, folderModeOf, modeOf } from "./config.ts";
 
 type Problem = Pick<Diagnostic, "level" | "code">;
 type AddDiagnostic = (problem: Problem, field: string, message: string, hint?: string) => void;
@@ -42,7 +43,11 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   }
   if (config.format === "json_array") checkJsonArray(config, context.side, add);
   if (config.infer_format && context.side === "input") checkInferred(config, add);
-  if (config.format === "parquet") checkParquet(config, add);
+  const isFolder = context.side === "output" && folderModeOf(config) !== undefined;
+  if (isFolder) diagnostics.push(...checkPartitions(config));
+  else if (context.side === "output" && config.extension != null)
+    add(NO_EFFECT, "extension", "file.extension has no effect on a single file", "end path with a slash");
+  if (config.format === "parquet" && !isFolder) checkParquet(config, add);
   else if (context.side === "input") checkSource(config, add);
   else checkSink(config, add);
   return diagnostics;
@@ -56,18 +61,22 @@ const SINGLE_SIDE_FIELDS: readonly { field: keyof FileConfig; side: Side; unset?
   { field: "group_id", side: "input" },
   { field: "read_from_tail", side: "input", unset: false },
   { field: "source_metadata", side: "input", unset: false },
+  { field: "hive_partitioning", side: "input" },
   { field: "infer_format", side: "input", unset: false },
   { field: "max_message_bytes", side: "input", unset: DEFAULT_MAX_MESSAGE },
   { field: "on_oversize", side: "input", unset: "fail" },
   { field: "name_by", side: "output", unset: "auto" },
   { field: "idempotency", side: "output" },
+  { field: "extension", side: "output" },
+  ...(Object.keys(rollingFields) as (keyof FileConfig)[]).map((field) => ({ field, side: "output" as const })),
   { field: "fsync", side: "output", unset: "off" },
   { field: "fsync_interval_ms", side: "output" },
 ];
 
 function checkTemplatedSink(config: FileConfig, add: AddDiagnostic): void {
   // A part's name covers a range of positions, so parts can only be written to one directory.
-  if (writesParts(config)) add(TEMPLATE, "path", "name_by: source_position requires a constant path");
+  if (folderModeOf(config) === "source_position")
+    add(TEMPLATE, "path", "name_by: source_position requires a constant path");
   // A file that is reopened must get the same columns.
   if (config.format === "csv" && config.csv?.header === false && config.csv.columns == null)
     add(TEMPLATE, "path", "a templated path requires csv.header or csv.columns");
@@ -84,7 +93,7 @@ function lineOptions(config: FileConfig): Record<string, boolean> {
 }
 
 function checkJsonArray(config: FileConfig, side: Side, add: AddDiagnostic): void {
-  const appends = side === "output" && !writesParts(config);
+  const appends = side === "output" && !folderModeOf(config);
   const unsupported = {
     ...lineOptions(config),
     encryption: appends && config.encryption != null,
@@ -114,7 +123,6 @@ function checkParquet(config: FileConfig, add: AddDiagnostic): void {
     read_from_tail: config.read_from_tail === true,
     max_message_bytes: config.max_message_bytes !== DEFAULT_MAX_MESSAGE,
     encryption: config.encryption != null,
-    name_by: writesParts(config),
     fsync: config.fsync === "periodic",
     fsync_interval_ms: config.fsync_interval_ms != null,
   };
@@ -192,7 +200,7 @@ function checkSink(config: FileConfig, add: AddDiagnostic): void {
       config.idempotency ? "write name_by: source_position" : "write name_by: write_time",
     );
   }
-  if (writesParts(config) && config.format === "csv")
+  if (folderModeOf(config) === "source_position" && config.format === "csv")
     add(
       INVALID,
       "format",

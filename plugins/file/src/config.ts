@@ -1,20 +1,23 @@
 import { resolve } from "node:path";
 import { CODEC_SUFFIX } from "@mqb/codecs";
-import { parquetSchemaConfig } from "@mqb/dataset";
 import {
-  type CsvSettings,
+  configuredNaming,
+  extensionConfig,
+  rollingFields,
+  rollingOptionsOf,
+  type WriteMode,
+  parquetSchemaConfig,
+  type RecordSettings,
+  readFields,
+  settingsOf,
+} from "@mqb/dataset";
+import {
   compressionConfig,
   csvConfig,
-  csvSettings,
   delimiterConfig,
   encryptionConfig,
-  type FormatName,
   formatConfig,
-  formatOf,
   openEncryption,
-  type Packing,
-  parseDelimiter,
-  type RecordFormat,
 } from "@mqb/formats";
 import type { OpenContext } from "@mqb/sdk";
 import * as z from "zod";
@@ -33,7 +36,7 @@ export const fileConfig = z
         "x-mqb-file": true,
         "x-mqb-template": "required",
         description:
-          "The file, relative to the working directory. A source also accepts a directory or a glob pattern, whose files it reads once in name order. A sink accepts a template. With `name_by: source_position`, the directory of the part files.",
+          "The file, relative to the working directory. A source also accepts a directory (with its subdirectories) or a glob pattern, whose files it reads once in name order. A sink accepts a template. With a trailing slash, a rolling option or `name_by: source_position`, the directory that receives the files.",
         examples: ["/data/orders.jsonl"],
       }),
     mode: z.enum(["consume", "subscribe", "group_subscribe"]).optional().meta({
@@ -69,11 +72,8 @@ export const fileConfig = z
     }),
     delimiter: delimiterConfig,
     format: formatConfig,
-    infer_format: z.boolean().nullish().meta({
-      "x-mqb-side": "input",
-      description: "Source: take `format` and `compression` from the extension of each file, as for a bare path.",
-      default: false,
-    }),
+    infer_format: readFields.infer_format,
+    hive_partitioning: readFields.hive_partitioning,
     single_line_json: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       description: "Sink with `format: raw`: remove the line breaks from JSON payloads, so that each is one line.",
@@ -81,13 +81,11 @@ export const fileConfig = z
     }),
     csv: csvConfig.nullish(),
     schema: parquetSchemaConfig,
+    ...rollingFields,
+    extension: extensionConfig,
     compression: compressionConfig.meta({ ...compressionConfig.meta(), "x-mqb-suffixes": CODEC_SUFFIX }),
     encryption: encryptionConfig.nullish().meta({ description: "Encryption of the file at rest." }),
-    source_metadata: z.boolean().nullish().meta({
-      "x-mqb-side": "input",
-      description: "Source: add each message's position as the metadata `mqb.src.file_path` and `mqb.src.file_record`.",
-      default: false,
-    }),
+    source_metadata: readFields.source_metadata,
     fsync: z.enum(["off", "batch", "periodic"]).nullish().meta({
       "x-mqb-side": "output",
       description:
@@ -105,11 +103,7 @@ export const fileConfig = z
       .max(1024 * 1024 * 1024)
       .default(DEFAULT_MAX_MESSAGE)
       .meta({ "x-mqb-side": "input", description: "Source: maximum record size in bytes, before decoding." }),
-    on_oversize: z.enum(["fail", "skip"]).default("fail").meta({
-      "x-mqb-side": "input",
-      description:
-        "Source: action for an oversized record: fail the route with its offset, or skip it and log its size. `csv` only supports failing.",
-    }),
+    on_oversize: readFields.on_oversize,
   })
   .meta({ "x-mqb-source": { identifiedBy: ["path"], exclusive: ["delete"], mustDiffer: ["group_id"] } });
 
@@ -120,31 +114,14 @@ export type FileOptions = z.input<typeof fileConfig>;
 
 export type SourceMode = "consume" | "subscribe" | "group_subscribe";
 
-/** Record settings shared by the source and the sink. */
-export interface RecordSettings {
-  readonly format: RecordFormat;
-  readonly delimiter: Buffer;
-  readonly csv: CsvSettings;
-  readonly packing: Packing;
-  /** Records are compressed or encrypted. */
-  readonly isPacked: boolean;
-}
+export type { RecordSettings };
 
 /**
  * Resolves the settings and loads encryption keys. Call once per open.
  * @throws A `config` error.
  */
 export function recordSettings(config: FileConfig, context: Pick<OpenContext, "service" | "baseDir">): RecordSettings {
-  const compression = config.compression === "none" ? undefined : config.compression;
-  const cipher = openEncryption(config.encryption, context);
-  return {
-    format: formatOf(config.format as FormatName),
-    delimiter: parseDelimiter(config.delimiter)!,
-    // The `csv` block is ignored for other formats.
-    csv: csvSettings(config.format === "csv" ? (config.csv ?? undefined) : undefined),
-    packing: { compression, cipher },
-    isPacked: compression !== undefined || cipher !== undefined,
-  };
+  return settingsOf(config, openEncryption(config.encryption, context));
 }
 
 /** Returns the absolute path. Relative paths start at the bridge's base directory. */
@@ -161,8 +138,9 @@ export function deletes(config: FileConfig): boolean {
   return config.mode !== undefined && config.delete === true;
 }
 
-/** Whether the sink writes part files. */
-export function writesParts(config: FileConfig): boolean {
-  if (config.name_by !== "auto") return config.name_by === "source_position";
-  return config.idempotency === true;
+/** How the sink writes into a directory, or `undefined` if `path` is one file. */
+export function folderModeOf(config: FileConfig): WriteMode | undefined {
+  if (rollingOptionsOf(config).length > 0) return "rolling";
+  if (configuredNaming(config) === "source_position") return "source_position";
+  return config.path.endsWith("/") ? "rolling" : undefined;
 }

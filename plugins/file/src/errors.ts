@@ -11,11 +11,6 @@ export const fileErrors = defineErrors("MQB_FILE", {
     kind: "config",
     message: (p) => `${p.path} is ${p.found}, but ${p.reason}`,
   }),
-  NO_FILES: errorRow<{ path: string }>({
-    kind: "config",
-    message: (p) => `no files were found for ${p.path}`,
-    hint: "a relative path starts at the working directory; add /**/* to a directory to include its subdirectories",
-  }),
   CANNOT_APPEND: errorRow<PathFailure>({
     kind: "config",
     message: (p) => `cannot append to ${p.path}, because ${p.reason}`,
@@ -25,12 +20,6 @@ export const fileErrors = defineErrors("MQB_FILE", {
     kind: "connection",
     message: (p) => `${p.path} is being written by ${p.holder}`,
     hint: "a JSON array or Parquet file has one writer; for several, use a .jsonl file or the object_store endpoint",
-  }),
-  UNKNOWN_EXTENSION: errorRow<{ path: string; extension: string; supported: readonly string[] }>({
-    kind: "config",
-    message: (p) =>
-      `cannot infer the format of ${p.path}: ${p.extension === "" ? "it has no extension" : `"${p.extension}" is not supported`}`,
-    hint: (p) => `use one of ${p.supported.join(", ")}, or append ?format=csv, or ?format=raw for one payload per line`,
   }),
   NOT_READABLE: errorRow<PathFailure>({
     kind: "connection",
@@ -63,7 +52,7 @@ export const fileErrors = defineErrors("MQB_FILE", {
   PART_DIRECTORY: errorRow<PathFailure>({
     kind: "config",
     message: (p) => `Failed to create part-file sink directory ${p.path}: ${p.reason}`,
-    hint: "with name_by: source_position, path is the directory of the part files",
+    hint: "with a trailing slash, a rolling option or name_by: source_position, path is a directory",
   }),
 });
 

@@ -1,13 +1,14 @@
+import { writeCapabilities } from "@mqb/dataset";
 import { FORMAT_CONTROL_KEYS, formatOf, isEnvelope } from "@mqb/formats";
 import { defineEndpoint, definePlugin, findMqbError, isTemplate, type RetainedLog } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import { checkFile } from "./check.ts";
-import { deletes, type FileConfig, type FileOptions, fileConfig, modeOf, writesParts } from "./config.ts";
+import { deletes, type FileConfig, type FileOptions, fileConfig, folderModeOf, modeOf } from "./config.ts";
 import { probeFile } from "./probe.ts";
 import { openSink } from "./sink/open.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
 import { groupCheckpoint } from "./source/checkpoint.ts";
-import { openSource } from "./source/multi-file.ts";
+import { openSource } from "./source/open-source.ts";
 import { isStdin } from "./source/stream-input.ts";
 import { fileScheme } from "./uri.ts";
 
@@ -50,16 +51,13 @@ export const file = defineEndpoint<FileConfig>({
     open: openSource,
   },
   output: {
-    capabilities: (config) => ({
-      confirms: true,
-      replies: false,
-      ordered: true,
-      idempotent: writesParts(config) && { key: ["position"] },
-      unsafeBufferReuse: !writesParts(config),
-      ...(writesParts(config) ? { requiresPositions: "name_by: source_position" } : {}),
-    }),
+    capabilities(config, context) {
+      const mode = folderModeOf(config);
+      const own = mode ? writeCapabilities(mode, config, context) : { confirms: true, unsafeBufferReuse: true };
+      return { ...own, ordered: true };
+    },
     // Each batch is one write, so large batches are faster and compress better. For parts, the batch size sets the file size.
-    hints: (config) => (writesParts(config) || isStdout(config.path) ? {} : { defaultBatchSize: 4096 }),
+    hints: (config) => (folderModeOf(config) || isStdout(config.path) ? {} : { defaultBatchSize: 4096 }),
     open: openSink,
   },
 });
@@ -71,7 +69,7 @@ function hasEnvelopes({ format }: FileConfig): boolean {
 function retainedLog(config: FileConfig, suffix: string): RetainedLog | string {
   const { path, format, delimiter, compression, encryption } = config;
   if (isStdout(path) || path.startsWith("/dev/")) return "a stream cannot be read again";
-  if (isTemplate(path) || writesParts(config)) return "it writes more than one file";
+  if (isTemplate(path) || folderModeOf(config)) return "it writes more than one file";
   if (format === "parquet" || !isEnvelope(formatOf(format))) return `format: ${format} does not store ids and metadata`;
   const options = { path: path + suffix, format, delimiter, compression, encryption };
   return {

@@ -6,11 +6,11 @@ import { looksSealed, SNIFF_BYTES } from "@mqb/formats";
 import type { ProbeContext, ProbeResult } from "@mqb/sdk";
 import { isTemplate, templateProbe } from "@mqb/sdk";
 import { nearestDirectory } from "@mqb/state";
-import { deletes, type FileConfig, modeOf, pathOf, writesParts } from "./config.ts";
+import { deletes, type FileConfig, folderModeOf, modeOf, pathOf } from "./config.ts";
 import { reasonOf } from "./errors.ts";
 import { readAt, statIfExists, withFile } from "./fs-calls.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
-import { listFiles } from "./source/file-list.ts";
+import { listSource } from "./source/file-list.ts";
 import { isStdin } from "./source/stream-input.ts";
 
 /** Less free space is reported as a full disk. */
@@ -47,12 +47,12 @@ export async function probeFile(config: FileConfig, context: ProbeContext): Prom
 /** Probes a directory or a pattern. Returns `undefined` for a single file. */
 async function probeListing(config: FileConfig, { baseDir }: ProbeContext): Promise<ProbeResult[] | undefined> {
   try {
-    const files = await listFiles(config, { baseDir, draining: true });
+    const files = await listSource(config, { baseDir, draining: true });
     if (!files) return undefined;
     if (files.length === 0) return [failedCheck("exists", `no files were found for ${config.path}`, "check the path")];
     const results = [passedCheck("exists", `${config.path} has ${files.length} file(s)`)];
-    for (const { path } of files) {
-      const result = await probePermission("readable", resolve(baseDir, path), constants.R_OK);
+    for (const { name } of files) {
+      const result = await probePermission("readable", resolve(baseDir, name), constants.R_OK);
       if (!result.ok) return [...results, result];
     }
     return [...results, passedCheck("readable", "all of them are readable")];
@@ -83,7 +83,7 @@ async function probeSource(config: FileConfig, path: string, stats: Stats | unde
 }
 
 async function probeSink(config: FileConfig, path: string, stats: Stats | undefined): Promise<ProbeResult[]> {
-  const parts = writesParts(config);
+  const parts = folderModeOf(config) !== undefined;
   if (stats && parts !== stats.isDirectory()) {
     const problem = parts ? "not a directory for part files" : "a directory, not a file";
     return [failedCheck("exists", `${config.path} is ${problem}`, parts ? "name a directory" : "name a file")];

@@ -1,22 +1,24 @@
-import { codecOfPath, type ExtensionOptions, formatExtension, isJsonLinesPath } from "@mqb/formats";
+import { csvOfUri, formatOfPath, hasVaryingExtension } from "@mqb/dataset";
+import { codecOfPath, type ExtensionOptions, isJsonLinesPath } from "@mqb/formats";
 import { type EndpointUri, errors, percentDecode, type SchemeDefinition } from "@mqb/sdk";
-import { formatOfPath, isDevice, LOSSLESS_CSV } from "./extensions.ts";
 
 /** `file:name`, `file:/abs/name`, `file:///abs/name`. The extension sets `compression`, and for a bare path also `format`. */
 export const fileScheme: SchemeDefinition = {
   endpoint: "file",
   config(uri, side) {
     const path = pathOf(uri);
-    const hasParam = (param: string): boolean => uri.params.some(([name]) => name === param);
+    const param = (wanted: string): string | undefined => uri.params.find(([key]) => key === wanted)?.[1];
+    const hasParam = (key: string): boolean => param(key) !== undefined;
     const infers = uri.bare === true && !hasParam("format");
     if (infers && side === "input" && !isDevice(path) && hasVaryingExtension(path)) return { path, infer_format: true };
-    const format: Partial<ExtensionOptions> = infers ? formatOfPath(path) : {};
-    const columnCodec = format.format === "parquet" && side === "output" ? "zstd" : undefined;
-    const compression = hasParam("compression") ? undefined : (codecOfPath(path) ?? columnCodec);
-    const isCsv =
-      uri.bare && (format.format === "csv" || uri.params.some(([name, value]) => name === "format" && value === "csv"));
-    const csv = isCsv ? { csv: { ...LOSSLESS_CSV[side], ...format.csv } } : {};
-    const lines = side === "output" && format.format === "raw" && isJsonLinesPath(path) && { single_line_json: true };
+    // A folder takes its format from the extension of its files, or from its own name.
+    const name = side === "output" && hasParam("extension") ? `file.${param("extension")}` : path.replace(/\/$/, "");
+    const format: Partial<ExtensionOptions> = infers ? impliedFormat(name) : {};
+    const isParquet = format.format === "parquet" || (path.endsWith("/") && param("format") === "parquet");
+    const columnCodec = isParquet && side === "output" ? "zstd" : undefined;
+    const compression = hasParam("compression") ? undefined : (codecOfPath(name) ?? columnCodec);
+    const csv = uri.bare ? csvOfUri(format, uri.params, side) : {};
+    const lines = side === "output" && format.format === "raw" && isJsonLinesPath(name) && { single_line_json: true };
     return { path, ...format, ...csv, ...lines, ...(compression === undefined ? {} : { compression }) };
   },
   uri(config) {
@@ -33,9 +35,14 @@ export const fileScheme: SchemeDefinition = {
   },
 };
 
-/** Whether `path` may be a directory, or is a pattern such as `in/*`, `*.csv*` or `*.{csv,json}`. */
-function hasVaryingExtension(path: string): boolean {
-  return path.endsWith("/") || /^$|[*?[\]{}]/.test(formatExtension(path));
+/** Whether `path` names a standard stream, a file descriptor or `/dev/null`. */
+function isDevice(path: string): boolean {
+  return /^\/dev\/(?:std(?:in|out|err)|null|fd\/\d+)$/.test(path);
+}
+
+/** Devices and pipes carry one payload per line. */
+function impliedFormat(path: string): ExtensionOptions {
+  return isDevice(path) ? { format: "raw" } : formatOfPath(path);
 }
 
 function pathOf(uri: EndpointUri): string {

@@ -1,37 +1,24 @@
+import { checkPartitions, rollingOptionsOf, writeModeOf } from "@mqb/dataset";
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
 import { type CheckContext, type Diagnostic, hasTokens, storeScheme } from "@mqb/sdk";
-import { type Config, configuredNaming } from "./config.ts";
+import type { Config } from "./config.ts";
 import { directoryOf, type Location, PROVIDERS, parseLocation } from "./location.ts";
 import type { problemCodes } from "./problem-codes.ts";
 
-/** Middlewares that remove or merge messages. Each gap in the positions would start another object. */
-const GAP_MIDDLEWARES = ["filter", "deduplication", "weak_join", "transform", "pack", "split", "handler"];
-/** Inputs whose positions identify a record. A file's do not: tomorrow's file may have the same path. */
-const LOG_INPUTS = ["kafka", "postgres_cdc", "mysql_cdc", "mongodb", "sqlx"];
-const INPUT_ONLY = ["checkpoint_store", "cursor_id", "max_object_bytes"] as const;
+const INPUT_ONLY = [
+  "checkpoint_store",
+  "cursor_id",
+  "max_object_bytes",
+  "infer_format",
+  "hive_partitioning",
+  "source_metadata",
+] as const;
 const OUTPUT_ONLY = ["idempotency", "date_partition", "extension", "fsync_interval_ms"] as const;
 const INVALID = "MQB_INVALID_CONFIG";
 const NO_EFFECT = "MQB_CONFIG_NO_EFFECT";
 
 type Code = keyof typeof problemCodes | typeof INVALID | typeof NO_EFFECT;
 type Report = (level: Diagnostic["level"], code: Code, field: keyof Config, message: string, hint?: string) => void;
-
-/** Whether the sink names objects after source positions. */
-export function namesByPosition(config: Config, context: CheckContext): boolean {
-  const naming = configuredNaming(config);
-  if (naming !== "auto") return naming === "source_position";
-  return context.upstream?.input.positions !== "none" && obstacle(config, context) === undefined;
-}
-
-/** Returns what makes `auto` fall back to `write_time`. */
-function obstacle(config: Config, { upstream, middlewares }: CheckContext): string | undefined {
-  if (!upstream) return "the sink is nested in another endpoint, such as a switch";
-  const name = [...upstream.middlewares, ...middlewares].find((one) => GAP_MIDDLEWARES.includes(one));
-  if (name !== undefined) return `the ${name} middleware can remove or merge messages`;
-  if (!LOG_INPUTS.includes(upstream.type))
-    return `other records of a ${upstream.type} input can have the same positions`;
-  return config.format === "csv" ? "the format is csv" : undefined;
-}
 
 export function check(config: Config, context: CheckContext): Diagnostic[] {
   const diagnostics: Diagnostic[] = [];
@@ -46,7 +33,7 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   const unused = (field: keyof Config, reason: string): void => {
     if (config[field] != null) report("warning", NO_EFFECT, field, `${field} has no effect ${reason}`);
   };
-  if (config.format !== "csv") unused("csv", "without format: csv");
+  if (config.format !== "csv" && !config.infer_format) unused("csv", "without format: csv");
   if (config.format !== "parquet") unused("schema", "without format: parquet");
   else if (context.side === "input") unused("schema", "on an input");
   if (config.format === "parquet" || config.format === "json_array")
@@ -54,13 +41,54 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (location.provider !== "s3") unused("region", "except on S3");
   if (location.provider === "local") unused("endpoint", "on a local directory");
   for (const field of context.side === "input" ? OUTPUT_ONLY : INPUT_ONLY) unused(field, `on an ${context.side}`);
-  if (context.side === "output") checkSink(config, context, report);
-  else {
+  if (context.side === "output") {
+    diagnostics.push(...checkPartitions(config));
+    checkSink(config, context, report);
+  } else {
+    for (const field of rollingOptionsOf(config)) unused(field, "on an input");
     if (config.checkpoint_store == null) unused("cursor_id", "without checkpoint_store: every run reads all objects");
     if (config.cursor_id == null) unused("checkpoint_store", "without cursor_id: every run reads all objects");
     checkSource(config, location, report);
+    checkDecoding(config, report);
+    if (context.requiredDelivery != null && context.requiredDelivery !== "at_most_once") {
+      const message = `required_delivery does not cover objects that are never found. ${omissions(config)}`;
+      report(
+        "warning",
+        "MQB_OBJECT_LATE",
+        "late_window_ms",
+        message,
+        "set it above the duration of the longest upload",
+      );
+    }
   }
   return diagnostics;
+}
+
+/** What the input can miss. */
+export function omissions({ late_window_ms: windowMs }: Config): string {
+  return `An object that appears more than ${windowMs} ms (late_window_ms) after its modification time, such as a longer multipart upload, is not read; nor is one that is deleted or replaced before its turn.`;
+}
+
+function checkDecoding(config: Config, report: Report): void {
+  const { format, infer_format: infers } = config;
+  if (config.on_oversize === "skip" && (infers || ["csv", "json_array", "parquet"].includes(format)))
+    report("error", INVALID, "on_oversize", "on_oversize: skip requires a format of delimited records, such as raw");
+  if (!infers) return;
+  const explicit = {
+    format: format !== "normal",
+    compression: config.compression !== "none",
+    encryption: config.encryption != null,
+    delimiter: config.delimiter != null,
+  };
+  for (const [field, isSet] of Object.entries(explicit))
+    if (isSet)
+      report(
+        "error",
+        INVALID,
+        field as keyof Config,
+        `${field} requires an explicit format`,
+        "set format, without infer_format",
+      );
 }
 
 function checkSource({ url, checkpoint_store: store }: Config, source: Location, report: Report): void {
@@ -80,26 +108,20 @@ function checkSink(config: Config, context: CheckContext, report: Report): void 
     const hint = `write name_by: ${config.idempotency ? "source_position" : "write_time"}`;
     report("warning", NO_EFFECT, "idempotency", "idempotency is replaced by name_by", hint);
   }
-  if (namesByPosition(config, context)) {
+  const { upstream, routeInput } = context;
+  const mode = writeModeOf(config, routeInput);
+  if (mode === "source_position") {
+    const hint = "use name_by: auto, or set a rolling option such as roll_interval_ms";
     if (config.format === "csv")
-      report("error", INVALID, "format", "format: csv is not supported with name_by: source_position");
+      report("error", INVALID, "format", "format: csv is not supported with name_by: source_position", hint);
     if (config.date_partition === true || config.date_partition_style !== "nested") {
       const message = "date_partition is ignored, because objects are named by source position";
-      report("note", NO_EFFECT, "date_partition", message, "set name_by: write_time");
+      report("note", NO_EFFECT, "date_partition", message, hint);
     }
-    return;
   }
-  const { upstream } = context;
-  const hasPositions = upstream?.input.positions === "replayable";
-  const reason = obstacle(config, context);
-  const mayHavePositions = hasPositions || !upstream || upstream.middlewares.includes("weak_join");
-  if (configuredNaming(config) === "auto" && reason !== undefined && mayHavePositions) {
-    const message = `name_by: auto selects write_time, because ${reason}; a replay writes records again`;
-    report("note", "MQB_OBJECT_WRITE_TIME", "name_by", message);
-  }
-  if (upstream && upstream.concurrency > 1) {
+  if (mode === "write_time" && upstream && upstream.concurrency > 1) {
     const message = `with concurrency ${upstream.concurrency}, objects can sort in another order than their records`;
-    const remedy = hasPositions && config.format !== "csv" ? "name_by: source_position" : "concurrency: 1";
-    report("warning", "MQB_OBJECT_ORDER", "name_by", message, `if the order matters, set ${remedy}`);
+    const hint = "if the order matters, set concurrency: 1, or a rolling option such as roll_interval_ms";
+    report("warning", "MQB_OBJECT_ORDER", "name_by", message, hint);
   }
 }

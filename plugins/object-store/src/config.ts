@@ -1,4 +1,4 @@
-import { parquetSchemaConfig } from "@mqb/dataset";
+import { extensionConfig, parquetSchemaConfig, readFields, rollingFields } from "@mqb/dataset";
 import { compressionConfig, csvConfig, delimiterConfig, encryptionConfig, formatConfig } from "@mqb/formats";
 import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
@@ -12,7 +12,7 @@ export const schema = z.strictObject({
     .min(1)
     .meta({
       description:
-        "The bucket and prefix (`s3://`, `gs://`, `az://`, `abfss://`) or a local directory. An input may also name one object. The prefix of an output may be a template.",
+        "The bucket and prefix (`s3://`, `gs://`, `az://`, `abfss://`) or a local directory. An input may also name one object or a glob pattern. The prefix of an output may be a template.",
       examples: ["s3://lake/orders", "file:///var/lib/orders"],
       "x-mqb-template": "required",
     }),
@@ -40,6 +40,14 @@ export const schema = z.strictObject({
     .meta({ ...input("The URL of the store for the position. It must be outside `url`."), "x-mqb-store": true }),
   cursor_id: z.string().min(1).nullish().meta(input("The name of the position in `checkpoint_store`.")),
   polling_interval_ms: field(milliseconds(1), 1000, input("The delay between listings when there is no new object.")),
+  late_window_ms: field(
+    integer(1000),
+    3_600_000,
+    input(
+      "An object is still found if it appears this long after its modification time, which on S3 is the start of its upload. The position grows by 16 bytes per object in this window.",
+    ),
+  ),
+  ...readFields,
   max_object_bytes: integer(1)
     .nullish()
     .meta(input("A larger object fails the route, as does one that decompresses to more than 20 times this size.")),
@@ -53,7 +61,7 @@ export const schema = z.strictObject({
     z.enum(["auto", "write_time", "source_position"]),
     "auto",
     output(
-      "`source_position` names objects after the positions of their records, so that a replay writes nothing twice. `write_time` uses a UUIDv7. `auto` selects `source_position` for Kafka, change data capture and SQL cursors.",
+      "`auto` writes rolling files for Parquet and for inputs with positions, and skips replayed records if it can store their positions. Without a rolling option, `source_position` writes one object per run of positions, named after it, and `write_time` one per batch.",
     ),
   ),
   idempotency: z
@@ -66,18 +74,19 @@ export const schema = z.strictObject({
   date_partition: z
     .boolean()
     .nullish()
-    .meta({ ...output("With `write_time`, puts objects under the UTC date."), default: true }),
+    .meta({
+      ...output(
+        "Puts objects under the UTC date of `partition_time` or of the write. Off by default with a partition option, and with `name_by: auto` for an input with positions.",
+      ),
+      default: true,
+    }),
   date_partition_style: field(
     z.enum(["nested", "hive"]),
     "nested",
     output("`nested` is `YYYY/MM/DD/`, and `hive` is `year=YYYY/month=MM/day=DD/`."),
   ),
-  extension: z
-    .string()
-    .regex(/^\.?[a-z0-9]+(?:\.[a-z0-9]+)*$/i, { error: "expected letters, digits and dots" })
-    .max(32)
-    .nullish()
-    .meta(output("The extension of objects. Default: derived from the format, compression and encryption.")),
+  ...rollingFields,
+  extension: extensionConfig,
   fsync: field(
     z.enum(["periodic", "batch", "off"]),
     "periodic",
@@ -91,9 +100,3 @@ export const schema = z.strictObject({
 /** The `object_store` options as a user writes them. */
 export type ObjectStoreConfig = z.input<typeof schema>;
 export type Config = z.output<typeof schema>;
-
-/** Resolves `name_by` and its predecessor `idempotency`. */
-export function configuredNaming({ name_by: nameBy, idempotency }: Config): Config["name_by"] {
-  if (nameBy !== "auto" || idempotency == null) return nameBy;
-  return idempotency ? "source_position" : "write_time";
-}

@@ -13,6 +13,7 @@ const HASH_DIGITS = 16;
 const HASH_BITS = BigInt(4 * HASH_DIGITS);
 const NUMBER = /^(-?\d{1,40})(?:\.(\d{1,30}))?$/;
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:Z|([+-]\d\d):?(\d\d)?)?)?$/;
+const ORDERED_KINDS: readonly unknown[] = ["integer", "decimal", "date", "timestamp"];
 const REMEDY = "use a unique integer or timestamp as cursor_column, or remove exactly_once and give the output a key";
 
 interface CursorTable {
@@ -85,6 +86,12 @@ export class CursorOffsets {
   private rankOf(values: readonly string[]): bigint {
     return this.columns.reduce((rank, column, i) => (rank << VALUE_BITS) + rankOfValue(values[i]!, column), 0n);
   }
+}
+
+/** Whether `CursorOffsets` can tell the rows apart, and orders them as the database does in any collation. */
+export function hasReliableOffsets({ info, cursor, hasTies }: CursorTable): boolean {
+  const isIdentified = Boolean(info.primaryKey?.length) || (!hasTies && isUnique(info, cursor));
+  return isIdentified && cursor.every((name) => ORDERED_KINDS.includes(findColumn(info.columns, name)?.neutral?.kind));
 }
 
 function rankOfValue(value: string, { neutral }: ColumnInfo): bigint {

@@ -18,7 +18,7 @@ import { driverFor, toDescription } from "../database.ts";
 import { errors, invalidConfig } from "../errors.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { parseTableName, type TableName } from "../table-name.ts";
-import { CursorOffsets } from "./cursor-offsets.ts";
+import { CursorOffsets, hasReliableOffsets } from "./cursor-offsets.ts";
 import { hasNulls, warnAboutCursor } from "./cursor-warnings.ts";
 import { Horizon, lagFences } from "./horizon.ts";
 import { isUnique, splitCursor } from "./keyset.ts";
@@ -60,9 +60,14 @@ async function openCursor(
   const start = position && untyped(position);
   const horizon = new Horizon({ pages, fences, start, draining, waitMs, clock, log, target });
   const warnings = context.session.ensure(WARNINGS, () => new Warnings(log, target));
-  const info = partition && context.positionLink?.isRequired && (await client.describe(table));
+  const info = partition && (await client.describe(table));
   const cursor = { cursor: pages.columns ?? [column], hasTies: tieBreakers !== undefined };
-  const offsets = info ? new CursorOffsets(partition, { ...cursor, info }, target) : undefined;
+  const hasOffsets = info && (context.positionLink?.isRequired || hasReliableOffsets({ ...cursor, info }));
+  const offsets = hasOffsets ? new CursorOffsets(partition, { ...cursor, info }, target) : undefined;
+  if (info && !offsets)
+    log.warn(
+      `the output cannot recognize replayed rows of ${target}, so delivery is at least once; use a numeric or timestamp cursor_column in a table with a primary key`,
+    );
   const isProvisional = (): boolean => horizon.isProvisional;
   const options = { pages, column, table: table.written, target, addPositions, warnings, offsets, isProvisional };
   let reader = new PageReader({ ...options, horizon: fences && horizon });

@@ -1,17 +1,19 @@
 import { describeError, isTemplate, type OpenContext, type Publisher, pathProblem, TemplatedPublisher } from "@mqb/sdk";
-import { type FileConfig, pathOf, writesParts } from "../config.ts";
+import { type FileConfig, folderModeOf, pathOf } from "../config.ts";
 import { isDirectoryError } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";
 import { outputPaths } from "../paths.ts";
 import { openParquetPublisher } from "../parquet/sink.ts";
 import { openAppendPublisher } from "./append-publisher.ts";
+import { openFolder } from "./folder.ts";
 import { openJsonArrayPublisher } from "./json-array.ts";
-import { openPartPublisher } from "./part-publisher.ts";
 import { isStdout, openStreamPublisher } from "./stream-publisher.ts";
 
 const MAX_CACHED_PATHS = 10_000;
 
 export async function openSink(config: FileConfig, context: OpenContext): Promise<Publisher> {
+  const mode = folderModeOf(config);
+  if (mode) return await openFolder(config, mode, context);
   const { path: template } = config;
   if (isTemplate(template)) {
     const open = (path: string, pathContext: OpenContext) => openPublisher({ ...config, path }, pathContext);
@@ -27,7 +29,6 @@ async function openPublisher(config: FileConfig, context: OpenContext): Promise<
   const path = pathOf(config, context);
   if (!isStdout(path)) context.assertWritable?.(path);
   if (config.format === "parquet") return openParquetPublisher(config, context);
-  if (writesParts(config)) return openPartPublisher(config, path, context);
   const stats = isStdout(path) ? undefined : await statIfExists(path).catch(() => undefined);
   if (stats?.isDirectory()) throw isDirectoryError(config.path);
   const isStream = isStdout(path) || (stats !== undefined && !stats.isFile());

@@ -1,6 +1,6 @@
 import type { Readable } from "node:stream";
-import type { BlobServiceClient } from "@azure/storage-blob";
-import { type Bucket, type BucketOptions, ignoring, statusOf } from "@mqb/dataset";
+import type { BlobServiceClient, ContainerClient } from "@azure/storage-blob";
+import { type Staging, type Bucket, type BucketOptions, ignoring, statusOf } from "@mqb/dataset";
 import { errors } from "@mqb/sdk";
 import { loadPeer } from "../errors.ts";
 import type { Location } from "../location.ts";
@@ -42,6 +42,33 @@ export async function openAzure(location: Location, options: BucketOptions, sign
       }
     },
     delete: async (key) => void (await container.getBlobClient(key).deleteIfExists()),
+    staging: () => azureStaging(container),
+  };
+}
+
+/** A token is the number of uncommitted blocks. Azure deletes abandoned ones after a week. */
+function azureStaging(container: ContainerClient): Staging {
+  const blockId = (index: number): string => btoa(String(index).padStart(6, "0"));
+  return {
+    async stage(key, content, abortSignal) {
+      const blob = container.getBlockBlobClient(key);
+      let count = 0;
+      for await (const part of content.parts())
+        await blob.stageBlock(blockId(count++), part, part.length, { abortSignal });
+      return String(count);
+    },
+    async publish(key, token, abortSignal) {
+      const blocks = Array.from({ length: Number(token) }, (_, index) => blockId(index));
+      try {
+        await container.getBlockBlobClient(key).commitBlockList(blocks, { abortSignal });
+        return true;
+      } catch (error) {
+        if ((error as { code?: string }).code === "InvalidBlockList") return false;
+        throw error;
+      }
+    },
+    discard: async () => {},
+    sweep: async () => {},
   };
 }
 

@@ -1,7 +1,20 @@
-import type { File, GetFilesOptions } from "@google-cloud/storage";
-import { type Bucket, type BucketOptions, ignoring, type ObjectInfo } from "@mqb/dataset";
+import { randomUUID } from "node:crypto";
+import { pipeline } from "node:stream/promises";
+import type { File, Bucket as GcsBucket, GetFilesOptions } from "@google-cloud/storage";
+import {
+  ABANDONED_MS,
+  type Content,
+  STATE_FOLDER,
+  type Staging,
+  type Bucket,
+  type BucketOptions,
+  ignoring,
+  type ObjectInfo,
+} from "@mqb/dataset";
 import { loadPeer } from "../errors.ts";
 import type { Location } from "../location.ts";
+
+const MAX_SIMPLE_UPLOAD_BYTES = 8 * 1024 * 1024;
 
 /** Connects with Application Default Credentials, or with the service account variables of mq-bridge. */
 export async function openGcs(location: Location, { endpoint }: BucketOptions): Promise<Bucket> {
@@ -40,6 +53,41 @@ export async function openGcs(location: Location, { endpoint }: BucketOptions): 
       return await saving.then(() => infoOf(file).version, ignoring(412));
     },
     delete: async (key) => void (await bucket.file(key).delete({ ignoreNotFound: true })),
+    staging: (root) => gcsStaging(bucket, `${root}${STATE_FOLDER}staged/`),
+  };
+}
+
+/** A token is the name of an object in `folder`, which the server copies. */
+function gcsStaging(bucket: GcsBucket, folder: string): Staging {
+  const put = async (key: string, content: Content, signal: AbortSignal): Promise<void> => {
+    const resumable = content.size > MAX_SIMPLE_UPLOAD_BYTES;
+    const upload = bucket.file(key).createWriteStream({ resumable, validation: "md5" });
+    // The stream keeps a part longer than it is valid.
+    const copies = async function* (): AsyncGenerator<Buffer> {
+      for await (const part of content.parts()) yield Buffer.from(part);
+    };
+    await pipeline(copies, upload, { signal });
+  };
+  const staged = (token: string): File => bucket.file(folder + encodeURIComponent(token));
+  const remove = async (file: File): Promise<void> => void (await file.delete({ ignoreNotFound: true }));
+  return {
+    put,
+    async stage(_key, content, signal) {
+      const token = randomUUID();
+      await put(folder + token, content, signal);
+      return token;
+    },
+    async publish(key, token) {
+      const copying = staged(token).copy(bucket.file(key), { preconditionOpts: { ifGenerationMatch: 0 } });
+      if (!(await copying.then(() => true, ignoring(404, 412)))) return false;
+      await remove(staged(token));
+      return true;
+    },
+    discard: (_key, token) => remove(staged(token)),
+    async sweep(now) {
+      const [files] = await bucket.getFiles({ prefix: folder });
+      for (const file of files) if (infoOf(file).modifiedMs < now - ABANDONED_MS) await remove(file);
+    },
   };
 }
 

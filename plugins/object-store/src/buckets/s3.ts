@@ -2,6 +2,7 @@ import type { Readable } from "node:stream";
 import { type Bucket, type BucketOptions, IDLE_TIMEOUT_MS, ignoring, statusOf } from "@mqb/dataset";
 import { errors } from "@mqb/sdk";
 import type { Location } from "../location.ts";
+import { s3Staging } from "./s3-staging.ts";
 
 const DEFAULT_REGION = "us-east-1";
 
@@ -59,10 +60,11 @@ export async function openS3(
     async write(Key, Body, ifVersion, signal) {
       const condition = ifVersion === null ? { IfNoneMatch: "*" } : { IfMatch: ifVersion };
       const writing = client.putObject({ Bucket, Key, Body, ...condition }, abortable(signal));
-      const result = await writing.catch(ifVersion ? ignoring(412, 404) : ignoring(412));
+      const result = await writing.catch(ifVersion ? ignoring(412, 409, 404) : ignoring(412));
       return result && (result.ETag ?? "");
     },
     delete: async (Key) => void (await client.deleteObject({ Bucket, Key })),
+    staging: (root) => s3Staging(client, Bucket, root),
     close: () => client.destroy(),
   };
 }

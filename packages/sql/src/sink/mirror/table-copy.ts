@@ -15,7 +15,7 @@ import type { TableLoad } from "../load/contract.ts";
 import { beginLoad } from "../load/table-load.ts";
 import { isMirror } from "../mode.ts";
 import type { TableSetup } from "../open-table.ts";
-import { Coverage } from "../position/coverage.ts";
+import { Coverage } from "@mqb/sdk/unstable";
 import { writeUncovered } from "../position/positioned-write.ts";
 import { TableSchema } from "../schema/table-schema.ts";
 import { type CopyPlan, type CopyRequest, isSame, OVERWRITE_HINT, planCopy, refusal } from "./copy-plan.ts";

@@ -17,7 +17,7 @@ import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors, invalidConfig } from "../../errors.ts";
 import { parseTableName, type TableName } from "../../table-name.ts";
 import { changeModeOf, isTemplated, storedPositionsOf } from "../mode.ts";
-import { Coverage } from "./coverage.ts";
+import { Coverage } from "@mqb/sdk/unstable";
 import { PositionTable } from "./position-table.ts";
 import { writeUncovered, type WriteSetup } from "./positioned-write.ts";
 import { POSITIONS_TABLE } from "./row-locks.ts";

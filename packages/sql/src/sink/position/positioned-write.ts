@@ -9,7 +9,7 @@ import {
   type SourcePartition,
   type SourcePosition,
 } from "@mqb/sdk";
-import type { Coverage } from "./coverage.ts";
+import type { Coverage } from "@mqb/sdk/unstable";
 
 export interface WriteSetup {
   readonly target: string;

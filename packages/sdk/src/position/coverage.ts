@@ -1,4 +1,4 @@
-import type { SourcePartition, SourcePosition, StoredOffsets } from "@mqb/sdk";
+import type { SourcePartition, SourcePosition, StoredOffsets } from "@mqb/core/plugin";
 import { OffsetSet } from "./offset-set.ts";
 
 /** The stored form of a `Coverage`. */
@@ -76,6 +76,27 @@ export class Coverage {
     if (part) written.add(partKey(offset, part.index), partKey(offset, part.index + 1));
     else written.add(previous === undefined ? offset : previous + 1n, offset + 1n);
     if (sequence !== undefined) this.last.set(sequence, offset);
+  }
+
+  /** Whether this covers any message that `other` has as written. */
+  overlaps(other: Coverage): boolean {
+    for (const [split, offsets] of other.written) {
+      const bits = split === WHOLE ? 0n : PART_BITS;
+      const written = this.written.get(split);
+      for (const { from, to } of offsets.ranges())
+        if (written?.intersects(from, to) || this.settled.intersects(from >> bits, ((to - 1n) >> bits) + 1n))
+          return true;
+    }
+    return false;
+  }
+
+  /** Adds the messages that `other` has as written. Neither may use sequences. */
+  merge(other: Coverage): void {
+    for (const [split, offsets] of other.written) {
+      const written = this.written.get(split) ?? new OffsetSet();
+      this.written.set(split, written);
+      for (const { from, to } of offsets.ranges()) written.add(from, to);
+    }
   }
 
   /** Takes over the acked prefix of the source. */

@@ -1,8 +1,8 @@
-import type { OffsetRange, SourcePosition } from "@mqb/sdk";
+import type { OffsetRange, SourcePosition } from "@mqb/core/plugin";
 import { integer, randomFrom } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { Coverage } from "../src/sink/position/coverage.ts";
-import { OffsetSet } from "../src/sink/position/offset-set.ts";
+import { Coverage } from "../src/position/coverage.ts";
+import { OffsetSet } from "../src/position/offset-set.ts";
 
 it("keeps the same offsets as a Set", () => {
   const random = randomFrom(1);

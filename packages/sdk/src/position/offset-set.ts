@@ -1,4 +1,4 @@
-import type { OffsetRange } from "@mqb/sdk";
+import type { OffsetRange } from "@mqb/core/plugin";
 
 /** A set of integers as sorted ranges. `bounds` alternates between the start of a range and its exclusive end. */
 export class OffsetSet {
@@ -16,6 +16,16 @@ export class OffsetSet {
   get span(): OffsetRange | undefined {
     const { bounds } = this;
     return bounds.length === 0 ? undefined : { from: bounds[0]!, to: bounds.at(-1)! };
+  }
+
+  *ranges(): Generator<OffsetRange> {
+    const { bounds } = this;
+    for (let i = 0; i < bounds.length; i += 2) yield { from: bounds[i]!, to: bounds[i + 1]! };
+  }
+
+  /** Whether the set has any offset of a non-empty range. */
+  intersects(from: bigint, to: bigint): boolean {
+    return this.has(from) || this.countUpTo(to - 1n) > this.countUpTo(from);
   }
 
   has(offset: bigint): boolean {

@@ -1,0 +1,78 @@
+import { Destination, describeError, errors, literalsOf, type MessageBatch, type OpenContext } from "@mqb/sdk";
+import { compileLevels, type Level, type PartitionOptions } from "./partition-levels.ts";
+
+/** Leaves room for the name within the 1,024 bytes of a key. */
+const MAX_FOLDER_BYTES = 640;
+const MAX_SEGMENT_BYTES = 255;
+
+type FolderContext = Pick<OpenContext, "clock" | "assertWritable"> & { readonly target: string };
+
+/** Chooses the folder of each message: the output's prefix, which may be a template, and the partitions below it. */
+export class Folders {
+  /** The start of all keys: empty, or ending with a slash. */
+  readonly root: string;
+  /** The top-level fields whose values are in the names of the folders. */
+  readonly fields: readonly string[];
+  private readonly destination: Destination;
+  private readonly levels: readonly Level[];
+  private readonly context: FolderContext;
+
+  /**
+   * @param prefix Without a slash at either end.
+   * @param hasDates See `compileLevels`.
+   * @param context Has `assertWritable` only if the keys are local paths.
+   */
+  constructor(prefix: string, options: PartitionOptions, hasDates: boolean, context: FolderContext) {
+    const literals = literalsOf(prefix).join("\0").split("/");
+    this.destination = new Destination(prefix, context, (name) => prefixProblem(name, literals));
+    this.levels = compileLevels(options, hasDates, context);
+    this.fields = this.levels.flatMap(({ field }) => field ?? []);
+    this.context = context;
+    const { constant } = this.destination;
+    if (constant === undefined) this.root = prefix.slice(0, prefix.lastIndexOf("/", prefix.indexOf("${")) + 1);
+    else this.root = constant && `${constant}/`;
+  }
+
+  /** Returns a function from an index to the start of the message's key. It throws `REJECTED` if a value is unusable. */
+  forBatch(batch: MessageBatch): (index: number) => string {
+    const { destination, root } = this;
+    const levels = this.levels.map((level) => level.forBatch(batch));
+    const checked = new Set([root]);
+    return (index) => {
+      let folder = destination.constant === undefined ? `${destination.resolve(batch, index)}/` : root;
+      for (const level of levels) folder += level(index);
+      if (!checked.has(folder)) checked.add(this.check(folder));
+      return folder;
+    };
+  }
+
+  /** A protected path fails only the message that names it. */
+  private check(folder: string): string {
+    const { target, assertWritable } = this.context;
+    if (Buffer.byteLength(folder) > MAX_FOLDER_BYTES)
+      throw errors.REJECTED({ target, reason: `the path of its folder has more than ${MAX_FOLDER_BYTES} bytes` });
+    try {
+      assertWritable?.(process.platform === "win32" ? folder : `/${folder}`);
+    } catch (error) {
+      throw errors.REJECTED({ target, reason: describeError(error) });
+    }
+    return folder;
+  }
+}
+
+/**
+ * A value from a message must stay within its path segment, and must not hide it from readers.
+ * @param literals The segments of the template, with a NUL for each token.
+ */
+function prefixProblem(prefix: string, literals: readonly string[]): string | undefined {
+  if (!literals.some(Boolean)) return undefined;
+  const segments = prefix.split("/");
+  if (segments.length !== literals.length) return "a value contains a slash";
+  if (segments.some((segment) => /^\.{0,2}$/.test(segment))) return 'a path segment is empty, "." or ".."';
+  if (segments.some((segment, index) => literals[index]!.startsWith("\0") && /^[._]/.test(segment)))
+    return "readers would skip a folder that starts with a dot or an underscore; use partition_by, which escapes values";
+  if (/[\\\p{Cc}]/u.test(prefix)) return "it contains a backslash or a control character";
+  const isTooLong =
+    Buffer.byteLength(prefix) > MAX_FOLDER_BYTES || segments.some((one) => Buffer.byteLength(one) > MAX_SEGMENT_BYTES);
+  return isTooLong ? "it is too long" : undefined;
+}

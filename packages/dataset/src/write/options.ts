@@ -1,0 +1,152 @@
+import type { EncryptionSettings } from "@mqb/formats";
+import {
+  type CheckContext,
+  type Diagnostic,
+  diagnosticOf,
+  type InputCapabilities,
+  integer,
+  milliseconds,
+  type OutputCapabilities,
+  systemClock,
+} from "@mqb/sdk";
+import * as z from "zod";
+import { compileLevels, type PartitionOptions } from "./partition-levels.ts";
+import type { ParquetOptions } from "./parquet-format.ts";
+import type { RecordOptions } from "./record-format.ts";
+
+const output = (description: string, more?: object) => ({ description, "x-mqb-side": "output" as const, ...more });
+
+export const DEFAULT_ROLL_BYTES = 128 * 1024 ** 2;
+export const DEFAULT_ROLL_INTERVAL_MS = 30_000;
+export const DEFAULT_MAX_OPEN_FILES = 512;
+
+/** The options of an output that writes rolling files. Setting any of them selects rolling. */
+export const rollingFields = {
+  roll_bytes: integer(1, 64 * 1024 ** 3)
+    .nullish()
+    .meta(
+      output("Rolling files: the open files are completed when one has this size.", { default: DEFAULT_ROLL_BYTES }),
+    ),
+  roll_interval_ms: milliseconds(1)
+    .nullish()
+    .meta(
+      output(
+        "Rolling files: the open files are completed when the first has this age, and their messages are then acknowledged. A drain of a bounded input has no age limit by default.",
+        { default: DEFAULT_ROLL_INTERVAL_MS },
+      ),
+    ),
+  max_open_files: integer(1, 10_000)
+    .nullish()
+    .meta(
+      output("Rolling files: the open files are completed before they would exceed this number.", {
+        default: DEFAULT_MAX_OPEN_FILES,
+      }),
+    ),
+  partition_by: z
+    .union([z.string().min(1), z.array(z.string().min(1)).min(1)])
+    .nullish()
+    .meta(
+      output(
+        "Hive folders (`NAME=value/`), as a list or separated by commas. Each is a payload field, `NAME=path.to.field` or `NAME=TEMPLATE`.",
+        { examples: ["country,city"], "x-mqb-template": true },
+      ),
+    ),
+  partition_time: z
+    .string()
+    .min(1)
+    .nullish()
+    .meta(
+      output(
+        "A payload field or a template with the record's time, as ISO 8601 or a Unix time. Its UTC date becomes the folder `dt=YYYY-MM-DD/`.",
+        { examples: ["created_at", "${metadata:mqb.kafka.timestamp}"], "x-mqb-template": true },
+      ),
+    ),
+  partition_granularity: z
+    .enum(["day", "hour"])
+    .nullish()
+    .meta(output("`hour` adds a folder for the hour below the date.", { default: "day" })),
+};
+
+export const extensionConfig = z
+  .string()
+  .regex(/^\.?[a-z0-9]+(?:\.[a-z0-9]+)*$/i, { error: "expected letters, digits and dots" })
+  .max(32)
+  .nullish()
+  .meta(
+    output("The extension of the files in a folder. Default: derived from the format, compression and encryption."),
+  );
+
+const ROLLING_FIELDS = Object.keys(rollingFields) as readonly (keyof typeof rollingFields)[];
+
+/** What the `file` and `object_store` outputs have in common. */
+export interface WriteOptions
+  extends z.output<z.ZodObject<typeof rollingFields>>,
+    Pick<PartitionOptions, "date_partition" | "date_partition_style">,
+    RecordOptions,
+    Pick<ParquetOptions, "schema"> {
+  readonly name_by: "auto" | "write_time" | "source_position";
+  readonly idempotency?: boolean | null | undefined;
+  readonly compression: "none" | "gzip" | "lz4" | "zstd";
+  readonly encryption?: EncryptionSettings | null | undefined;
+  readonly extension?: string | null | undefined;
+}
+
+/** `write_time` is one file per batch, and `source_position` one per run of consecutive positions. */
+export type WriteMode = "rolling" | "write_time" | "source_position";
+
+/** Resolves `name_by` and its predecessor `idempotency`. */
+export function configuredNaming({ name_by: nameBy, idempotency }: WriteOptions): WriteOptions["name_by"] {
+  if (nameBy !== "auto" || idempotency == null) return nameBy;
+  return idempotency ? "source_position" : "write_time";
+}
+
+/** The rolling options that are set. */
+export function rollingOptionsOf(options: WriteOptions): (keyof typeof rollingFields)[] {
+  return ROLLING_FIELDS.filter((name) => options[name] != null);
+}
+
+export function hasPositions(input: InputCapabilities | undefined): boolean {
+  return input !== undefined && (input.positions !== "none" || input.tracksPositions === true);
+}
+
+export function writeModeOf(options: WriteOptions, input: InputCapabilities | undefined): WriteMode {
+  if (rollingOptionsOf(options).length > 0) return "rolling";
+  const naming = configuredNaming(options);
+  if (naming !== "auto") return naming;
+  return options.format === "parquet" || hasPositions(input) ? "rolling" : "write_time";
+}
+
+/** The capabilities of an output that uses `openWriter`. */
+export function writeCapabilities(
+  mode: WriteMode,
+  options: WriteOptions,
+  { routeInput: input, requiredDelivery }: Pick<CheckContext, "routeInput" | "requiredDelivery">,
+): Partial<OutputCapabilities> {
+  const byPosition = { key: ["position" as const] };
+  if (mode === "write_time") return { confirms: true, ordered: false };
+  if (mode === "source_position")
+    return { confirms: true, ordered: false, idempotent: byPosition, requiresPositions: "name_by: source_position" };
+  const rolling = { confirms: true, ordered: true, defersAcks: true };
+  const naming = configuredNaming(options);
+  if (naming === "write_time") return rolling;
+  if (naming === "auto" && !input?.tracksPositions) {
+    const remedy = "give the input a group_id or cursor_id, or set name_by: source_position without rolling options";
+    const hazard = { reason: "has no stored positions for this input, so a replay writes records again", remedy };
+    return { ...rolling, ...(input?.positions === "replayable" && { hazard }) };
+  }
+  const guaranteeSetting = requiredDelivery === "effectively_once" ? "required_delivery" : undefined;
+  const requiredBy = naming === "source_position" ? "name_by: source_position with rolling files" : guaranteeSetting;
+  const storesPositions = requiredBy === undefined ? {} : { requiredBy };
+  if (input?.positions !== "transient") return { ...rolling, storesPositions, idempotent: byPosition };
+  return { ...rolling, storesPositions, hazard: { reason: "writes the rows of a repeated snapshot again" } };
+}
+
+/** Validates the partition options of an output. */
+export function checkPartitions(options: WriteOptions): Diagnostic[] {
+  try {
+    compileLevels(options, false, { clock: systemClock, target: "the output" });
+    return [];
+  } catch (error) {
+    return [diagnosticOf([options.partition_by == null ? "partition_time" : "partition_by"], error)];
+  }
+}

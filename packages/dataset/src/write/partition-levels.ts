@@ -1,0 +1,160 @@
+import { type Clock, errors, type MessageBatch, readTimestamp, Template } from "@mqb/sdk";
+
+export interface PartitionOptions {
+  readonly partition_by?: string | readonly string[] | null | undefined;
+  readonly partition_time?: string | null | undefined;
+  readonly partition_granularity?: "day" | "hour" | null | undefined;
+  readonly date_partition?: boolean | null | undefined;
+  readonly date_partition_style?: "nested" | "hive" | undefined;
+}
+
+/** One or more nested partition folders. */
+export interface Level {
+  /** The top-level field that the folder stores in place of a column. */
+  readonly field?: string | undefined;
+  /**
+   * Returns a function from a message of the batch to its folders, with a trailing slash. That function throws `REJECTED` if
+   * no folder can hold the value.
+   */
+  forBatch(batch: MessageBatch): (index: number) => string;
+}
+
+interface LevelContext {
+  readonly clock: Clock;
+  readonly target: string;
+}
+
+const NULL_FOLDER = "__HIVE_DEFAULT_PARTITION__";
+const MAX_NAME_BYTES = 255;
+const HOUR_MS = 3_600_000;
+/** Readers skip folders that start with an underscore or a dot, and do not unescape the name. */
+const COLUMN_NAME = /^[\p{L}\p{N}][\p{L}\p{N}_ .-]*$/u;
+/** Its first 13 characters determine the hour. */
+const UTC_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:[0-5]\d:[0-5]\d(?:\.\d+)?(?:Z|\+00(?::00)?)?$/;
+const UNIX_TIME = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
+/** As seconds, this is the year 5138, and as milliseconds 1973. */
+const MAX_UNIX_SECONDS = 1e11;
+
+/**
+ * Returns the levels of `partition_by`, followed by that of the time.
+ * @param hasDates Whether there are folders for the write time if no option decides it.
+ * @throws A `config` error if a name or a template is invalid.
+ */
+export function compileLevels(options: PartitionOptions, hasDates: boolean, context: LevelContext): Level[] {
+  const { partition_by: by, partition_time: time, partition_granularity: granularity } = options;
+  const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target: context.target, reason }, { hint });
+  const entries = (typeof by === "string" ? by.split(",") : (by ?? [])).map((entry) => entry.trim());
+  const isHive = options.date_partition_style === "hive";
+  const isDated = time != null || granularity != null || (options.date_partition ?? (isHive || (hasDates && !by)));
+  const layout = isDated ? timeLayout(options) : [];
+  const names = new Set(layout.map((part) => part.slice(0, -1)));
+  const levels = entries.map((entry) => {
+    const [, name = entry, source = entry] = /^([^=$]*)=(.+)$/s.exec(entry) ?? [];
+    if (!COLUMN_NAME.test(name))
+      throw invalid(
+        `"${name}" cannot name a partition folder`,
+        `choose a name that starts with a letter, as in partition_by: "name=${source}"`,
+      );
+    if (names.has(name.toLowerCase()))
+      throw invalid(`two partition folders are named ${name}`, `rename one, as in partition_by: "other=${source}"`);
+    names.add(name.toLowerCase());
+    return fieldLevel(name, source, context);
+  });
+  return isDated ? [...levels, timeLevel(time ?? undefined, layout, context)] : levels;
+}
+
+function compileSource(source: string, { clock }: LevelContext): Template {
+  const text = source.includes("${") ? source : `\${payload:${source}}`;
+  return new Template(text, { clock, env: process.env, counter: { next: 0 } });
+}
+
+function fieldLevel(name: string, source: string, context: LevelContext): Level {
+  const template = compileSource(source, context);
+  const folderOf = (value: string | undefined): string => {
+    if (value === undefined) return `${name}=${NULL_FOLDER}/`;
+    const reject = (problem: string) =>
+      errors.REJECTED({ target: context.target, reason: `the partition field ${source} ${problem}` });
+    if (value === NULL_FOLDER) throw reject(`is ${NULL_FOLDER}, which readers take for null`);
+    if (/\p{Surrogate}/u.test(value)) throw reject("is not valid Unicode");
+    // DuckDB takes the folder value NULL for null, and expands an asterisk in a path.
+    const escaped = encodeURIComponent(value).replace(/^n(?=ull$)|[!'()*]|\.$/gi, escapeCharacter);
+    const folder = `${name}=${escaped}`;
+    if (Buffer.byteLength(folder) > MAX_NAME_BYTES) throw reject(`needs a folder name of over ${MAX_NAME_BYTES} bytes`);
+    return `${folder}/`;
+  };
+  return {
+    field: name === source && !name.includes(".") ? name : undefined,
+    forBatch(batch) {
+      const folders = new Map<string | undefined, string>();
+      return (index) => {
+        const value = template.resolve(batch, index);
+        let folder = folders.get(value);
+        if (folder === undefined) folders.set(value, (folder = folderOf(value)));
+        return folder;
+      };
+    },
+  };
+}
+
+function escapeCharacter(character: string): string {
+  return `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
+}
+
+/** The text before the value of each folder: of the date or of the year, month and day, and then of the hour. */
+function timeLayout(options: PartitionOptions): readonly string[] {
+  const isHourly = options.partition_granularity === "hour";
+  if (options.date_partition_style === "hive") return ["year=", "month=", "day=", "hour="].slice(0, isHourly ? 4 : 3);
+  const isNested = options.date_partition ?? (options.partition_time == null && options.partition_by == null);
+  return isNested ? ["", "", "", ""].slice(0, isHourly ? 4 : 3) : ["dt=", "hr="].slice(0, isHourly ? 2 : 1);
+}
+
+function timeLevel(source: string | undefined, layout: readonly string[], context: LevelContext): Level {
+  const folderOf = (ms: number | undefined): string => {
+    const [date, hour] = ms === undefined ? [] : new Date(ms).toISOString().slice(0, 13).split("T");
+    const values = date === undefined ? [] : [...(layout.length > 2 ? date.split("-") : [date]), hour];
+    // A plain folder must not start with an underscore.
+    return layout.map((start, i) => `${start}${values[i] ?? (start ? NULL_FOLDER : "unknown")}/`).join("");
+  };
+  if (source === undefined)
+    return {
+      forBatch() {
+        const folder = folderOf(context.clock.now());
+        return () => folder;
+      },
+    };
+  const template = compileSource(source, context);
+  const checkedTime = (text: string): number => {
+    const ms = parseTime(text);
+    const year = new Date(ms).getUTCFullYear();
+    if (year >= 1 && year <= 9999) return ms;
+    const reason = `the partition_time ${source} is not an ISO 8601 time or a Unix time of the years 1 to 9999`;
+    throw errors.REJECTED({ target: context.target, reason });
+  };
+  return {
+    forBatch(batch) {
+      const folders = new Map<string | number | undefined, string>();
+      return (index) => {
+        const text = template.resolve(batch, index);
+        const hour = text && (UTC_TIME.test(text) ? text.slice(0, 13) : Math.floor(checkedTime(text) / HOUR_MS));
+        let folder = folders.get(hour);
+        if (folder === undefined) folders.set(hour, (folder = folderOf(text ? checkedTime(text) : undefined)));
+        return folder;
+      };
+    },
+  };
+}
+
+/** Returns milliseconds since 1970, or NaN. The size of a number tells seconds from milli-, micro- and nanoseconds. */
+function parseTime(text: string): number {
+  if (UNIX_TIME.test(text)) {
+    let ms = Number(text) * 1000;
+    for (let unit = 0; unit < 3 && Math.abs(ms) >= MAX_UNIX_SECONDS * 1000; unit++) ms /= 1000;
+    return Math.floor(ms);
+  }
+  try {
+    const time = /^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00` : text.replace(/(?<=:\d\d)\.\d+/, "");
+    return Number(readTimestamp(time, 3));
+  } catch {
+    return Number.NaN;
+  }
+}

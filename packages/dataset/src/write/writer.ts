@@ -1,0 +1,162 @@
+import { tmpdir } from "node:os";
+import { isJsonLinesPath, nameHash, openEncryption, openPacker, type Packing, partExtension } from "@mqb/formats";
+import {
+  ACCEPTED,
+  DEDUPLICATED,
+  describeError,
+  errors,
+  type MqbError,
+  type OpenContext,
+  type Outcome,
+  once,
+  orAborted,
+  type Publisher,
+} from "@mqb/sdk";
+import { type Bucket, STATE_FOLDER } from "../bucket.ts";
+import { Losses } from "../losses.ts";
+import { BatchFiles } from "./batch-files.ts";
+import { withChangeColumns } from "./change-columns.ts";
+import { DataFile } from "./data-file.ts";
+import type { FileFormat } from "./file-format.ts";
+import { Folders } from "./folders.ts";
+import { configuredNaming, type WriteMode, type WriteOptions } from "./options.ts";
+import type { FileSet, Output } from "./output.ts";
+import { openParquetFormat } from "./parquet-format.ts";
+import { PartFiles } from "./part-files.ts";
+import { type OpenFormat, Planner } from "./planner.ts";
+import { openRecordFormat } from "./record-format.ts";
+import { RollingFiles } from "./rolling-files.ts";
+import { SharedFormat } from "./shared-format.ts";
+
+/** The argument of {@link openWriter}. */
+export interface WriterSetup {
+  readonly bucket: Bucket;
+  /** The key of the folder, without a slash at either end. It may be a template. */
+  readonly prefix: string;
+  /** The keys are paths of the local file system. */
+  readonly isLocal: boolean;
+  readonly target: string;
+  readonly mode: WriteMode;
+  readonly options: WriteOptions;
+  /** Files go into folders of the write time unless an option decides otherwise. */
+  readonly hasDates?: boolean;
+  /** With `source_position`: another message at the same position of a batch fails, instead of being named by time. */
+  readonly failsRepeats?: boolean;
+  /** Converts an error of the bucket or of the local disk, and returns an `MqbError` unchanged. */
+  classify(error: unknown): MqbError;
+}
+
+/**
+ * Opens an output that writes immutable files into a folder. Its endpoint must declare `writeCapabilities`.
+ * @throws A `config` error if an option is invalid, or a `connection` error if the state of the folder cannot be loaded.
+ */
+export async function openWriter(setup: WriterSetup, context: OpenContext): Promise<Publisher> {
+  const { bucket, prefix, isLocal, target, mode, options, hasDates = false } = setup;
+  const closing = new AbortController();
+  const losses = new Losses(target, context);
+  const packing: Packing = {
+    compression: options.format === "parquet" || options.compression === "none" ? undefined : options.compression,
+    cipher: openEncryption(options.encryption, context),
+  };
+  const packer = await openPacker(packing);
+  const folderContext = { clock: context.clock, target, assertWritable: isLocal ? context.assertWritable : undefined };
+  const folders = new Folders(
+    prefix,
+    mode === "source_position" ? { date_partition: false } : options,
+    hasDates,
+    folderContext,
+  );
+  const { root } = folders;
+  // The temporary directory may be small or in memory.
+  const spoolDirectory = isLocal ? `${process.platform === "win32" ? "" : "/"}${root}${STATE_FOLDER}` : tmpdir();
+  const isLines = mode === "rolling" && options.format === "raw" && options.single_line_json === true;
+  const output: Output = {
+    bucket,
+    prefix,
+    root,
+    target,
+    context,
+    extension: options.extension?.replace(/^\./, "") ?? partExtension(isLines ? "json" : options.format, packing),
+    closing: closing.signal,
+    classify: (error) => setup.classify(error),
+    createFile: (format) => new DataFile(format, packer, spoolDirectory),
+    plan: (batch, outcomes, signal) => planner.plan(batch, outcomes, signal),
+  };
+  const planner = new Planner(output, folders, formatOpener(setup, output, folders, losses));
+  const files = await openFiles(setup, output).catch((error: unknown) => {
+    throw setup.classify(error);
+  });
+  let duplicates = 0;
+  let lastError: MqbError | undefined;
+  return {
+    async send(batch, signal) {
+      closing.signal.throwIfAborted();
+      const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
+      try {
+        signal.throwIfAborted();
+        await orAborted(orAborted(files.write(batch, outcomes, signal), closing.signal), signal);
+      } catch (cause) {
+        throw signal.aborted ? errors.ABORTED({ target }, { cause }) : (lastError = setup.classify(cause));
+      }
+      const others = outcomes.filter((outcome) => outcome !== ACCEPTED);
+      duplicates += others.filter((outcome) => outcome === DEDUPLICATED).length;
+      lastError = others.map(outageOf).find(Boolean);
+      return others.length > 0 ? outcomes : undefined;
+    },
+    flush: async () => await files.flush?.(),
+    close: once(async () => {
+      closing.abort(errors.CLOSED({ target }));
+      await files.close?.();
+    }),
+    status() {
+      const error = closing.signal.aborted ? errors.CLOSED({ target }) : lastError;
+      const details = { ...losses.counts, duplicates };
+      return { healthy: !error, target, details, ...(error && { error: describeError(error) }) };
+    },
+  };
+}
+
+async function openFiles(
+  { mode, options, isLocal, failsRepeats = false }: WriterSetup,
+  output: Output,
+): Promise<FileSet> {
+  const { bucket, root, context } = output;
+  if (mode === "rolling") return await RollingFiles.open(output, options, configuredNaming(options) !== "write_time");
+  if (isLocal)
+    await bucket
+      .staging(root)
+      .sweep(context.clock.now(), context.signal)
+      .catch(() => {});
+  return mode === "write_time" ? new BatchFiles(output) : new PartFiles(output, failsRepeats);
+}
+
+function formatOpener({ mode, options }: WriterSetup, output: Output, folders: Folders, losses: Losses): OpenFormat {
+  const { context, prefix, root, extension } = output;
+  const isJsonLines = options.single_line_json === true || isJsonLinesPath(`file.${options.extension}`);
+  const records = { ...options, single_line_json: isJsonLines };
+  const isRolling = mode === "rolling";
+  const hasRows =
+    ["csv", "json_array"].includes(options.format) || (isJsonLines && ["raw", "payload"].includes(options.format));
+  const addsChangeColumns = isRolling && hasRows && context.routeInput?.changes === true;
+  return async (table, signal) => {
+    const name = `schema-${nameHash(`${prefix.slice(root.length)}\0${extension}\0${table ?? ""}`)}`;
+    if (options.format === "parquet") {
+      const describeInput = (other?: string) => context.describeInput(other ?? table);
+      const parquet = { ...options, omit: folders.fields };
+      const open = (state: string | undefined) => openParquetFormat(parquet, { ...context, describeInput }, state);
+      return await SharedFormat.load(output, name, open, signal);
+    }
+    const open = (state?: string): FileFormat => {
+      const format = openRecordFormat(records, losses.add, isRolling, state);
+      return addsChangeColumns ? { ...format, prepare: (batch) => format.prepare(withChangeColumns(batch)) } : format;
+    };
+    return options.format === "csv" && isRolling
+      ? await SharedFormat.load(output, name, open, signal)
+      : new SharedFormat(open());
+  };
+}
+
+function outageOf(outcome: Outcome): MqbError | undefined {
+  const error = outcome.type === "failed" ? (outcome.error as MqbError) : undefined;
+  return error?.kind === "connection" && error.code !== errors.NOT_ATTEMPTED.code ? error : undefined;
+}
