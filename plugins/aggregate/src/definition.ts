@@ -1,3 +1,4 @@
+import { parsePath } from "@mqb/json";
 import {
   type CheckContext,
   type Diagnostic,
@@ -8,6 +9,7 @@ import {
   type OpenContext,
   outputStage,
   sessionKey,
+  withComputedFields,
 } from "@mqb/sdk";
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
@@ -42,6 +44,13 @@ export const aggregate = defineMiddleware({
       ? undefined
       : { reason: "counts a replayed message again", remedy: "aggregate in the target instead" },
   }),
+  describe(table, { into, entries }) {
+    const paths = [into, ...(entries ?? []).map((entry) => entry.into)];
+    return withComputedFields(
+      table,
+      paths.flatMap((path) => (path == null ? [] : String(parsePath(path)[0]))),
+    );
+  },
   input: inputStage(async (settings: AggregateSettings, context) => {
     const skips = settings.on_error === "skip";
     const onError = settings.on_error === "skip" ? undefined : (settings.on_error ?? undefined);

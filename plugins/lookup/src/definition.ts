@@ -13,6 +13,7 @@ import {
   type Side,
   type StageFactory,
   sessionKey,
+  withComputedFields,
 } from "@mqb/sdk";
 import { ResultCache } from "./cache.ts";
 import { check, parseInto } from "./check.ts";
@@ -38,6 +39,11 @@ export const lookup = defineMiddleware({
   schema: lookupSchema,
   readOnly: true,
   effects,
+  describe: (table, settings) =>
+    withComputedFields(
+      table,
+      configuredLookups(settings).map((one) => String(parseInto(one.settings.into)[0])),
+    ),
   input: inputStage(stageFactory("input")),
   output: outputStage(stageFactory("output")),
   children: (settings) =>

@@ -23,6 +23,7 @@ const otel = defineMiddleware({
   description: "Creates an OpenTelemetry span for each message or batch and propagates the trace context in metadata",
   schema: otelSchema,
   readOnly: true,
+  preservesPayload: true,
   effects: () => ({ writes: { "metadata:traceparent": ["generated"], "metadata:tracestate": ["generated"] } }),
   async input(inner, { spans }, context) {
     const tracing = !context.readOnly && (await openTracing(context));

@@ -63,6 +63,7 @@ export const cookieJar = defineMiddleware({
   description: "Stores cookies and other session values and adds them to later messages",
   schema: cookieJarSchema,
   readOnly: true,
+  preservesPayload: true,
   effects: () => ({ writes: { metadata: ["generated"] } }),
   input(inner, settings, context) {
     const session = new CookieSession(settings, getJar(settings, context));

@@ -10,6 +10,7 @@ import {
   diagnosticOf,
   type OpenContext,
   sessionKey,
+  type TableDescription,
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import { type TransformSettings, toJsonValue, transformSchema } from "./config.ts";
@@ -17,6 +18,7 @@ import { invalidConfig } from "./errors.ts";
 import { ExpressionStage } from "./expression.ts";
 import { checkRule, compileMapping } from "./mapping.ts";
 import { type CompiledSchema, compileSchema } from "./schema/compile.ts";
+import { describeChecked } from "./schema/describe.ts";
 import { type SchemaOptions, SchemaStage } from "./schema/stage.ts";
 import { Transformer } from "./transformer.ts";
 
@@ -34,6 +36,7 @@ export const transform = defineMiddleware({
   }),
   unsafeBufferReuse: true,
   ...batchStage(open),
+  describe,
   check,
 });
 
@@ -48,6 +51,18 @@ async function open(settings: TransformSettings, context: OpenContext): Promise<
   };
   if (!stages.mapping && !stages.expression && !stages.schema) return undefined;
   return new Transformer(stages, on_error ?? "reject", context.routeInput?.oldRows);
+}
+
+/** An expression can return anything, and so can a mapping that passes its failures through. */
+async function describe(table: TableDescription, settings: TransformSettings, context: OpenContext) {
+  const { mapping, expression, schema, schema_file: file } = settings;
+  const maps = mapping && Object.keys(mapping).length > 0;
+  const passesInvalid = settings.on_error === "pass_through";
+  if (expression != null || (maps && passesInvalid)) return undefined;
+  const mapped = maps ? compileMapping(mapping).describe(table) : table;
+  if (schema == null && file == null) return mapped;
+  const source = schema == null ? await readSchema(file!, context) : toJsonValue(schema);
+  return describeChecked(mapped, compileSchema(source, optionsOf(settings)).node, passesInvalid);
 }
 
 async function loadSchema(settings: TransformSettings, context: OpenContext): Promise<CompiledSchema | undefined> {

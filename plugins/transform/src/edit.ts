@@ -28,14 +28,17 @@ import {
   type MessageBatch,
   type MessageEffects,
   type MessagePart,
+  type Metadata,
   type OpenContext,
   parseTemplate,
   payloadPart,
+  readChangeEvent,
   Session,
   SOURCE_PREFIX,
   sessionKey,
   silentLogger,
   systemClock,
+  type TableDescription,
   Template,
   type TemplateOptions,
   templateParts,
@@ -43,6 +46,7 @@ import {
 import * as z from "zod";
 import { NEEDS_JSON, toJsonValue } from "./config.ts";
 import { invalidConfig, rejected } from "./errors.ts";
+import { type Copies, describeCopies, renameInMetadata } from "./renames.ts";
 
 const paths = z.union([z.string().transform((path) => [path]), z.array(z.string())], {
   error: "expected a field or a list of fields",
@@ -103,6 +107,7 @@ export const edit = defineMiddleware<EditSettings>({
   schema: editSchema,
   readOnly: true,
   effects,
+  describe,
   ...batchStage((settings: EditSettings, context) => eachMessage(createEditor(settings, context))),
   check(settings) {
     createEditor(settings, { clock: systemClock, log: silentLogger, session: new Session() });
@@ -122,11 +127,47 @@ function effects({ set, metadata }: EditSettings): MessageEffects {
   return { writes };
 }
 
+/** The top-level fields that the settings change. A path into a field changes that field. */
+function fieldChanges({ set, hash, mask, remove }: EditSettings) {
+  const topLevel = (paths: readonly string[]): string[] => paths.map((text) => String(parsePattern(text)[0]));
+  const whole = (paths: readonly string[]): string[] =>
+    topLevel(paths.filter((text) => parsePattern(text).length === 1));
+  const removed = whole(remove);
+  const rewritten = topLevel([...hash, ...mask, ...remove]);
+  const assigned = topLevel(Object.keys(set));
+  const copies = Object.entries(set).flatMap(([text, value]) => {
+    const [name, ...inner] = parsePattern(text);
+    const source = typeof value === "string" ? copiedPath(value, process.env) : undefined;
+    const isExact = inner.length === 0 && source?.length === 1 && assigned.filter((one) => one === name).length === 1;
+    return isExact && !rewritten.includes(String(name)) ? [{ name: String(name), source: String(source[0]) }] : [];
+  });
+  const changed = [...assigned, ...rewritten];
+  const copiesOf: Copies = (field) => [
+    ...(changed.includes(field) ? [] : [field]),
+    ...copies.filter(({ source }) => source === field).map(({ name }) => name),
+  ];
+  const kept = (names: readonly string[]): string[] => names.filter((name) => !removed.includes(name));
+  const obscured = kept(whole([...hash, ...mask]));
+  return { copiesOf, hasCopies: copies.length > 0, assigned: kept(assigned), replaced: kept(changed), obscured };
+}
+
+function describe(table: TableDescription, settings: EditSettings): TableDescription {
+  const { copiesOf, assigned, replaced, obscured } = fieldChanges(settings);
+  if (replaced.length + settings.remove.length === 0) return table;
+  const edited = describeCopies(table, copiesOf, assigned, replaced);
+  // Digits and asterisks must not be taken for another type.
+  const strings = obscured
+    .filter((name) => edited.fields!.includes(name))
+    .map((name) => ({ name, type: { kind: "string" as const }, nullable: true }));
+  return { ...edited, columns: [...edited.columns, ...new Map(strings.map((one) => [one.name, one])).values()] };
+}
+
 function createEditor(settings: EditSettings, { clock, log, session }: Context): (message: Message) => Message {
   const options = { clock, env: process.env, counter: session.ensure(COUNTER, () => ({ next: 0 })) };
   const setters = Object.entries(settings.set).map(([text, value]) => ({
     path: exactPath(text),
     value: compileValue(value, options),
+    reads: typeof value === "string" ? templateParts(value) : [],
   }));
   const metadata = Object.entries(settings.metadata).map(
     ([key, value]) => [key, value === null ? undefined : new Template(String(value), options)] as const,
@@ -143,7 +184,32 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
     remove: () => undefined,
   };
 
-  function editPayload(batch: MessageBatch): Uint8Array {
+  const { copiesOf, hasCopies } = fieldChanges(settings);
+
+  /** An update can omit large values that it did not change. What is computed from one is unchanged too, not null. */
+  function unchangedSetters(metadata: Metadata): typeof setters {
+    if (!metadata.has(CHANGE_METADATA.unchanged)) return [];
+    const omitted = readChangeEvent(metadata)?.unchanged?.map((name) => payloadPart([name])) ?? [];
+    return setters.filter(({ path, reads }) =>
+      [...reads, ...(path.length > 1 ? [payloadPart(path)] : [])].some((part) => omitted.includes(part)),
+    );
+  }
+
+  /** Follows the fields that the metadata of a change event names. */
+  function editChange(message: Message, skipped: typeof setters): [key: string, value: string][] {
+    const renamed = new Map(
+      hasCopies
+        ? renameInMetadata(message.metadata, (name) => (copiesOf(name).length > 0 ? copiesOf(name) : [name]))
+        : message.metadata,
+    );
+    if (skipped.length > 0) {
+      const names = [...(readChangeEvent(renamed)?.unchanged ?? []), ...skipped.map(({ path }) => path[0])];
+      renamed.set(CHANGE_METADATA.unchanged, JSON.stringify([...new Set(names)]));
+    }
+    return [...renamed].filter(([key, value]) => value !== message.metadata.get(key));
+  }
+
+  function editPayload(batch: MessageBatch, skipped: typeof setters = []): Uint8Array {
     let payload = batch.payload(0);
     // An empty payload is a tombstone, which must reach the sink.
     if (payload.length === 0 || setters.length + rules.length === 0) return payload;
@@ -155,7 +221,9 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
           "edit",
           `cannot set ${formatPath(blocked.path)}: its parent has another type, or the array is too short`,
         );
-      const edits = setters.map(({ path, value }) => ({ path, value: value(batch) }));
+      const edits = setters
+        .filter((one) => !skipped.includes(one))
+        .map(({ path, value }) => ({ path, value: value(batch) }));
       payload = spliceFields(payload, 0, payload.length, edits);
       if (rules.length > 0) document = parse(payload);
     }
@@ -186,9 +254,11 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
   return (message) => {
     const batch = batchOf([message]);
     const matches = removed.flatMap((pattern) => [...message.metadata.keys()].filter((key) => pattern.test(key)));
+    const skipped = unchangedSetters(message.metadata);
     return message.with({
-      payload: editPayload(batch),
+      payload: editPayload(batch, skipped),
       metadata: [
+        ...(hasCopies || skipped.length > 0 ? editChange(message, skipped) : []),
         ...editOldRow(message),
         ...matches.map((key) => [key, undefined] as const),
         ...metadata.map(([key, template]) => [key, template?.resolve(batch, 0)] as const),
@@ -224,9 +294,9 @@ function compileValue(value: unknown, options: TemplateOptions): Value {
     const constant = writeJson(toJsonValue(value));
     return () => constant;
   }
-  const [only, second] = parseTemplate(value, options.env);
-  if (second === undefined && typeof only === "object" && only.source.from === "payload" && !only.filter) {
-    const fields = compileBatchFields([dottedPath(only.source.path)]);
+  const copied = copiedPath(value, options.env);
+  if (copied) {
+    const fields = compileBatchFields([dottedPath(copied)]);
     return (batch) => {
       fields.select(batch, 0);
       return fields.kind(0) === FieldKind.absent ? NULL : Buffer.from(fields.json(0));
@@ -234,6 +304,13 @@ function compileValue(value: unknown, options: TemplateOptions): Value {
   }
   const template = new Template(value, options);
   return (batch) => writeJson(template.resolve(batch, 0) ?? null);
+}
+
+/** The path of a template that is only `${payload:…}`. */
+function copiedPath(template: string, env: TemplateOptions["env"]): readonly string[] | undefined {
+  const [only, second] = parseTemplate(template, env);
+  const isCopy = second === undefined && typeof only === "object" && !only.filter;
+  return isCopy && only.source.from === "payload" ? only.source.path : undefined;
 }
 
 /** A number is hashed as its digits, so that it matches the same value from a CSV file. */

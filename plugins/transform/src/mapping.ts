@@ -9,18 +9,20 @@ import {
   spliceFields,
   writeJson,
 } from "@mqb/json";
-import type { ByteSink, MessageBatch } from "@mqb/sdk";
+import type { ByteSink, MessageBatch, TableDescription } from "@mqb/sdk";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { MappingRule } from "./config.ts";
 import { toJsonValue } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
 import { type Failure, keySegment, parseFailure } from "./failure.ts";
+import { type Copies, describeCopies } from "./renames.ts";
 
 interface Rule {
   readonly key: string;
   readonly parts: readonly string[];
   /** The path as configured. */
   readonly path: string;
+  readonly steps: ReturnType<typeof parsePath>;
   readonly default: Buffer | undefined;
   readonly required: boolean;
 }
@@ -53,17 +55,44 @@ export function checkRule(key: string, rule: MappingRule): void {
 /** Builds documents from payload fields. Values are copied as bytes, without building a tree. */
 export class Mapping {
   failure: Failure | undefined;
+  /** Whether an output field comes from an input field of another name. */
+  readonly renames: boolean;
   private readonly rules: readonly Rule[];
+  /** The top-level copies of each input field, with the one of the same name first. */
+  private readonly copies = new Map<string, string[]>();
   private readonly requiredRules: readonly number[];
   private readonly located: BatchFields;
   private readonly outputFields: readonly OutputField[];
 
-  constructor(rules: readonly (Rule & { readonly steps: ReturnType<typeof parsePath> })[]) {
+  constructor(rules: readonly Rule[]) {
     this.rules = rules;
     this.located = compileBatchFields(rules.map(({ steps }) => steps));
     this.outputFields = buildOutputFields(rules);
     this.requiredRules = [...rules.keys()].filter(
       (index) => rules[index]!.required && rules[index]!.default === undefined,
+    );
+    for (const { key, parts, steps } of rules) {
+      const [source] = steps;
+      const isExtended = rules.some((other) => other.parts.length > 1 && other.parts[0] === key);
+      if (parts.length > 1 || steps.length > 1 || typeof source !== "string" || isExtended) continue;
+      const others = this.copiesOf(source);
+      this.copies.set(source, key === source ? [key, ...others] : [...others, key]);
+    }
+    this.renames = rules.some(({ parts, steps }) => parts[0] !== steps[0]);
+  }
+
+  readonly copiesOf: Copies = (field) => this.copies.get(field) ?? [];
+
+  readonly derivedFrom: Copies = (field) =>
+    this.outputFields
+      .map(({ name }) => name)
+      .filter((name) => this.rules.every(({ parts, steps }) => parts[0] !== name || steps[0] === field));
+
+  describe(table: TableDescription): TableDescription {
+    return describeCopies(
+      table,
+      this.copiesOf,
+      this.rules.map(({ parts }) => parts[0]!),
     );
   }
 
@@ -156,7 +185,7 @@ export class Mapping {
   }
 }
 
-function compileRule(key: string, configured: MappingRule): Rule & { readonly steps: ReturnType<typeof parsePath> } {
+function compileRule(key: string, configured: MappingRule): Rule {
   const rule = typeof configured === "string" ? { path: configured } : configured;
   const parts = key.split(".");
   if (parts.includes(""))

@@ -17,6 +17,7 @@ import { errors } from "./errors.ts";
 import type { ExpressionStage } from "./expression.ts";
 import { type Failure, parseFailure } from "./failure.ts";
 import type { Mapping } from "./mapping.ts";
+import { renameInMetadata } from "./renames.ts";
 import type { SchemaStage } from "./schema/stage.ts";
 
 /** The stages of a transform, in order. */
@@ -99,8 +100,9 @@ export class Transformer implements Stage {
       builder.keep(index);
     }
     const metadataOf = (index: number): Metadata | undefined => {
-      const metadata = mapOldRow(batch.metadata(index), () => oldRows?.get(index));
+      let metadata = mapOldRow(batch.metadata(index), () => oldRows?.get(index));
       if (reasons.has(index)) return new Map(metadata).set(ERROR_KEY, reasons.get(index)!);
+      if (mapping?.renames && !expression) metadata = renameInMetadata(metadata, mapping.copiesOf, mapping.derivedFrom);
       return metadata === batch.shared ? undefined : metadata;
     };
     const written = out.join(this.pool.take);

@@ -7,13 +7,14 @@ import postgresPlugin from "@mqb/postgres";
 import { batchOf, describeError, kindOf, Message, type Outcome } from "@mqb/sdk";
 import sqlitePlugin from "@mqb/sqlite";
 import standard from "@mqb/standard";
+import transform from "@mqb/transform";
 import { recordingLogger, TempDir } from "@mqb/testkit";
 import { DatabaseSync } from "@photostructure/sqlite";
 import { createConnection } from "mysql2/promise";
 import pg from "pg";
 import { expect, onTestFinished } from "vitest";
 
-export const registry = createRegistry([standard, file, postgresPlugin, mysqlPlugin, sqlitePlugin]);
+export const registry = createRegistry([standard, file, transform, postgresPlugin, mysqlPlugin, sqlitePlugin]);
 
 export type Server = "postgres" | "postgres18" | "postgres_primary" | "mariadb" | "mysql8" | "mysql9" | "sqlite";
 

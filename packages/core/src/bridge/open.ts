@@ -41,15 +41,14 @@ export async function openConsumer(
   const markReceived = (inner: Consumer): Consumer => scope.guarded?.markReceived(inner) ?? inner;
   const source = carriesSenderMetadata(resolved) ? markReceived(injected) : injected;
   const transport = middlewares.length > 0 ? countingConsumer(source, scope.accounting) : source;
-  let describing: Consumer | undefined = opened;
+  let describe: Describe | undefined = opened.describe?.bind(opened);
   const wrap: Wrap<Consumer, InputCapabilities> = async (one, inner, context) => {
     const outer = await one.definition.input!(inner, one.config, context);
-    // A middleware that changes payloads invalidates the description, unless it has its own.
-    if (!one.definition.preservesPayload) describing = outer.describe === inner.describe ? undefined : outer;
+    const hasOwn = outer.describe && outer.describe !== inner.describe && !one.definition.preservesPayload;
+    describe = hasOwn ? outer.describe!.bind(outer) : describeAfter(one, describe, context);
     return one.definition.restoresMetadata ? markReceived(outer) : outer;
   };
   const consumer = await wrapped(transport, resolved, middlewares.toReversed(), scope, wrap);
-  const describe = describing?.describe?.bind(describing);
   if (consumer === opened || !(describe || opened.describe)) return consumer;
   return {
     finite: opened.finite,
@@ -72,8 +71,22 @@ function checkReadOnly({ type, side, definition, config, middlewares }: Resolved
   for (const one of middlewares) assertReadOnly(`the middleware "${one.name}"`, one.definition.readOnly, one.config);
 }
 
-function preservePayload(middlewares: readonly ResolvedMiddleware[]): boolean {
-  return middlewares.every(({ definition }) => definition.preservesPayload);
+type Describe = OpenContext["describeInput"];
+
+/** Returns the description of what a middleware passes on, given that of what it receives. */
+function describeAfter(
+  { definition, config }: ResolvedMiddleware,
+  describe: Describe | undefined,
+  context: OpenContext,
+): Describe | undefined {
+  if (definition.preservesPayload || !describe) return describe;
+  if (!definition.describe) return undefined;
+  return async (name) => {
+    const tables = await Promise.all(
+      (await describe(name)).map(async (table) => await definition.describe!(table, config, context)),
+    );
+    return tables.every((table) => table !== undefined) ? tables : [];
+  };
 }
 
 /** Whether a middleware or a structural endpoint passes on every message with its payload. */
@@ -90,9 +103,17 @@ export function reserveInput(resolved: ResolvedEndpoint, scope: OpenScope): void
 export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope): Promise<Publisher> {
   const { definition, config, middlewares } = resolved;
   if (outer.bridge.readOnly) checkReadOnly(resolved);
+  // The later entries handle a message first.
+  const describeFrom = (index: number): Describe | undefined =>
+    middlewares
+      .slice(index)
+      .reduceRight(
+        (describe, one) => describeAfter(one, describe, contextFor(one, "output", outer)),
+        outer.describeInput,
+      );
   const scope = {
     ...outer,
-    describeInput: preservePayload(middlewares) ? outer.describeInput : undefined,
+    describeInput: describeFrom(0),
     receivesAll: outer.receivesAll && middlewares.every(forwardsAll),
     failsToRoute: outer.failsToRoute && !middlewares.some((one) => one.definition.deadLetters),
     // Such a middleware may store state as soon as `send` resolves.
@@ -107,9 +128,7 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
     const { reentries } = scope;
     const isShared = reentries && one.definition.deadLetters;
     const below = isShared ? shareForReplay(inner, context, reentries, scope.deferredAcks) : inner;
-    // The later entries handle a message first.
-    const isDescribed = preservePayload(middlewares.slice(middlewares.indexOf(one) + 1));
-    const describeInput = (isDescribed && outer.describeInput) || context.describeInput;
+    const describeInput = describeFrom(middlewares.indexOf(one) + 1) ?? (async () => []);
     return one.definition.output!(below, one.config, { ...context, describeInput });
   };
   return await wrapped(transport, resolved, middlewares, scope, wrap);

@@ -83,6 +83,8 @@ export interface InputCapabilities {
    * A source that leaves its messages in place and stores no position declares `false`.
    */
   readonly advances: boolean;
+  /** A sentence on the records that the source can fail to notice, and so never reads. `mqb explain` shows it. */
+  readonly omissions?: string | undefined;
   /** The source is a pipe. Reading consumes it whether or not messages are acked, and each run reads a whole data set. */
   readonly isPipe?: boolean;
   /** At some point the source delivers nothing more until earlier messages are acked, as between two phases. */

@@ -92,7 +92,7 @@ export interface OpenContext {
   /**
    * On an output: calls `Consumer.describe` of the route's input. Use it in `send` or `flush`, because the input opens
    * after the output. Returns an empty array if the input has no description, or if a handler, middleware or endpoint
-   * in between does not declare `preservesPayload`.
+   * in between has neither `preservesPayload` nor `describe`.
    */
   describeInput(table?: string): Promise<readonly TableDescription[]>;
   /**

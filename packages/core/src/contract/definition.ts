@@ -7,6 +7,8 @@ import type { MessageEffects } from "./effects.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
 import type { ConfigSchema } from "./schema.ts";
+import type { TableReader } from "./table-reader.ts";
+import type { TableDescription } from "./table.ts";
 
 /** An endpoint nested in a configuration, as the user wrote it. */
 export interface ChildEndpoint {
@@ -154,6 +156,14 @@ export interface EndpointDefinition<C = unknown> {
    * @returns The reason instead, if this configuration does not retain ids and metadata in one readable log.
    */
   retainedLog?(config: C, suffix: string): RetainedLog | string;
+  /**
+   * Connects to the database of a raw configuration, so that `mqb verify` can compare its tables. The SQL databases do not
+   * need it.
+   */
+  openTables?(
+    rawConfig: Readonly<Record<string, unknown>>,
+    context: Pick<OpenContext, "path" | "signal" | "log" | "clock" | "baseDir">,
+  ): Promise<TableReader>;
   /** Returns the externally stored position, or `undefined` if this configuration has none. Does no I/O. */
   checkpoint?(config: C, context: CheckpointContext): Checkpoint | undefined;
   /**
@@ -190,6 +200,14 @@ export interface MiddlewareDefinition<C = unknown> {
   readonly counterpart?: string;
   /** Never changes a payload, so the input's description remains valid. See `OpenContext.describeInput`. */
   readonly preservesPayload?: boolean;
+  /**
+   * For a middleware that changes payloads: describes its results, given the description of what it receives. Without it or
+   * `preservesPayload`, sinks get no description.
+   * @returns `undefined` if nothing is known about them.
+   * @example
+   * describe: (table, { into }) => withComputedFields(table, [into])
+   */
+  describe?(table: TableDescription, config: C, context: OpenContext): MaybePromise<TableDescription | undefined>;
   /**
    * Writes the messages that the wrapped publisher rejects to its first child, with the `DEAD_LETTER` metadata. A replay
    * sends them to the wrapped publisher again.

@@ -87,7 +87,7 @@ export class RouteLoad implements LoadLink {
   private async emptyInputFailure(): Promise<Error | undefined> {
     if (!this.plan.load!.replaces || this.accounting.snapshot().received > 0) return undefined;
     const tables = (await this.source?.describe?.().catch(() => undefined)) ?? [];
-    if (tables.some(({ columns }) => columns.length > 0)) return undefined;
+    if (tables.some(({ columns, fields = columns }) => fields.length > 0)) return undefined;
     const hint = "check the input; if it is meant to be empty, delete the target's records with its own client";
     return coreErrors.LOAD_DISCARDED({ reason: "the input has no records" }, { hint });
   }

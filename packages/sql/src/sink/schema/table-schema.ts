@@ -7,6 +7,7 @@ import {
   type ColumnType,
   errors as commonErrors,
   describeError,
+  InferredType,
   type MessageBatch,
   Mutex,
   type OpenContext,
@@ -27,8 +28,9 @@ import { hasChangeEvents } from "../mirror/writer.ts";
 import { isMirror, writesColumns } from "../mode.ts";
 import { MAX_NAME_LENGTH } from "../record-reader.ts";
 import { TableDdl } from "./ddl.ts";
-import { groupByFields, InferredType, inferredTypeOf, type RecordGroup, sampleFields } from "./infer.ts";
+import { groupByFields, inferredTypeOf, type RecordGroup, sampleFields } from "./infer.ts";
 import { ColumnNames, type FieldProblem } from "./names.ts";
+import { asText, hasNanoseconds, overflowingColumns } from "./overflow.ts";
 
 /** Payloads control the field names, so the number of remembered problems is bounded. */
 const MAX_PROBLEMS = 10_000;
@@ -45,6 +47,8 @@ export interface SchemaState {
   readonly inferred: Map<string, ColumnType>;
   /** The numeric columns whose `samples` lack the values that an earlier run stored. */
   unmeasured?: string[];
+  /** The described fields that need a text column. See `overflowingColumns`. */
+  textFields?: Set<string>;
 }
 
 export interface SchemaSetup {
@@ -96,7 +100,7 @@ export class TableSchema {
     const isStrict = config.columns === "detect" || (mirrored !== undefined && config.columns !== "auto");
     const rejectsFields = this.isEvolving || mirrored?.omitsFields === false;
     return {
-      described: new Map(source?.columns.map(({ name, type }) => [name, type])),
+      described: new Map(source?.columns.map((column) => [column.name, column])),
       inferred: new Map(state.inferred),
       untyped: source?.untyped === true,
       rejectsRounding: isStrict || state.isCreated === true || isMirror(config) || mirrored !== undefined,
@@ -264,6 +268,7 @@ export class TableSchema {
     const ddl = await this.ddl();
     const primaryKey = this.primaryKey(batch);
     const groups = batch ? groupByFields(batch) : [];
+    const textFields = this.findOverflows(batch, primaryKey);
     // The server has limits that depend on the types. If the whole batch exceeds one, the first valid message defines the table.
     const attempts = groups.length > 1 ? [groups, ...groups.map((group) => [group])] : [groups];
     for (const candidates of attempts) {
@@ -273,12 +278,30 @@ export class TableSchema {
         .map(({ name }) => name)
         .filter((name) => this.state.samples.has(name) && !this.isDescribed(name));
       try {
-        return await this.createWith(ddl, { columns, primaryKey });
+        await this.createWith(ddl, { columns, primaryKey });
+        for (const name of textFields) this.warnOfText(name);
+        return;
       } catch (error) {
         if (inferred.length === 0 || !ddl.dialect.rejectsColumns?.(error)) throw error;
         if (candidates.length === 1) this.recordRefusal(inferred, error);
       }
     }
+  }
+
+  /** Records and returns the fields that need a text column from now on. A mirror's columns follow only its source. */
+  private findOverflows(batch: MessageBatch | undefined, key: readonly string[]): string[] {
+    const { dialect, mirrored } = this.setup;
+    const columns = mirrored ? [] : (this.source?.columns ?? []);
+    const found = batch ? overflowingColumns(batch, columns, dialect) : new Set<string>();
+    for (const { name, type } of columns) if (key.includes(name) && hasNanoseconds(type, dialect)) found.add(name);
+    this.state.textFields = new Set([...(this.state.textFields ?? []), ...found]);
+    return [...found];
+  }
+
+  private warnOfText(name: string): void {
+    this.setup.context.log.warn(
+      `the column ${name} of ${this.setup.target} stores text, because no other type of the database has enough digits for its values; to round times instead, create the table first and set columns=auto`,
+    );
   }
 
   private async createWith(ddl: TableDdl, description: TableDescription): Promise<void> {
@@ -318,14 +341,19 @@ export class TableSchema {
       admitted.push(group);
       for (const name of group.fields) if (this.isDescribed(name) || added.includes(name)) fields.add(name);
     }
+    const { fields: order, untyped } = this.source ?? {};
+    const untypedFields = batch ? [] : (order ?? []).filter((name) => !this.isDescribed(name));
+    // Without rows, a header still defines a table of strings, but the type of a computed field is unknown.
+    if (untypedFields.length > 0 && !untyped) return [];
+    this.addDescribed(names, untypedFields);
+    for (const name of untypedFields) fields.add(name);
     this.state.samples.clear();
     this.sample(batch, admitted, fields);
-    const isDescribed = [...fields].every((name) => this.isDescribed(name));
-    const columns = [...new Set([...(isDescribed ? [] : fields), ...describedFields])].map((name) =>
-      this.columnOf(name),
-    );
+    const hasOthers = [...fields].some((name) => !this.isDescribed(name));
+    const first = order?.filter((name) => fields.has(name) || this.isDescribed(name)) ?? (hasOthers ? fields : []);
+    const columns = [...new Set([...first, ...describedFields, ...fields])].map((name) => this.columnOf(name));
     const missing = primaryKey.find((key) => !columns.some(({ name }) => name === key));
-    if (missing !== undefined && describedFields.length > 0)
+    if (missing !== undefined && describedFields.length > 0 && !this.source!.partial)
       throw errors.DEFINITION({ target, reason: `the input has no field for the key column ${missing}` });
     if (missing !== undefined || columns.length === 0) return [];
     const { extra_column: extra } = config;
@@ -357,7 +385,7 @@ export class TableSchema {
     if (config.key != null) return keyNames(config.key);
     // A change log has many rows per key.
     if (this.hasChanges && mode !== "apply") return [];
-    if (this.source) return this.source.primaryKey;
+    if (this.source && (this.source.primaryKey.length > 0 || !this.source.partial)) return this.source.primaryKey;
     for (let index = 0; batch && this.hasChanges && index < batch.length; index++) {
       const key = keyOf(batch, index);
       if (key !== undefined) return Object.keys(JSON.parse(key) as object);
@@ -375,7 +403,9 @@ export class TableSchema {
 
   /** The described column, or one of the inferred type. */
   private columnOf(name: string): ColumnDescription {
-    const described = this.source?.columns.find((column) => column.name === name);
+    let described = this.source?.columns.find((column) => column.name === name);
+    if (described && this.state.textFields?.has(name))
+      described = { ...described, type: asText(described.type), native: undefined };
     // Delete events omit columns, and the source may relax its constraints later.
     if (described) return this.hasChanges ? { ...described, nullable: true } : described;
     const { type } = this.state.samples.get(name)!;
@@ -391,6 +421,14 @@ export class TableSchema {
     if (this.setup.config.extra_column == null) await this.addColumns(ddl, info, batch, groups);
     else this.sample(batch, groups, []);
     const map = new ColumnMap(info.columns, undefined);
+    for (const name of this.state.isCreated ? this.findOverflows(batch, []) : []) {
+      const existing = map.find(name);
+      const column = this.columnOf(name);
+      if (!existing || existing.portableType === ddl.typeOf(column, []) || info.primaryKey?.includes(existing.name))
+        continue;
+      await ddl.widenColumn(info.sql, { ...column, name: existing.name });
+      this.warnOfText(name);
+    }
     for (const name of new Set([...this.describedFields, ...this.state.inferred.keys()])) {
       const existing = map.find(name);
       // A field whose column was just added may also match an older column that differs in case.
