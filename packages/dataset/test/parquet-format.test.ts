@@ -194,7 +194,7 @@ describe("a declared schema", () => {
 
   it("converts CSV cells, and omits partition fields", async () => {
     const schema = { n: "int", "o.at": "date", day: "date" };
-    const tables = [{ ...table({ s: STRING, n: STRING, o: STRING, day: STRING }), untyped: true }];
+    const tables = [{ ...table({}), fields: ["s", "n", "o", "day"], untyped: true }];
     const { send, finish, types } = await open({ schema, tables, omit: ["day"] });
     await send('{"s":"","n":"","o":"{\\"at\\":\\"2024-01-02\\"}","day":"x"}');
     expect(await finish()).toEqual([['{"s":"","n":null,"o":{"at":"2024-01-02"}}']]);

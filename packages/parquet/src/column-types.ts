@@ -1,7 +1,7 @@
 import type { ColumnDescription, ColumnType } from "@mqb/sdk";
 import type { SchemaTree, TimeUnit } from "hyparquet";
 import { type FieldType, formatFields, MAX_PRECISION, NULL_TYPE, parseFields } from "./field-type.ts";
-import { FRACTION_DIGITS } from "./to-json.ts";
+import { FRACTION_DIGITS, hasItemField } from "./to-json.ts";
 
 const NATIVE_KEY = "type";
 
@@ -27,14 +27,12 @@ function isNeutral(type: FieldType): type is ColumnType {
 }
 
 /** Maps and legacy lists are left to inference. */
-function fieldType({ element, children }: SchemaTree): FieldType {
-  const type = element.logical_type?.type ?? element.converted_type;
-  if (element.repetition_type === "REPEATED" || type?.startsWith("MAP")) return NULL_TYPE;
+function fieldType(node: SchemaTree): FieldType {
+  const { element, children } = node;
+  if (element.repetition_type === "REPEATED") return NULL_TYPE;
   if (children.length === 0) return scalarType(element);
-  if (type === "LIST") {
-    const [item, other] = children[0]!.children;
-    return { kind: "array", element: item && !other ? fieldType(item) : NULL_TYPE };
-  }
+  if (hasItemField(node)) return { kind: "array", element: fieldType(children[0]!.children[0]!) };
+  if (element.logical_type ?? element.converted_type) return NULL_TYPE;
   const fields = new Map<string, FieldType>();
   for (const child of children) {
     const inner = fieldType(child);

@@ -2,10 +2,16 @@ import { defineErrors, errorRow } from "@mqb/sdk";
 
 /** Errors thrown while reading or writing Parquet. */
 export const parquetErrors = defineErrors("MQB_PARQUET", {
-  INVALID_FILE: errorRow<{ source: string; row?: number | undefined }>({
+  INVALID_FILE: errorRow<{ source: string; reason: string; row?: number | undefined }>({
     kind: "permanent",
-    message: (p) => `${p.source} is not a valid Parquet file${p.row === undefined ? "" : ` from row ${p.row + 1} on`}`,
+    message: (p) =>
+      `${p.source} is not a valid Parquet file${p.row === undefined ? "" : ` from row ${p.row + 1} on`}: ${p.reason}`,
     hint: "check that the file is complete, and that format is set correctly",
+  }),
+  UNSUPPORTED_FILE: errorRow<{ source: string; feature: string }>({
+    kind: "permanent",
+    message: (p) => `${p.source} uses ${p.feature}, which is not supported`,
+    hint: "rewrite the file without it, for example with pyarrow or Spark",
   }),
   UNSUPPORTED_COLUMN: errorRow<{ source: string; column: string; type: string }>({
     kind: "permanent",

@@ -1,4 +1,4 @@
-import { JsonNumber, type JsonValue, powerOfTen, writeJson } from "@mqb/json";
+import { JsonNumber, type JsonValue, powerOfTen, shortestFloat, writeJson } from "@mqb/json";
 import {
   InvalidValue,
   readBoolean,
@@ -12,7 +12,6 @@ import {
 } from "@mqb/sdk";
 import type { SchemaElement } from "hyparquet-writer";
 import { fractionDigits, MAX_PRECISION, type ScalarType } from "./field-type.ts";
-import { shortestFloat } from "./to-json.ts";
 
 /** The Parquet form of a scalar type. */
 export interface Leaf {

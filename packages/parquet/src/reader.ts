@@ -2,6 +2,7 @@ import { batchOf, isMqbError, Message, type MessageBatch, type Metadata, type Ta
 import type * as Library from "hyparquet";
 import { describeField } from "./column-types.ts";
 import { parquetErrors } from "./errors.ts";
+import { type ChunkVerifier, loadChunkVerifier } from "./pages.ts";
 import { alias, type FieldPlan, planField } from "./to-json.ts";
 
 /** Random access to the bytes of a Parquet file. */
@@ -18,9 +19,19 @@ export interface ParquetSource {
 const METADATA: Metadata = new Map([["mq_bridge.original_format", "parquet"]]);
 const MAX_ROW_GROUP_BYTES = 1024 ** 3;
 const MAX_BATCH_CHARACTERS = 8 * 1024 * 1024;
+const MIN_FILE_BYTES = 12;
+/** The length of the footer and the magic number. */
+const TRAILER_BYTES = 8;
+const ENCRYPTION = "Parquet modular encryption";
+/** Versions before 1.2.9 omit the header of the dictionary page from the size of a column chunk. */
+const SHORT_CHUNK_WRITER = /^parquet-mr(?:$| version (?:0\.|1\.[01]\.|1\.2\.[0-8]\b))/;
+const MAX_DICTIONARY_HEADER_BYTES = 100;
 
 /** Wraps an error of `ParquetSource.read`, which says nothing about the file's validity. */
 class ReadFailure extends Error {}
+
+/** A defect of the file. Unlike the errors of the library, its message is shown. */
+class Damage extends Error {}
 
 interface RowGroup {
   readonly start: number;
@@ -37,6 +48,9 @@ export class ParquetReader {
   private readonly source: ParquetSource;
   private readonly metadata: Library.FileMetaData;
   private readonly compressors: Library.Compressors;
+  private readonly verify: ChunkVerifier;
+  /** The path of each column chunk, for errors. */
+  private readonly columnNames: readonly string[];
   private readonly fields: readonly (FieldPlan & { readonly name: string; readonly key: string })[];
   private group: RowGroup | undefined;
 
@@ -45,13 +59,18 @@ export class ParquetReader {
     source: ParquetSource,
     metadata: Library.FileMetaData,
     compressors: Library.Compressors,
+    verify: ChunkVerifier,
   ) {
+    this.verify = verify;
     this.library = library;
     this.source = source;
     this.compressors = compressors;
     this.createdBy = metadata.created_by;
     this.rowCount = metadata.row_groups.reduce((sum, group) => sum + Number(group.num_rows), 0);
-    if (this.rowCount !== Number(metadata.num_rows)) throw new Error("the row counts in the footer disagree");
+    // Early versions of parquet-rs left the total at zero.
+    const total = Number(metadata.num_rows);
+    if (metadata.row_groups.some((group) => group.num_rows < 0n) || (total !== 0 && total !== this.rowCount))
+      throw new Damage("the row counts in its footer disagree");
     const tree = library.parquetSchema(metadata);
     this.description = { columns: tree.children.flatMap((child) => describeField(child) ?? []), primaryKey: [] };
     this.fields = tree.children.map((child, index) => ({
@@ -60,10 +79,18 @@ export class ParquetReader {
       key: `${index > 0 ? "," : ""}${JSON.stringify(child.element.name)}:`,
     }));
     const paths = leafPaths(tree, []);
+    this.columnNames =
+      metadata.row_groups[0]?.columns.map((column) => column.meta_data?.path_in_schema.join(".") ?? "") ?? [];
     for (const { columns } of metadata.row_groups) {
-      if (columns.length !== paths.length) throw new Error("a row group does not match the schema");
-      for (const [index, column] of columns.entries()) column.meta_data!.path_in_schema = paths[index]!;
+      if (columns.length !== paths.length) throw new Damage("a row group does not match its schema");
+      for (const [index, column] of columns.entries()) {
+        checkSupport(column, source.name);
+        column.meta_data!.path_in_schema = paths[index]!;
+        // See `planField`.
+        if (column.meta_data!.type === "INT96") column.meta_data!.type = "FIXED_LEN_BYTE_ARRAY";
+      }
     }
+    if (SHORT_CHUNK_WRITER.test(metadata.created_by ?? "")) extendChunks(metadata, source.size);
     this.metadata = { ...metadata, schema: [tree.element, ...this.fields.flatMap((field) => field.elements)] };
   }
 
@@ -72,13 +99,20 @@ export class ParquetReader {
    * @throws A `permanent` error that names the file if it is truncated, corrupt or not Parquet.
    */
   static async open(source: ParquetSource): Promise<ParquetReader> {
-    const [library, compressors] = await Promise.all([import("hyparquet"), loadDecompressors(source)]);
+    const [library, compressors, verify] = await Promise.all([
+      import("hyparquet"),
+      loadDecompressors(source),
+      loadChunkVerifier(),
+    ]);
     try {
-      if (source.size < 12) throw new Error(`it has only ${source.size} bytes`);
-      const metadata = await library.parquetMetadataAsync(asyncBuffer(source), { geoparquet: false });
-      return new ParquetReader(library, source, metadata, compressors);
+      if (source.size < MIN_FILE_BYTES) throw new Damage(`it has only ${source.size} bytes`);
+      const file = asyncBuffer(source, (bytes, start) => {
+        if (start + bytes.length === source.size) checkMagic(bytes, source.name);
+      });
+      const metadata = await library.parquetMetadataAsync(file, { geoparquet: false });
+      return new ParquetReader(library, source, metadata, compressors, verify);
     } catch (error) {
-      throw classify(error, source);
+      throw classify(error, source, "its footer is damaged");
     }
   }
 
@@ -95,7 +129,7 @@ export class ParquetReader {
       }
       return this.format(this.group, start, Math.min(start + max, this.group.end));
     } catch (error) {
-      throw classify(error, this.source, start);
+      throw classify(error, this.source, "a page is damaged or has an unknown encoding", start);
     }
   }
 
@@ -107,8 +141,8 @@ export class ParquetReader {
         const { name, key, format } = this.fields[index]!;
         try {
           text += key + format(columns[index]![row - first]);
-        } catch (cause) {
-          throw new Error(`the column ${JSON.stringify(name)} of row ${row + 1} has an invalid value`, { cause });
+        } catch {
+          throw new Damage(`the column ${JSON.stringify(name)} of row ${row + 1} has an invalid value`);
         }
       }
       size += text.length;
@@ -140,7 +174,7 @@ export class ParquetReader {
       timestampFromNanoseconds: (nanoseconds: bigint) => nanoseconds,
     };
     await this.library.parquetRead({
-      file: asyncBuffer(source),
+      file: asyncBuffer(source, (bytes, offset) => this.verifyChunks(group, bytes, offset)),
       metadata: { ...metadata, row_groups: [group], num_rows: group.num_rows },
       compressors,
       utf8: false,
@@ -148,9 +182,46 @@ export class ParquetReader {
       onChunk: ({ columnName, columnData }) => void pages.get(columnName)!.push(columnData),
     });
     const columns = Array.from(pages.values(), (chunks) => chunks.flatMap((chunk) => Array.from(chunk)));
-    if (columns.some((column) => column.length !== rows)) throw new Error("a column has the wrong number of values");
+    if (columns.some((column) => column.length !== rows)) throw new Damage("a column has the wrong number of values");
     return { start, end: start + rows, columns };
   }
+
+  /** Verifies the column chunks within the bytes at `offset`. The library reads each chunk in one piece. */
+  private verifyChunks(group: Library.RowGroup, bytes: Uint8Array, offset: number): void {
+    for (const [index, { meta_data: column }] of group.columns.entries()) {
+      const start = chunkStart(column!) - offset;
+      const end = start + Number(column!.total_compressed_size);
+      if (start < 0 || end > bytes.length || this.verify(bytes.subarray(start, end), column!)) continue;
+      throw new Damage(`a page of the column ${JSON.stringify(this.columnNames[index])} does not match its checksum`);
+    }
+  }
+}
+
+function chunkStart(column: Library.ColumnMetaData): number {
+  return Number(column.dictionary_page_offset || column.data_page_offset);
+}
+
+/** Extends each column chunk to the start of the next one, or of the footer. */
+function extendChunks(metadata: Library.FileMetaData, fileSize: number): void {
+  const columns = metadata.row_groups.flatMap((group) => group.columns.map((column) => column.meta_data!));
+  let next = fileSize - metadata.metadata_length - TRAILER_BYTES;
+  for (const column of columns.sort((a, b) => chunkStart(b) - chunkStart(a))) {
+    const missing = next - chunkStart(column) - Number(column.total_compressed_size);
+    if (missing > 0 && missing <= MAX_DICTIONARY_HEADER_BYTES) column.total_compressed_size += BigInt(missing);
+    next = chunkStart(column);
+  }
+}
+
+/** @param tail The last bytes of the file. */
+function checkMagic(tail: Uint8Array, source: string): void {
+  const magic = String.fromCharCode(...tail.subarray(-4));
+  if (magic === "PARE") throw parquetErrors.UNSUPPORTED_FILE({ source, feature: ENCRYPTION });
+  if (magic !== "PAR1") throw new Damage("it has no Parquet footer, so it is truncated or has another format");
+}
+
+function checkSupport(column: Library.ColumnChunk, source: string): void {
+  if (column.crypto_metadata) throw parquetErrors.UNSUPPORTED_FILE({ source, feature: ENCRYPTION });
+  if (column.meta_data!.codec === "LZO") throw parquetErrors.UNSUPPORTED_FILE({ source, feature: "the codec LZO" });
 }
 
 function leafPaths(node: Library.SchemaTree, path: readonly string[]): string[][] {
@@ -176,12 +247,15 @@ async function loadDecompressors(source: ParquetSource): Promise<Library.Compres
   return Object.fromEntries(bounded) as Library.Compressors;
 }
 
-function asyncBuffer(source: ParquetSource): Library.AsyncBuffer {
+/** @param inspect Sees each range before the library does, and may throw. */
+function asyncBuffer(source: ParquetSource, inspect: (bytes: Uint8Array, start: number) => void): Library.AsyncBuffer {
   const slice = async (start: number, end: number): Promise<ArrayBuffer> => {
-    if (!(start >= 0 && start <= end && end <= source.size)) throw new RangeError("an offset is outside the file");
+    if (!(start >= 0 && start <= end && end <= source.size))
+      throw new Damage("its footer refers to data outside the file");
     const bytes = await source.read(start, end).catch((cause: unknown) => {
       throw new ReadFailure("", { cause });
     });
+    inspect(bytes, start);
     return (bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)).buffer as ArrayBuffer;
   };
   return {
@@ -195,8 +269,13 @@ function asyncBuffer(source: ParquetSource): Library.AsyncBuffer {
   };
 }
 
-function classify(error: unknown, source: ParquetSource, row?: number): unknown {
+/** @param reason Replaces the message of an error of the library. */
+function classify(error: unknown, source: ParquetSource, reason: string, row?: number): unknown {
   if (error instanceof ReadFailure) return error.cause;
   if (isMqbError(error) && error.code.startsWith("MQB_PARQUET")) return error;
-  return parquetErrors.INVALID_FILE({ source: source.name, row }, { cause: error });
+  return parquetErrors.INVALID_FILE({
+    source: source.name,
+    row,
+    reason: error instanceof Damage ? error.message : reason,
+  });
 }

@@ -68,9 +68,9 @@ export class RowSchema {
     this.described.add(source);
     for (const [name, type] of source) {
       this.order.add(name);
-      if (this.root.fields.has(name) || type.kind === "null") continue;
+      if (this.root.fields.has(name)) continue;
       shapeIn(this.root.pending, name).describe(type);
-      this.version++;
+      if (type.kind !== "null") this.version++;
     }
   }
 

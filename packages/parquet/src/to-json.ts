@@ -1,4 +1,4 @@
-import { Decimal, doubleText, parseJson, writeJson } from "@mqb/json";
+import { Decimal, doubleText, parseJson, shortestFloat, writeJson } from "@mqb/json";
 import type { SchemaElement, SchemaTree, TimeUnit } from "hyparquet";
 import { parquetErrors } from "./errors.ts";
 
@@ -14,6 +14,8 @@ export interface FieldPlan {
 export const FRACTION_DIGITS: Readonly<Record<TimeUnit, number>> = { MILLIS: 3, MICROS: 6, NANOS: 9 };
 const DAYS_PER_400_YEARS = 146_097;
 const MAX_SCALE = 1000;
+const INT96_BYTES = 12;
+const JULIAN_DAY_OF_1970 = 2_440_588;
 
 /** The name under which the library sees a field. Real names such as `__proto__` or `a.b` would confuse it. */
 export function alias(index: number): string {
@@ -35,7 +37,7 @@ export function planField(node: SchemaTree, index: number, source: string): Fiel
   const [entry] = node.children;
   const isWrapper = node.children.length === 1 && entry!.element.repetition_type === "REPEATED";
   if (!entry) format = planLeaf(node.element, element);
-  else if (isWrapper && type === "LIST" && entry.children.length === 1) {
+  else if (isWrapper && hasItemField(node)) {
     element.converted_type = "LIST";
     format = arrayOf(planField(entry.children[0]!, 0, source).format);
   } else if (isWrapper && type === "LIST") format = (list: { f0: unknown }) => children[0]!.format(list.f0);
@@ -45,6 +47,17 @@ export function planField(node: SchemaTree, index: number, source: string): Fiel
   } else format = structOf(node, children);
   if (element.repetition_type === "REPEATED") format = arrayOf(nullable(format));
   return { elements: [element, ...descendants], format: nullable(format) };
+}
+
+/**
+ * Whether the repeated group of a list only wraps the item. In a legacy list, that group is the item. A map without
+ * values is a list of its keys.
+ */
+export function hasItemField({ element, children: [entry] }: SchemaTree): boolean {
+  const type = element.logical_type?.type ?? element.converted_type;
+  if (entry?.children.length !== 1) return false;
+  if (type !== "LIST") return type === "MAP" || type === "MAP_KEY_VALUE";
+  return entry.element.name !== "array" && entry.element.name !== `${element.name}_tuple`;
 }
 
 function nullable(format: Formatter): FieldPlan["format"] {
@@ -105,7 +118,13 @@ function planLeaf(declared: SchemaElement, decoded: SchemaElement): Formatter {
       decoded.logical_type = { type };
       return floatText;
   }
-  if (physical === "INT96") return timestampOf("NANOS", false);
+  if (physical === "INT96") {
+    // The library loses the day if the time is negative.
+    decoded.type = "FIXED_LEN_BYTE_ARRAY";
+    decoded.type_length = INT96_BYTES;
+    const format = timestampOf("NANOS", false);
+    return (bytes: Uint8Array) => format(int96Nanoseconds(bytes));
+  }
   if (physical === "FLOAT") return (value: number) => floatText(shortestFloat(value));
   if (physical === "DOUBLE") return floatText;
   if (physical?.endsWith("BYTE_ARRAY")) return (bytes: Uint8Array) => `"${hex(bytes)}"`;
@@ -117,15 +136,6 @@ function planLeaf(declared: SchemaElement, decoded: SchemaElement): Formatter {
 /** JSON has no NaN or infinity, so they become strings. */
 function floatText(value: number): string {
   return Number.isFinite(value) ? doubleText(value) : `"${value}"`;
-}
-
-/** The shortest decimal that is the same 32-bit float, such as 0.1 for 0.10000000149011612. */
-export function shortestFloat(value: number): number {
-  for (let precision = 1; precision <= 9 && value !== 0; precision++) {
-    const candidate = Number(value.toPrecision(precision));
-    if (Math.fround(candidate) === value) return candidate;
-  }
-  return value;
 }
 
 function hex(bytes: Uint8Array): string {
@@ -141,7 +151,15 @@ function decimalOf(scale: number): Formatter {
   };
 }
 
-function timestampOf(unit: TimeUnit, isUtc: boolean): Formatter {
+/** Spark computes the Julian day in 64-bit microseconds, which overflow for distant years, and reverses that on reading. */
+function int96Nanoseconds(bytes: Uint8Array): bigint {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, INT96_BYTES);
+  const days = BigInt(view.getInt32(8, true) - JULIAN_DAY_OF_1970);
+  const nanoseconds = days * 86_400_000_000_000n + view.getBigInt64(0, true);
+  return BigInt.asIntN(64, nanoseconds / 1000n) * 1000n + (nanoseconds % 1000n);
+}
+
+function timestampOf(unit: TimeUnit, isUtc: boolean): (ticks: bigint) => string {
   const digits = FRACTION_DIGITS[unit];
   const ticksPerDay = 86_400n * 10n ** BigInt(digits);
   return (ticks: bigint) => {

@@ -64,7 +64,7 @@ describe("reading", () => {
     file.write("NaN     ", file.indexOf('"abcdef"'));
     await expect(decode(file)).rejects.toMatchObject({
       kind: "permanent",
-      cause: { message: expect.stringContaining('column "v" of row 2') as string },
+      message: expect.stringContaining('column "v" of row 2') as string,
     });
   });
 

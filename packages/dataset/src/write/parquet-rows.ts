@@ -1,5 +1,13 @@
 import { isJsonArray, type JsonObject, type JsonValue } from "@mqb/json";
-import { describedType, type Fields, type FieldType, parseDeclaration, parseRow, uniteFields } from "@mqb/parquet";
+import {
+  describedType,
+  type Fields,
+  type FieldType,
+  NULL_TYPE,
+  parseDeclaration,
+  parseRow,
+  uniteFields,
+} from "@mqb/parquet";
 import {
   type ColumnType,
   InputTables,
@@ -40,6 +48,7 @@ export interface RowOptions {
 
 export type ParquetContext = Pick<OpenContext, "describeInput" | "routeInput" | "clock">;
 
+type Decoder = (value: JsonValue) => JsonValue;
 type RowType = FieldType & { kind: "struct" };
 
 /** A message as the row that is written. */
@@ -54,7 +63,7 @@ export interface InputRow {
 interface Table {
   readonly type: RowType;
   /** Convert fields to the form in which they are read from Parquet. */
-  readonly decoders: readonly (readonly [name: string, decode: (value: JsonValue) => JsonValue])[];
+  readonly decoders: ReadonlyMap<string, Decoder>;
 }
 
 /** Turns messages into Parquet rows: it finds the description of each, decodes its fields, and adds the change columns. */
@@ -87,7 +96,7 @@ export class ParquetRows {
     const description = this.descriptions.of(metadata);
     const table = description && this.tableOf(description);
     const payload = parseRow(batch.payload(index));
-    let row = table?.decoders.length ? decode(payload, table) : payload;
+    let row = table?.decoders.size ? decode(payload, table) : payload;
     if (this.hasChanges) row = addChangeColumns(row, readChangeEvent(metadata));
     row = this.omitFrom(row);
     return { row, isRewritten: row !== payload, source: table?.type };
@@ -109,12 +118,16 @@ export class ParquetRows {
   private tableOf(description: TableDescription): Table {
     let table = this.tables.get(description);
     if (table) return table;
-    const fields = new Map<string, FieldType>();
-    for (const column of description.columns)
-      fields.set(this.hasChanges ? sourceColumnName(column.name) : column.name, describedType(column));
-    const decoders: Table["decoders"] = description.untyped
-      ? Array.from(this.declared).flatMap(([name, type]) => (type.kind === "string" ? [] : [[name, cellDecoder(type)]]))
-      : description.columns.flatMap(({ name, type }) => (isEncoded(type) ? [[name, decoderOf(type)]] : []));
+    const { columns, fields: names = [], untyped } = description;
+    const rename = this.hasChanges ? sourceColumnName : (name: string) => name;
+    const fields = new Map<string, FieldType>(names.map((name) => [rename(name), NULL_TYPE]));
+    const decoders = new Map<string, Decoder>();
+    for (const [name, type] of untyped ? this.declared : [])
+      if (type.kind !== "string") decoders.set(name, cellDecoder(type));
+    for (const column of columns) {
+      fields.set(rename(column.name), describedType(column));
+      if (isEncoded(column.type)) decoders.set(column.name, decoderOf(column.type));
+    }
     table = { type: { kind: "struct", fields: this.omitFrom(fields) }, decoders };
     this.tables.set(description, table);
     return table;
@@ -139,7 +152,7 @@ function isEncoded(type: ColumnType): boolean {
   return (type.kind === "json" && type.serialized === true) || (type.kind === "binary" && type.latin1 === true);
 }
 
-function decoderOf(type: ColumnType): (value: JsonValue) => JsonValue {
+function decoderOf(type: ColumnType): Decoder {
   if (type.kind === "json") return (value) => readJson(value, type);
   if (type.kind !== "array") return (value) => (value === null ? null : readBytes(value, type).toString("hex"));
   const element = decoderOf(type.element);
@@ -147,7 +160,7 @@ function decoderOf(type: ColumnType): (value: JsonValue) => JsonValue {
 }
 
 /** In CSV, an empty cell of any type but `string` is null, and nested values are JSON. */
-function cellDecoder({ kind }: FieldType): (value: JsonValue) => JsonValue {
+function cellDecoder({ kind }: FieldType): Decoder {
   const serialized = kind === "json" || kind === "array" || kind === "struct";
   return (value) => (value === "" ? null : readJson(value, { kind, serialized }));
 }
