@@ -248,9 +248,11 @@ export class Pump {
     this.settings.gate?.enter();
     // With middlewares, `countingConsumer` has already counted them.
     if (plan.input.middlewares.length === 0) accounting.receive(batch.length);
-    if (batch.length === 0) return this.settle(delivery, receipt, undefined);
-    this.settings.onBatch?.(batch);
-    this.process(delivery, receipt, allowed).catch((error: unknown) => this.stop(toPumpEnd(error)));
+    if (batch.length === 0) this.settle(delivery, receipt, undefined);
+    else {
+      this.settings.onBatch?.(batch);
+      this.process(delivery, receipt, allowed).catch((error: unknown) => this.stop(toPumpEnd(error)));
+    }
   }
 
   private async process(delivery: Delivery, receipt: Receipt, allowed: number): Promise<void> {
