@@ -11,7 +11,7 @@ const USAGE = `usage: npm test [PACKAGE…] [-- --affected]
        npm run test:nightly [PATTERN…]
 
   PACKAGE     kafka, @mqb/kafka or plugins/kafka
-  PATTERN     part of a test file's path, or one of: node24, packages, release, fuzz, chaos, mirror-fuzz, soak
+  PATTERN     part of a test file's path, or one of: node24, packages, release, fuzz, chaos, mirror-fuzz, document-fuzz, soak
   --affected  only packages that changed since the main branch, and their dependents
 `;
 

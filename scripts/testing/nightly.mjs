@@ -28,6 +28,14 @@ const JOBS = {
       run("pnpm", ["run", "test:mirror", `--minutes=${env["MQB_FUZZ_MINUTES"] ?? 30}`, "--jobs=3"], serviceEnv);
     });
   },
+  "document-fuzz"(env) {
+    const targets = ["mongodb", "opensearch", "meilisearch", "clickhouse"];
+    withServices(["postgres", "mariadb", ...targets], env, (serviceEnv, unavailable) => {
+      if (unavailable.length > 0) throw new Error(`could not install or start ${unavailable.join(", ")}`);
+      const options = [`--minutes=${env["MQB_FUZZ_MINUTES"] ?? 30}`, "--jobs=3", "--source=postgres,mariadb"];
+      run("pnpm", ["run", "test:mirror", ...options, `--target=${targets.join()}`], serviceEnv);
+    });
+  },
   soak(env) {
     run("scripts/services", ["install", "all"], env);
     run("pnpm", ["run", "test:soak"], env);

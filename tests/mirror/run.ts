@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { SOURCES, TARGETS } from "./src/databases/database.ts";
+import { DOCUMENT_TARGETS, SOURCES, TARGETS } from "./src/databases/database.ts";
 import { dropAbandoned } from "./src/databases/index.ts";
 import { fuzz, type RunResult } from "./src/fuzz-run.ts";
 import { describeRun, hasFailed, summarize } from "./src/report.ts";
@@ -15,7 +15,8 @@ const USAGE = `usage: pnpm test:mirror [--seed N] [--runs N | --minutes N] [--so
   --runs     the number of runs (default: one per pair)
   --minutes  start runs for this long
   --source   comma-separated: ${SOURCES.join(", ")} (default: all)
-  --target   comma-separated: ${TARGETS.join(", ")} (default: all)
+  --target   comma-separated: ${TARGETS.join(", ")} (default: all of these);
+             with DML only: ${DOCUMENT_TARGETS.join(", ")}
   --mode     ${MODES.join(", ")} (default: migrations)
   --jobs     concurrent runs (default: 1)
   --logs     write the transcripts of all runs to this directory, instead of printing those with findings`;
@@ -46,7 +47,8 @@ function choose<T extends string>(list: string | undefined, known: readonly T[])
 
 if (values.help) exitWithUsage(0);
 const sources = choose(values.source, SOURCES);
-const pairs = choose(values.target, TARGETS).flatMap((target) => sources.map((source) => ({ source, target })));
+const targets = values.target ? choose(values.target, [...TARGETS, ...DOCUMENT_TARGETS]) : TARGETS;
+const pairs = targets.flatMap((target) => sources.map((source) => ({ source, target })));
 const mode = values.mode === undefined ? undefined : choose(values.mode, MODES)[0];
 const firstSeed = Number(values.seed ?? randomInt(1e9));
 const minutes = Number(values.minutes ?? Number.POSITIVE_INFINITY);

@@ -1,10 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, integer, pick, type Random, randomFrom, TempDir } from "@mqb/testkit";
 import { CopyAudit } from "./copy-audit.ts";
-import type { Database, Server, SourceDatabase, SourceServer } from "./databases/database.ts";
+import {
+  type Database,
+  isDocumentTarget,
+  type Server,
+  type SourceDatabase,
+  type SourceServer,
+} from "./databases/database.ts";
 import { createSource, createTarget } from "./databases/index.ts";
 import { MirrorProcess } from "./mirror-process.ts";
 import { compare } from "./oracle.ts";
+import { DOCUMENT_TABLE, documentValues } from "./workload/document-table.ts";
 import { SCRATCH_PREFIX } from "./workload/session.ts";
 import { type Mode, Workload } from "./workload/workload.ts";
 
@@ -22,8 +29,10 @@ export interface RunOptions {
   readonly seed: number;
   readonly source: SourceServer;
   readonly target: Server;
-  /** Default: `migrations`. */
+  /** Default: `migrations`. A document target always gets `dml`. */
   readonly mode?: Mode | undefined;
+  /** Default: 2. */
+  readonly rounds?: number | undefined;
   /** Ends the run early; it then cleans up and rejects. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -33,7 +42,7 @@ export interface Finding {
    * - `difference`: a drain exited with 0, and the tables differ.
    * - `needless copy`: DML or unrelated DDL caused a copy.
    * - `stopped`: the mirror exited with an error that names a table. This alone does not fail a run.
-   * - `error`: it hung, its error names no table, or the test itself failed.
+   * - `error`: it hung, its error names no table, it stopped at a document target, or the test itself failed.
    */
   readonly kind: "difference" | "needless copy" | "stopped" | "error";
   readonly detail: string;
@@ -72,6 +81,7 @@ class FuzzRun implements AsyncDisposable {
   private readonly transcript: string[] = [];
   private readonly tableNames = new Set<string>();
   private readonly batchSize: number;
+  private readonly hasDocuments: boolean;
   private mirror: MirrorProcess | undefined;
   private killsNextCopy = false;
 
@@ -82,11 +92,13 @@ class FuzzRun implements AsyncDisposable {
     this.home = home;
     this.random = randomFrom(~options.seed);
     this.batchSize = pick(this.random, [7, 100, 1024, 1024]);
+    this.hasDocuments = isDocumentTarget(target.server);
     this.audit = new CopyAudit(source.schema);
     const timing = randomFrom(options.seed ^ 0x5555_5555);
     this.workload = new Workload(source, {
       random: randomFrom(options.seed),
       caseSensitiveColumns: target.server === "postgres",
+      valueFor: this.hasDocuments ? documentValues(target.canStore) : undefined,
       onUnloggedChange: (table) => {
         this.tableNames.add(table);
         this.audit.excuse(table);
@@ -103,15 +115,16 @@ class FuzzRun implements AsyncDisposable {
   }
 
   async execute(): Promise<RunResult> {
-    const { mode = "migrations" } = this.options;
+    const { rounds = ROUNDS } = this.options;
+    const mode = this.hasDocuments ? "dml" : (this.options.mode ?? "migrations");
     const hasUnstorableValue = this.random() < UNSTORABLE_SHARE && mode === "migrations";
     try {
-      await this.workload.setUp();
+      await this.workload.setUp({ documents: this.hasDocuments });
       // The first copies need no excuse.
       this.audit.drained();
-      for (let round = 1; round <= ROUNDS && this.findings.length === 0; round++) {
+      for (let round = 1; round <= rounds && this.findings.length === 0; round++) {
         await this.round(mode === "migrations" && this.random() < 0.2 ? "unrelated" : mode, round === 1);
-        if (hasUnstorableValue && round === ROUNDS) await this.workload.addUnstorableValue();
+        if (hasUnstorableValue && round === rounds) await this.workload.addUnstorableValue();
         await this.drainAndCompare();
       }
     } catch (error) {
@@ -159,16 +172,24 @@ class FuzzRun implements AsyncDisposable {
     else if (roll < 0.14) {
       this.record(`> suspend for ${delay * 10} ms`);
       this.mirror?.suspend(delay * 10);
-    } else if (roll < 0.155 && table) {
+    } else if (roll < 0.155 && table && !this.hasDocuments) {
       this.record(`> drop the target table ${table.name}`);
       this.audit.excuse(table.name);
       await this.target.drop(this.source.schema, table.name);
     } else if (roll < 0.3) await this.catchUp();
+    else if (roll < 0.42 && this.hasDocuments) {
+      // These targets store no position, so the changes that they have just applied are replayed.
+      await this.catchUp();
+      this.signal("SIGKILL");
+    }
   }
 
   private start(...flags: string[]): MirrorProcess {
     const { url, schema } = this.source;
-    const query = `tables=${schema}.*,!${schema}.${SCRATCH_PREFIX}*&refresh_interval_ms=${REFRESH_INTERVAL_MS}`;
+    // Only a SQL target stores the state of the source itself.
+    const query = this.hasDocuments
+      ? `tables=${DOCUMENT_TABLE}&checkpoint_store=position.json`
+      : `tables=${schema}.*,!${schema}.${SCRATCH_PREFIX}*&refresh_interval_ms=${REFRESH_INTERVAL_MS}`;
     const args = [`${url.replace(":", "-cdc:")}?${query}`, this.target.url, ...flags];
     this.record(`> mqb copy ${args.join(" ")}`);
     args.push("--verbose", `--batch-size=${this.batchSize}`, `--startup-timeout=${HANG_MS / 1000}`);
@@ -221,7 +242,7 @@ class FuzzRun implements AsyncDisposable {
   private recordStop(lines: readonly string[], end: number | string): void {
     const error = lines.slice(lines.findLastIndex((line) => /^error/.test(line))).join("\n");
     const words = (text: string): string => ` ${text.replace(/[^\p{L}\d_]+/gu, " ")} `;
-    const namesTable = [...this.tableNames].some((name) => words(error).includes(words(name)));
+    const namesTable = !this.hasDocuments && [...this.tableNames].some((name) => words(error).includes(words(name)));
     this.findings.push({ kind: namesTable ? "stopped" : "error", detail: `exit ${end}: ${error}` });
   }
 

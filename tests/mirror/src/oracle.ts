@@ -1,8 +1,16 @@
-import type { Column, Contents, Database, SourceDatabase, Table, Value } from "./databases/database.ts";
+import {
+  type Column,
+  type Contents,
+  type Database,
+  isDocumentTarget,
+  type SourceDatabase,
+  type Table,
+  type Value,
+} from "./databases/database.ts";
 import { type Kind, typeOf } from "./workload/column-types.ts";
 
 const MAX_EXAMPLES = 3;
-const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
+export const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
 
 const withoutTrailingZeros = (text: string): string => text.replace(/(\.\d*?)0*$/, "$1").replace(/\.$/, "");
 
@@ -85,9 +93,16 @@ export function compareContents(
 export async function compare(source: SourceDatabase, target: Database, tables: readonly Table[]): Promise<string[]> {
   const differences: string[] = [];
   for (const table of tables) {
-    const [expected, actual] = await Promise.all([source, target].map((side) => side.read(source.schema, table.name)));
+    const [expected, actual] = await Promise.all(
+      [source, target].map((side) => side.read(source.schema, table.name, table.columns)),
+    );
     const lines = actual
-      ? compareContents(table.columns, expected!, actual, target.server !== "postgres")
+      ? compareContents(
+          table.columns,
+          expected!,
+          actual,
+          target.server !== "postgres" && !isDocumentTarget(target.server),
+        )
       : ["missing table"];
     differences.push(...lines.map((line) => `${table.name}: ${line}`));
   }

@@ -10,6 +10,7 @@ it.concurrent.for([
   { seed: 103, source: "postgres", target: "mariadb" },
   { seed: 110, source: "mariadb", target: "sqlite" },
   { seed: 101, source: "mariadb", target: "postgres" },
+  { seed: 3, source: "postgres", target: "mongodb", rounds: 1 },
 ] as const)("mirrors the random workload $seed from $source to $target", async (options, { expect, signal }) => {
   const result = await fuzz({ ...options, signal });
   expect(result.findings, [...result.transcript, describeRun(result)].join("\n")).toEqual([]);

@@ -1,7 +1,13 @@
+import type { ColumnType } from "../workload/column-types.ts";
+
 export const SOURCES = ["postgres", "mariadb", "mysql8"] as const;
 export const TARGETS = [...SOURCES, "sqlite"] as const;
+/** Targets that receive one table, and only its DML. */
+export const DOCUMENT_TARGETS = ["mongodb", "opensearch", "meilisearch", "clickhouse"] as const;
 export type SourceServer = (typeof SOURCES)[number];
-export type Server = (typeof TARGETS)[number];
+export type Server = (typeof TARGETS | typeof DOCUMENT_TARGETS)[number];
+
+export const isDocumentTarget = (server: Server): boolean => DOCUMENT_TARGETS.some((name) => name === server);
 
 /** A value as the server prints it. Binary values are bytes, and PostgreSQL's arrays are JSON. */
 export type Value = string | Uint8Array | null;
@@ -37,9 +43,11 @@ export interface Database extends AsyncDisposable {
   readonly server: Server;
   readonly name: string;
   readonly url: string;
-  /** Returns `undefined` if the table does not exist. Only PostgreSQL uses `schema`. */
-  read(schema: string, table: string): Promise<Contents | undefined>;
+  /** Returns `undefined` if the table does not exist. Only PostgreSQL uses `schema`, and only document targets use `columns`. */
+  read(schema: string, table: string, columns: readonly Column[]): Promise<Contents | undefined>;
   drop(schema: string, table: string): Promise<void>;
+  /** For a document target: whether the system has a place for a value. The workload writes no others. */
+  readonly canStore?: (type: ColumnType, text: string) => boolean;
 }
 
 export interface SourceDatabase extends Database {

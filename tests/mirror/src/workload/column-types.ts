@@ -45,7 +45,7 @@ const shortText = oneOf(
 );
 
 /** Does not compress, so that PostgreSQL stores it out of line. */
-function large(random: Random): string {
+export function large(random: Random): string {
   const seed = random();
   return Array.from({ length: 150 }, (_, i) => hash("sha256", `${seed}:${i}`)).join("");
 }

@@ -28,6 +28,8 @@ export interface SessionOptions {
   readonly random: Random;
   /** Whether a PostgreSQL table may have columns whose names differ only in case. */
   readonly caseSensitiveColumns?: boolean;
+  /** Returns the text of a random value. Default: `type.value`. */
+  readonly valueFor?: ((type: ColumnType, random: Random) => string) | undefined;
   /** Called after each statement, also within transactions. */
   readonly afterStatement?: (sql: string, error: StatementError | undefined) => Promise<void> | void;
   /** Called before a statement that can change a table's definition, or its rows in a way that the log does not describe. */
@@ -145,7 +147,7 @@ export class Session {
   }
 
   literal(type: ColumnType): string {
-    const text = type.value(this.random);
+    const text = this.options.valueFor?.(type, this.random) ?? type.value(this.random);
     if (type.kind === "bytes") return this.either(`'\\x${text}'`, `x'${text}'`);
     return type.kind === "integer" ? text : this.string(text);
   }

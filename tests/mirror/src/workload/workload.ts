@@ -1,6 +1,7 @@
 import { type SourceDatabase, StatementError, type Table } from "../databases/database.ts";
 import { COLUMN_STEPS } from "./column-changes.ts";
 import { DML_STEPS, write } from "./dml.ts";
+import { createDocumentTable, DOCUMENT_STEPS } from "./document-table.ts";
 import { KEY_STEPS } from "./key-changes.ts";
 import { SCRATCH_PREFIX, Session, type SessionOptions, type Step } from "./session.ts";
 import { createTable, TABLE_STEPS } from "./table-changes.ts";
@@ -43,18 +44,21 @@ const unstorable: Step = async (s, table) => {
  */
 export class Workload {
   private readonly session: Session;
+  private hasDocuments = false;
 
   constructor(database: SourceDatabase, options: SessionOptions) {
     this.session = new Session(database, options);
   }
 
-  /** Creates and fills the first tables. With `keysOnly`, each has a primary key. */
-  async setUp({ keysOnly = false } = {}): Promise<void> {
+  /** Creates and fills the first tables. With `documents`, there is only one, which suits the `dml` mode. */
+  async setUp({ documents = false } = {}): Promise<void> {
     const s = this.session;
     if (s.isPostgres) await s.run("CREATE TYPE mood AS ENUM ('new', 'open', 'it''s done')");
+    this.hasDocuments = documents;
+    if (documents) return createDocumentTable(s);
     await createTable(s, await s.newTableName(), "key");
-    await createTable(s, await s.newTableName(), keysOnly ? "composite" : s.pick(["keyless", "child", "composite"]));
-    await createTable(s, await s.newTableName(), keysOnly ? "key" : undefined);
+    await createTable(s, await s.newTableName(), s.pick(["keyless", "child", "composite"]));
+    await createTable(s, await s.newTableName());
   }
 
   /** The tables of the data set. */
@@ -65,6 +69,7 @@ export class Workload {
   /** Runs a few statements, and leaves no transaction open. */
   step(mode: Mode): Promise<void> {
     const s = this.session;
+    if (this.hasDocuments && s.chance(0.45)) return this.run(s.pick(DOCUMENT_STEPS));
     if (mode === "migrations" && s.chance(0.4)) return this.run(migrate);
     return this.run(s.pick(mode !== "dml" && s.chance(0.3) ? UNRELATED_STEPS : DML_STEPS));
   }
