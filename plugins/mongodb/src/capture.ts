@@ -291,14 +291,9 @@ class CaptureReader implements CursorReader {
     if (text !== this.streamPosition) await this.close();
     const stream = (this.stream ??= this.watch(from._data!, max));
     const { clock } = this.context;
-    const changes: Change[] = [];
     this.streamPosition = text;
     this.caughtUp = false;
-    for (let change = await stream.tryNext(); change; change = await stream.tryNext()) {
-      changes.push(change);
-      if (change.operationType === "invalidate") await this.close();
-      if (!this.stream || changes.length >= max || stream.bufferedCount() === 0) break;
-    }
+    const changes = await this.takeChanges(stream, max);
     // A failed query must not leave the stream ahead of its position.
     this.streamPosition = undefined;
     const selected = this.testsUpdates ? await this.testUpdates(changes) : changes;
@@ -336,6 +331,17 @@ class CaptureReader implements CursorReader {
     const batch = batchOf(messages);
     if (offsets.length > 0) batch.positions = (index) => offsets[index];
     return { batch, position: this.streamPosition, positionBefore };
+  }
+
+  /** Waits for one response of the server. An invalidate event closes the stream. */
+  private async takeChanges(stream: ChangeStream<Document, Change>, max: number): Promise<Change[]> {
+    const changes: Change[] = [];
+    for (let change = await stream.tryNext(); change; change = await stream.tryNext()) {
+      changes.push(change);
+      if (change.operationType === "invalidate") await this.close();
+      if (!this.stream || changes.length >= max || stream.bufferedCount() === 0) break;
+    }
+    return changes;
   }
 
   /**

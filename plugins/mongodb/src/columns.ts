@@ -40,7 +40,7 @@ export class ColumnConverter {
 
   constructor(table: TableDescription | undefined, config: Config) {
     this.policy = config.inexact_values;
-    if (!table || table.untyped || !config.typed_values) return;
+    if (!table || !config.typed_values) return;
     for (const { name, type } of table.columns)
       this.columns.set(name, { type, convert: compileConverter(type, (scalar) => this.compile(scalar)) });
   }

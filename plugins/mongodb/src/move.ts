@@ -63,8 +63,8 @@ export class Mover {
     if (position === undefined) return this.readFields(write.unchanged, [current, write.previous]);
     const journal = this.db.collection<{ _id: string }>(JOURNAL);
     const _id = hash("sha256", JSON.stringify([write.collection, table, key, position]));
-    const recorded = (await findRaw(journal as unknown as Collection, _id))?.get("fields")!.members();
-    if (recorded) return new Map(Array.from(recorded, ([name, value]) => [name, copyValue(value)]));
+    const recorded = (await findRaw(this.db.collection(JOURNAL), _id))?.get("fields");
+    if (recorded) return copyValue(recorded) as Fields;
     const fields = await this.readFields(write.unchanged, [write.previous, current]);
     if (!this.hasIndex) await journal.createIndex({ created_at: 1 }, { expireAfterSeconds: JOURNAL_TTL_SECONDS });
     this.hasIndex = true;

@@ -21,6 +21,7 @@ const queue = pollSource<Config, MongoClient, Claimed>({
     orderedCommit: false,
     stableIds: true,
     replies: true,
+    extendedJson: true,
     bounded: true,
   }),
   open: async (context) => (await import("./queue.ts")).openQueue(context),
@@ -37,6 +38,7 @@ function capture(): Source<Config, MongoClient> {
       return {
         changes: capturesChanges(config),
         oldRows: config.old_values,
+        extendedJson: true,
         advances: usesChangeStream(config) && Boolean(config.cursor_id),
         redelivery: restartsAtEnd ? "in-process" : "durable",
         // Each pass over a collection numbers its documents anew.
