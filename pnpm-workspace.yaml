@@ -53,6 +53,7 @@ catalog:
   "@types/proper-lockfile": 4.1.4
   "@types/pg-copy-streams": 1.2.5
   "@types/node": 20.19.43
+  "@types/picomatch": 4.0.2
   "@types/react": 19.3.4
   "@types/react-dom": 19.3.0
   "@types/ws": 8.18.2
@@ -85,6 +86,7 @@ catalog:
   lz4-napi: 2.10.0
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2008
+  picomatch: 4.0.7
   playwright-core: 1.66.1
   prom-client: 15.1.3
   proper-lockfile: 4.1.2
@@ -103,7 +105,6 @@ catalog:
   react-dom: 19.3.1
   snappy: 7.4.3
   sodium-native: 5.1.0
-  tinyglobby: 0.2.17
   tsx: 4.23.15
   typescript: 7.0.2
   undici: 7.30.2

@@ -34,7 +34,10 @@ describe("a draining source", () => {
 
   it("rejects a directory", async () => {
     await using workspace = await Workspace.create();
-    await expect(workspace.source({ path: "." })).rejects.toMatchObject({ code: "MQB_FILE_NO_FILES", kind: "config" });
+    await expect(workspace.source({ path: "." })).rejects.toMatchObject({
+      code: "MQB_DATASET_NO_FILES",
+      kind: "config",
+    });
   });
 
   it("rejects compressed and encrypted files that are not declared, before the first message", async () => {

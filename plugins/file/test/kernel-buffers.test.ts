@@ -1,11 +1,10 @@
 import type {} from "@mqb/core/unstable";
+import { decoderOptions, Losses } from "@mqb/dataset";
 import { isKernelBuffer } from "@mqb/formats";
 import { emptyAtEnd, fakeContext } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { fileConfig, recordSettings } from "../src/config.ts";
-import { Losses } from "../src/losses.ts";
 import { FileConsumer } from "../src/source/consumer.ts";
-import { decoderOptions } from "../src/source/decoder-options.ts";
 import type { ByteInput, Chunk } from "../src/source/input.ts";
 import { FsFaults } from "./fs-faults.ts";
 import { freeKernelBuffers, lines, type Source, Workspace } from "./support.ts";

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { ACK, Message, NACK } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
@@ -13,7 +13,7 @@ async function workspaceWith(files: Record<string, string | Buffer>): Promise<Wo
 
 describe("a directory or pattern", () => {
   it.each([
-    ["in", "ab"],
+    ["in", "abc"],
     ["in/*.txt", "ab"],
     ["in/[b-z].txt", "b"],
     ["in/**/*.txt", "abc"],
@@ -41,18 +41,34 @@ describe("a directory or pattern", () => {
     await expect(workspace.source({ path: "in", infer_format: true })).rejects.toThrow(/z\.xlsx/);
   });
 
+  it("follows links without looping, and fails on a broken one", async () => {
+    await using workspace = await workspaceWith({ "sub/a": "1" });
+    symlinkSync("sub", workspace.dir.file("in/link"));
+    symlinkSync("..", workspace.dir.file("in/sub/up"));
+    expect(await (await workspace.source({ path: "in", format: "raw" })).drain()).toEqual(["1", "1"]);
+    symlinkSync("gone", workspace.dir.file("in/b"));
+    await expect(workspace.source({ path: "in", format: "raw" })).rejects.toThrow(/in\/b is broken/);
+  });
+
+  it("reads what was appended to a file after the listing", async () => {
+    await using workspace = await workspaceWith({ a: "1\n", b: "2" });
+    const source = await workspace.source({ path: "in", format: "raw" });
+    await workspace.append("in/b", "3\n");
+    expect(await source.drain()).toEqual(["1", "23"]);
+  });
+
   it("prefers an existing file to a pattern", async () => {
     await using workspace = await workspaceWith({ "[a].txt": "literal", "a.txt": "match" });
     expect(await (await workspace.source({ path: "in/[a].txt", format: "raw" })).drain()).toEqual(["literal"]);
   });
 
-  it("redelivers a nacked record of an earlier file first", async () => {
+  it("continues at a nacked record of an earlier file", async () => {
     await using workspace = await workspaceWith({ a: "1\n2\n", b: "3\n", c: "4\n" });
     const source = await workspace.source({ path: "in", format: "raw" });
-    const [first, second] = [await source.receive(), await source.receive()];
+    const [first, second] = [await source.receive(2), await source.receive(1)];
     await first.commit([ACK, NACK]);
     await second.commit();
-    expect(await source.drain()).toEqual(["2", "4"]);
+    expect(await source.drain()).toEqual(["2", "3", "4"]);
   });
 
   it("continues after the last acked record when the route reconnects", async () => {
@@ -60,7 +76,7 @@ describe("a directory or pattern", () => {
     const context = workspace.context({ draining: true });
     const before = await workspace.source({ path: "in/*", format: "raw" }, context);
     expect([await before.take(1), await before.take(1)]).toEqual([["1"], ["2"]]);
-    expect([texts((await before.receive()).batch), texts((await before.receive()).batch)]).toEqual([["3"], ["4"]]);
+    expect([texts((await before.receive(1)).batch), texts((await before.receive(1)).batch)]).toEqual([["3"], ["4"]]);
     await before.close();
     expect(await (await workspace.source({ path: "in/*", format: "raw" }, context)).drain()).toEqual(["3", "4"]);
   });
@@ -74,7 +90,7 @@ describe("a directory or pattern", () => {
 
   it("is rejected without matches, or with an option for a single file", async () => {
     await using workspace = await workspaceWith({ a: "1\n" });
-    await expect(workspace.source({ path: "in/*.csv" })).rejects.toMatchObject({ code: "MQB_FILE_NO_FILES" });
+    await expect(workspace.source({ path: "in/*.csv" })).rejects.toMatchObject({ code: "MQB_DATASET_NO_FILES" });
     await expect(workspace.source({ path: "in", mode: "consume", delete: true })).rejects.toThrow(/delete requires/);
   });
 });

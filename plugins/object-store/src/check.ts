@@ -98,7 +98,8 @@ function checkSource({ url, checkpoint_store: store }: Config, source: Location,
   if (scheme !== undefined && !PROVIDERS.has(scheme) && !store.startsWith("file:///")) return;
   const { provider, bucket, prefix } = parseLocation(store.split("?")[0]!, ".");
   if (provider !== source.provider || bucket !== source.bucket) return;
-  if (!directoryOf(prefix).startsWith(directoryOf(source.prefix))) return;
+  const folder = source.prefix.replace(/(?:^|\/)\*\*(?:\/\*)?$/, "");
+  if (!directoryOf(prefix).startsWith(directoryOf(folder))) return;
   const message = "checkpoint_store is inside url, so the checkpoint would be read as data";
   report("error", INVALID, "checkpoint_store", message, "use another prefix or directory");
 }

@@ -1,13 +1,5 @@
 import { statusOf } from "@mqb/dataset";
-import { type Classifier, defineErrors, type ErrorCode, errorRow, errors } from "@mqb/sdk";
-
-export const objectErrors = defineErrors("MQB_OBJECT", {
-  TOO_LARGE: errorRow<{ object: string; limit: number; decoded: boolean }>({
-    kind: "permanent",
-    message: (p) => `${p.object} has more than ${p.limit} bytes${p.decoded ? " when decompressed" : ""}`,
-    hint: "raise max_object_bytes",
-  }),
-});
+import { type Classifier, type ErrorCode, errors } from "@mqb/sdk";
 
 const AUTH_ERRORS = /^(?:InvalidAccessKeyId|SignatureDoesNotMatch|(?:Expired|Invalid)Token|Credentials?\w+Error)$/;
 

@@ -1,13 +1,21 @@
-import { ignoring } from "@mqb/dataset";
+import { ignoring, csvOfUri } from "@mqb/dataset";
 import { codecOfPath, EXTENSIONS, FORMAT_CONTROL_KEYS, formatExtension } from "@mqb/formats";
-import { API_VERSION, defineConnector, definePlugin, type EndpointUri, type Plugin, type Side } from "@mqb/sdk";
+import {
+  API_VERSION,
+  defineConnector,
+  definePlugin,
+  type EndpointUri,
+  type Plugin,
+  percentDecode,
+  type Side,
+} from "@mqb/sdk";
 import { check } from "./check.ts";
 import { type Client, connect } from "./client.ts";
 import { type Config, type ObjectStoreConfig, schema } from "./config.ts";
 import { classify } from "./errors.ts";
 import { constantPrefix, directoryOf, PROVIDERS, parseLocation } from "./location.ts";
 import { sink } from "./sink.ts";
-import { source } from "./source.ts";
+import { probeSource, source } from "./source.ts";
 import { store } from "./store.ts";
 
 export type { ObjectStoreConfig };
@@ -23,12 +31,16 @@ declare module "@mqb/sdk" {
 
 /** The options that the extensions of a URI imply, as in `s3://lake/orders.csv.gz`. */
 function optionsOfName(name: string, side: Side, params: EndpointUri["params"]): Partial<ObjectStoreConfig> {
+  const isExplicit = params.some(([key]) => /^(?:format|compression|delimiter|encryption|infer_format)\b/.test(key));
+  if (side === "input" && !isExplicit && (name.endsWith("/") || !EXTENSIONS.has(formatExtension(name))))
+    return { infer_format: true };
   const compression = codecOfPath(name);
   const options = params.some(([key]) => key === "format") ? undefined : EXTENSIONS.get(formatExtension(name));
   // Objects of raw records would otherwise be named `.bin`.
   const extension = options?.format === "raw" &&
     side === "output" && { extension: name.slice(name.toLowerCase().lastIndexOf(formatExtension(name)) + 1) };
-  return { ...options, ...extension, ...(compression && { compression }) };
+  const csv = side === "input" && csvOfUri(options ?? {}, params, side);
+  return { ...options, ...csv, ...extension, ...(compression && { compression }) };
 }
 
 /** The `object_store` endpoint, and checkpoint stores for `s3:`, `gs:` and `az:`. */
@@ -48,7 +60,10 @@ const plugin: Plugin = definePlugin({
         if (/^\/*$/.test(body)) return {};
         const isPath = scheme === "local-store" && !body.startsWith("//");
         const name = URL_SCHEMES[scheme] ?? scheme;
-        return { url: isPath ? body : `${name}:${body}`, ...optionsOfName(body, side, params) };
+        return {
+          url: isPath ? percentDecode(body) : `${name}:${body}`,
+          ...optionsOfName(percentDecode(body), side, params),
+        };
       },
     },
     target: ({ url }) => url,
@@ -60,13 +75,13 @@ const plugin: Plugin = definePlugin({
     classify,
     source,
     sink,
-    async probe({ client: { bucket, location }, side, signal, target }) {
-      if (location.prefix && side === "input" && (await bucket.stat(location.prefix, signal).catch(ignoring(403))))
-        return [{ check: "exists", ok: true, detail: `${target} is an object` }];
+    async probe({ client, side, signal, target, baseDir }) {
+      if (side === "input") return [await probeSource(client, baseDir, target, signal)];
+      const { bucket, location } = client;
       const listing = bucket.list(directoryOf(constantPrefix(location.prefix)), undefined, signal);
       const objects = listing[Symbol.asyncIterator]();
       // A sink creates its local directory.
-      const first = await objects.next().catch(side === "output" ? ignoring("ENOENT") : ignoring());
+      const first = await objects.next().catch(ignoring("ENOENT"));
       await objects.return?.();
       return [{ check: "exists", ok: true, detail: `${target} ${first?.done === false ? "has objects" : "is empty"}` }];
     },

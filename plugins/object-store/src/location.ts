@@ -1,4 +1,5 @@
-import { resolve, sep } from "node:path";
+import { sep } from "node:path";
+import { localKey } from "@mqb/dataset";
 import { errors, percentDecode } from "@mqb/sdk";
 
 export type Provider = "s3" | "gs" | "az" | "local";
@@ -24,6 +25,8 @@ export interface Location {
   readonly account?: string | undefined;
   /** The key prefix without leading and trailing slashes. For a local directory, its absolute path. */
   readonly prefix: string;
+  /** The key or the local path as it was written, percent-decoded. */
+  readonly path: string;
   /** The start of every object's URL, such as `s3://bucket/`. */
   readonly root: string;
 }
@@ -42,7 +45,8 @@ export function parseLocation(url: string, baseDir: string): Location {
     return {
       provider: "local",
       bucket: "",
-      prefix: trimSlashes(resolve(baseDir, local).replaceAll(sep, "/")),
+      prefix: localKey(baseDir, local),
+      path: local.replaceAll(sep, "/"),
       root: "/",
     };
   }
@@ -58,7 +62,8 @@ export function parseLocation(url: string, baseDir: string): Location {
       "the bucket name is invalid",
       `write ${scheme}://bucket/prefix; credentials come from the environment`,
     );
-  return { provider, bucket, account, prefix: trimSlashes(percentDecode(path)), root: `${scheme}://${bucket}/` };
+  const key = percentDecode(path).replace(/^\/+/, "");
+  return { provider, bucket, account, prefix: trimSlashes(key), path: key, root: `${scheme}://${bucket}/` };
 }
 
 /** Returns the start of the keys inside a prefix. */

@@ -1,3 +1,4 @@
+import { download } from "@mqb/dataset";
 import { nameHash } from "@mqb/formats";
 import {
   checkpointKey,
@@ -9,7 +10,7 @@ import {
   type StoreOptions,
   type WriteResult,
 } from "@mqb/sdk";
-import { connect, download } from "./client.ts";
+import { connect } from "./client.ts";
 import { classify } from "./errors.ts";
 import { directoryOf, parseLocation } from "./location.ts";
 
@@ -35,7 +36,13 @@ export const store: StoreDefinition = {
     const keyOf = (key: string): string => directoryOf(location.prefix) + objectName(key, options);
     const get = async (key: string): Promise<StateEntry | undefined> => {
       const object = await bucket.stat(keyOf(key));
-      return object && { key, value: await download(client, object, 0, object.size), version: object.version };
+      return (
+        object && {
+          key,
+          value: await download(client.bucket, { ...object, name: client.location.root + object.key }, 0, object.size),
+          version: object.version,
+        }
+      );
     };
     const put = async ({ key, value, expectedVersion, expiresAt }: StateWrite): Promise<WriteResult> => {
       if (expiresAt !== undefined) throw unsupported("entries in an object store cannot expire");

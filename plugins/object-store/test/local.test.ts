@@ -233,7 +233,7 @@ describe("the source", () => {
   it.each([
     ["a truncated archive", { compression: "gzip" }, "b.gz", truncated],
     ["a corrupt Parquet file", { format: "parquet" }, "b.parquet", vector("397.parquet").subarray(0, 900)],
-    ["an archive without compression", {}, "b.gz", gzipSync("2\n")],
+    ["an archive without compression or its extension", {}, "b", gzipSync("2\n")],
     ["Parquet without its format", {}, "b.parquet", vector("397.parquet")],
     ["an oversized object", { max_object_bytes: 3, on_decode_error: "skip" }, "b", "12345\n"],
     ["a decompression bomb", { max_object_bytes: 200, compression: "gzip" }, "b.gz", gzipSync("a\n".repeat(9000))],

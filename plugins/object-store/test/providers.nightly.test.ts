@@ -8,6 +8,7 @@ import { testConnector } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 import { minio, requiredEnv, rows, setUp, sides, uniqueName } from "./helpers.ts";
+import { testReading } from "./reading-suite.ts";
 
 const subject = { plugin, plugins: [standard], endpoint: "object_store", config: sides({ url: "s3://bucket/p" }) };
 process.env["METADATA_SERVER_DETECTION"] = "none";
@@ -23,6 +24,21 @@ async function azure(): Promise<{ url: string; endpoint?: string }> {
   const service = BlobServiceClient.fromConnectionString(requiredEnv("AZURE_STORAGE_CONNECTION_STRING"));
   return { url: `az://${(await service.createContainer(uniqueName())).containerClient.containerName}/p` };
 }
+
+testReading("Google Cloud Storage", async () => {
+  const { url, endpoint } = await gcs();
+  const bucket = new Storage({ apiEndpoint: endpoint!, projectId: "test" }).bucket(new URL(url).host);
+  const put = (path: string, content: Buffer) =>
+    bucket.file(`p/${path}`).save(content, { resumable: false, validation: false });
+  return { uri: `${url}/`, options: { endpoint }, put };
+});
+
+testReading("Azure Blob Storage", async () => {
+  const { url } = await azure();
+  const service = BlobServiceClient.fromConnectionString(requiredEnv("AZURE_STORAGE_CONNECTION_STRING"));
+  const container = service.getContainerClient(new URL(url).host);
+  return { uri: `${url}/`, put: (path, content) => container.uploadBlockBlob(`p/${path}`, content, content.length) };
+});
 
 describe.each([
   ["Google Cloud Storage", gcs],

@@ -8,6 +8,7 @@ import { type EnvironmentFault, fakeContext, testConnector } from "@mqb/testkit"
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import plugin from "../src/index.ts";
 import { minio, rows, setUp, sides } from "./helpers.ts";
+import { testReading } from "./reading-suite.ts";
 
 const { s3, endpoint, server, keys, remove, fresh } = minio("MQB_TEST_MINIO_URL");
 
@@ -45,6 +46,13 @@ async function ownBucket() {
   return { bucket, put, get, config: { url: `s3://${bucket}/in`, endpoint, format: "raw" }, ...(await setUp()) };
 }
 
+testReading("S3", async () => {
+  const { bucket: Bucket, cleanup } = await fresh();
+  onTestFinished(cleanup);
+  const put = (path: string, Body: Buffer) => s3.putObject({ Bucket, Key: `p/${path}`, Body });
+  return { uri: `s3://${Bucket}/p/`, options: { endpoint }, put };
+});
+
 /** An HTTP proxy that ends each download after `allowed()` bytes as if it were complete. */
 async function truncatingProxy(allowed: () => number): Promise<string> {
   const proxy = createServer((incoming, outgoing) => {
@@ -71,6 +79,18 @@ describe("objects of other clients", () => {
     await Promise.all([put("inx/no.jsonl", "no\n"), put("in/empty", "")]);
     expect((await read(config)).lines).toEqual(names);
     expect((await read({ ...config, url: `${config.url}/a.jsonl` })).lines).toEqual(["a.jsonl"]);
+  });
+
+  it("are found if their multipart upload began before the last run", async () => {
+    const { bucket: Bucket, put, read, config } = await ownBucket();
+    const resuming = { ...config, cursor_id: "c", checkpoint_store: "cp.json" };
+    const upload = { Bucket, Key: "in/a" };
+    const { UploadId } = await s3.createMultipartUpload(upload);
+    const { ETag } = await s3.uploadPart({ ...upload, UploadId, PartNumber: 1, Body: "slow\n" });
+    await put("in/b", "fast\n");
+    expect((await read(resuming)).lines).toEqual(["fast"]);
+    await s3.completeMultipartUpload({ ...upload, UploadId, MultipartUpload: { Parts: [{ ETag, PartNumber: 1 }] } });
+    expect((await read(resuming)).lines).toEqual(["slow"]);
   });
 
   it("are continued after a truncated download", async () => {

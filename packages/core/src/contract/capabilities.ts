@@ -63,6 +63,8 @@ export interface InputCapabilities {
   readonly forwardsChanges?: boolean;
   /** The route asked for the metadata `mqb.change.old_row`. */
   readonly oldRows?: boolean;
+  /** Payloads are MongoDB documents: `_id` is their key, and values such as `{"$oid":…}` are Extended JSON. */
+  readonly extendedJson?: boolean;
   /**
    * Senders are clients that connect to mqb and wait for the result. Under the policy `fail`, a failed message is nacked
    * with its `permanent` error, which the source returns to that client, and the route continues. Default: `false`.

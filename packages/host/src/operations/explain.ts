@@ -180,6 +180,7 @@ function losses({ input, output, onError }: RoutePlan): string[] {
     result.push(
       `Messages in flight when the process, a connection or a send fails: the input "${input.type}" does not redeliver.`,
     );
+  if (input.input!.omissions !== undefined) result.push(input.input!.omissions);
   if (!output.output!.confirms)
     result.push(`Messages that the output "${output.type}" has not written when it fails: it does not confirm writes.`);
   const deadLetters = output.middlewares.find(({ name }) => name === "dlq")?.children[0];

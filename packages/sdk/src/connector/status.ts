@@ -21,12 +21,14 @@ export class StatusReporter {
     if (!failure && this.handlers.backlog && this.clock.monotonic() >= this.nextQueryAt) void this.queryBacklog();
     const { capacity } = this.handlers;
     const details = this.handlers.details?.();
+    const progress = this.handlers.progress?.();
     return {
       healthy: !failure,
       target: this.target,
       ...(this.backlog !== undefined && { pending: this.backlog }),
       ...(capacity !== undefined && { capacity }),
       ...(failure && { error: describeError(failure) }),
+      ...(progress && { progress }),
       ...(details && { details }),
     };
   }

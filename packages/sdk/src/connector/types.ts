@@ -5,6 +5,7 @@ import type {
   Consumer,
   EndpointDefinition,
   EndpointHints,
+  EndpointStatus,
   InputCapabilities,
   MqbError,
   OpenContext,
@@ -98,6 +99,8 @@ export interface StatusHandlers {
   backlog?(): Promise<number | undefined>;
   /** The `capacity` in the status, such as the prefetch window. */
   readonly capacity?: number | undefined;
+  /** The `progress` in the status, for an input whose size is known. */
+  progress?(): EndpointStatus["progress"];
   /** Additional status fields. They must not contain secrets. */
   details?(): Readonly<Record<string, unknown>>;
 }

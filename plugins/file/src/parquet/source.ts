@@ -1,9 +1,9 @@
+import { withOrigin } from "@mqb/dataset";
 import { ParquetReader } from "@mqb/parquet";
-import { acquireClient, batchOf, type Consumer, cursorSource, type MessageBatch, type OpenContext } from "@mqb/sdk";
+import { acquireClient, type Consumer, cursorSource, type OpenContext } from "@mqb/sdk";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, isDirectoryError, notRegularError, reasonOf } from "../errors.ts";
 import { close, fstat, open, readAt, statIfExists } from "../fs-calls.ts";
-import { createStamp } from "../source/stamp.ts";
 import { isStdin } from "../source/stream-input.ts";
 
 /** An open Parquet file. */
@@ -43,16 +43,7 @@ export async function openParquetFile(path: string, name: string): Promise<Parqu
 const source = cursorSource<FileConfig, ParquetFile>({
   capabilities: () => ({}),
   async open({ config, client: { reader, version }, positions }) {
-    const stamping = { path: config.path, positions: positions || config.source_metadata === true };
-    const stamp = createStamp({ ...stamping, epoch: undefined, offsets: false });
-    const withPositions = (batch: MessageBatch, first: number): MessageBatch =>
-      batchOf(
-        Array.from(batch, (message, index) => {
-          const metadata = new Map(message.metadata);
-          stamp!(first + index, 0, metadata);
-          return message.with({ metadata });
-        }),
-      );
+    const stamps = positions || config.source_metadata === true;
     return {
       async read(after, max) {
         const start = after?.endsWith(` ${version}`) ? Number.parseInt(after, 10) : 0;
@@ -60,7 +51,7 @@ const source = cursorSource<FileConfig, ParquetFile>({
         if (!batch) return undefined;
         const positionBefore = (index: number): string => `${start + index} ${version}`;
         const position = positionBefore(batch.length);
-        return { batch: stamp ? withPositions(batch, start) : batch, position, positionBefore };
+        return { batch: withOrigin(batch, config.path, start, stamps), position, positionBefore };
       },
       isFinished: () => true,
       describe: async () => [reader.description],

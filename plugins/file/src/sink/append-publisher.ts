@@ -1,4 +1,5 @@
 import { type Compressor, sniffCodec } from "@mqb/codecs";
+import { Losses } from "@mqb/dataset";
 import {
   CsvEncoder,
   createEncoder,
@@ -25,7 +26,6 @@ import {
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { close, fstat, open, readAt } from "../fs-calls.ts";
-import { Losses } from "../losses.ts";
 import { AppendFile, type FileState } from "./append-file.ts";
 import { readHead, readHeader } from "./csv-header.ts";
 import { compressChunks, outcomesOf, WRITTEN_COLUMNS } from "./encode.ts";

@@ -2,6 +2,7 @@ import { constants } from "node:fs";
 import { Socket } from "node:net";
 import type { Writable } from "node:stream";
 import type { Compressor } from "@mqb/codecs";
+import { Losses } from "@mqb/dataset";
 import { CsvEncoder, createEncoder, openPacker, type RecordEncoder } from "@mqb/formats";
 import {
   type EndpointStatus,
@@ -16,7 +17,6 @@ import {
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { fileErrors, notRegularError, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, statIfExists, writeAll } from "../fs-calls.ts";
-import { Losses } from "../losses.ts";
 import { compressChunks, outcomesOf, WRITTEN_COLUMNS } from "./encode.ts";
 
 const STDOUT = new Set(["/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"]);

@@ -1,3 +1,4 @@
+import { checkHeader, type Losses, reportOversize } from "@mqb/dataset";
 import {
   type CsvStreamHeader,
   createDecoder,
@@ -15,11 +16,9 @@ import {
   type EndpointStatus,
   endOfInput,
   errors,
-  freshId,
   type Logger,
   Notifier,
 } from "@mqb/sdk";
-import type { Losses } from "../losses.ts";
 import type { ByteInput, Chunk } from "./input.ts";
 import { type Acked, RecordQueue } from "./record-queue.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
@@ -247,20 +246,13 @@ export class FileConsumer implements Consumer {
   private async accept(decoded: DecodedBatch): Promise<void> {
     const { oversize } = decoded;
     if (oversize) {
-      const { offset, size } = oversize;
-      const { accounting, log, path } = this.options;
-      const error = errors.MESSAGE_TOO_LARGE(
-        { target: path, reason: `skipped a record of ${size} bytes at byte ${offset}` },
-        { hint: "raise max_message_bytes" },
-      );
-      log.warn(error.message, { offset, size });
-      accounting.receive(1);
-      accounting.reject(1, freshId(), error, { log: false, onError: "drop" });
+      reportOversize(this.options.path, oversize, this.options);
       this.records += 1;
       await this.queue.skip(decoded, this.generation, this.records);
       return;
     }
-    if (!this.isHeaderChecked) this.checkHeader();
+    if (!this.isHeaderChecked) checkHeader(this.options.path, this.header()?.columns ?? [], this.options.log);
+    this.isHeaderChecked = true;
     this.addLocations(decoded);
     this.records += decoded.batch.length;
     this.queue.add(decoded, this.generation, this.records);
@@ -275,18 +267,6 @@ export class FileConsumer implements Consumer {
       countsFromStart
         ? `record ${records + index + 1} of ${name}`
         : `the record before byte ${offsetAfter(index)} of ${name}`;
-  }
-
-  /** Warns about a single-column header that contains another common separator. */
-  private checkHeader(): void {
-    this.isHeaderChecked = true;
-    const [first, second] = this.header()?.columns ?? [];
-    const separator = second === undefined ? /[;\t|,]/.exec(first ?? "")?.[0] : undefined;
-    if (separator === undefined) return;
-    const name = separator === "\t" ? "tab" : separator;
-    this.options.log.warn(
-      `${this.options.path}: the header is one column, ${JSON.stringify(first)}; if "${name}" separates columns, set csv.separator to "${name}" or "auto"`,
-    );
   }
 
   /** Feeds the decoder. Returns false if no data is available. */

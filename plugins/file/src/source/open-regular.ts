@@ -1,5 +1,5 @@
-import { sniffCodec } from "@mqb/codecs";
-import { type CsvStreamHeader, formatErrors, looksSealed, readStreamHeader, SNIFF_BYTES } from "@mqb/formats";
+import { checkHead } from "@mqb/dataset";
+import { type CsvStreamHeader, readStreamHeader, SNIFF_BYTES } from "@mqb/formats";
 import type { Logger } from "@mqb/sdk";
 import { MAX_HEADER_BYTES, type RecordSettings } from "../config.ts";
 import { fileErrors, isDirectoryError, reasonOf, systemCodeOf } from "../errors.ts";
@@ -91,11 +91,4 @@ async function checkUnpacked(fd: number, path: string, size: number, settings: R
   if (settings.isPacked) return;
   const head = await readAt(fd, 0, SNIFF_BYTES);
   checkHead(head, size, path);
-}
-
-/** Rejects data that is compressed or encrypted but not configured as such. */
-export function checkHead(head: Uint8Array, size: number, source: string): void {
-  const codec = sniffCodec(head);
-  if (codec) throw formatErrors.COMPRESSED({ source, codec });
-  if (looksSealed(head, size)) throw formatErrors.SEALED({ source });
 }

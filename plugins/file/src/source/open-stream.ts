@@ -1,14 +1,12 @@
+import { checkHead, createStamp, decoderOptions, Losses } from "@mqb/dataset";
 import { openUnpacker, SNIFF_BYTES } from "@mqb/formats";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import { deletes, type FileConfig, modeOf, recordSettings } from "../config.ts";
 import { notRegularError } from "../errors.ts";
-import { Losses } from "../losses.ts";
 import { FileConsumer } from "./consumer.ts";
-import { decoderOptions } from "./decoder-options.ts";
 import { DecompressedInput } from "./decompressed-input.ts";
+import { epochOf } from "./epoch.ts";
 import type { ByteInput, Chunk } from "./input.ts";
-import { checkHead } from "./open-regular.ts";
-import { createStamp, epochOf } from "./stamp.ts";
 import { StreamInput } from "./stream-input.ts";
 
 /** Stream state that survives reconnects, because a stream cannot be reread. */

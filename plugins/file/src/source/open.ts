@@ -1,4 +1,5 @@
 import { realpath } from "node:fs/promises";
+import { createStamp, decoderOptions, Losses } from "@mqb/dataset";
 import { CHUNK_HEADROOM, type CsvStreamHeader, headerEnd, openUnpacker } from "@mqb/formats";
 import { type Consumer, errors, type OpenContext, type Shared, sessionKey, sleep } from "@mqb/sdk";
 import {
@@ -13,12 +14,11 @@ import {
 } from "../config.ts";
 import { fileErrors, isDirectoryError, systemCodeOf } from "../errors.ts";
 import { readAt, statIfExists } from "../fs-calls.ts";
-import { Losses } from "../losses.ts";
 import { pathLock } from "../paths.ts";
 import { type CompactingReader, FileCompactor } from "./compactor.ts";
 import { FileConsumer, type OpenInput } from "./consumer.ts";
-import { decoderOptions } from "./decoder-options.ts";
 import { DecompressedInput } from "./decompressed-input.ts";
+import { epochOf } from "./epoch.ts";
 import { recover } from "./file-swap.ts";
 import type { ByteInput } from "./input.ts";
 import { OffsetFile } from "./offset-file.ts";
@@ -26,7 +26,6 @@ import { headerOf, openRegular, type Resume, type Start } from "./open-regular.t
 import { openStream } from "./open-stream.ts";
 import type { Acked } from "./record-queue.ts";
 import { type KernelBuffers, MAX_KERNEL_BUFFERS, RegularInput } from "./regular-input.ts";
-import { createStamp, epochOf } from "./stamp.ts";
 import { isStdin } from "./stream-input.ts";
 
 /** Source state that survives reconnects. */

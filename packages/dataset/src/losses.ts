@@ -1,8 +1,7 @@
 import type { OnLoss } from "@mqb/formats";
 import { type OpenContext, sessionKey } from "@mqb/sdk";
 
-/** The counts of `Losses`. The files of a directory share them. */
-export const LOSS_COUNTS = sessionKey<Record<string, number>>("file losses");
+const LOSS_COUNTS = sessionKey<Record<string, number>>("file losses");
 
 /** Counts records that a format could not represent exactly. The counts survive reconnects. */
 export class Losses {

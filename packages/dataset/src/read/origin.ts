@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/sdk";
+import { batchOf, type MessageBatch } from "@mqb/sdk";
 
 export interface StampOptions {
   /** The path as configured; part names contain its hash. */
@@ -24,9 +24,20 @@ export function createStamp(
   };
 }
 
-/** The start time of a run in milliseconds, strictly increasing within a bridge. */
-export function epochOf(context: Pick<OpenContext, "local" | "clock">): number {
-  const last = context.local("file:epoch", () => ({ value: 0 }));
-  last.value = Math.max(last.value + 1, context.clock.now());
-  return last.value;
+/**
+ * Names the records of a batch in errors and, with `positions`, in their metadata.
+ * @param first The index of the batch's first record in the file.
+ */
+export function withOrigin(batch: MessageBatch, path: string, first: number, positions: boolean): MessageBatch {
+  const stamp = createStamp({ path, positions, epoch: undefined, offsets: false });
+  const stamped =
+    stamp &&
+    Array.from(batch, (message, index) => {
+      const metadata = new Map<string, string>();
+      stamp(first + index, 0, metadata);
+      return message.with({ metadata });
+    });
+  const result = stamped ? batchOf(stamped) : batch;
+  result.locate = (index) => `record ${first + index + 1} of ${path}`;
+  return result;
 }

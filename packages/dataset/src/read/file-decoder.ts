@@ -1,0 +1,272 @@
+import { posix } from "node:path";
+import {
+  type AtRestCipher,
+  type CsvStreamHeader,
+  codecOfPath,
+  createDecoder,
+  formatOf,
+  isEnvelope,
+  isJsonLinesPath,
+  openEncryption,
+  openUnpacker,
+  type Packing,
+  type RecordDecoder,
+  readStreamHeader,
+} from "@mqb/formats";
+import { ParquetReader } from "@mqb/parquet";
+import { type ColumnDescription, errors, type MessageBatch, type OpenContext, type TableDescription } from "@mqb/sdk";
+import type { Bucket } from "../bucket.ts";
+import { datasetErrors } from "../errors.ts";
+import { checkHead, checkHeader, decoderOptions, reportOversize } from "./diagnostics.ts";
+import { download } from "./download.ts";
+import type { DataFile } from "./listing.ts";
+import { optionsOfFile, type ReadOptions, settingsOf } from "./options.ts";
+import { createStamp, withOrigin } from "./origin.ts";
+
+/** Files are read in ranges, so that a slow sink holds neither a connection nor much memory. */
+const RANGE_BYTES = 2 * 1024 * 1024;
+/** The size of a range when only a header or footer is needed. */
+const PEEK_BYTES = 64 * 1024;
+const MAX_HEADER_BYTES = 1024 * 1024;
+const MAX_EXPANSION = 20;
+const SKIP_RECORDS = 4096;
+/** The beginning of a record in the formats `normal`, `json` and `text`. */
+const ENVELOPE = /^\{"message_id":"[\da-f-]{36}","payload(?:_base64)?":/;
+const ENVELOPE_BYTES = 128;
+/** The names that the outputs of mqb and mq-bridge give to their files. */
+const OUTPUT_NAME = /^part-|[\da-f]{8}-[\da-f]{4}-7[\da-f]{3}-/;
+
+/** Consecutive records of a file. */
+export interface Records {
+  /** Not empty. */
+  readonly batch: MessageBatch;
+  /** The index of the first record in the file. Skipped oversized records count. */
+  readonly first: number;
+  /** The format that they were read in. */
+  readonly format: ReadOptions["format"];
+  /** Recycles the batch's memory. */
+  readonly release?: (() => void) | undefined;
+}
+
+export type DecoderContext = Pick<OpenContext, "log" | "session" | "accounting" | "positions" | "service" | "baseDir">;
+
+/** The description of a CSV file with this header. */
+export function describeCsv(header: readonly string[] = []): TableDescription {
+  return { columns: [], fields: [...new Set(header)], primaryKey: [], untyped: true };
+}
+
+/** Decodes and describes the files of a bucket. */
+export class FileDecoder {
+  /** The share of the current file that `decode` has read, from 0 to 1. */
+  fraction = 0;
+  private readonly bucket: Bucket;
+  private readonly options: ReadOptions;
+  private readonly context: DecoderContext;
+  private readonly cipher: AtRestCipher | undefined;
+  private readonly positions: boolean;
+  /** The oversized records that were counted, which a rewind passes again. */
+  private readonly reported = new Set<string>();
+
+  constructor(bucket: Bucket, options: ReadOptions, context: DecoderContext) {
+    this.bucket = bucket;
+    this.options = options;
+    this.context = context;
+    this.cipher = openEncryption(options.encryption, context);
+    this.positions = options.source_metadata === true || context.positions;
+  }
+
+  /** @throws A `config` error if the format must be inferred from an unknown extension. */
+  optionsOf({ name, folder }: DataFile): ReadOptions {
+    const options = optionsOfFile(this.options, name);
+    // The files of a folder can have different codecs, also if their format is configured.
+    const codec = folder !== "" && options.compression === "none" ? codecOfPath(name) : undefined;
+    return codec ? { ...options, compression: codec } : options;
+  }
+
+  /** Reads the schema or header, and adds the partition columns that the file lacks. Other formats have only those. */
+  async describe(
+    file: DataFile,
+    partitions: readonly ColumnDescription[],
+    signal?: AbortSignal,
+  ): Promise<TableDescription> {
+    const options = this.optionsOf(file);
+    if (options.format === "parquet" || options.format === "csv") {
+      const own =
+        options.format === "csv"
+          ? await this.readHeader(file, options, signal)
+          : (await this.openParquet(file, PEEK_BYTES, signal)).description;
+      const { columns, fields = columns.map(({ name }) => name) } = own;
+      const added = partitions.filter(({ name }) => !fields.includes(name));
+      return { ...own, columns: [...columns, ...added], fields: [...fields, ...added.map(({ name }) => name)] };
+    }
+    const unknown = { columns: [], primaryKey: [], partial: true };
+    if (partitions.length === 0 || isEnvelope(formatOf(options.format))) return unknown;
+    for await (const head of this.content(file, settingsOf(options, this.cipher).packing, PEEK_BYTES, signal)) {
+      if (this.hasEnvelopes(file, head)) break;
+      // Records that have the field themselves keep it, with a type of their own.
+      return { ...unknown, columns: partitions.filter(({ name }) => !head.includes(JSON.stringify(name))) };
+    }
+    return unknown;
+  }
+
+  private async readHeader(file: DataFile, options: ReadOptions, signal?: AbortSignal): Promise<TableDescription> {
+    const { csv, delimiter, packing } = settingsOf(options, this.cipher);
+    let head = Buffer.alloc(0);
+    // The parser may modify its input.
+    const parse = (isFinal: boolean) => readStreamHeader(csv, delimiter, Buffer.from(head), isFinal)?.columns;
+    for await (const chunk of this.content(file, packing, PEEK_BYTES, signal)) {
+      head = Buffer.concat([head, chunk]);
+      const header = parse(false);
+      if (header || head.length >= MAX_HEADER_BYTES) return describeCsv(header);
+    }
+    return describeCsv(parse(true));
+  }
+
+  /**
+   * Yields the records of a file after the first `skip`, in batches of at most `max()`.
+   * @throws A `permanent` error that names the file if it is corrupt.
+   */
+  async *decode(file: DataFile, skip: number, max: () => number, signal: AbortSignal): AsyncGenerator<Records> {
+    const options = this.optionsOf(file);
+    this.fraction = 0;
+    if (options.format !== "parquet") return yield* this.decodeStream(file, options, skip, max, signal);
+    const reader = await this.openParquet(file, RANGE_BYTES, signal);
+    for (let first = skip; first < reader.rowCount; ) {
+      const batch = withOrigin((await reader.read(first, max()))!, file.name, first, this.positions);
+      this.fraction = first / reader.rowCount;
+      yield { batch, first, format: "parquet" };
+      first += batch.length;
+    }
+  }
+
+  private async *decodeStream(
+    file: DataFile,
+    configured: ReadOptions,
+    skip: number,
+    max: () => number,
+    signal: AbortSignal,
+  ): AsyncGenerator<Records> {
+    const { name: path } = file;
+    const stamp = createStamp({ path, positions: this.positions, epoch: undefined, offsets: false });
+    let decoder: (RecordDecoder & { readonly header?: CsvStreamHeader | undefined }) | undefined;
+    let options = configured;
+    let count = 0;
+    const take = (): Records | undefined => {
+      for (;;) {
+        const first = count;
+        const decoded = decoder?.take(
+          first < skip ? Math.min(skip - first, SKIP_RECORDS) : max(),
+          stamp && ((index, offset, into) => stamp(first + index, offset, into)),
+        );
+        if (!decoded) return undefined;
+        const { batch, oversize, release } = decoded;
+        count += oversize ? 1 : batch.length;
+        if (first < skip) continue;
+        if (oversize && this.isUnreported(file, oversize.offset)) reportOversize(path, oversize, this.context);
+        if (batch.length === 0) continue;
+        if (first === 0) checkHeader(path, decoder!.header?.columns ?? [], this.context.log);
+        return { batch: withOrigin(batch, path, first, false), first, format: options.format, release };
+      }
+    };
+    const { packing } = settingsOf(options, this.cipher);
+    for await (const chunk of this.content(file, packing, RANGE_BYTES, signal, (part) => (this.fraction = part))) {
+      if (!decoder) {
+        if (this.hasEnvelopes(file, chunk)) options = { ...options, format: "normal" };
+        const settings = settingsOf(options, this.cipher);
+        decoder = createDecoder({ ...decoderOptions({ ...options, path }, settings, this.context), offset: 0 });
+      }
+      decoder.feed(chunk);
+      for (let records = take(); records; records = take()) yield records;
+    }
+    decoder?.end();
+    for (let records = take(); records; records = take()) yield records;
+  }
+
+  private isUnreported({ key, version }: DataFile, offset: number): boolean {
+    const { size } = this.reported;
+    return this.reported.add(`${offset} ${version} ${key}`).size > size;
+  }
+
+  /**
+   * An output without a format writes envelopes to `.jsonl` files, so an input without a format reads those back.
+   * @throws A `config` error for envelopes in another file, where they may be payloads.
+   */
+  private hasEnvelopes({ name }: DataFile, head: Buffer): boolean {
+    if (!this.options.infer_format || !isJsonLinesPath(name)) return false;
+    if (!ENVELOPE.test(head.toString("latin1", 0, ENVELOPE_BYTES))) return false;
+    if (OUTPUT_NAME.test(posix.basename(name))) return true;
+    const hint = "add ?format=normal to read the messages in them, or ?format=raw to read each line as a payload";
+    throw errors.INVALID_CONFIG({ target: name, reason: "it contains message envelopes" }, { hint });
+  }
+
+  /** A file of up to `wholeBytes` is fetched in one request. */
+  private async openParquet(file: DataFile, wholeBytes: number, signal?: AbortSignal): Promise<ParquetReader> {
+    const { cipher, bucket } = this;
+    const limit = this.checkSize(file);
+    const source = { name: file.name, maxRowGroupBytes: limit === Infinity ? undefined : limit };
+    if (!cipher && file.size > wholeBytes) {
+      const read = (start: number, end: number) => download(bucket, file, start, end, signal);
+      return ParquetReader.open({ ...source, size: file.size, read });
+    }
+    const chunks: Buffer[] = [];
+    if (!cipher) chunks.push(await download(bucket, file, 0, file.size, signal));
+    else
+      for await (const chunk of this.content(file, { cipher, compression: undefined }, RANGE_BYTES, signal))
+        chunks.push(chunk);
+    const bytes = Buffer.concat(chunks);
+    return ParquetReader.open({
+      ...source,
+      size: bytes.length,
+      read: async (start, end) => bytes.subarray(start, end),
+    });
+  }
+
+  /** Applies `max_object_bytes`, and returns the limit for the decompressed size. */
+  private checkSize({ name, size }: DataFile): number {
+    const limit = this.options.max_object_bytes ?? Infinity;
+    if (size > limit) throw datasetErrors.TOO_LARGE({ object: name, limit, decoded: false });
+    return limit * MAX_EXPANSION;
+  }
+
+  /** Yields the decrypted and decompressed bytes of a file. */
+  private async *content(
+    file: DataFile,
+    packing: Packing,
+    rangeBytes: number,
+    signal: AbortSignal | undefined,
+    onProgress?: (fraction: number) => void,
+  ): AsyncGenerator<Buffer> {
+    const limit = this.checkSize(file);
+    const unpacker = await openUnpacker(packing, file.name);
+    let size = 0;
+    const drain = async function* (): AsyncGenerator<Buffer> {
+      for (let chunk = await unpacker?.pull(); chunk; chunk = await unpacker?.pull()) {
+        size += chunk.length;
+        if (size > limit) throw datasetErrors.TOO_LARGE({ object: file.name, limit, decoded: true });
+        yield chunk;
+      }
+    };
+    const request = (start: number): Promise<Buffer> => {
+      const range = download(this.bucket, file, start, Math.min(start + rangeBytes, file.size), signal);
+      range.catch(() => {});
+      return range;
+    };
+    try {
+      let ahead: Promise<Buffer> | undefined;
+      for (let start = 0; start < file.size; start += rangeBytes) {
+        const range = await (ahead ?? request(start));
+        const end = start + range.length;
+        ahead = end < file.size && rangeBytes === RANGE_BYTES ? request(end) : undefined;
+        onProgress?.(start / file.size);
+        if (start === 0 && !unpacker) checkHead(range, file.size, file.name);
+        if (unpacker) unpacker.push(range);
+        else yield range;
+        yield* drain();
+      }
+      unpacker?.finish();
+      yield* drain();
+    } finally {
+      unpacker?.close();
+    }
+  }
+}

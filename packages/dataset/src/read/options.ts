@@ -1,0 +1,131 @@
+import {
+  type AtRestCipher,
+  type CsvConfig,
+  type CsvSettings,
+  codecOfPath,
+  csvConfig,
+  csvSettings,
+  EXTENSIONS,
+  type ExtensionOptions,
+  type encryptionConfig,
+  type FormatName,
+  formatExtension,
+  formatOf,
+  type Packing,
+  parseDelimiter,
+  type RecordFormat,
+} from "@mqb/formats";
+import type { EndpointUri, Side } from "@mqb/sdk";
+import * as z from "zod";
+import { datasetErrors } from "../errors.ts";
+
+/** The input options that are identical in the schemas of `file` and `object_store`. */
+export const readFields = {
+  infer_format: z.boolean().nullish().meta({
+    "x-mqb-side": "input",
+    description: "Source: take `format` and `compression` from the extension of each file, as for a bare path.",
+    default: false,
+  }),
+  hive_partitioning: z.boolean().nullish().meta({
+    "x-mqb-side": "input",
+    description: "Source, for a folder or a pattern: add each `name=value` folder of a file as a field of its records.",
+    default: true,
+  }),
+  source_metadata: z.boolean().nullish().meta({
+    "x-mqb-side": "input",
+    description: "Source: add each message's position as the metadata `mqb.src.file_path` and `mqb.src.file_record`.",
+    default: false,
+  }),
+  on_oversize: z.enum(["fail", "skip"]).default("fail").meta({
+    "x-mqb-side": "input",
+    description:
+      "Source: action for an oversized record: fail the route with its offset, or skip it and log its size. `csv` only supports failing.",
+  }),
+};
+
+/** How the records of a file are stored. */
+export interface FormatOptions {
+  readonly format: FormatName | "parquet";
+  readonly compression: NonNullable<Packing["compression"]> | "none";
+  readonly csv?: CsvConfig | null | undefined;
+  readonly delimiter?: string | null | undefined;
+}
+
+/** The options of an input, as both endpoints name them. */
+export interface ReadOptions extends FormatOptions, z.output<z.ZodObject<typeof readFields>> {
+  readonly encryption?: z.output<typeof encryptionConfig> | null | undefined;
+  readonly max_message_bytes: number;
+  readonly max_object_bytes?: number | null | undefined;
+  readonly on_decode_error?: "fail" | "skip";
+}
+
+/** Record settings shared by sources and sinks. */
+export interface RecordSettings {
+  readonly format: RecordFormat;
+  readonly delimiter: Buffer;
+  readonly csv: CsvSettings;
+  readonly packing: Packing;
+  /** Records are compressed or encrypted. */
+  readonly isPacked: boolean;
+}
+
+/** Resolves validated options. */
+export function settingsOf(options: FormatOptions, cipher: AtRestCipher | undefined): RecordSettings {
+  const compression = options.compression === "none" ? undefined : options.compression;
+  return {
+    format: formatOf(options.format as FormatName),
+    delimiter: parseDelimiter(options.delimiter)!,
+    // The `csv` block is ignored for other formats.
+    csv: csvSettings(options.format === "csv" ? (options.csv ?? undefined) : undefined),
+    packing: { compression, cipher },
+    isPacked: compression !== undefined || cipher !== undefined,
+  };
+}
+
+/**
+ * A format that follows from a name is not bound to the defaults of mq-bridge: nulls and nested objects survive a round
+ * trip, and a row that cannot be read exactly fails the route.
+ */
+const LOSSLESS_CSV = {
+  input: { null: "", separator: "auto", encoding: "utf-8", on_ragged: "fail" },
+  output: { nested: "json" },
+} as const;
+
+/** The `csv` block of a URI whose extension or `format` parameter selects CSV. */
+export function csvOfUri(implied: Partial<ExtensionOptions>, params: EndpointUri["params"], side: Side): object {
+  const isCsv = implied.format === "csv" || params.some(([name, value]) => name === "format" && value === "csv");
+  return isCsv ? { csv: { ...LOSSLESS_CSV[side], ...implied.csv } } : {};
+}
+
+/**
+ * The format options that a path implies, ignoring a compression suffix.
+ * @throws A `config` error if the extension is not supported.
+ */
+export function formatOfPath(path: string): ExtensionOptions {
+  const extension = formatExtension(path);
+  const options = EXTENSIONS.get(extension);
+  if (!options) throw datasetErrors.UNKNOWN_EXTENSION({ path, extension, supported: [...EXTENSIONS.keys()] });
+  return options;
+}
+
+/** Whether `path` may be a folder, or is a pattern such as `in/*`, `*.csv*` or `*.{csv,json}`. */
+export function hasVaryingExtension(path: string): boolean {
+  const extension = formatExtension(path);
+  const isPartition = /=[^/]*$/.test(path) && !EXTENSIONS.has(extension);
+  return path.endsWith("/") || isPartition || /^$|[*?[\]{}]/.test(extension);
+}
+
+/**
+ * Applies `infer_format` to one file.
+ * @throws A `config` error if the extension is not supported.
+ */
+export function optionsOfFile<Options extends ReadOptions>(options: Options, path: string): Options {
+  if (!options.infer_format) return options;
+  const { format, csv } = formatOfPath(path);
+  return {
+    ...options,
+    format,
+    compression: format === "parquet" ? "none" : (codecOfPath(path) ?? "none"),
+    csv: csvConfig.parse({ ...LOSSLESS_CSV.input, ...csv, ...options.csv }),
+  };
+}

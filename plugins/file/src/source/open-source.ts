@@ -1,0 +1,94 @@
+import { stat } from "node:fs/promises";
+import { resolve, sep } from "node:path";
+import { type DataFile, DatasetReader, describeCsv, FileDecoder, localKey, optionsOfFile } from "@mqb/dataset";
+import { type CsvStreamHeader, formatExtension } from "@mqb/formats";
+import {
+  acquireClient,
+  type Consumer,
+  cursorSource,
+  type OpenContext,
+  sessionKey,
+  type TableDescription,
+} from "@mqb/sdk";
+import { deletes, type FileConfig, modeOf, pathOf } from "../config.ts";
+import { fileErrors, reasonOf } from "../errors.ts";
+import { openParquetConsumer } from "../parquet/source.ts";
+import { outputPaths } from "../paths.ts";
+import { datasetOf, listSource } from "./file-list.ts";
+import { openConsumer } from "./open.ts";
+import { isStdin } from "./stream-input.ts";
+
+/** A reconnect continues in the same listing. */
+const FILES = sessionKey<readonly DataFile[]>("listed files");
+
+const folderSource = cursorSource<FileConfig, readonly DataFile[]>({
+  capabilities: () => ({}),
+  open(context, position) {
+    const { config, baseDir, client: files } = context;
+    return DatasetReader.open(datasetOf(config, baseDir), config, { files }, context, position);
+  },
+});
+
+/** Opens a file, a stream, a directory or a glob pattern. */
+export async function openSource(config: FileConfig, context: OpenContext): Promise<Consumer> {
+  const files = context.session.get(FILES) ?? (await filesOf(config, context));
+  if (!files) return await openFile(config, context);
+  context.session.set(FILES, files);
+  const client = { connect: async () => files, close: () => {} };
+  return await folderSource.open(config, context, () =>
+    acquireClient({ name: "file", target: () => config.path, client }, config, context),
+  );
+}
+
+async function openFile(written: FileConfig, context: OpenContext): Promise<Consumer> {
+  // A misspelled directory is reported as missing, not as a file of unknown format.
+  if (written.infer_format && formatExtension(written.path) === "")
+    await stat(pathOf(written, context)).catch((cause: unknown) => {
+      throw fileErrors.NOT_READABLE({ path: written.path, reason: reasonOf(cause) }, { cause });
+    });
+  const config = optionsOfFile(written, written.path);
+  if (config.format === "parquet") return await openParquetConsumer(config, context);
+  const consumer: Consumer & { header?(): CsvStreamHeader | undefined } = await openConsumer(config, context);
+  const describe = async (): Promise<TableDescription[]> => {
+    if (config.format !== "csv") return [];
+    const header = consumer.header?.();
+    return [(header ? undefined : await readHeader(config, context)) ?? describeCsv(header?.columns)];
+  };
+  return Object.assign(consumer, { describe });
+}
+
+/** Returns `undefined` for a stream, and for a file that cannot be read, which the consumer reports or waits for. */
+async function readHeader(config: FileConfig, context: OpenContext): Promise<TableDescription | undefined> {
+  if (isStdin(pathOf(config, context))) return undefined;
+  const { bucket } = datasetOf(config, context.baseDir);
+  try {
+    const file = await bucket.stat(localKey(context.baseDir, config.path));
+    return (
+      file && (await new FileDecoder(bucket, config, context).describe({ ...file, name: config.path, folder: "" }, []))
+    );
+  } catch {
+    return undefined;
+  }
+}
+
+async function filesOf(config: FileConfig, context: OpenContext): Promise<DataFile[] | undefined> {
+  const files = await listSource(config, context);
+  if (!files) return undefined;
+  const { path } = config;
+  if (modeOf(config) !== "consume" || deletes(config)) {
+    const field = deletes(config) ? "delete" : `mode: ${config.mode}`;
+    throw fileErrors.WRONG_TYPE(
+      { path, found: "a directory or a pattern", reason: `${field} requires a single file` },
+      { hint: "use the dir_spool endpoint to process and remove files as they arrive" },
+    );
+  }
+  // An output directory that contains the whole input does not hide it.
+  const outputs = [...outputPaths(context)].filter(
+    (output) => !(pathOf(config, context) + sep).startsWith(output + sep),
+  );
+  const isOutput = (file: string): boolean =>
+    outputs.some((output) => file === output || file.startsWith(output + sep));
+  const inputs = files.filter(({ name }) => !isOutput(resolve(context.baseDir, name)));
+  if (!context.draining) context.log.info(`${path}: reading ${inputs.length} file(s) once; new files are not followed`);
+  return inputs;
+}
