@@ -1,13 +1,14 @@
 /** Applies change events to a ReplacingMergeTree(version, is_deleted) table, using only inserts. */
-import { isUtf8 } from "node:buffer";
-import { JsonNumber, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
-import { type ChangeEvent, type Clock, errors, type Metadata, type MqbError } from "@mqb/sdk";
-import { type Client, quoteName, quoteString, quoteTable } from "./client.ts";
-import { parseRow, parseType } from "./convert.ts";
+import { JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
+import { type ChangeEvent, type Clock, errors, keyId, type Metadata, type MqbError, parseRowObject } from "@mqb/sdk";
+import { loadEngine } from "./catalog.ts";
+import { type Client, quoteBytes, quoteName, quoteString, quoteTable } from "./client.ts";
 import { stopAtFirst } from "./errors.ts";
+import { parseRow, writeRow } from "./row.ts";
 import { type Table, unknownField, validateRow } from "./table.ts";
 
 export interface Change {
+  /** Its keys are converted like the row. */
   readonly event: ChangeEvent;
   /** Derived from the source's log position, if its format is known. */
   readonly version: bigint | undefined;
@@ -15,8 +16,8 @@ export interface Change {
 
 interface Input {
   readonly fields: JsonObject;
-  readonly bytes?: Uint8Array;
-  readonly change?: Change;
+  readonly bytes?: Uint8Array | undefined;
+  readonly change?: Change | undefined;
 }
 
 /** The special columns of the target. */
@@ -71,11 +72,7 @@ export class ChangeWriter {
   async write(table: Table, rows: readonly Input[], invalid: readonly (MqbError | undefined)[], signal: AbortSignal) {
     const { client } = this;
     const layout = this.layouts.get(table) ?? (await this.loadLayout(table, signal));
-    // A delete uses only its key. Its payload has null in the other columns.
-    const problems = rows.map(
-      (row, i) =>
-        this.validate(table, layout, row) ?? (row.change?.event.operation === "delete" ? undefined : invalid[i]),
-    );
+    const problems = rows.map((row, i) => this.validate(table, layout, row) ?? invalid[i]);
     if (this.stopsAtFailure) stopAtFirst(problems, client.target);
     const latest = await this.loadLatest(
       table,
@@ -88,16 +85,16 @@ export class ChangeWriter {
       if (lines.length > 0) await client.insert(table.name, lines.splice(0), SYNCHRONOUS, signal);
     };
     const put = (key: string, version: bigint, fields: JsonObject | undefined) => {
-      const line = new Map(fields ?? this.parseKey(key));
+      const line = new Map(fields ?? parseRowObject(key));
       line.set(layout.version, JsonNumber.of(version)).set(layout.deleted, JsonNumber.of(fields ? 0 : 1));
-      lines.push(writeJson(line));
+      lines.push(writeRow(line));
       if (version >= (latest.get(key)?.version ?? 0n)) latest.set(key, { version, fields });
     };
 
     for (const [i, { fields, bytes, change }] of rows.entries()) {
       if (problems[i]) continue;
       if (!change) {
-        lines.push(bytes!);
+        lines.push(bytes ?? writeRow(fields));
         continue;
       }
       const version = change.version ?? (await this.nextVersion(table, layout, signal));
@@ -134,14 +131,11 @@ export class ChangeWriter {
         const hint = "start from a snapshot (consume: capture_all), or set REPLICA IDENTITY FULL on the source table";
         return errors.REJECTED({ target: this.client.target, reason }, { hint });
       }
-      put(key, version, new Map([...[...before.fields!].filter(([name]) => unchanged.includes(name)), ...fields]));
+      const kept = [...before.fields!].filter(([name]) => unchanged.includes(name));
+      put(key, version, new Map([...kept, ...parseRowObject(key)!, ...fields]));
     }
     if (previousKey !== undefined) put(previousKey, version, undefined);
     return undefined;
-  }
-
-  private parseKey(key: string): JsonObject {
-    return parseRow(Buffer.from(key), this.client.target);
   }
 
   private mismatch(reason: string, hint = RECIPE): MqbError {
@@ -151,7 +145,7 @@ export class ChangeWriter {
     );
   }
 
-  private validate(table: Table, layout: Layout, { fields, bytes, change }: Input): MqbError | undefined {
+  private validate(table: Table, layout: Layout, { fields, change }: Input): MqbError | undefined {
     if (!change || change.event.operation === "truncate") return undefined;
     const { target } = this.client;
     const { key, previousKey, unchanged = [] } = change.event;
@@ -164,7 +158,7 @@ export class ChangeWriter {
         "rename it in ClickHouse",
       );
     for (const text of previousKey === undefined ? [key] : [key, previousKey]) {
-      const values = this.parseKey(text ?? "{}");
+      const values = parseRowObject(text) ?? new Map();
       if (values.size !== layout.key.length || !layout.key.every((name) => values.has(name)))
         throw this.mismatch(
           `the source's key is (${[...values.keys()].join(", ")}), but ORDER BY is (${layout.key.join(", ")})`,
@@ -172,25 +166,23 @@ export class ChangeWriter {
       const problem = validateRow(table, values, target);
       if (problem) return problem;
     }
-    return isUtf8(bytes!) ? undefined : errors.REJECTED({ target, reason: "the payload is not valid UTF-8" });
+    // A later delete finds the row by the event's key, which middlewares do not change.
+    const idOf = (value: JsonValue = null) => keyId([value], () => true);
+    for (const [name, value] of parseRowObject(key)!) {
+      if (idOf(fields.get(name)) !== idOf(value) && !unchanged.includes(name))
+        throw this.mismatch(
+          `the field "${name}" differs from the source's key`,
+          "keep the key columns unchanged in the route's middlewares",
+        );
+    }
+    return undefined;
   }
 
   private async loadLayout(table: Table, signal: AbortSignal): Promise<Layout> {
-    const [name, database] = table.name.split(".").reverse();
-    const [info] = await this.client.objects<{ engine_full: string; sorting_key: string }>(
-      `SELECT engine_full, sorting_key FROM system.tables
-      WHERE database = ${database ? quoteString(database) : "currentDatabase()"} AND name = ${quoteString(name!)}`,
-      { signal },
-    );
-    const [, version, deleted] =
-      /^\w*ReplacingMergeTree\((?:'[^']*', )*`?(\w+)`?, `?(\w+)`?\)/.exec(info?.engine_full ?? "") ?? [];
-    if (!version || !deleted || parseType(table.columns.get(version)?.type ?? "").name !== "UInt128")
+    const { sortingKey, versioning } = await loadEngine(this.client, table.name, [...table.columns.values()], signal);
+    if (!versioning)
       throw this.mismatch("the table is not a ReplacingMergeTree with a UInt128 version and a deletion flag");
-    const layout = {
-      key: info!.sorting_key.split(", ").map((column) => column.replace(/^`(.*)`$/, "$1")),
-      version,
-      deleted,
-    };
+    const layout = { key: sortingKey, ...versioning };
     this.layouts.set(table, layout);
     return layout;
   }
@@ -208,8 +200,8 @@ export class ChangeWriter {
     const key = layout.key.map(quoteName).join();
     const structure = layout.key.map((name) => `${quoteName(name)} ${table.columns.get(name)!.type}`).join();
     // The server parses the keys and returns their indices, because it may spell a key differently than the source.
-    const data = keys.map((text, i) => `{"_mqb_index":${i},${text.trimStart().slice(1)}`).join("\n");
-    const query = `WITH wanted AS (SELECT * FROM format(JSONEachRow, ${quoteString(`_mqb_index UInt32,${structure}`)}, ${quoteString(data)}))
+    const data = keys.map((text, i) => writeRow(new Map(parseRowObject(text)).set("_mqb_index", JsonNumber.of(i))));
+    const query = `WITH wanted AS (SELECT * FROM format(JSONEachRow, ${quoteString(`_mqb_index UInt32,${structure}`)}, ${quoteBytes(Buffer.concat(data))}))
       SELECT _mqb_index, ${columns} FROM (
         SELECT ${columns} FROM ${quoteTable(table.name)} WHERE (${key}) IN (SELECT ${key} FROM wanted)
         ORDER BY ${quoteName(layout.version)} DESC LIMIT 1 BY ${key}

@@ -1,12 +1,15 @@
 import { randomUUID } from "node:crypto";
 import { unescape as percentDecode } from "node:querystring";
 import { addAbortSignal, Readable } from "node:stream";
+import { text } from "node:stream/consumers";
 import type { ClickHouseClient, ExecParams } from "@clickhouse/client";
 import { type Compressor, openCompressor } from "@mqb/codecs";
 import { createAgent } from "@mqb/net/http-client";
 import { type ConnectContext, errors, withTimeout } from "@mqb/sdk";
+import type { Slab } from "@mqb/sdk/unstable";
 import { type Config, parseUrl } from "./config.ts";
-import { ServerError } from "./errors.ts";
+import { exceptionIn, ServerError } from "./errors.ts";
+import { splitPages } from "./row-stream.ts";
 
 export type Settings = Readonly<Record<string, string>>;
 
@@ -20,7 +23,6 @@ const DEFAULT_SETTINGS: Settings = {
   input_format_allow_errors_ratio: "0",
   insert_distributed_sync: "1",
   output_format_json_quote_64bit_integers: "0",
-  output_format_json_quote_denormals: "1",
   output_format_json_escape_forward_slashes: "0",
 };
 
@@ -30,10 +32,22 @@ const QUERY_SETTINGS: Settings = {
   wait_end_of_query: "1",
   http_write_exception_in_output_format: "0",
   output_format_json_array_of_rows: "0",
-  read_overflow_mode: "throw",
-  result_overflow_mode: "throw",
-  sort_overflow_mode: "throw",
-  timeout_overflow_mode: "throw",
+  output_format_json_quote_denormals: "1",
+  output_format_json_validate_utf8: "0",
+  print_pretty_type_names: "0",
+  do_not_merge_across_partitions_select_final: "0",
+  ...Object.fromEntries(
+    ["read", "result", "sort", "timeout", "group_by", "set", "join", "distinct"].map((limit) => [
+      `${limit}_overflow_mode`,
+      "throw",
+    ]),
+  ),
+};
+
+const STREAM_SETTINGS: Settings = {
+  wait_end_of_query: "0",
+  output_format_json_array_of_rows: "1",
+  cancel_http_readonly_queries_on_client_close: "1",
 };
 
 interface ServerInfo {
@@ -56,20 +70,32 @@ export class Client {
   server!: ServerInfo;
   readonly settings: Settings;
   readonly target: string;
+  readonly database: string;
   private readonly client: ClickHouseClient;
   private readonly encoding: { readonly name: string; readonly compressor: Compressor } | undefined;
 
-  private constructor(client: ClickHouseClient, settings: Settings, target: string, encoding: Client["encoding"]) {
+  private constructor(
+    client: ClickHouseClient,
+    settings: Settings,
+    target: string,
+    database: string,
+    encoding: Client["encoding"],
+  ) {
+    this.database = database;
     this.client = client;
     this.settings = settings;
     this.target = target;
     this.encoding = encoding;
   }
 
-  static async connect(config: Config, context: ConnectContext): Promise<Client> {
+  static async connect(
+    config: Config,
+    context: Pick<ConnectContext, "baseDir" | "clock" | "signal" | "target" | "path">,
+  ): Promise<Client> {
     const { baseDir, clock, signal, target } = context;
     const url = parseUrl(config.url);
-    const { user, password, database, ...settings } = Object.fromEntries(url.searchParams);
+    const { user, password, database: inUrl, ...settings } = Object.fromEntries(url.searchParams);
+    const database = config.database ?? inUrl ?? "default";
     const { tls, proxy } = config;
     const agent = await createAgent({ origin: url.origin, path: context.path, tls, proxy, maxSockets: 32 }, baseDir);
     const { compression: name } = config;
@@ -80,14 +106,14 @@ export class Client {
       pathname: url.pathname,
       username: config.username ?? (percentDecode(url.username) || (user ?? "default")),
       password: config.password ?? (percentDecode(url.password) || (password ?? "")),
-      database: config.database ?? database ?? "default",
+      database,
       application: "mqb",
       http_agent: agent,
       request_timeout: config.request_timeout_ms ?? 0,
       compression: { response: name !== "none" },
       log: { level: ClickHouseLogLevel.OFF },
     });
-    const client = new Client(vendor, { ...DEFAULT_SETTINGS, ...settings }, target, encoding);
+    const client = new Client(vendor, { ...DEFAULT_SETTINGS, ...settings }, target, database, encoding);
     try {
       const query = client.objects<ServerInfo>(SERVER_INFO, { signal });
       const [server] = await withTimeout(clock, config.connect_timeout_ms, query, () => errors.TIMEOUT({ target }));
@@ -110,6 +136,12 @@ export class Client {
     return this.request(() => ({ query, query_params: params, clickhouse_settings }), signal);
   }
 
+  /** Yields the rows of the result while the server sends them. Ends normally only if the result is complete. */
+  async *stream(query: string, { signal, settings }: QueryOptions): AsyncGenerator<Slab> {
+    const clickhouse_settings = { ...this.settings, ...QUERY_SETTINGS, ...STREAM_SETTINGS, ...settings };
+    yield* splitPages(await this.send(() => ({ query, clickhouse_settings }), signal));
+  }
+
   /** For catalog queries, whose numbers are small. */
   async objects<T>(query: string, options: QueryOptions): Promise<T[]> {
     return (await this.rows(query, options)).map((row) => JSON.parse(row.toString()) as T);
@@ -129,7 +161,8 @@ export class Client {
     if (unexpected) throw new ServerError(200, unexpected.toString());
   }
 
-  private async request(create: () => ExecParams, signal: AbortSignal | undefined): Promise<Buffer[]> {
+  /** Returns the body of a response whose status and headers report no error. */
+  private async send(create: () => ExecParams, signal: AbortSignal | undefined): Promise<Readable> {
     signal?.throwIfAborted();
     const send = () =>
       this.client.exec({ ...create(), ignore_error_response: true, ...(signal && { abort_signal: signal }) });
@@ -138,22 +171,27 @@ export class Client {
       if ((error.code === "ECONNRESET" || error.code === "EPIPE") && !signal?.aborted) return send();
       throw error;
     });
+    const { stream, http_status_code: status = 200, response_headers: headers } = response;
+    if (signal) addAbortSignal(signal, stream);
+    const code = headers["x-clickhouse-exception-code"]?.toString();
+    if (status === 200 && code === undefined) return stream;
+    throw new ServerError(status, await text(stream).catch(() => ""), code);
+  }
+
+  private async request(create: () => ExecParams, signal: AbortSignal | undefined): Promise<Buffer[]> {
+    const stream = await this.send(create, signal);
     const chunks: Buffer[] = [];
     let interruption: Error | undefined;
     try {
-      for await (const chunk of signal ? addAbortSignal(signal, response.stream) : response.stream) chunks.push(chunk);
+      for await (const chunk of stream) chunks.push(chunk);
     } catch (error) {
       // After an exception in the body, the server disconnects.
       interruption = error as Error;
     }
-    const body = Buffer.concat(chunks);
-    const { http_status_code: status = 200, response_headers: headers } = response;
-    const code = headers["x-clickhouse-exception-code"]?.toString();
-    if (status !== 200 || code !== undefined) throw new ServerError(status, body.toString(), code);
-    const { rows, rest } = splitRows(body);
-    const exception = /Code: \d+\. DB::[^\r]*/.exec(rest.toString())?.[0];
+    const { rows, rest } = splitRows(Buffer.concat(chunks));
+    const exception = exceptionIn(rest.toString());
     if (interruption && !exception) throw interruption;
-    if (rest.length > 0) throw new ServerError(status, exception ?? rest.toString());
+    if (rest.length > 0) throw new ServerError(200, exception ?? rest.toString());
     return rows;
   }
 }
@@ -181,6 +219,13 @@ export function quoteTable(table: string): string {
   return table.split(".").map(quoteName).join(".");
 }
 
-export function quoteString(text: string): string {
-  return `'${text.replace(/[\\']/g, "\\$&")}'`;
+export function quoteString(value: string): string {
+  return `'${value.replace(/[\\']/g, "\\$&")}'`;
+}
+
+export function quoteBytes(bytes: Buffer): string {
+  return quoteString(bytes.toString("latin1")).replace(
+    /[\x80-\xff]/g,
+    (byte) => `\\x${byte.charCodeAt(0).toString(16)}`,
+  );
 }

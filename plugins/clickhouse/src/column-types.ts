@@ -1,44 +1,64 @@
-import { JsonNumber, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
-import type { ColumnDescription, ColumnType, TableDescription } from "@mqb/sdk";
-import { quoteName, quoteString, quoteTable } from "./client.ts";
-import { parseType } from "./convert.ts";
+import type { ColumnDescription, ColumnType } from "@mqb/sdk";
+import { quoteName, quoteString } from "./client.ts";
+import { hasLeaf, holdsBytes, isStructured, parseType } from "./types.ts";
 
-/** ClickHouse has one type for text and bytes, and its JSON type holds only objects. A comment marks these columns. */
-const COMMENTS: Partial<Record<ColumnType["kind"], string>> = { binary: "mqb:hex", json: "mqb:json" };
+/**
+ * Words in a column's comment. ClickHouse has one type for text and bytes, and its JSON type holds only objects, so the first
+ * two tell what a String holds. The third allows a route to widen the column.
+ */
+export const MARKS = { binary: "mqb:binary", json: "mqb:json", inferred: "mqb:inferred" } as const;
 
 /** A row of DESCRIBE. */
 export interface DescribedColumn {
   readonly name: string;
   readonly type: string;
-  readonly comment?: string;
+  readonly default_type?: string;
+  readonly comment?: string | undefined;
 }
 
-export function describeColumn({ name, type, comment }: DescribedColumn): ColumnDescription {
+const MAX_DECIMAL_DIGITS = 76;
+const BINARY_COMMENT = ` COMMENT '${MARKS.binary}'`;
+
+export function hasMark({ comment }: Pick<DescribedColumn, "comment">, mark: keyof typeof MARKS): boolean {
+  return comment?.split(/\s+/).includes(MARKS[mark]) ?? false;
+}
+
+/** @param isBinary The strings of the column are read as hex digits. */
+export function describeColumn(column: DescribedColumn, isBinary: boolean): ColumnDescription {
+  const { name, type } = column;
+  const isJsonText = !isBinary && hasMark(column, "json") && parseType(type).name === "String";
+  // Only a query can have these types.
+  const isStorable = !hasLeaf(type, (leaf) => /^(?:Nothing|Interval)/.test(leaf.name));
   return {
     name,
-    type: markedType(comment) ?? neutralType(type),
+    type: isJsonText ? { kind: "json", serialized: true } : neutralType(type, isBinary),
     nullable: parseType(type).nullable,
-    native: { system: "clickhouse", type },
+    native: isStorable ? { system: "clickhouse", type: isBinary ? type + BINARY_COMMENT : type } : undefined,
   };
 }
 
-function markedType(comment: string | undefined): ColumnType | undefined {
-  if (comment === COMMENTS.binary) return { kind: "binary" };
-  return comment === COMMENTS.json ? { kind: "json", serialized: true } : undefined;
+/** Whether the strings inside a Map or Tuple from ClickHouse are hex digits, which the neutral type cannot express. */
+export function hasBinaryLeaves({ native }: ColumnDescription): boolean {
+  return native?.system === "clickhouse" && native.type.endsWith(BINARY_COMMENT);
 }
 
-function neutralType(declared: string): ColumnType {
-  const { name, args } = parseType(declared);
+export function neutralType(declared: string, isBinary = false): ColumnType {
+  const type = parseType(declared);
+  const { name, args } = type;
   const [, unsigned, width] = /^(U?)Int(\d+)$/.exec(name) ?? [];
   const bits = ([8, 16, 32, 64] as const).find((one) => one === Number(width));
-  if (width)
-    return bits ? { kind: "integer", bits, unsigned: unsigned === "U" } : { kind: "decimal", precision: 78, scale: 0 };
+  if (bits) return { kind: "integer", bits, unsigned: unsigned === "U" };
+  if (width) return { kind: "decimal", precision: width === "128" ? 39 : 78, scale: 0 };
+  if (name.startsWith("Interval")) return { kind: "integer", bits: 64 };
+  if (holdsBytes(type))
+    return { kind: isBinary ? "binary" : "string", ...(name === "FixedString" && { length: Number(args[0]) }) };
   switch (name) {
     case "Bool":
       return { kind: "boolean" };
+    case "BFloat16":
     case "Float32":
     case "Float64":
-      return { kind: "float", bits: name === "Float32" ? 32 : 64 };
+      return { kind: "float", bits: name === "Float64" ? 64 : 32 };
     case "Decimal":
       return { kind: "decimal", precision: Number(args[0]), scale: Number(args[1]) };
     case "UUID":
@@ -46,28 +66,38 @@ function neutralType(declared: string): ColumnType {
     case "Date":
     case "Date32":
       return { kind: "date" };
+    case "Time":
+    case "Time64":
+      return { kind: "time", precision: Number(args[0] ?? 0) };
     case "DateTime":
     case "DateTime64":
       return { kind: "timestamp", precision: name === "DateTime" ? 0 : Number(args[0]), utc: true };
     case "Array":
-      return { kind: "array", element: neutralType(args[0]!) };
+      return { kind: "array", element: neutralType(args[0]!, isBinary) };
     default:
-      return { kind: /^(?:Tuple|Map|Nested|JSON|Variant|Dynamic)$/.test(name) ? "json" : "string" };
+      return { kind: isStructured(type) || name === "Variant" || name === "Dynamic" ? "json" : "string" };
   }
 }
 
-/** Returns the statement that creates a table for the described rows, sorted by their primary key. */
-export function createTableStatement(table: string, { columns, primaryKey }: TableDescription): string {
-  const definitions = columns.map(({ name, type, nullable, native }) => {
-    // An Array cannot be NULL, so a nullable one is stored as JSON text.
-    const stored: ColumnType = type.kind === "array" && nullable ? { kind: "json" } : type;
-    const isNative = native?.system === "clickhouse";
-    const declared = isNative ? native.type : clickHouseType(stored, nullable && !primaryKey.includes(name));
-    const comment = /^(?:Nullable\()?String/.test(declared) ? COMMENTS[stored.kind] : undefined;
-    return `${quoteName(name)} ${declared}${comment ? ` COMMENT ${quoteString(comment)}` : ""}`;
-  });
-  const order = `tuple(${primaryKey.map(quoteName).join(", ")})`;
-  return `CREATE TABLE IF NOT EXISTS ${quoteTable(table)} (${definitions.join(", ")}) ENGINE = MergeTree ORDER BY ${order}`;
+/** Returns a column's name, type and comment, for CREATE TABLE and ALTER TABLE. */
+export function columnDefinition({ name, type, nullable, native }: ColumnDescription, isInferred = false): string {
+  if (native?.system === "clickhouse" && !(type.kind === "json" && type.serialized))
+    return `${quoteName(name)} ${native.type}`;
+  // An Array cannot be NULL, so a nullable one is stored as JSON text.
+  const isJsonText = type.kind === "array" && (nullable || leafType(type).kind === "json");
+  const stored: ColumnType = isJsonText ? { kind: "json" } : type;
+  const { kind } = leafType(stored);
+  const marks = [
+    ...(kind === "binary" || kind === "json" ? [MARKS[kind]] : []),
+    ...(isInferred ? [MARKS.inferred] : []),
+  ];
+  const comment = marks.length > 0 ? ` COMMENT ${quoteString(marks.join(" "))}` : "";
+  return `${quoteName(name)} ${clickHouseType(stored, nullable)}${comment}`;
+}
+
+/** Returns the type of the innermost elements of an array, or the type itself. */
+export function leafType(type: ColumnType): ColumnType {
+  return type.kind === "array" ? leafType(type.element) : type;
 }
 
 function clickHouseType(type: ColumnType, nullable: boolean): string {
@@ -80,8 +110,12 @@ function clickHouseType(type: ColumnType, nullable: boolean): string {
       return `${type.unsigned ? "U" : ""}Int${type.bits}`;
     case "float":
       return `Float${type.bits}`;
-    case "decimal":
-      return (type.precision ?? Infinity) > 76 ? "String" : `Decimal(${type.precision}, ${type.scale ?? 0})`;
+    case "decimal": {
+      const { precision = Infinity, scale = 0 } = type;
+      return precision > MAX_DECIMAL_DIGITS || scale < 0 || scale > precision
+        ? "String"
+        : `Decimal(${precision}, ${scale})`;
+    }
     case "uuid":
       return "UUID";
     case "date":
@@ -91,35 +125,4 @@ function clickHouseType(type: ColumnType, nullable: boolean): string {
     default:
       return "String";
   }
-}
-
-type Converter = (value: JsonValue) => JsonValue;
-
-/** Returns a function that rewrites the values that ClickHouse would misread, or `undefined` if there are none. */
-export function rowConverter(
-  source: TableDescription | undefined,
-  columns: ReadonlyMap<string, { readonly comment?: string | undefined }>,
-): ((row: JsonObject) => JsonObject) | undefined {
-  const converters = new Map<string, Converter>();
-  for (const { name, type } of source?.columns ?? []) {
-    const isJsonValue = type.kind === "array" || (type.kind === "json" && !type.serialized);
-    if (isJsonValue && columns.get(name)?.comment === COMMENTS.json)
-      converters.set(name, (value) => writeJson(value).toString());
-    else if (type.kind === "boolean") converters.set(name, toBoolean);
-    else if (type.kind === "binary" && type.latin1)
-      converters.set(name, (value) =>
-        typeof value === "string" ? Buffer.from(value, "latin1").toString("hex") : value,
-      );
-  }
-  if (converters.size === 0) return undefined;
-  return (row) =>
-    new Map(
-      Array.from(row, ([name, value]) => [name, value === null ? null : (converters.get(name)?.(value) ?? value)]),
-    );
-}
-
-function toBoolean(value: JsonValue): JsonValue {
-  const text = value instanceof JsonNumber ? value.text : value;
-  if (["true", "t", "1", "\u0001"].includes(text as string)) return true;
-  return ["false", "f", "0", "\u0000"].includes(text as string) ? false : value;
 }

@@ -26,9 +26,16 @@ export const schema = z.strictObject({
   username: z.string().nullish().meta({ description: "Default: the user in the URL, or `default`." }),
   password: z.string().nullish().meta({ secret: true, description: "Default: the password in the URL." }),
   database: z.string().min(1).nullish().meta({ description: "Default: `default`." }),
-  table: z
+  table: z.string().nullish().meta({
+    description:
+      "`table` or `database.table`. Required without `query` or `lookup_query`. An output accepts a template.",
+    "x-mqb-template": "required",
+  }),
+  query: z
     .string()
-    .meta({ description: "`table` or `database.table`. An output accepts a template.", "x-mqb-template": "required" }),
+    .min(1)
+    .nullish()
+    .meta({ ...INPUT, description: "A SELECT to read instead of a table, without a FORMAT clause." }),
   columns: z
     .record(identifier, z.string())
     .nullish()
@@ -39,7 +46,8 @@ export const schema = z.strictObject({
     }),
   auto_create_table: field(z.boolean(), false, {
     ...OUTPUT,
-    description: "Create a missing table, as a MergeTree, with the column types of a SQL, Parquet or ClickHouse input.",
+    description:
+      "Create a missing table with the input's column types, or with inferred ones. The default in a URI is `true`.",
   }),
   apply_changes: z
     .boolean()
@@ -65,7 +73,8 @@ export const schema = z.strictObject({
     }),
   cursor_column: identifier.nullish().meta({
     ...INPUT,
-    description: "Required. A monotonically increasing integer, decimal, string, UUID, date or time column.",
+    description:
+      "A monotonically increasing integer, decimal, string, UUID, date or time column to poll by. Default: read all rows once.",
   }),
   cursor_id: z
     .string()
@@ -81,6 +90,10 @@ export const schema = z.strictObject({
     "*",
     { ...INPUT, description: "The columns to read, separated by commas. They must include `cursor_column`." },
   ),
+  binary_columns: z.array(z.string()).nullish().meta({
+    description:
+      "The string columns that an input or a lookup reads as hex digits. Default: an input that stores no position first searches for columns that are not UTF-8; `[]` skips that.",
+  }),
   polling_interval_ms: field(milliseconds(), 100, { ...INPUT, description: "The delay after a poll without rows." }),
   max_polling_interval_ms: milliseconds()
     .nullish()
@@ -108,6 +121,10 @@ export function parseUrl(text: string): URL {
   throw errors.INVALID_URL({ target: "ClickHouse", reason: "expected http://host:8123 or https://host:8443" });
 }
 
+export function targetOf({ table, url }: Config): string {
+  return `ClickHouse ${table == null ? "query" : `table "${table}"`} at ${parseUrl(url).host}`;
+}
+
 export function validateTableName(name: string): string | undefined {
   return /^\w+(?:\.\w+)?$/.test(name)
     ? undefined
@@ -123,7 +140,10 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
   const report = new Diagnostics(checkTls(config.tls, ["tls"], "client"));
   if (parseUrl(config.url).protocol === "http:" && config.tls?.required)
     report.error("tls", "tls.required is set, but the URL begins with http://", "use https://");
-  const problem = side === "output" && hasTokens(config.table) ? undefined : validateTableName(config.table);
+  const { table } = config;
+  if (table == null && (side === "input" ? config.query : config.lookup_query) == null)
+    report.error("table", "table is required", side === "input" ? "set table or query" : "set table or lookup_query");
+  const problem = table == null || (side === "output" && hasTokens(table)) ? undefined : validateTableName(table);
   if (problem) report.error("table", `invalid table name: ${problem}`, "create a view with such a name");
   if (side === "input") checkInput(config, report);
   else if (config.lookup_query != null) checkLookup(config, config.lookup_query, report);
@@ -133,8 +153,14 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
 
 function checkInput(config: Config, report: Diagnostics): void {
   const { cursor_column: column, select_columns: selected } = config;
-  if (column == null) report.error("cursor_column", "an input needs cursor_column", "name an increasing column");
-  else if (!selected.split(",").some((name) => [column, "*"].includes(name.trim())))
+  if (config.table != null && config.query != null)
+    report.error("query", "query cannot be combined with table", "remove one of them");
+  if (column == null) {
+    for (const option of ["cursor_id", "checkpoint_store", "max_polling_interval_ms"] as const)
+      if (config[option] != null) report.error(option, `${option} needs cursor_column`, "name an increasing column");
+    return;
+  }
+  if (!selected.split(",").some((name) => [column, "*"].includes(name.trim())))
     report.error("select_columns", `select_columns omits the cursor column "${column}"`, "add it");
   if ((config.cursor_id == null) !== (config.checkpoint_store == null)) {
     const message = "the position is not stored, so a restart reads the table from the beginning";
@@ -155,6 +181,7 @@ function checkLookup(config: Config, query: string, report: Diagnostics): void {
 
 function checkInsert(config: Config, report: Diagnostics): void {
   const { columns } = config;
+  if (config.binary_columns) report.error("binary_columns", "binary_columns has no effect on inserts", "remove it");
   if (columns && config.auto_create_table)
     report.error("auto_create_table", "auto_create_table cannot be combined with columns", "create the table first");
   if (columns && config.apply_changes)

@@ -18,6 +18,11 @@ export class ServerError extends Error {
   }
 }
 
+/** Finds the exception that ClickHouse appended to a 200 response. */
+export function exceptionIn(text: string): string | undefined {
+  return /Code: \d+\. DB::[^\r]*/.exec(text)?.[0];
+}
+
 /** Codes for a value that cannot be parsed or converted, is out of range, or violates a constraint. */
 const INVALID_VALUE = new Set([
   6, 25, 26, 27, 38, 41, 53, 69, 70, 72, 117, 130, 131, 153, 190, 321, 349, 376, 395, 407, 441, 457, 467, 469, 632, 675,
@@ -25,6 +30,8 @@ const INVALID_VALUE = new Set([
 ]);
 /** ILLEGAL_TYPE_OF_ARGUMENT and NO_COMMON_TYPE. The type of a lookup's parameter depends on the message. */
 const INVALID_PARAMETER_TYPE = new Set([43, 386]);
+/** Codes for a syntax error, an unknown function or column, or wrong arguments. */
+const INVALID_QUERY = new Set([42, 43, 46, 47, 62, 179, 215, 386]);
 
 const BY_CODE = table([
   ["AUTH_FAILED", [192, 193, 194, 516]],
@@ -51,6 +58,11 @@ export const classify: Classifier = (error, target) => {
   return tlsFailure(error, target);
 };
 
+export function isMissingOrDenied(error: unknown): boolean {
+  const code = error instanceof ServerError ? BY_CODE.get(error.code ?? 0) : undefined;
+  return code === "NOT_FOUND" || code === "PERMISSION_DENIED";
+}
+
 /** Converts an error that the rows of an insert caused to a permanent one, so that the SDK isolates those rows. */
 export function insertError(cause: unknown, target: string): unknown {
   if (!(cause instanceof ServerError)) return cause;
@@ -63,6 +75,12 @@ export function insertError(cause: unknown, target: string): unknown {
   // The table may already have stored the rows. A parse error names a row, and may quote arbitrary payload text.
   if (message.includes("while pushing to view") && !message.includes("(at row ")) return cause;
   return INVALID_VALUE.has(code ?? 0) ? errors.REJECTED({ target }, { cause }) : cause;
+}
+
+/** Converts an error in the query of an input to a `config` error. */
+export function queryError(cause: unknown, target: string): unknown {
+  const isInvalid = cause instanceof ServerError && INVALID_QUERY.has(cause.code ?? 0);
+  return isInvalid ? errors.INVALID_CONFIG({ target, reason: "query or select_columns is invalid" }, { cause }) : cause;
 }
 
 /** Returns the text of a type error without the query that it quotes. */

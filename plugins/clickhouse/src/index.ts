@@ -8,12 +8,16 @@ import {
   type Plugin,
 } from "@mqb/sdk";
 import { Client } from "./client.ts";
-import { type ClickHouseConfig, type Config, check, parseUrl, schema } from "./config.ts";
+import { type ClickHouseConfig, type Config, check, schema, targetOf } from "./config.ts";
+import { cursor, describeCursor } from "./cursor.ts";
 import { classify } from "./errors.ts";
 import { lookup } from "./lookup.ts";
+import { scanSource } from "./scan.ts";
+import { loadSelection } from "./selection.ts";
 import { sink } from "./sink.ts";
-import { describeCursor, source } from "./source.ts";
 import { loadTable } from "./table.ts";
+import { openTables } from "./table-reader.ts";
+import { uri } from "./uri.ts";
 
 export type { ClickHouseConfig };
 
@@ -23,6 +27,7 @@ declare module "@mqb/sdk" {
   }
 }
 
+const input = (config: Config) => (config.cursor_column == null ? scanSource : cursor);
 const output = (config: Config) => (config.lookup_query == null ? sink : lookup);
 
 /** The `clickhouse` endpoint. */
@@ -41,32 +46,30 @@ const plugin: Plugin = definePlugin({
   ...defineConnector<Config, Client>({
     name: "clickhouse",
     aliases: ["click_house"],
-    description: "ClickHouse tables over HTTP: inserts, a cursor and lookups",
+    description: "ClickHouse tables over HTTP: exports, cursors, inserts, change events and lookups",
     schema,
     check,
-    uri: {
-      schemes: ["clickhouse", "clickhouses"],
-      driverParams: "url",
-      config({ scheme, body }) {
-        const [, authority, database] = /^(?:\/\/)?([^/]*)\/?(.*)$/s.exec(body)!;
-        const url = `${scheme === "clickhouses" ? "https" : "http"}://${authority}`;
-        return { ...(authority && { url }), ...(database && { database }) };
-      },
-    },
-    target: (config) => `ClickHouse table "${config.table}" at ${parseUrl(config.url).host}`,
+    uri,
+    openTables,
+    target: targetOf,
     client: { connect: (config, context) => Client.connect(config, context), close: (client) => client.close() },
     classify,
-    source,
+    source: {
+      ...cursor,
+      capabilities: (config, context) => input(config).capabilities(config, context),
+      open: (config, context, connect) => input(config).open(config, context, connect),
+    },
     sink: {
       capabilities: (config, context) => output(config).capabilities(config, context),
       hints: (config, context) => output(config).hints?.(config, context) ?? {},
       open: (config, context, connect) => output(config).open(config, context, connect),
     },
     async probe({ client, config, side, signal, target }) {
-      if (side === "input") await describeCursor(client, config, signal);
-      else if (config.lookup_query != null || hasTokens(config.table) || config.auto_create_table) return [];
+      if (side === "input")
+        await (config.cursor_column == null ? loadSelection : describeCursor)(client, config, signal);
+      else if (config.lookup_query != null || hasTokens(config.table!) || config.auto_create_table) return [];
       else {
-        const table = await loadTable(client, config.table, signal);
+        const table = await loadTable(client, config.table!, signal);
         const missing = Object.keys(config.columns ?? {}).find((name) => !table.columns.has(name));
         if (missing) throw errors.NOT_FOUND({ target: `the column "${missing}" of ${target}` });
       }

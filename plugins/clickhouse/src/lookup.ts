@@ -1,9 +1,21 @@
 import { isJsonArray, isJsonObject, JsonNumber, type JsonValue, writeJson } from "@mqb/json";
-import { batchSink, errors, Message, type MessageId, type Metadata, replied, type Sink } from "@mqb/sdk";
+import {
+  batchSink,
+  errors,
+  failed,
+  Message,
+  type MessageId,
+  type Metadata,
+  type Outcome,
+  replied,
+  type Sink,
+} from "@mqb/sdk";
+import { describeQuery, describeTable } from "./catalog.ts";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
-import { parseRow } from "./convert.ts";
-import { lookupError, typeProblem } from "./errors.ts";
+import { isMissingOrDenied, lookupError, typeProblem } from "./errors.ts";
+import { RowConverter } from "./read-values.ts";
+import { parseRow } from "./row.ts";
 import { parseLookup, tokenReader } from "./tokens.ts";
 
 const FOUND: Metadata = new Map([["clickhouse.found", "true"]]);
@@ -11,6 +23,7 @@ const NOT_FOUND: Metadata = new Map([["clickhouse.found", "false"]]);
 /** Parameters travel in the URL, and the server limits each to 128 KiB after escaping. */
 const LIMITS = { bytes: 16_000, messageBytes: 60_000 };
 const MAX_KEYS = 1000;
+const MAX_CONVERTERS = 100;
 
 interface Parameter {
   readonly type: string;
@@ -24,16 +37,42 @@ interface Request {
   readonly parameters: readonly Parameter[];
 }
 
+/** A row as the server sent it. */
+interface Match {
+  readonly bytes: Buffer;
+  readonly converter: RowConverter;
+}
+
 /** Replies to each message with the first row of `lookup_query`. */
 export const lookup: Sink<Config, Client> = batchSink<Config, Client, Request>({
   capabilities: () => ({ confirms: true, replies: true, ordered: false, readOnly: true }),
   hints: (config) => ({ batchedReplies: parseLookup(config.lookup_query!).keyColumn !== undefined }),
   open({ client, config, target }) {
     const { parts, tokens, keyColumn } = parseLookup(config.lookup_query!);
+    /** By query, because the types of a result can depend on those of the parameters. */
+    const converters = new Map<string, RowConverter>();
 
-    async function run(query: string, params: Record<string, unknown>, signal: AbortSignal): Promise<Buffer[]> {
+    async function loadConverter(query: string, params: Record<string, unknown>, signal: AbortSignal) {
+      // The table only provides the comments of its columns, and the query need not read it.
+      const stored =
+        config.table == null
+          ? []
+          : await describeTable(client, config.table, signal).catch((error: unknown) => {
+              if (isMissingOrDenied(error)) return [];
+              throw error;
+            });
+      const columns = await describeQuery(client, query, stored, { params, signal });
+      const converter = new RowConverter(client, columns, config.binary_columns ?? []);
+      if (converters.size >= MAX_CONVERTERS) converters.clear();
+      converters.set(query, converter);
+      return converter;
+    }
+
+    async function run(query: string, params: Record<string, unknown>, signal: AbortSignal): Promise<Match[]> {
       try {
-        return await client.rows(query, { params, signal });
+        const converter = converters.get(query) ?? (await loadConverter(query, params, signal));
+        const rows = await client.rows(query, { params, settings: converter.settings, signal });
+        return rows.map((bytes) => ({ bytes, converter }));
       } catch (cause) {
         // NULL fits every type, so a type error that remains with it is in the query and would fail every message.
         const problem = typeProblem(cause);
@@ -43,7 +82,7 @@ export const lookup: Sink<Config, Client> = batchSink<Config, Client, Request>({
       }
     }
 
-    async function findOne(parameters: readonly Parameter[], signal: AbortSignal): Promise<Buffer | undefined> {
+    async function findOne(parameters: readonly Parameter[], signal: AbortSignal): Promise<Match | undefined> {
       const query = parts.reduce((sql, part, i) => `${sql}{p${i - 1}:${parameters[i - 1]!.type}}${part}`);
       return (await run(query, Object.fromEntries(parameters.map(({ value }, i) => [`p${i}`, value])), signal))[0];
     }
@@ -53,10 +92,10 @@ export const lookup: Sink<Config, Client> = batchSink<Config, Client, Request>({
       if (keys[0]!.value === null) return [];
       const distinct = new Map(keys.map((key) => [key.text, key]));
       const query = parts.join(`SELECT arrayJoin({p0:Array(${keys[0]!.type})})`);
-      const found = new Map<string, Buffer | undefined>();
+      const found = new Map<string, Match | undefined>();
       let isNumeric = false;
       for (const row of await run(query, { p0: Array.from(distinct.values(), ({ value }) => value) }, signal)) {
-        const value = parseRow(row, target).get(column);
+        const value = parseRow(row.bytes, target).get(column);
         if (value === undefined)
           throw errors.INVALID_CONFIG({
             target,
@@ -92,11 +131,20 @@ export const lookup: Sink<Config, Client> = batchSink<Config, Client, Request>({
               signal,
             )
           : [await findOne(requests[0]!.parameters, signal)];
-        return requests.map(({ id }, i) => replied(new Message(rows[i] ?? "", rows[i] ? FOUND : NOT_FOUND, id)));
+        return requests.map(({ id }, i) => reply(rows[i], id));
       },
     };
   },
 });
+
+function reply(match: Match | undefined, id: MessageId): Outcome {
+  if (!match) return replied(new Message("", NOT_FOUND, id));
+  try {
+    return replied(new Message(match.converter.convert(match.bytes), FOUND, id));
+  } catch (error) {
+    return failed(error);
+  }
+}
 
 const INTEGER_TYPES = [
   ["Int64", -(2n ** 63n), 2n ** 63n],

@@ -2,43 +2,58 @@ import { isUtf8 } from "node:buffer";
 import { type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import {
   ACCEPTED,
+  asBuffer,
   batchSink,
   CHANGE_METADATA,
+  type ChangeEvent,
   type ChangeMode,
   changeToApply,
   type ConnectorContext,
   Destination,
   errors,
   failed,
+  InputTables,
+  isMqbError,
   type MessageBatch,
+  type MqbError,
   type Outcome,
+  parseRowObject,
   readChangeEvent,
-  sessionKey,
   type Sink,
   type TableDescription,
   type Token,
   type Writer,
 } from "@mqb/sdk";
 import { type Change, ChangeWriter, changeVersion } from "./changes.ts";
-import { type Client, quoteTable, type Settings } from "./client.ts";
-import { createTableStatement, rowConverter } from "./column-types.ts";
+import type { Client, Settings } from "./client.ts";
 import { type Config, changeModeOf, validateTableName } from "./config.ts";
-import { parseRow } from "./convert.ts";
 import { insertError, stopAtFirst } from "./errors.ts";
+import { isText, parseRow, writeRow } from "./row.ts";
 import { loadTable, type Table, validateRow } from "./table.ts";
+import { type Sample, TableSchema } from "./table-schema.ts";
 import { parseColumn, tokenReader } from "./tokens.ts";
+import { rowConverter, UNNAMED_COLUMN } from "./write-values.ts";
 
 /** Some migrations cause no error, such as a narrowed type, so a cached schema also expires. */
 const SCHEMA_MAX_AGE_MS = 1000;
 const MAX_CACHED_TABLES = 1000;
-const CHECKED_TABLES = sessionKey<Set<string>>("checked tables");
 
 interface Row {
   readonly table: string;
+  /** For a delete, only the key. */
   readonly fields: JsonObject;
-  /** The payload, if it is inserted as it is. */
-  readonly bytes?: Uint8Array;
-  readonly change?: Change;
+  /** The payload, while it has the same values as `fields`. */
+  readonly bytes?: Uint8Array | undefined;
+  readonly source?: TableDescription | undefined;
+  readonly change?: Change | undefined;
+}
+
+/** The rows of one write, converted for a table. */
+interface Prepared {
+  readonly table: Table;
+  readonly rows: readonly Row[];
+  /** Why each row cannot be stored. */
+  readonly problems: (MqbError | undefined)[];
 }
 
 export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
@@ -46,6 +61,8 @@ export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
     appliesChanges: changeModeOf(config, context) === "apply",
     confirms: !config.async_insert || config.wait_for_async_insert,
   }),
+  // Each batch creates a part.
+  hints: (config) => (config.auto_create_table ? { defaultBatchSize: 8192 } : {}),
   async open(context) {
     const writer = new RowWriter(context);
     const { constant } = writer.destination;
@@ -64,10 +81,13 @@ class RowWriter implements Writer<Row> {
   private readonly mode: ChangeMode;
   private readonly changes: ChangeWriter;
   private readonly tables = new Map<string, { readonly table: Table; readonly loadedAt: number }>();
-  private input: readonly TableDescription[] | undefined;
+  private readonly inputs: InputTables;
+  /** Set with `auto_create_table`. */
+  private readonly schema: TableSchema | undefined;
 
   constructor(context: ConnectorContext<Config, Client>) {
-    const { columns, table, async_insert: isAsync, wait_for_async_insert: waits } = context.config;
+    const { columns, async_insert: isAsync, wait_for_async_insert: waits } = context.config;
+    const table = context.config.table!;
     this.context = context;
     // The name of a source table includes its schema. Any other value must stay within the database of the template.
     const mayQualify =
@@ -79,6 +99,12 @@ class RowWriter implements Writer<Row> {
     this.mapping = columns ? Object.entries(columns).map(([name, value]) => [name, parseColumn(value)]) : undefined;
     this.settings = { async_insert: isAsync ? "1" : "0", wait_for_async_insert: waits ? "1" : "0" };
     this.changes = new ChangeWriter(context.client, context.clock, context.stopsAtFailure === true);
+    this.inputs = new InputTables(context);
+    this.schema = context.config.auto_create_table ? new TableSchema(context, this.mode === "apply") : undefined;
+  }
+
+  async beforeBatch(batch: MessageBatch): Promise<void> {
+    if (!this.mapping) await this.inputs.load(batch);
   }
 
   groupBy(row: Row): string {
@@ -91,9 +117,14 @@ class RowWriter implements Writer<Row> {
     const metadata = batch.metadata(index);
     if (!this.mapping) {
       const event = changeToApply(metadata, this.mode);
-      const bytes = batch.payload(index);
-      const fields = parseRow(bytes, target);
-      return { table, fields, bytes, ...(event && { change: { event, version: changeVersion(event, metadata) } }) };
+      const change = event && { event, version: changeVersion(event, metadata) };
+      const row = {
+        table,
+        change,
+        source: this.inputs.of(metadata),
+        ...readPayload(batch.payload(index), event, target),
+      };
+      return this.schema ? withNamedFields(row) : row;
     }
     const read = tokenReader(batch, index, target);
     const fields = new Map<string, JsonValue>();
@@ -113,19 +144,15 @@ class RowWriter implements Writer<Row> {
   }
 
   async write(records: readonly Row[], signal: AbortSignal): Promise<Outcome[]> {
-    const { client, clock, target } = this.context;
-    const name = records[0]!.table;
-    const cached = this.tables.get(name);
-    const isCached = cached !== undefined && clock.monotonic() - cached.loadedAt < SCHEMA_MAX_AGE_MS;
-    let table = isCached ? cached.table : await this.reload(name, signal);
-    const convert = this.mapping ? undefined : rowConverter(await this.describeInput(), table.columns);
-    const rows = convert ? records.map((row) => withFields(row, convert(row.fields))) : records;
-    const validate = () => rows.map(({ fields }) => validateRow(table, fields, target));
-    let problems = validate();
-    if (isCached && problems.some(Boolean)) {
-      table = await this.reload(name, signal);
-      problems = validate();
+    const { client, target } = this.context;
+    const { table: name, source } = records.at(-1)!;
+    if (this.schema && !(await this.schema.ensure(name, source, records.map(toSample), signal))) {
+      const error = errors.REJECTED({ target, reason: "the payload has no fields that a table can be created from" });
+      return records.map(({ change }) => (change?.event.operation === "truncate" ? ACCEPTED : failed(error)));
     }
+    const prepared = await this.prepare(records, signal);
+    const { table, rows } = prepared;
+    let { problems } = prepared;
     if (this.context.stopsAtFailure) stopAtFirst(problems, target);
     try {
       if (rows.some(({ change }) => change)) problems = await this.changes.write(table, rows, problems, signal);
@@ -142,13 +169,13 @@ class RowWriter implements Writer<Row> {
   /** Creates the table for an input that had no rows. */
   async flush(): Promise<void> {
     const { constant } = this.destination;
-    if (constant !== undefined && this.context.config.auto_create_table && (await this.describeInput())?.columns.length)
-      await this.createIfMissing(constant, this.context.signal);
+    if (constant === undefined || !this.schema || this.tables.has(constant)) return;
+    const [source, other] = await this.context.describeInput();
+    if (source && !other) await this.schema.ensure(constant, source, [], this.context.signal);
   }
 
   async reload(name: string, signal: AbortSignal): Promise<Table> {
-    const { client, clock, config, target } = this.context;
-    if (config.auto_create_table) await this.createIfMissing(name, signal);
+    const { client, clock, target } = this.context;
     const table = await loadTable(client, name, signal);
     const missing = this.mapping?.find(([column]) => !table.columns.has(column));
     if (missing) throw errors.NOT_FOUND({ target: `the column "${missing[0]}" of ${target}` });
@@ -157,42 +184,75 @@ class RowWriter implements Writer<Row> {
     return table;
   }
 
-  private async describeInput(): Promise<TableDescription | undefined> {
-    this.input ??= await this.context.describeInput();
-    return this.input.length === 1 ? this.input[0] : undefined;
-  }
-
-  /** Checks each table once per route, so that a table that is dropped later is an environment fault. */
-  private async createIfMissing(name: string, signal: AbortSignal): Promise<void> {
-    const { client, log, session, target } = this.context;
-    const checked = session.ensure(CHECKED_TABLES, () => new Set());
-    if (checked.has(name)) return;
-    const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(name)}`, { signal });
-    if (!found?.result) {
-      const source = await this.describeInput();
-      if (!source?.columns.length || source.name !== undefined) {
-        const reason = "auto_create_table needs the column types of a table, a query or a Parquet file as the input";
-        throw errors.INVALID_CONFIG({ target, reason }, { hint: "create the table first" });
-      }
-      const statement = createTableStatement(name, source);
-      await client.rows(statement, { signal });
-      log.info(`created ${target}: ${statement}`);
+  /** Before it rejects a row, reloads the schema, and then alters the table if the route owns it. */
+  private async prepare(records: readonly Row[], signal: AbortSignal): Promise<Prepared> {
+    const { table: name, source } = records.at(-1)!;
+    const cached = this.tables.get(name);
+    if (cached && this.context.clock.monotonic() - cached.loadedAt < SCHEMA_MAX_AGE_MS) {
+      const prepared = this.convert(records, cached.table);
+      if (!prepared.problems.some(Boolean)) return prepared;
     }
-    if (checked.size < MAX_CACHED_TABLES) checked.add(name);
+    const prepared = this.convert(records, await this.reload(name, signal));
+    if (!prepared.problems.some(Boolean) || !this.schema?.isOwned(name)) return prepared;
+    const isAltered = await this.schema.evolve(prepared.table, source, records.map(toSample), signal);
+    return isAltered ? this.convert(records, await this.reload(name, signal)) : prepared;
   }
 
-  /** A missing value is NULL, or the column's default if it is not nullable. */
+  private convert(records: readonly Row[], table: Table): Prepared {
+    const { target } = this.context;
+    const isOwned = this.schema?.isOwned(table.name) ?? false;
+    const sources = this.mapping ? [] : [...new Set(records.map(({ source }) => source))];
+    const converters = new Map(sources.map((source) => [source, rowConverter(source, table, isOwned, target)]));
+    const rows = [...records];
+    const problems = records.map((record, i) => {
+      const convert = converters.get(record.source);
+      try {
+        if (convert) rows[i] = convertRow(record, convert);
+      } catch (error) {
+        if (isMqbError(error)) return error;
+        throw error;
+      }
+      return validateRow(table, rows[i]!.fields, target);
+    });
+    return { table, rows, problems };
+  }
+
+  /** With `columns`, a missing value is NULL, or the column's default if it is not nullable. */
   private encode({ fields }: Row, table: Table): Buffer {
-    const nulls = this.mapping!.filter(([name]) => !fields.has(name) && table.columns.get(name)!.nullable);
-    return writeJson(new Map([...fields, ...nulls.map(([name]) => [name, null] as const)]));
+    const nulls = this.mapping?.filter(([name]) => !fields.has(name) && table.columns.get(name)!.nullable) ?? [];
+    return writeRow(
+      nulls.length === 0 ? fields : new Map([...fields, ...nulls.map(([name]) => [name, null] as const)]),
+    );
   }
 }
 
-/** A row that is not UTF-8 was read as Latin-1, and is written the same way. */
-function withFields(row: Row, fields: JsonObject): Row {
-  const json = writeJson(fields);
-  if (isUtf8(row.bytes!)) return { ...row, fields, bytes: json };
-  // Characters above U+00FF come from escapes, such as the server's \u2028, and stand for their UTF-8 bytes.
-  const text = json.toString().replace(/[\u0100-\uffff]+/g, (run) => Buffer.from(run).toString("latin1"));
-  return { ...row, fields, bytes: Buffer.from(text, "latin1") };
+function readPayload(bytes: Uint8Array, event: ChangeEvent | undefined, target: string): Pick<Row, "fields" | "bytes"> {
+  // The payload of a delete has null in the other columns.
+  if (event?.operation === "delete") return { fields: parseRowObject(event.key) ?? new Map() };
+  const fields = parseRow(bytes, target);
+  const buffer = asBuffer(bytes);
+  // The server would store bytes that are not UTF-8.
+  if ((buffer.includes("\\ud") || buffer.includes("\\uD")) && isUtf8(bytes) && !isText(fields))
+    throw errors.REJECTED({ target, reason: "a string has an unpaired surrogate" });
+  return { fields, bytes };
+}
+
+function withNamedFields(row: Row): Row {
+  if (!row.fields.has("") || row.fields.has(UNNAMED_COLUMN)) return row;
+  const fields = new Map(Array.from(row.fields, ([name, value]) => [name || UNNAMED_COLUMN, value]));
+  return { ...row, fields, bytes: undefined };
+}
+
+function toSample({ fields, change }: Row): Sample {
+  return { fields, event: change?.event };
+}
+
+function convertRow(row: Row, convert: (fields: JsonObject) => JsonObject): Row {
+  const fields = convert(row.fields);
+  const { change } = row;
+  if (!change) return fields === row.fields ? row : { ...row, fields, bytes: undefined };
+  const convertKey = (key: string | undefined) => key && writeJson(convert(parseRowObject(key)!)).toString();
+  const { key, previousKey } = change.event;
+  const event = { ...change.event, key: convertKey(key), previousKey: convertKey(previousKey) };
+  return { ...row, fields, change: { ...change, event } };
 }

@@ -1,12 +1,13 @@
 import type { JsonObject } from "@mqb/json";
-import { errors, type MqbError } from "@mqb/sdk";
-import { type Client, quoteTable } from "./client.ts";
-import { compileValidator, parseType, type Validator } from "./convert.ts";
+import { type ColumnType, errors, INFERRED_TYPES, type MqbError } from "@mqb/sdk";
+import { describeTable } from "./catalog.ts";
+import type { Client } from "./client.ts";
+import { type DescribedColumn, hasMark, neutralType } from "./column-types.ts";
+import { parseType } from "./types.ts";
+import { compileValidator, type Validator } from "./validate.ts";
 
-export interface Column {
-  readonly type: string;
+export interface Column extends DescribedColumn {
   readonly nullable: boolean;
-  readonly comment?: string | undefined;
   readonly validate: Validator;
 }
 
@@ -16,29 +17,37 @@ export interface Table {
   readonly columns: ReadonlyMap<string, Column>;
   /** Whether the user has allowed fields without a column. */
   readonly skipsUnknownFields: boolean;
+  /** The time zone of the columns that declare none. */
+  readonly timezone: string;
 }
 
 export async function loadTable(client: Client, name: string, signal: AbortSignal): Promise<Table> {
   const isEnabled = (setting: string) => /^(?:1|true)$/i.test(client.settings[setting] ?? "");
+  const { timezone } = client.server;
   const options = {
+    timezone,
     nullAsDefault: isEnabled("input_format_null_as_default"),
     wideDates: client.server.wideDates === 1,
   };
-  const described = await client.objects<{ name: string; type: string; default_type: string; comment: string }>(
-    `DESCRIBE TABLE ${quoteTable(name)}`,
-    { signal, settings: { print_pretty_type_names: "0" } },
-  );
   const columns = new Map<string, Column>();
-  for (const { name, type, comment, default_type: kind } of described) {
+  for (const column of await describeTable(client, name, signal)) {
+    const { type, default_type: kind } = column;
     if (kind !== "MATERIALIZED" && kind !== "ALIAS")
-      columns.set(name, {
-        type,
-        comment,
+      columns.set(column.name, {
+        ...column,
         nullable: parseType(type).nullable,
         validate: compileValidator(type, options),
       });
   }
-  return { name, columns, skipsUnknownFields: isEnabled("input_format_skip_unknown_fields") };
+  return { name, columns, timezone, skipsUnknownFields: isEnabled("input_format_skip_unknown_fields") };
+}
+
+/** Returns the type that a column was inferred to have, if a later value can require a wider one. */
+export function inferredType(column: Column): ColumnType | undefined {
+  if (!hasMark(column, "inferred")) return undefined;
+  const type = neutralType(column.type);
+  const { BOOLEAN, DATE, INTEGER } = INFERRED_TYPES;
+  return type.kind === "decimal" ? type : [BOOLEAN, DATE, INTEGER].find(({ kind }) => kind === type.kind);
 }
 
 /** Returns a field of the row that would be lost because the table has no column for it. */
@@ -58,13 +67,14 @@ export function validateRow(table: Table, row: JsonObject, target: string): MqbE
   for (const [name, value] of row) {
     const column = table.columns.get(name);
     const problem = column?.validate(value);
-    if (problem) {
-      const reason = `the field "${name}" does not fit ${column!.type}: ${problem}`;
-      return errors.REJECTED(
-        { target, reason },
-        { hint: "change the column's type, or convert the field with a transform middleware" },
-      );
-    }
+    if (problem) return misfit(column!, problem, target);
   }
   return undefined;
+}
+
+export function misfit({ name, type }: Column, problem: string, target: string): MqbError {
+  return errors.REJECTED(
+    { target, reason: `the field "${name}" does not fit ${type}: ${problem}` },
+    { hint: "change the column's type, or convert the field with a transform middleware" },
+  );
 }

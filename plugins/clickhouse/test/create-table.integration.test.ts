@@ -17,7 +17,7 @@ const COLUMNS: [ColumnType, string, string, string][] = [
     "12345678901234567890.25",
   ],
   [{ kind: "decimal" }, '"1.50"', "Nullable(String)", "1.50"],
-  [{ kind: "binary" }, '"00ff"', "Nullable(String)", "00ff"],
+  [{ kind: "binary" }, '"\\\\x6162"', "Nullable(String)", "ab"],
   [{ kind: "date" }, '"1931-04-05"', "Nullable(Date32)", "1931-04-05"],
   [
     { kind: "timestamp", precision: 6, utc: true },

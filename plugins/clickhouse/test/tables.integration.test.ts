@@ -147,8 +147,11 @@ describe("source", () => {
 
   it("supports --resume only with a checkpoint store", () => {
     const endpoint = plugin.endpoints!["clickhouse"]!;
-    expect(endpoint.resume!({ checkpoint_store: "file:///c.json" }, "c")).toMatchObject({ cursor_id: "c" });
-    expect(() => endpoint.resume!({}, "c")).toThrow(/needs a checkpoint_store/);
+    expect(endpoint.resume!({ cursor_column: "id", checkpoint_store: "file:///c.json" }, "c")).toMatchObject({
+      cursor_id: "c",
+    });
+    expect(() => endpoint.resume!({ cursor_column: "id" }, "c")).toThrow(/needs a checkpoint_store/);
+    expect(() => endpoint.resume!({}, "c")).toThrow(/only a cursor/);
   });
 
   it("reports the backlog", async () => {

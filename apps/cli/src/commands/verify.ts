@@ -8,7 +8,7 @@ type Report = OutputOf<typeof operations.verify>;
 
 export const verify = defineCommand<{ readonly examples?: number; readonly repair?: true }>({
   name: "verify",
-  summary: "Compare SQL tables with their copies",
+  summary: "Compare database tables with their copies",
   description:
     "Reads both sides once and matches rows by primary key, across database systems and collations. Memory use is bounded; unmatched rows are held in temporary files. Exits with 1 if there is a difference. Changes that a mirror has not applied yet count as differences, so pause writes first. With --repair, the exit code is still 1, because the tables differ until the mirror has copied them.",
   arguments: [

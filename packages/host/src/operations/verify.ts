@@ -1,4 +1,5 @@
 import { endpointFromUri, namesInUri, parseUri, uriSecrets } from "@mqb/config";
+import { systemClock } from "@mqb/core/plugin";
 import type { TableReport } from "@mqb/sql";
 import * as z from "zod";
 import { defineOperation, type OperationContext } from "../operation.ts";
@@ -45,7 +46,7 @@ const output = z.object({ equal: z.boolean(), tables: z.array(tableReport) });
 
 export const verify = defineOperation({
   name: "verify",
-  description: "Compare the rows of SQL tables with their copies in another database",
+  description: "Compare the rows of tables with their copies in another database",
   mutates: false,
   privileged: true,
   input: verifyInput,
@@ -78,13 +79,19 @@ async function compare(input: z.output<typeof verifyInput>, repair: boolean, con
   redactor.learn(endpoints);
   const [source = {}, target = {}] = endpoints.map((endpoint) => Object.values(endpoint)[0] as Record<string, unknown>);
   const { verifyTables } = await import("@mqb/sql");
+  const log = context.createLogger({ stdoutInUse: true });
   const reports = await verifyTables({
     source,
     target,
+    openReader(path) {
+      const [[name = ""] = []] = Object.entries(endpoints[path === "source" ? 0 : 1]!);
+      const options = { path, signal, log, baseDir, clock: systemClock };
+      return registry.endpoint(name)?.definition.openTables?.(path === "source" ? source : target, options);
+    },
     tables: patterns.length > 0 ? patterns.flatMap(splitList) : undefined,
     maxExamples: input.examples,
     service: registry.service,
-    log: context.createLogger({ stdoutInUse: true }),
+    log,
     baseDir,
     signal,
     repair,

@@ -25,6 +25,7 @@ type Passthrough =
   | "retainedLog"
   | "check"
   | "pin"
+  | "openTables"
   | "withLoadMode";
 
 /** The argument of {@link defineConnector}. */

@@ -1,12 +1,15 @@
 import { canonicalJson, isJsonArray, isJsonObject, JsonNumber, type JsonValue, parseJson } from "@mqb/json";
-import type { ColumnType } from "@mqb/sdk";
+import { type ColumnType, compileConverter, type ReadableColumn, type ValueConverter } from "@mqb/sdk";
 import type { ColumnInfo } from "../contract.ts";
+import { storageOf } from "../sink/cast.ts";
+import { readableOf } from "./reader-side.ts";
 
 /** Converts a value that is not SQL NULL to a string that is equal in every database if the values are equal. */
 type Canonicalizer = (value: JsonValue) => string;
 
 const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(\.\d+)? ?(Z|[+-]\d\d(?::\d\d)?)?)?$/;
+const PADDING = /(?<!\0)\0+$/;
 const TRUE = new Set(["true", "t", "1", "\u0001"]);
 const FALSE = new Set(["false", "f", "0", "\u0000"]);
 
@@ -21,9 +24,37 @@ const INSIGNIFICANT: ReadonlyMap<string | undefined, RegExp> = new Map([
  * @param stored The column that the values are read from, which determines their representation.
  */
 export function columnCanonicalizer(compareAs: ColumnInfo, stored: ColumnInfo | undefined): Canonicalizer {
-  const convert = canonicalizer(compareAs.neutral, stored?.neutral);
-  const suffix = INSIGNIFICANT.get(compareAs.base);
+  const canonical = canonicalizer(compareAs.neutral, stored?.neutral);
+  const readable = readableOf(stored);
+  const restore = readable && asWritten(compareAs.neutral, readable);
+  if (isBits(compareAs)) {
+    const type = restore ? { kind: "binary" as const } : stored?.neutral;
+    return (value) => canonicalBits(restore ? restore(value) : value, type);
+  }
+  if (compareAs.neutral?.kind === "binary" && stored && storageOf(stored) === "text" && !readable)
+    return (value) => Buffer.from(text(value)).toString("hex");
+  const convert: Canonicalizer = restore ? (value) => canonical(restore(value)) : canonical;
+  const isPadded = compareAs.neutral?.kind !== "binary" && [compareAs, stored].some((one) => readableOf(one)?.isPadded);
+  const suffix = isPadded ? PADDING : INSIGNIFICANT.get(compareAs.base);
   return suffix ? (value) => convert(value).replace(suffix, "") : convert;
+}
+
+/** Converts the values of a column that a connector reads to the form that they had when they were written to it. */
+function asWritten(
+  compareAs: ColumnType | undefined,
+  { type, timeZone }: ReadableColumn,
+): ValueConverter<JsonValue> | undefined {
+  const leafOf = (one: ColumnType | undefined): ColumnType | undefined =>
+    one?.kind === "array" ? leafOf(one.element) : one;
+  if (leafOf(compareAs)?.kind === "binary" && leafOf(type)?.kind === "string")
+    return compileConverter(type, () => (value) => Buffer.from(text(value)).toString("hex"));
+  if (compareAs?.kind !== "timestamp" || compareAs.utc || timeZone === undefined) return undefined;
+  // This locale writes dates as ISO 8601 does.
+  const format = new Intl.DateTimeFormat("sv-SE", { timeZone, dateStyle: "short", timeStyle: "medium" });
+  return (value) => {
+    const local = format.format(new Date(`${text(value).slice(0, 19)}Z`)).padStart(19, "0");
+    return local + text(value).slice(19, -1);
+  };
 }
 
 function canonicalizer(compareAs: ColumnType | undefined, stored: ColumnType | undefined): Canonicalizer {
@@ -38,11 +69,12 @@ function canonicalizer(compareAs: ColumnType | undefined, stored: ColumnType | u
       return (value) => (NUMBER.test(text(value)) ? String(round(Number(text(value)))) : text(value));
     }
     case "binary":
+      if (stored?.kind === "uuid") return (value) => text(value).replaceAll("-", "");
       if (stored?.kind === "binary" && stored.latin1)
         return (value) => Buffer.from(text(value), "latin1").toString("hex");
       return (value) => text(value).replace(/^\\x/, "");
     case "uuid":
-      return (value) => text(value).toLowerCase();
+      return (value) => text(value).toLowerCase().replaceAll("-", "");
     case "date":
     case "timestamp":
       return (value) => canonicalTimestamp(text(value));
@@ -62,6 +94,19 @@ function canonicalizer(compareAs: ColumnType | undefined, stored: ColumnType | u
       if (stored?.kind !== "binary" || compareAs?.kind !== "string") return text;
       return (value) => Buffer.from(text(value).replace(/^\\x/, ""), "hex").toString();
   }
+}
+
+/** A BIT column of a fixed width is an unsigned integer. MySQL's `bit(1)` is compared as a boolean. */
+function isBits({ neutral, portableType = "" }: ColumnInfo): boolean {
+  return /^bit\(/.test(portableType) && neutral?.kind !== "boolean";
+}
+
+function canonicalBits(value: JsonValue, stored: ColumnType | undefined): string {
+  const spelled = text(value);
+  if (stored?.kind === "string") return /^[01]+$/.test(spelled) ? String(BigInt(`0b${spelled}`)) : spelled;
+  if (stored?.kind !== "binary") return canonicalNumber(canonicalBoolean(spelled));
+  const hex = stored.latin1 ? Buffer.from(spelled, "latin1").toString("hex") : spelled.replace(/^\\x/, "");
+  return /^[\da-f]+$/.test(hex) ? String(BigInt(`0x${hex}`)) : spelled;
 }
 
 function text(value: JsonValue): string {

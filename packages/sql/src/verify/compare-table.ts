@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { isJsonObject, parseJson } from "@mqb/json";
-import type { ColumnInfo, SqlDatabase, TableInfo } from "../contract.ts";
+import type { ColumnInfo, TableInfo } from "../contract.ts";
 import { type Conversion, type Conversions, convertValue } from "../sink/unstorable.ts";
 import { columnCanonicalizer } from "./canonical.ts";
 import { RowDiff, type Unmatched } from "./row-diff.ts";
@@ -26,10 +26,9 @@ export interface TableComparison {
 }
 
 export interface OpenTable {
-  readonly database: SqlDatabase;
   readonly info: TableInfo;
-  /** Selects the rows to compare. Default: all. */
-  readonly query?: string | undefined;
+  /** Passes each row to `onRow` as a JSON object, with the names of the columns that hold the JSON value `null`. */
+  scan(onRow: (row: Uint8Array, jsonNulls?: readonly string[]) => void, signal: AbortSignal): Promise<void>;
   /** Those of a target apply to the values of the source before they are compared. */
   readonly conversions?: Conversions | undefined;
 }
@@ -77,16 +76,12 @@ export async function compareTable(
     const [encodeKey, encodeValues] = [encoder(keys, MAX_KEY_LENGTH), encoder(values, MAX_VALUE_LENGTH)];
     let rows = 0;
     try {
-      const prepared = await table.database.prepareScan({ from: table.query ?? table.info, rfc3339: false });
-      await prepared.run(async ({ bytes, starts, ends, jsonNulls }) => {
+      await table.scan((bytes, nulls) => {
         signal.throwIfAborted();
         failed.signal.throwIfAborted();
-        for (const [index, start] of starts.entries()) {
-          const row = parseJson(bytes.subarray(start, ends[index]));
-          const nulls = jsonNulls?.get(index);
-          diff.add(encodeKey(row, nulls), encodeValues(row, nulls), sign);
-        }
-        rows += starts.length;
+        const row = parseJson(bytes);
+        diff.add(encodeKey(row, nulls), encodeValues(row, nulls), sign);
+        rows++;
       }, signal);
     } catch (error) {
       failed.abort(error);

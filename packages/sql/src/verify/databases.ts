@@ -1,10 +1,11 @@
-import type { FindService, Logger } from "@mqb/core/plugin";
+import type { FindService, Logger, TableReader } from "@mqb/core/plugin";
 import { sqlxSchema } from "../config.ts";
 import type { Dialect, SqlDatabase } from "../contract.ts";
 import { driverFor, settingsOf } from "../database.ts";
 import { errors } from "../errors.ts";
 import { type Conversions, conversionsOf } from "../sink/unstorable.ts";
 import { parseTableName, type TableName } from "../table-name.ts";
+import type { ReaderSide } from "./reader-side.ts";
 
 export interface DatabasePair {
   /** The options of an `sqlx` or CDC endpoint. Only `table`, the conversions and the connection settings are used. */
@@ -26,42 +27,78 @@ export interface OpenDatabase {
   readonly conversions: Conversions | undefined;
 }
 
-/** Connects to both databases for the duration of `work`. Creates neither. */
-export async function withDatabases<T>(
+export type Side = OpenDatabase | ReaderSide;
+type Path = "source" | "target";
+
+/** Connects to a side whose connector has `openTables`. Returns `undefined` for any other. */
+export type OpenReader = (path: Path) => Promise<TableReader> | undefined;
+
+/** Connects to both SQL databases for the duration of `work`. Creates neither. */
+export function withDatabases<T>(
   pair: DatabasePair,
   targetAccess: "read" | "write",
   work: (source: OpenDatabase, target: OpenDatabase) => Promise<T>,
 ): Promise<T> {
-  const source = await connect(pair, "source", true);
+  return withBoth((path) => connect(pair, path, path === "source" || targetAccess === "read"), work);
+}
+
+/** Like `withDatabases`, but either side may be another system. */
+export function withSides<T>(
+  pair: DatabasePair & { readonly openReader?: OpenReader | undefined },
+  targetAccess: "read" | "write",
+  work: (source: Side, target: Side) => Promise<T>,
+): Promise<T> {
+  return withBoth<Side, T>(async (path) => {
+    const table = tableOf(pair[path]);
+    const reader = await pair.openReader?.(path);
+    return reader ? { reader, table } : connect(pair, path, path === "source" || targetAccess === "read");
+  }, work);
+}
+
+async function withBoth<S extends Side, T>(
+  open: (path: Path) => Promise<S>,
+  work: (source: S, target: S) => Promise<T>,
+): Promise<T> {
+  const source = await open("source");
   try {
-    const target = await connect(pair, "target", targetAccess === "read");
+    const target = await open("target");
     try {
       return await work(source, target);
     } finally {
-      await target.database.close();
+      await connectionOf(target).close();
     }
   } finally {
-    await source.database.close();
+    await connectionOf(source).close();
   }
 }
 
-async function connect(pair: DatabasePair, path: "source" | "target", readOnly: boolean): Promise<OpenDatabase> {
-  const { url, username, password, tls, table, query, invalid_dates, invalid_times, nul_characters } = pair[path];
-  if (typeof url !== "string") throw errors.VERIFY({ reason: `the ${path} is not a PostgreSQL, MySQL or SQLite URL` });
+export function connectionOf(side: Side): SqlDatabase | TableReader {
+  return "reader" in side ? side.reader : side.database;
+}
+
+function tableOf({ table, query }: DatabasePair[Path]): TableName | undefined {
   if (query != null) throw errors.VERIFY({ reason: "a query cannot be compared; use a view" });
+  return table == null ? undefined : parseTableName(String(table), "table");
+}
+
+async function connect(pair: DatabasePair, path: Path, readOnly: boolean): Promise<OpenDatabase> {
+  const { url, username, password, tls, invalid_dates, invalid_times, nul_characters } = pair[path];
+  if (typeof url !== "string")
+    throw errors.VERIFY({ reason: `the ${path} is not a database whose tables can be compared` });
+  const table = tableOf(pair[path]);
   const driver = driverFor(url, pair.service);
   const config = sqlxSchema.parse({
     url,
     username,
     password,
     tls,
-    table,
+    table: pair[path]["table"],
     invalid_dates,
     invalid_times,
     nul_characters,
   });
   return {
-    table: config.table == null ? undefined : parseTableName(config.table, "table"),
+    table,
     dialect: driver.dialect,
     conversions: conversionsOf(config, driver.dialect),
     database: await driver.connect(settingsOf(config, "input"), { ...pair, path, readOnly }),

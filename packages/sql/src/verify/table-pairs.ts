@@ -2,7 +2,8 @@ import type { Dialect, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { mirrorTableName, type TableName } from "../table-name.ts";
 import { compareTables, type SourceTable, sourceTableName, TablePatterns } from "../table-pattern.ts";
-import { type OpenDatabase, textRows } from "./databases.ts";
+import { connectionOf, type OpenDatabase, type Side, textRows } from "./databases.ts";
+import { openReaderTable } from "./reader-side.ts";
 
 /** A source table and its copy. */
 export interface TablePair {
@@ -56,12 +57,9 @@ export interface PairOptions {
 }
 
 /** Selects the source's tables and finds their copies. */
-export async function pairTables(
-  source: OpenDatabase,
-  target: OpenDatabase,
-  options: PairOptions,
-): Promise<TablePair[]> {
-  const [[defaultSchema = "", foldsCase] = []] = await textRows(source, NAME_SETTINGS[source.dialect]);
+export async function pairTables(source: Side, target: Side, options: PairOptions): Promise<TablePair[]> {
+  const [[defaultSchema = "", foldsCase] = []] =
+    "reader" in source ? [[source.reader.database, "0"]] : await textRows(source, NAME_SETTINGS[source.dialect]);
   const selected =
     source.table && !options.tables
       ? [{ name: source.table, skipReason: undefined }]
@@ -70,8 +68,8 @@ export async function pairTables(
     throw errors.VERIFY({ reason: "the source selects several tables, but the target names one" });
   const pairs: TablePair[] = [];
   for (const { name, skipReason } of selected) {
-    const sourceInfo = await source.database.describe(name, options.signal);
-    if (!sourceInfo) throw errors.VERIFY({ reason: `${source.database.target} has no table ${name.written}` });
+    const sourceInfo = await describe(source, name, options.signal);
+    if (!sourceInfo) throw errors.VERIFY({ reason: `${connectionOf(source).target} has no table ${name.written}` });
     const candidates = target.table ? [target.table] : namesInTarget(name, defaultSchema, source, target);
     const copy = await firstExisting(target, options.isMirror ? candidates.slice(0, 1) : candidates, options.signal);
     pairs.push({ source: name, sourceInfo, skipReason, ...copy });
@@ -79,49 +77,58 @@ export async function pairTables(
   return pairs;
 }
 
-async function selectTables(source: OpenDatabase, options: PairOptions, defaultSchema: string, ignoresCase: boolean) {
+async function selectTables(source: Side, options: PairOptions, defaultSchema: string, ignoresCase: boolean) {
   const { tables: list = ["*"] } = options;
   const reason = source.table ? "set either table or tables" : TablePatterns.validate(list);
   if (reason !== undefined) throw errors.VERIFY({ reason });
-  const all = await listTables(source);
+  const all =
+    "reader" in source
+      ? (await source.reader.list(options.signal))
+          .map((table) => ({ schema: defaultSchema, table, skipReason: undefined }))
+          .sort(compareTables)
+      : await listTables(source);
   const patterns = new TablePatterns(list, defaultSchema, ignoresCase);
   const [unmatched] = options.isMirror ? [] : patterns.unmatched(all);
   const selected = all.filter((table) => patterns.matches(table));
   if (unmatched !== undefined || selected.length === 0)
     throw errors.VERIFY({
-      reason: `${source.database.target} has no table that matches "${unmatched ?? list.join()}"`,
+      reason: `${connectionOf(source).target} has no table that matches "${unmatched ?? list.join()}"`,
     });
   return selected.map(({ schema, table, skipReason }): { name: TableName; skipReason: string | undefined } => ({
-    name:
-      source.dialect === "sqlite"
-        ? { table, written: table }
-        : { schema, table, written: sourceTableName({ schema, table }), exact: true },
+    name: isFlat(source)
+      ? { table, written: table }
+      : { schema, table, written: sourceTableName({ schema, table }), exact: true },
     skipReason,
   }));
 }
 
 /** The names that a mirror, or a copy of this table alone, gives it. The likelier one is first. */
-function namesInTarget(
-  name: TableName,
-  defaultSchema: string,
-  source: OpenDatabase,
-  target: OpenDatabase,
-): TableName[] {
+function namesInTarget(name: TableName, defaultSchema: string, source: Side, target: Side): TableName[] {
   const { schema = defaultSchema, table } = name;
   const unqualified: TableName = { table, written: table };
+  if ("reader" in target) return [unqualified, { schema, table, written: `${schema}.${table}` }];
   const mirrored = mirrorTableName(sourceTableName({ schema, table }), target.dialect);
-  if (name.schema === undefined) return source.dialect === "sqlite" ? [unqualified] : [unqualified, mirrored];
+  if (name.schema === undefined) return isFlat(source) ? [unqualified] : [unqualified, mirrored];
   // Between different systems, a table that was copied on its own is in the target's default schema.
-  return source.dialect === target.dialect ? [mirrored] : [mirrored, unqualified];
+  return !("reader" in source) && source.dialect === target.dialect ? [mirrored] : [mirrored, unqualified];
+}
+
+/** Whether the side's tables are copied without the name of their schema. */
+function isFlat(side: Side): boolean {
+  return "reader" in side || side.dialect === "sqlite";
+}
+
+function describe(side: Side, name: TableName, signal: AbortSignal): Promise<TableInfo | undefined> {
+  return "reader" in side ? openReaderTable(side, name, signal) : side.database.describe(name, signal);
 }
 
 async function firstExisting(
-  { database }: OpenDatabase,
+  side: Side,
   names: readonly TableName[],
   signal: AbortSignal,
 ): Promise<Pick<TablePair, "target" | "targetInfo">> {
   for (const target of names) {
-    const targetInfo = await database.describe(target, signal);
+    const targetInfo = await describe(side, target, signal);
     if (targetInfo) return { target, targetInfo };
   }
   return { target: names[0]!, targetInfo: undefined };

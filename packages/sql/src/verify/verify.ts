@@ -2,7 +2,8 @@ import { errors } from "../errors.ts";
 import { TableRegistry } from "../sink/mirror/registry.ts";
 import type { TableInfo } from "../contract.ts";
 import { type CompareOptions, compareTable, type OpenTable, type TableComparison } from "./compare-table.ts";
-import { type DatabasePair, type OpenDatabase, textRows, withDatabases } from "./databases.ts";
+import { type DatabasePair, type OpenReader, type Side, textRows, withSides } from "./databases.ts";
+import type { ReaderTable } from "./reader-side.ts";
 import { pairTables, type TablePair } from "./table-pairs.ts";
 
 export interface VerifyOptions extends CompareOptions, DatabasePair {
@@ -10,6 +11,7 @@ export interface VerifyOptions extends CompareOptions, DatabasePair {
   readonly tables: readonly string[] | undefined;
   /** Ask the mirror of each differing table to copy it again. */
   readonly repair?: boolean | undefined;
+  readonly openReader?: OpenReader | undefined;
 }
 
 export interface TableReport extends TableComparison {
@@ -28,14 +30,17 @@ export interface TableReport extends TableComparison {
  * writes to neither.
  */
 export function verifyTables(options: VerifyOptions): Promise<TableReport[]> {
-  return withDatabases(options, options.repair ? "write" : "read", async (source, target) => {
+  return withSides(options, options.repair ? "write" : "read", async (source, target) => {
     const reports: TableReport[] = [];
     for (const pair of await pairTables(source, target, options)) {
       const report = await verifyPair(source, target, pair, options);
       if (report.equal || !options.repair) reports.push(report);
       else {
         const reason = "mqb verify --repair found differences";
-        const isRequested = !pair.skipReason && (await TableRegistry.requestCopy(target.database, pair.target, reason));
+        const isRequested =
+          !pair.skipReason &&
+          "database" in target &&
+          (await TableRegistry.requestCopy(target.database, pair.target, reason));
         reports.push({ ...report, repair: isRequested ? "requested" : "no_mirror" });
       }
     }
@@ -44,14 +49,15 @@ export function verifyTables(options: VerifyOptions): Promise<TableReport[]> {
 }
 
 export async function verifyPair(
-  source: OpenDatabase,
-  target: OpenDatabase,
+  source: Side,
+  target: Side,
   pair: TablePair,
   options: CompareOptions,
 ): Promise<TableReport> {
   const { sourceInfo, targetInfo, skipReason } = pair;
   // A copy of one table includes the rows of the tables that inherit from it. A mirror copies each of them on its own.
-  const isOwnRowsOnly = !source.table || (await TableRegistry.isMirrored(target.database, pair.target));
+  const isOwnRowsOnly =
+    !source.table || ("database" in target && (await TableRegistry.isMirrored(target.database, pair.target)));
   const comparison = await compareTable(
     await openTable(source, sourceInfo, isOwnRowsOnly),
     targetInfo && (await openTable(target, targetInfo, isOwnRowsOnly)),
@@ -68,14 +74,29 @@ export async function verifyPair(
   };
 }
 
-async function openTable(side: OpenDatabase, info: TableInfo, isOwnRowsOnly: boolean): Promise<OpenTable> {
-  const { database } = side;
-  if (database.dialect !== "postgres") return { ...side, info };
-  const [[hidesRows] = []] = await textRows(side, "SELECT row_security_active(CAST(? AS text))", info.sql);
-  if (hidesRows === "t")
-    throw errors.VERIFY(
-      { reason: `row-level security may hide rows of ${info.sql} in ${database.target}` },
-      { hint: "connect as the table's owner, or as a user with BYPASSRLS" },
-    );
-  return { ...side, info, query: isOwnRowsOnly && info.ownRows ? `SELECT * FROM ${info.ownRows}` : undefined };
+async function openTable(side: Side, info: TableInfo, isOwnRowsOnly: boolean): Promise<OpenTable> {
+  if ("reader" in side) {
+    const scan: OpenTable["scan"] = (onRow, signal) =>
+      (info as ReaderTable).scan(async (rows) => {
+        for (let index = 0; index < rows.length; index++) onRow(rows.payload(index));
+      }, signal);
+    return { info, scan };
+  }
+  const { database, conversions } = side;
+  if (database.dialect === "postgres") {
+    const [[hidesRows] = []] = await textRows(side, "SELECT row_security_active(CAST(? AS text))", info.sql);
+    if (hidesRows === "t")
+      throw errors.VERIFY(
+        { reason: `row-level security may hide rows of ${info.sql} in ${database.target}` },
+        { hint: "connect as the table's owner, or as a user with BYPASSRLS" },
+      );
+  }
+  const from = isOwnRowsOnly && info.ownRows ? `SELECT * FROM ${info.ownRows}` : info;
+  const scan: OpenTable["scan"] = async (onRow, signal) => {
+    const prepared = await database.prepareScan({ from, rfc3339: false });
+    await prepared.run(async ({ bytes, starts, ends, jsonNulls }) => {
+      for (const [index, start] of starts.entries()) onRow(bytes.subarray(start, ends[index]), jsonNulls?.get(index));
+    }, signal);
+  };
+  return { info, scan, conversions };
 }

@@ -1,4 +1,3 @@
-import { isUtf8 } from "node:buffer";
 import { JsonNumber } from "@mqb/json";
 import {
   batchOf,
@@ -6,6 +5,7 @@ import {
   cursorSource,
   errors,
   Message,
+  once,
   type OpenPass,
   type PassStart,
   parseTypedPosition,
@@ -15,15 +15,17 @@ import {
   storedCheckpoint,
   TiedCursor,
 } from "@mqb/sdk";
-import { type Client, quoteName, quoteTable, type Settings } from "./client.ts";
-import { type DescribedColumn, describeColumn } from "./column-types.ts";
+import { type Client, quoteName } from "./client.ts";
 import type { Config } from "./config.ts";
-import { parseRow, parseType } from "./convert.ts";
+import { RowConverter } from "./read-values.ts";
+import { isText, parseRow } from "./row.ts";
+import { detectingConverter, loadSelection } from "./selection.ts";
+import { parseType } from "./types.ts";
 
 const CURSOR_TYPE = /^(?:U?Int\d+|Decimal|String|FixedString|UUID|Date|Date32|DateTime|DateTime64)$/;
 
-/** Reads a table in the order of `cursor_column`. */
-export const source: Source<Config, Client> = cursorSource<Config, Client>({
+/** Reads a table or query in the order of `cursor_column`. */
+export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
   readOnly: true,
   capabilities: ({ cursor_id, checkpoint_store }) => ({
     metadataKeys: [],
@@ -34,12 +36,18 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
   resume(written, id) {
     const { cursor_id: _id, checkpoint_store: store, ...rest } = written;
     if (id === undefined) return rest;
+    if (written["cursor_column"] == null)
+      throw errors.INVALID_CONFIG(
+        { target: "ClickHouse", reason: "only a cursor has a position to resume from" },
+        { hint: "set cursor_column" },
+      );
     if (store != null) return { cursor_id: id, ...written };
     const hint = "add checkpoint_store=file:///path/to/cursors.json to the source";
     throw errors.INVALID_CONFIG({ target: "ClickHouse", reason: "--resume needs a checkpoint_store" }, { hint });
   },
-  checkpoint({ table, cursor_column: column, cursor_id: id, checkpoint_store: store }, context) {
+  checkpoint({ table: name, cursor_column: column, cursor_id: id, checkpoint_store: store }, context) {
     if (id == null || store == null) return undefined;
+    const table = name ?? "query";
     const key = checkpointKey(table, id);
     return storedCheckpoint(
       {
@@ -58,7 +66,14 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
     const { client, config, log, signal: opening, target } = context;
     const name = config.cursor_column!;
     const column = quoteName(name);
-    const { type, select, settings, names } = await describeCursor(client, config, opening);
+    const { type, selection } = await describeCursor(client, config, opening);
+    const closed = new AbortController();
+    // A stored position continues an earlier run, so the form of a column must not depend on the rows that exist now.
+    const loadConverter = once(async () =>
+      config.cursor_id != null && config.checkpoint_store != null
+        ? new RowConverter(client, selection.columns, selection.binary ?? [])
+        : detectingConverter(client, selection, log, closed.signal),
+    );
     const isInteger = type.name.includes("Int");
     const isTime = type.name.startsWith("DateTime");
     if (type.nullable) log.warn(`rows of ${target} whose cursor column "${name}" is NULL are not read`);
@@ -69,7 +84,7 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
       ? `parseDateTime64BestEffort({after:String}, ${(type.name === "DateTime" ? ["0", ...type.args] : type.args).join()})`
       : "{after:String}";
     const rowsFrom = (start: PassStart | undefined) => {
-      const from = `FROM ${quoteTable(config.table)} WHERE ${column}`;
+      const from = `FROM ${selection.from} WHERE ${column}`;
       if (!start) return { from: `${from} IS NOT NULL`, params: {} };
       const params = { after: parseTypedPosition(start.position, name).value };
       return { from: `${from} ${start.inclusive ? ">=" : ">"} ${bound}`, params };
@@ -79,13 +94,7 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
       const value = parseRow(row, target).get(name);
       const text = value instanceof JsonNumber ? value.text : (value as string);
       if (isInteger) return `${BigInt(text) < 2n ** 63n ? "int" : "uint"}:${text}`;
-      if (isUtf8(row)) return `str:${text}`;
-      // The row was read as Latin-1 because one of its strings is binary. The server escapes these two separators.
-      const bytes = Buffer.from(
-        text.replace(/[\u2028\u2029]/g, (one) => Buffer.from(one).toString("latin1")),
-        "latin1",
-      );
-      if (isUtf8(bytes)) return `str:${bytes.toString()}`;
+      if (isText(text)) return `str:${text}`;
       throw errors.INVALID_CONFIG({ target, reason: `a value of the cursor column "${name}" is not valid UTF-8` });
     }
 
@@ -95,8 +104,9 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
       return async (max, signal) => {
         if (hasEnded) return undefined;
         const { from, params } = rowsFrom(start);
-        const query = `SELECT ${select} ${from} ORDER BY ${column} LIMIT ${max + 1}`;
-        const rows = await client.rows(query, { params, settings, signal });
+        const query = `SELECT ${selection.select} ${from} ORDER BY ${column} LIMIT ${max + 1}`;
+        const converter = await loadConverter();
+        const rows = await client.rows(query, { params, settings: converter.settings, signal });
         hasEnded = rows.length <= max;
         if (rows.length === 0) return undefined;
         // The extra row shows whether the page would end inside a group of equal values.
@@ -107,27 +117,22 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
           throw errors.INVALID_CONFIG({ target, reason }, { hint: "raise batch_size, or use a unique column" });
         }
         start = { position: positionOf(rows.at(-1)!), inclusive: false };
-        return { batch: batchOf(rows.map((row) => new Message(row))), positionAt: (index) => positionOf(rows[index]!) };
+        const batch = batchOf(rows.map((row) => new Message(converter.convert(row))));
+        return { batch, positionAt: (index) => positionOf(rows[index]!) };
       };
     };
     // ClickHouse has no unique constraints.
-    const cursor = new TiedCursor(openPass, context);
+    const tied = new TiedCursor(openPass, context);
     let position = restored;
     return {
       intervalMs: config.polling_interval_ms,
       maxIntervalMs: config.max_polling_interval_ms ?? undefined,
       read(after, max, signal) {
         position = after;
-        return cursor.read(after, max, signal);
+        return tied.read(after, max, signal);
       },
-      async describe() {
-        const described = await client.objects<DescribedColumn>(`DESCRIBE TABLE ${quoteTable(config.table)}`, {
-          settings: { print_pretty_type_names: "0" },
-        });
-        const columns = names.flatMap((name) => described.find((one) => one.name === name) ?? []).map(describeColumn);
-        // A sorting key is not unique.
-        return [{ columns, primaryKey: [] }];
-      },
+      describe: async () => [{ columns: (await loadConverter()).columns, primaryKey: selection.primaryKey }],
+      close: () => closed.abort(),
       async backlog() {
         const start =
           position === undefined ? undefined : { position: splitPosition(position).value, inclusive: false };
@@ -142,28 +147,20 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
 
 /** Checks that the selected columns exist and include a usable cursor. */
 export async function describeCursor(client: Client, config: Config, signal: AbortSignal) {
-  const { cursor_column: name, select_columns: selected, table } = config;
-  const select = selected.replace(/\w+/g, quoteName);
-  const columns = await client.objects<{ name: string; type: string }>(
-    `DESCRIBE (SELECT ${select} FROM ${quoteTable(table)})`,
-    { signal },
-  );
+  const { cursor_column: name } = config;
+  const selection = await loadSelection(client, config, signal);
   const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target: client.target, reason }, { hint });
-  const cursor = columns.find((column) => column.name === name);
-  if (!cursor)
+  const column = selection.columns.find((one) => one.name === name);
+  if (!column)
     throw invalid(
       `the cursor column "${name}" is not in the result`,
       "check its name; list a MATERIALIZED column in select_columns",
     );
-  const type = parseType(cursor.type);
+  const type = parseType(column.type);
   if (!CURSOR_TYPE.test(type.name))
     throw invalid(
-      `the cursor column "${name}" has the type ${cursor.type}`,
+      `the cursor column "${name}" has the type ${column.type}`,
       "use an integer, decimal, string, UUID, date or time column",
     );
-  // A local time is ambiguous to other systems, and repeats when daylight saving time ends.
-  const times = columns.flatMap((column) => [...column.type.matchAll(/DateTime(?:64)?(?:\([^')]*'([^']*)')?/g)]);
-  const hasLocalTime = times.some(([, zone = client.server.timezone]) => !/^(?:Etc\/)?UTC$/.test(zone));
-  const settings: Settings = hasLocalTime ? { date_time_output_format: "iso" } : {};
-  return { type, select, settings, names: columns.map((column) => column.name) };
+  return { type, selection };
 }

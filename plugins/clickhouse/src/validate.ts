@@ -1,7 +1,7 @@
 /** ClickHouse wraps integers, truncates decimals and clamps times without an error, so values are validated first. */
-import { isUtf8 } from "node:buffer";
-import { isJsonArray, isJsonObject, JsonNumber, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
-import { asBuffer, errors } from "@mqb/sdk";
+import { isJsonArray, isJsonObject, JsonNumber, type JsonValue } from "@mqb/json";
+import { dateValidator, type TimeRange, timestampValidator, timeValidator } from "./times.ts";
+import { localZone, type ParsedType, parseType, tupleElements } from "./types.ts";
 
 /** Returns why a value cannot be stored unchanged, or `undefined` if it can. */
 export type Validator = (value: JsonValue) => string | undefined;
@@ -9,37 +9,11 @@ export type Validator = (value: JsonValue) => string | undefined;
 export interface ValidatorOptions {
   readonly nullAsDefault: boolean;
   readonly wideDates: boolean;
+  /** The server's time zone. */
+  readonly timezone: string;
 }
 
-export interface ColumnType {
-  readonly name: string;
-  readonly args: readonly string[];
-  readonly nullable: boolean;
-}
-
-/** Parses a row. ClickHouse strings can hold any bytes, so a row that is not UTF-8 is read as Latin-1. */
-export function parseRow(bytes: Uint8Array, target: string): JsonObject {
-  const text = isUtf8(bytes) ? bytes : Buffer.from(asBuffer(bytes).toString("latin1"));
-  const row = parseJson(text, { duplicateKeys: "reject" });
-  if (isJsonObject(row)) return row;
-  throw errors.REJECTED({ target, reason: "the payload is not a JSON object" });
-}
-
-/** Splits a type into its name and arguments, and removes wrappers that do not affect its values. */
-export function parseType(text: string): ColumnType {
-  const [, name = "", inner = ""] = /^\s*(\w+)(?:\((.*)\))?\s*$/s.exec(text) ?? [];
-  const args = [""];
-  let depth = 0;
-  for (const [piece] of inner.matchAll(/'(?:[^'\\]|\\.)*'|`(?:[^`\\]|\\.)*`|./gs)) {
-    if (piece === "(") depth++;
-    if (piece === ")") depth--;
-    if (piece === "," && depth === 0) args.push("");
-    else args[args.length - 1] += piece;
-  }
-  if (name === "Nullable") return { ...parseType(inner), nullable: true };
-  if (name === "LowCardinality" || name === "SimpleAggregateFunction") return parseType(args.at(-1)!);
-  return { name, args: inner ? args.map((arg) => arg.trim()) : [], nullable: name === "Variant" || name === "Dynamic" };
-}
+const DATE_TIME: TimeRange = ["1970-01-01 00:00:00", "2106-02-07 06:28:15"];
 
 export function compileValidator(text: string, options: ValidatorOptions): Validator {
   const type = parseType(text);
@@ -48,40 +22,49 @@ export function compileValidator(text: string, options: ValidatorOptions): Valid
   return (value) => (value === null ? onNull : validate(value));
 }
 
-function compileNotNull({ name, args }: ColumnType, options: ValidatorOptions): Validator {
+function compileNotNull(type: ParsedType, options: ValidatorOptions): Validator {
+  const { name, args } = type;
   const [, unsigned, bits] = /^(U?)Int(\d+)$/.exec(name) ?? [];
   if (bits) return unsigned ? integer(0n, 2n ** BigInt(bits) - 1n) : signedInteger(bits);
-  const [earliest, latest] = options.wideDates ? ["0000-01-01", "9999-12-31"] : ["1900-01-01", "2299-12-31"];
   switch (name) {
     case "Float64":
       return float((number) => number);
     case "Float32":
-    case "BFloat16":
       return float(Math.fround);
+    case "BFloat16":
+      return float(toBFloat16);
     case "Decimal":
       return decimal(Number(args[0]), Number(args[1]));
     case "Enum8":
     case "Enum16": {
       const validate = signedInteger(name.slice(4));
-      return (value) => (typeof value === "string" ? undefined : validate(value));
+      // The server reads a string of digits that is not a name as the number of an element.
+      const isNumber = (text: string) => /^[+-]?\d+$/.test(text) && !args.some((arg) => arg.startsWith(`'${text}'`));
+      return (value) => {
+        if (typeof value !== "string") return validate(value);
+        return isNumber(value) ? "it is not an element of the enum" : undefined;
+      };
     }
     case "Date":
-      return time("1970-01-01", "2149-06-06", 0, integer(0n, 65_535n));
+      return temporal(dateValidator(["1970-01-01", "2149-06-06"]), integer(0n, 65_535n));
     case "Date32":
-      return time(earliest, latest, 0);
+      return temporal(dateValidator(options.wideDates ? ["0000-01-01", "9999-12-31"] : ["1900-01-01", "2299-12-31"]));
     case "DateTime":
-      return time("1970-01-01", "2106-02-06", 0, integer(0n, 2n ** 32n - 1n));
-    case "DateTime64":
+      return temporal(timestampValidator(DATE_TIME, 0, localZone(type, options.timezone)), integer(0n, 2n ** 32n - 1n));
+    case "DateTime64": {
+      const precision = Number(args[0]);
       // Servers disagree on whether a number means seconds or ticks, so only strings are accepted.
-      return Number(args[0]) > 7
-        ? time("1900-01-01", "2262-04-10", Number(args[0]))
-        : time(earliest, latest, Number(args[0]));
+      return temporal(timestampValidator(rangeOf(precision, options), precision, localZone(type, options.timezone)));
+    }
+    case "Time":
+    case "Time64":
+      return temporal(timeValidator(Number(args[0] ?? 0)));
     case "Array":
       return array(compileValidator(args[0]!, options));
     case "Nested":
-      return array(tuple(args, options));
+      return array(tuple(type, options));
     case "Tuple":
-      return tuple(args, options);
+      return tuple(type, options);
     case "Map": {
       const [key, item] = [compileValidator(args[0]!, options), compileValidator(args[1]!, options)];
       return (value) =>
@@ -152,32 +135,36 @@ function decimal(precision: number, scale: number): Validator {
   };
 }
 
-const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d)?(?:\.(\d+))?(?:Z|([+-]\d\d)(?::?(\d\d))?)?)?$/;
+function toBFloat16(number: number): number {
+  const bits = new Uint32Array(Float32Array.of(number).buffer);
+  bits[0]! &= 0xffff0000;
+  return new Float32Array(bits.buffer)[0]!;
+}
 
-function time(firstDay: string, lastDay: string, precision: number, validateNumber?: Validator): Validator {
-  const [min, end] = [Date.parse(firstDay), Date.parse(lastDay) + 86_400_000];
-  return (value) => {
-    if (value instanceof JsonNumber && validateNumber) return validateNumber(value);
-    const match = TIME.exec(typeof value === "string" ? value : "");
-    if (!match) return "expected a string such as 2024-01-02 or 2024-01-02T03:04:05Z";
-    const [, day, minute = "00:00", second = ":00", fraction = "", offsetHours = "+00", offsetMinutes = "00"] = match;
-    const local = `${day}T${minute}${second}`;
-    if (!new Date(`${local}Z`).toJSON()?.startsWith(local)) return "the date or time does not exist";
-    if (/[1-9]/.test(fraction.slice(precision))) return `the time has more than ${precision} fractional digits`;
-    const instant = Date.parse(`${local}${offsetHours}:${offsetMinutes}`);
-    return instant >= min && instant < end ? undefined : `expected a date from ${firstDay} to ${lastDay}`;
-  };
+/** The range of a DateTime64, which also ends where its ticks exceed 64 bits. */
+function rangeOf(precision: number, { wideDates }: ValidatorOptions): TimeRange {
+  if (precision === 9)
+    return [wideDates ? "1677-09-21 00:12:44" : "1900-01-01 00:00:00", "2262-04-11 23:47:16.854775807"];
+  if (!wideDates) return ["1900-01-01 00:00:00", "2299-12-31 23:59:59.999999999"];
+  return ["0001-01-01 00:00:00", precision === 8 ? "4892-10-07 21:52:48.54775807" : "9999-12-31 23:59:59.999999999"];
+}
+
+function temporal(validateText: (text: string) => string | undefined, validateNumber?: Validator): Validator {
+  return (value) =>
+    value instanceof JsonNumber && validateNumber
+      ? validateNumber(value)
+      : validateText(typeof value === "string" ? value : "");
 }
 
 function array(validate: Validator): Validator {
   return (value) => (isJsonArray(value) ? firstProblem(value, validate) : "expected an array");
 }
 
-function tuple(args: readonly string[], options: ValidatorOptions): Validator {
-  const elements = args.map((arg) => {
-    const [, plain, quoted, type = arg] = /^(?:(\w+)|`(.*?)`)\s+(.*)$/s.exec(arg) ?? [];
-    return { name: plain ?? quoted, validate: compileValidator(type, options) };
-  });
+function tuple(type: ParsedType, options: ValidatorOptions): Validator {
+  const elements = tupleElements(type).map((one) => ({
+    name: one.name,
+    validate: compileValidator(one.type, options),
+  }));
   return (value) => {
     if (isJsonArray(value) && value.length === elements.length)
       return firstProblem(value.entries(), ([i, item]) => elements[i]!.validate(item));

@@ -1,6 +1,6 @@
 import { parseJson } from "@mqb/json";
 import { describe, expect, it } from "vitest";
-import { compileValidator } from "../src/convert.ts";
+import { compileValidator } from "../src/validate.ts";
 import { parseLookup } from "../src/tokens.ts";
 
 describe("value validation", () => {
@@ -29,7 +29,7 @@ describe("value validation", () => {
     ["Tuple(a Int8, `b c` Decimal(3, 1))", ['{"a":1,"b c":1.5}', "[1,2]"], ['{"z":1}', '{"b c":1.55}', "[1]"]],
     ["Tuple(Decimal(3, 1), Int8)", ["[1.5,1]"], ["[1.55,1]"]],
   ])("%s", (type, valid, invalid) => {
-    const validate = compileValidator(type, { nullAsDefault: false, wideDates: false });
+    const validate = compileValidator(type, { nullAsDefault: false, wideDates: false, timezone: "UTC" });
     expect([...valid, ...invalid].filter((json) => !validate(parseJson(Buffer.from(json))))).toEqual(valid);
   });
 });

@@ -1,0 +1,63 @@
+/** Queries for the definitions of tables and results. */
+import { type Client, type QueryOptions, quoteString, quoteTable } from "./client.ts";
+import type { DescribedColumn } from "./column-types.ts";
+import { parseType } from "./types.ts";
+
+export interface TableEngine {
+  /** A ReplacingMergeTree, also a replicated or shared one. With FINAL, its sorting key is unique. */
+  readonly isReplacing: boolean;
+  /** The columns of ORDER BY. An expression is returned as its text. */
+  readonly sortingKey: readonly string[];
+  /** The version column and the deletion flag, if the table can take change events. */
+  readonly versioning: { readonly version: string; readonly deleted: string } | undefined;
+  readonly comment: string;
+}
+
+export function describeTable(client: Client, table: string, signal: AbortSignal): Promise<DescribedColumn[]> {
+  return client.objects(`DESCRIBE TABLE ${quoteTable(table)}`, { signal });
+}
+
+/** @param stored The columns of the table that the query reads. A result has no comments, so it gets theirs. */
+export async function describeQuery(
+  client: Client,
+  query: string,
+  stored: readonly DescribedColumn[],
+  options: QueryOptions,
+): Promise<DescribedColumn[]> {
+  const columns = await client.objects<DescribedColumn>(`DESCRIBE ${subquery(query)}`, options);
+  return columns.map(({ name, type }) => ({
+    name,
+    type,
+    comment: stored.find((column) => column.name === name && column.type === type)?.comment,
+  }));
+}
+
+/** The line break ends a trailing comment. */
+export function subquery(query: string): string {
+  return `(${query.trimEnd().replace(/;$/, "")}\n)`;
+}
+
+export async function loadEngine(
+  client: Client,
+  table: string,
+  columns: readonly Pick<DescribedColumn, "name" | "type">[],
+  signal: AbortSignal,
+): Promise<TableEngine> {
+  const [name, database] = table.split(".").reverse();
+  const [info] = await client.objects<{ engine_full: string; sorting_key: string; comment: string }>(
+    `SELECT engine_full, sorting_key, comment FROM system.tables
+    WHERE database = ${database ? quoteString(database) : "currentDatabase()"} AND name = ${quoteString(name!)}`,
+    { signal },
+  );
+  const { engine_full: engine = "", sorting_key: key = "", comment = "" } = info ?? {};
+  const [, version, deleted] = /^\w*ReplacingMergeTree\((?:'[^']*', )*`?(\w+)`?, `?(\w+)`?\)/.exec(engine) ?? [];
+  const isVersioned = parseType(columns.find((column) => column.name === version)?.type ?? "").name === "UInt128";
+  return {
+    isReplacing: /^\w*ReplacingMergeTree\b/.test(engine),
+    sortingKey: parseType(`Key(${key})`).args.map((part) =>
+      /^`(?:[^`\\]|\\.)*`$/s.test(part) ? part.slice(1, -1).replace(/\\(.)/gs, "$1") : part,
+    ),
+    versioning: isVersioned ? { version: version!, deleted: deleted! } : undefined,
+    comment,
+  };
+}

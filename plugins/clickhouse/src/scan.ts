@@ -1,0 +1,80 @@
+import {
+  batchOf,
+  classifyError,
+  Message,
+  type MessageBatch,
+  once,
+  openScan,
+  type ScanPage,
+  type Source,
+} from "@mqb/sdk";
+import { slabBatch } from "@mqb/sdk/unstable";
+import type { Client } from "./client.ts";
+import type { Config } from "./config.ts";
+import { classify } from "./errors.ts";
+import type { RowConverter } from "./read-values.ts";
+import { detectingConverter, loadSelection, type Selection } from "./selection.ts";
+
+/** Reads a table or query once, as one streamed response. */
+export const scanSource: Source<Config, Client> = {
+  readOnly: true,
+  capabilities: () => ({
+    redelivery: "durable",
+    orderedCommit: false,
+    bounded: true,
+    advances: false,
+    metadataKeys: [],
+  }),
+  async open(config, context, connect) {
+    const consumer = await openScan(context, async () => {
+      const connection = await connect();
+      const { client, target } = connection;
+      const selection = await loadSelection(client, config, context.signal).catch(async (error: unknown) => {
+        await connection.release();
+        throw connection.classify(error);
+      });
+      const closed = new AbortController();
+      // The detection reads the whole table, so it must not count toward the startup timeout.
+      const converter = once(() =>
+        detectingConverter(client, selection, context.log, closed.signal).catch((error: unknown) => {
+          throw connection.classify(error);
+        }),
+      );
+      return {
+        target,
+        describe: async () => ({ columns: (await converter()).columns, primaryKey: selection.primaryKey }),
+        run: async (onPage, signal) => scanRows(client, selection, await converter(), onPage, signal),
+        close() {
+          closed.abort();
+          return connection.release();
+        },
+      };
+    });
+    return consumer!;
+  },
+};
+
+/** Passes all rows to `onPage`. Resolves only if the result was complete. */
+export async function scanRows(
+  client: Client,
+  { select, from }: Pick<Selection, "select" | "from">,
+  converter: RowConverter,
+  onPage: (page: ScanPage) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    for await (const slab of client.stream(`SELECT ${select} FROM ${from}`, { settings: converter.settings, signal })) {
+      const { bytes, starts, ends } = slab;
+      const rows = converter.keeps(bytes)
+        ? undefined
+        : Array.from(starts, (start, i) => new Message(converter.convert(bytes.subarray(start, ends[i]))));
+      const slice = (start: number, end: number): MessageBatch =>
+        rows
+          ? batchOf(rows.slice(start, end))
+          : slabBatch({ bytes, starts: starts.subarray(start, end), ends: ends.subarray(start, end) });
+      await onPage({ length: starts.length, slice });
+    }
+  } catch (error) {
+    throw classifyError(error, client.target, classify);
+  }
+}

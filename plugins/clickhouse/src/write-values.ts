@@ -1,0 +1,140 @@
+/** Rewrites the values that ClickHouse would read as something other than what the input means. */
+import { JsonNumber, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
+import {
+  type ColumnDescription,
+  type ColumnType,
+  InvalidValue,
+  readBoolean,
+  readBytes,
+  readJson,
+  type TableDescription,
+  valueFitsInferred,
+} from "@mqb/sdk";
+import { hasBinaryLeaves, hasMark, leafType } from "./column-types.ts";
+import { stringOf } from "./row.ts";
+import { type Column, inferredType, misfit, type Table } from "./table.ts";
+import {
+  type Converter,
+  compileLeaves,
+  holdsBytes,
+  isDateTime,
+  isStructured,
+  localZone,
+  type ParsedType,
+  parseType,
+} from "./types.ts";
+
+/** The column for a field without a name, such as the index that pandas writes. */
+export const UNNAMED_COLUMN = "_unnamed";
+
+const BINARY: ColumnType = { kind: "binary" };
+const NUMERIC = /^(?:U?Int\d|Decimal|B?Float)/;
+const HAS_OFFSET = /[T ].*[Z+-]/;
+
+export function describedColumn(source: TableDescription | undefined, name: string): ColumnDescription | undefined {
+  return source?.columns.find((column) => (column.name || UNNAMED_COLUMN) === name);
+}
+
+/**
+ * Returns a function that converts the rows of one input table. It returns its argument if nothing changes, and throws
+ * `MQB_REJECTED` for a value that has no counterpart in its column.
+ * @param isOwned The route may widen the inferred columns, so a value of another type is not left to the server to convert.
+ */
+export function rowConverter(
+  source: TableDescription | undefined,
+  table: Table,
+  isOwned: boolean,
+  target: string,
+): (row: JsonObject) => JsonObject {
+  const untyped = source?.untyped === true;
+  const converters = [...table.columns.values()].flatMap((column) => {
+    const described = describedColumn(source, column.name);
+    const inferred = isOwned && !described ? inferredType(column) : undefined;
+    const convert = columnConverter(column, described, untyped && !described, table.timezone);
+    return convert || inferred ? { column, inferred, convert } : [];
+  });
+  return (row) => {
+    let result: Map<string, JsonValue> | undefined;
+    for (const { column, inferred, convert } of converters) {
+      const value = row.get(column.name) ?? null;
+      if (value === null) continue;
+      try {
+        if (inferred && !valueFitsInferred(inferred, untyped, value))
+          throw new InvalidValue("the type was inferred from earlier rows");
+        const converted = convert ? convert(value) : value;
+        if (converted !== value) (result ??= new Map(row)).set(column.name, converted);
+      } catch (error) {
+        throw error instanceof InvalidValue ? misfit(column, error.message, target) : error;
+      }
+    }
+    return result ?? row;
+  };
+}
+
+function columnConverter(
+  column: Column,
+  described: ColumnDescription | undefined,
+  untyped: boolean,
+  timezone: string,
+): Converter | undefined {
+  const type = parseType(column.type);
+  const isSerialized = described?.type.kind === "json" && described.type.serialized === true;
+  if (hasMark(column, "json") && type.name === "String") {
+    const isJsonValue = described ? ["json", "array"].includes(described.type.kind) : hasMark(column, "inferred");
+    return isJsonValue && !isSerialized && !untyped ? (value) => writeJson(value).toString() : undefined;
+  }
+  const isHex = described ? described.type.kind === "json" && hasBinaryLeaves(described) : hasMark(column, "binary");
+  const source = described && leafType(described.type);
+  // The value is stored as its JSON text.
+  if (described && ["array", "json"].includes(described.type.kind) && !isStructured(type)) return undefined;
+  const leaves = compileLeaves(column.type, (leaf) =>
+    leafConverter(isHex && holdsBytes(leaf) ? BINARY : source, leaf, timezone),
+  );
+  const convert: Converter = leaves ?? ((value) => value);
+  if (isStructured(type) && (untyped || isSerialized))
+    return (value) => (value === "" ? null : convert(readJson(value, { kind: "json", serialized: true })));
+  if (!untyped || holdsBytes(type)) return leaves;
+  const isFlag = /^(?:Bool|U?Int8)$/.test(type.name);
+  return (value) => {
+    if (value === "") return null;
+    return isFlag && /^(?:t|true|f|false)$/.test(value as string) ? readBoolean(value) : convert(value);
+  };
+}
+
+function leafConverter(source: ColumnType | undefined, leaf: ParsedType, timezone: string): Converter | undefined {
+  switch (source?.kind) {
+    case "boolean":
+      return readBoolean;
+    case "binary":
+      return bytesConverter(source, leaf);
+    case "timestamp":
+      // The server would read an instant without an offset in the column's time zone.
+      if (!source.utc || !isDateTime(leaf) || localZone(leaf, timezone) === undefined) return undefined;
+      return (value) => (typeof value === "string" && !HAS_OFFSET.test(value) ? `${value}Z` : value);
+    case "string":
+    case undefined:
+      return NUMERIC.test(leaf.name) ? rejectPadded : undefined;
+    default:
+      return undefined;
+  }
+}
+
+function bytesConverter(source: Extract<ColumnType, { kind: "binary" }>, leaf: ParsedType): Converter {
+  return (value) => {
+    const bytes = readBytes(value, source);
+    if (leaf.name === "FixedString" && bytes.length !== Number(leaf.args[0]))
+      throw new InvalidValue(`it has ${bytes.length} bytes`);
+    if (holdsBytes(leaf)) return stringOf(bytes);
+    if (leaf.name === "UUID") return bytes.toString("hex");
+    // MySQL's BIT is a number.
+    if (source.latin1 && NUMERIC.test(leaf.name)) return JsonNumber.of(BigInt(`0x0${bytes.toString("hex")}`));
+    throw new InvalidValue("it is binary");
+  };
+}
+
+/** A leading zero or plus sign marks a code or a phone number. */
+function rejectPadded(value: JsonValue): JsonValue {
+  if (typeof value === "string" && /^(?:\+\d|-?0\d)/.test(value))
+    throw new InvalidValue("a number cannot keep its leading zero or plus sign");
+  return value;
+}
