@@ -7,7 +7,7 @@ interface ProvidedNames {
 }
 
 const SQLX = ["sqlx", "sqlite", "postgres", "postgresql", "mysql", "mariadb"];
-const SEARCH_ENGINES = ["meilisearch", "elasticsearch", "typesense", "qdrant"];
+const SEARCH_ENGINES = ["meilisearch", "elasticsearch", "opensearch", "typesense", "qdrant"];
 const withTls = (scheme: string) => [scheme, `${scheme}s`, `${scheme}+https`];
 
 /**

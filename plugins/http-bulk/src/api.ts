@@ -4,36 +4,57 @@ import type { Config } from "./config.ts";
 
 export type WriteKind = "upsert" | "update" | "delete" | "truncate";
 
+/** The field for an id that is not a column, or for a column whose name the system reserves for its id. */
+export const MQB_ID = "_mqb_id";
+
+/** Bounds the state that is cached per index. */
+export const MAX_INDEXES = 10_000;
+
 /** An `http_bulk` configuration. A preset adds the behavior that the configuration cannot express. */
 export interface Api extends Config {
   readonly product?: Product;
 }
 
 export interface Product {
+  readonly name: "elasticsearch" | "meilisearch" | "typesense" | "qdrant";
   /** Such as `Meilisearch index "books"`. */
   readonly target: string;
+  /** The option that names the index or collection, and its template. */
+  readonly index: { readonly option: string; readonly template: string };
+  /** The option `id_field`: a field name or a template. */
+  readonly idField?: string | null | undefined;
+  /** Meilisearch's option `primary_key`. */
+  readonly primaryKey?: string | null | undefined;
+  /** The option `extended_json`. */
+  readonly extendedJson?: boolean | null | undefined;
+  /** An upsert keeps the stored fields that it omits. */
+  readonly merges?: boolean;
+  /** The server stores the digits of a number as they were sent, instead of a double. */
+  readonly keepsDigits?: boolean;
   /** Returns 2xx for `mqb doctor` if the index or collection exists. */
   readonly probePath: string;
   /** The first write creates a missing index. */
   readonly createsIndex?: boolean;
-  /** Returns the stored document with the id `{id}`. */
+  /** Returns the stored document `{id}` of the index `{index}`. Without `{id}`, it is a multi get of Elasticsearch. */
   readonly documentPath?: string;
   /** Returns the path of a POST request that precedes a truncate. */
   refreshPath?(truncatePath: string): string;
-  /** Ids in change events are converted to strings. */
-  readonly stringIds?: boolean;
   /** Writes are confirmed before they are applied. */
   readonly unconfirmed?: boolean;
   readonly batchSize?: number;
-  /** Returns why an id is invalid. If it is set, documents without an id are rejected before they are sent. */
-  readonly checkId?: ((id: string) => string | undefined) | undefined;
+  /** Returns why an id is invalid. */
+  checkId?(id: string): string | undefined;
   /** Returns the form of an id in a request path, or `undefined` if it has none. */
   quoteId?(id: string): string | undefined;
+  /** Returns the part of a response's item that `result.items` describes. */
+  entryOf?(item: JsonValue): JsonValue;
   /**
    * Classifies an error response, a failed entry or a failed job. `undefined` leaves the decision to the status.
    * `NO_INDEX` is a success for deletes.
    */
   classify?(failure: JsonValue): ErrorCode | "NO_INDEX" | undefined;
+  /** Restates a failed job whose message names a remedy that mqb's users do not have. */
+  explain?(job: JsonValue): { readonly reason: string; readonly hint: string } | undefined;
 }
 
 /** Whether `name` denotes exactly one index or collection. */

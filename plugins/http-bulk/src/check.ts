@@ -1,12 +1,13 @@
 import { checkBaseUrl } from "@mqb/net/http-client";
 import { type Diagnostic, describeError, errors, parseTemplate, type Side } from "@mqb/sdk";
+import type { Api } from "./api.ts";
 import type { Config, Query, Read, Upsert } from "./config.ts";
 
 /** A field as a dotted path, and its problem if it has one. */
 type Rule = readonly [field: string, problem: string | false | null | undefined];
 
 /** Validates the rules that the schema cannot express. */
-export function check(config: Config, side: Side): Diagnostic[] {
+export function check(config: Api, side: Side): Diagnostic[] {
   const rules = [...headerRules(config), ...(side === "input" ? readRules(config.read) : outputRules(config))];
   return [...checkBaseUrl(config.url, config.tls), ...rules.flatMap(toDiagnostics)];
 }
@@ -28,10 +29,11 @@ function* headerRules({ headers, auth }: Config): Generator<Rule> {
   }
 }
 
-function* outputRules(config: Config): Generator<Rule> {
+function* outputRules(config: Api): Generator<Rule> {
   const { upsert, update, query, delete: remove } = config;
   yield ["", !upsert && !query && "an output needs http_bulk.upsert or http_bulk.query"];
   yield templateRule("operation", config.operation);
+  yield templateRule("id_field", config.product?.idField);
   for (const name of ["upsert", "update", "delete", "truncate", "query"] as const)
     yield templateRule(`${name}.path`, config[name]?.path);
   if (upsert) yield* upsertRules("upsert", upsert);

@@ -1,213 +1,286 @@
-import { isUtf8 } from "node:buffer";
-import {
-  type BatchFields,
-  compileBatchFields,
-  FieldKind,
-  isJsonObject,
-  JsonNumber,
-  type JsonValue,
-  jsonEquals,
-  parseJson,
-  spliceFields,
-  writeJson,
-} from "@mqb/json";
+import { isJsonObject, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
+import type { HttpClient } from "@mqb/net/http-client";
 import {
   asBuffer,
+  CHANGE_METADATA,
   type ChangeEvent,
   type ChangeMode,
-  type Clock,
+  type ConnectorContext,
+  changeMode,
   changeToApply,
   errors,
+  InputTables,
+  kindOf,
   type MessageBatch,
+  Placement,
+  parseRowObject,
+  sourceKey,
   Template,
 } from "@mqb/sdk";
-import { type Api, isIndexName, type WriteKind } from "./api.ts";
-import type { Upsert } from "./config.ts";
-import { textOf, tryParse } from "./json.ts";
+import type { Api, WriteKind } from "./api.ts";
+import { type At, type Change, type ChangeOptions, readChange } from "./change.ts";
+import { Collisions } from "./collisions.ts";
+import { Identity, type IdRule } from "./identity.ts";
+import { textOf } from "./json.ts";
+import type { Mappings } from "./mappings.ts";
+import { PrimaryKeys } from "./primary-keys.ts";
+import { compilePath, compileWrapper, isSegment, type Render } from "./templates.ts";
+import { RowConverter } from "./values.ts";
+
+export interface Location {
+  /** Percent-encoded. For `http_bulk` it is the path of the delete request. */
+  readonly index: string;
+  readonly id: string | undefined;
+}
 
 /** One message as an entry of a request: `before`, `document` and `after` in this order. */
-export interface Write {
+export interface Write extends Location {
   readonly kind: WriteKind;
   readonly path: string;
   readonly before: string;
   readonly document: Uint8Array;
   readonly after: string;
-  /** Set if the id of the document changed. */
-  readonly move?: {
-    readonly remove: Write;
-    /** The fields to copy from the first stored document at `paths`. */
-    readonly unchanged: readonly string[];
-    readonly paths: readonly string[];
-  };
+  /** Complete the document with these fields of the stored one, or with all that it lacks. `position` is the event's. */
+  readonly keep?: { readonly fields: readonly string[] | "all"; readonly position: string | undefined };
+  /** The delete of the row's old document, if its location changed. */
+  readonly remove?: Write;
+  /** For such a delete: it applies only to a document with these values, because another row may have taken the id. */
+  readonly owner?: JsonObject | undefined;
+  /** A later message can be a new version of the same row. */
+  readonly isMutable?: boolean;
+  /** The message is an update event. */
+  readonly isUpdate?: boolean;
 }
 
-export interface ConvertContext {
-  readonly clock: Clock;
-  readonly target: string;
+/** Where a row's document is, or was before a change. */
+interface Place {
+  readonly at: At;
+  readonly index: string;
+  readonly id: JsonValue | undefined;
 }
-
-type Render = (batch: MessageBatch, index: number) => string;
 
 const EMPTY = new Uint8Array(0);
-
-/** Compiles a template that rejects a message if one of its values is missing. */
-function required(
-  text: string,
-  { clock, target }: ConvertContext,
-  encode?: (value: string) => string | undefined,
-): Render {
-  const options = { clock, env: process.env, counter: { next: 0 }, json: true, ...(encode && { encode }) };
-  const template = new Template(text, options);
-  const { constant } = template;
-  return (batch, index) => {
-    const rendered = constant ?? template.resolve(batch, index);
-    if (rendered !== undefined) return rendered;
-    throw errors.REJECTED({ target, reason: `a value of the template ${text} is missing, null or invalid` });
-  };
-}
-
-/** Compiles a request path. A message value cannot leave its path segment or query parameter. */
-export function compilePath(path: string, api: Api, context: ConvertContext): Render {
-  const encode = (value: string) =>
-    isSegment(value) && (!api.product || isIndexName(value)) ? encodeURIComponent(value) : undefined;
-  const escaped = path.replace(/\$\{[^}]*\}|[^!-~]+/g, (part) => (part.startsWith("${") ? part : encodeURI(part)));
-  return required(escaped, context, encode);
-}
-
-function isSegment(text: string): boolean {
-  return !/^\.{0,2}$|\p{Surrogate}/u.test(text);
-}
 
 /** Converts messages, including change events, to writes. */
 export class Converter {
   private readonly api: Api;
-  private readonly context: ConvertContext;
+  private readonly context: ConnectorContext<Api, HttpClient>;
   private readonly mode: ChangeMode;
   private readonly operation: Template | undefined;
   private readonly deleteValues: ReadonlySet<string>;
-  private readonly idField: string;
-  private readonly fields: BatchFields;
-  private readonly paths: Partial<Record<WriteKind | "document", Render>> = {};
+  private readonly paths: Partial<Record<WriteKind, Render>> = {};
   private readonly wrappers: Partial<Record<WriteKind, ReturnType<typeof compileWrapper>>> = {};
+  private readonly index: Render;
+  private readonly indexPlacement: Placement;
+  private readonly tables: InputTables;
+  private readonly reading: ChangeOptions;
+  private readonly isBson: boolean;
+  private readonly primaryKeys: PrimaryKeys;
+  private readonly identity: Identity;
+  private readonly collisions: Collisions;
+  private readonly mappings: Mappings | undefined;
 
-  constructor(api: Api, context: ConvertContext, mode: ChangeMode) {
+  constructor(context: ConnectorContext<Api, HttpClient>, mappings: Mappings | undefined) {
+    const api = context.config;
+    const { product } = api;
     this.api = api;
-    this.mode = mode;
     this.context = context;
+    this.mappings = mappings;
+    this.mode = changeMode(api.apply_changes, context);
     const options = { clock: context.clock, env: process.env, counter: { next: 0 } };
     this.operation = api.operation == null ? undefined : new Template(api.operation, options);
     this.deleteValues = new Set(api.delete_values.map((value) => value.toLowerCase()));
-    this.idField = api.delete?.id_field ?? "id";
-    this.fields = compileBatchFields([
-      [this.idField],
-      ...(this.idField.includes(".") ? [this.idField.split(".")] : []),
-    ]);
     for (const kind of ["upsert", "update", "delete", "truncate"] as const) {
       const request = api[kind];
       if (request) this.paths[kind] = compilePath(request.path, api, context);
       if (request && "format" in request) this.wrappers[kind] = compileWrapper(request, context);
     }
-    if (api.product?.documentPath) this.paths.document = compilePath(api.product.documentPath, api, context);
+    const index = product?.index ?? { option: "delete.path", template: api.delete?.path ?? "" };
+    this.index = compilePath(index.template, api, context);
+    this.indexPlacement = new Placement({ ...index, unique: false }, context);
+    this.isBson = product !== undefined && (product.extendedJson ?? context.routeInput?.extendedJson ?? false);
+    this.reading = {
+      values: product && new RowConverter(product.keepsDigits === true, this.isBson),
+      hasDocumentIds: this.isBson || product?.name === "elasticsearch",
+    };
+    this.tables = new InputTables(context);
+    this.primaryKeys = new PrimaryKeys(context);
+    this.identity = new Identity(context, this.primaryKeys);
+    this.collisions = new Collisions(context);
   }
 
-  /** @throws `REJECTED` if the message is invalid or the API has no request for its operation. */
-  convert(batch: MessageBatch, index: number): Write {
-    const event = changeToApply(batch.metadata(index), this.mode);
-    const operation = this.operation?.render(batch, index).toLowerCase() || undefined;
+  /**
+   * @returns The write of each message, or a permanent error if it is invalid or the API has no request for its operation.
+   * @throws `INVALID_CONFIG` if the documents could not be kept equal to the rows, so that none of the batch is written.
+   */
+  async convert(batch: MessageBatch, signal: AbortSignal): Promise<(Write | Error)[]> {
+    if (this.api.product) await this.tables.load(batch);
+    const writes: (Write | Error)[] = [];
+    for (let i = 0; i < batch.length; i++) {
+      try {
+        writes.push(await this.convertOne([batch, i], signal));
+      } catch (error) {
+        if (kindOf(error, "connection") !== "permanent") throw error;
+        writes.push(error as Error);
+      }
+    }
+    return writes;
+  }
+
+  private async convertOne(at: At, signal: AbortSignal): Promise<Write> {
+    const metadata = at[0].metadata(at[1]);
+    const event = changeToApply(metadata, this.mode);
+    const kind = this.kindOf(at, event);
+    if (kind === "truncate") return this.truncate(at, event);
+    const change = readChange(at, event, this.tables.of(metadata), this.reading);
+    const isTracked = this.isTracked(event);
+    const place = isTracked ? this.locateIndex(change, kind) : { at: change.at, index: "" };
+    const { index } = place;
+    if (isTracked && event && this.collisions.isNew(index, event)) await this.collisions.claim(index, event);
+    if (this.primaryKeys.isNeeded(index, change)) await this.primaryKeys.load(index, signal);
+    return this.toWrite(change, kind, place);
+  }
+
+  /** The generic endpoint knows where a document is only from its delete request. */
+  private isTracked(event: ChangeEvent | undefined): boolean {
+    return this.api.product !== undefined || (event !== undefined && this.api.delete != null);
+  }
+
+  private kindOf(at: At, event: ChangeEvent | undefined): "upsert" | "delete" | "truncate" {
+    const operation = this.operation?.render(...at).toLowerCase() || undefined;
     // A preset has a truncate request that the configuration did not ask for.
     if (operation === "truncate" && this.api.product && this.mode !== "apply")
       throw this.rejected(
         "its operation is truncate",
         "set apply_changes: true if every sender may delete all documents",
       );
-    if ((operation ?? event?.operation) === "truncate")
-      return { kind: "truncate", path: this.path("truncate", batch, index), before: "", document: EMPTY, after: "" };
-    if (operation === undefined ? event?.operation === "delete" : this.deleteValues.has(operation))
-      return this.remove(this.payloadId(batch, index) ?? this.keyId(event?.key), batch, index);
-    const write = this.upsert(event, batch, index);
-    return event?.previousKey ? this.withMove(write, event, batch, index) : write;
+    if ((operation ?? event?.operation) === "truncate") return "truncate";
+    const isDelete = operation === undefined ? event?.operation === "delete" : this.deleteValues.has(operation);
+    return isDelete ? "delete" : "upsert";
   }
 
-  private upsert(event: ChangeEvent | undefined, batch: MessageBatch, index: number): Write {
-    const { product } = this.api;
-    const kind = event?.unchanged?.length ? "update" : "upsert";
-    const path = this.path(kind, batch, index);
+  private async truncate(at: At, event: ChangeEvent | undefined): Promise<Write> {
+    if (event && this.api.product && this.indexPlacement.fields.length > 0)
+      throw this.rejected(
+        `it truncates ${event.table ?? "a table"}, but ${this.api.product.index.option} depends on the values of each row`,
+        "empty the indexes yourself, and add a dlq middleware to take the event",
+      );
+    const path = this.path("truncate", at);
+    const index = this.isTracked(event) && this.indexPlacement.fields.length === 0 ? this.index(...at) : path;
+    if (event && this.collisions.isNew(index, event)) await this.collisions.claim(index, event);
+    return { kind: "truncate", path, index, id: undefined, before: "", document: EMPTY, after: "" };
+  }
+
+  /** A delete's payload may have only the key, so its index comes from the old row. */
+  private locateIndex(change: Change, kind: WriteKind): Omit<Place, "id"> {
+    this.indexPlacement.check(change.event, change.key, change.row);
+    const at = (kind === "delete" && this.before(this.indexPlacement, change)) || change.at;
+    return { at, index: this.index(...at) };
+  }
+
+  private toWrite(change: Change, kind: WriteKind, place: Omit<Place, "id">): Write {
+    const { event, key, row } = change;
+    const isTracked = this.isTracked(event);
+    const rule = this.identity.ruleFor(change, place.index);
+    if (isTracked) rule.source?.placement.check(event, key, row);
+    if (this.isBson && (!rule.source || rule.source.text === "_id")) this.collisions.checkDocumentId(change.documentId);
+    const current = { ...place, id: this.identity.idOf(rule, change.at, row, key) };
+    const old = event && isTracked ? this.oldPlace(change, event, rule, current) : current;
+    if (kind === "delete") return this.remove(old, rule);
+    const hasMoved = old.id !== undefined && (old.index !== current.index || locate(old).id !== locate(current).id);
+    return this.upsert(change, rule, current, hasMoved ? old : undefined);
+  }
+
+  private oldPlace(change: Change, event: ChangeEvent, rule: IdRule, current: Place): Place {
+    if (event.operation === "insert") return current;
+    const at = this.before(this.indexPlacement, change) ?? current.at;
+    const index = this.index(...at);
+    const key = event.previousKey ? sourceKey({ ...event, key: event.previousKey }, undefined, undefined) : change.key;
+    if (!rule.source) return { at, index, id: this.identity.idOf(rule, at, change.row, key) };
+    const before = this.before(rule.source.placement, change);
+    const id = before ? this.identity.idOf(rule, before, parseRowObject(before[0].payload(0))!, key) : current.id;
+    return { at, index, id };
+  }
+
+  private before(placement: Placement, { event, at: [batch, index], row }: Change): At | undefined {
+    // Without payload fields, only the key in the metadata can differ.
+    if (!event || (placement.fields.length === 0 && event.previousKey === undefined)) return undefined;
+    const before = placement.before(event, batch.at(index), row);
+    return before && [before, 0];
+  }
+
+  private upsert(change: Change, rule: IdRule, current: Place, old: Place | undefined): Write {
+    const { at, event, row, table } = change;
+    const kept = this.keptFields(change, old !== undefined);
+    const kind = event?.unchanged?.length && !kept ? "update" : "upsert";
+    const query = rule.primaryKey === undefined ? "" : `?primaryKey=${encodeURIComponent(rule.primaryKey)}`;
+    const path = this.path(kind, at) + query;
     const wrapper = this.wrappers[kind]!;
-    if (!wrapper.after) return { kind, path, before: wrapper.before(batch, index), document: EMPTY, after: "" };
-    let document: Uint8Array = batch.payload(index);
-    this.fields.begin(batch);
-    if (this.fields.root(index) !== FieldKind.object || !isUtf8(document))
-      throw this.rejected("it is not a JSON object");
-    if (product?.checkId) this.validId(this.payloadId(batch, index));
-    const id = product?.stringIds && event ? this.payloadId(batch, index) : undefined;
-    if (id instanceof JsonNumber)
-      document = spliceFields(document, 0, document.length, [{ path: [this.idField], value: writeJson(id.text) }]);
-    // Valid JSON has line breaks only between tokens.
-    if (asBuffer(document).includes(0x0a) || asBuffer(document).includes(0x0d))
-      document = Uint8Array.from(document, (byte) => (byte === 0x0a || byte === 0x0d ? 0x20 : byte));
-    return { kind, path, before: wrapper.before(batch, index), document, after: wrapper.after(batch, index) };
+    if (wrapper.after && !change.isObject) throw this.rejected("it is not a JSON object");
+    const fields = this.identity.document(row, this.validId(current.id, rule), rule);
+    if (table || event || this.isBson) this.mappings?.note(current.index, fields, table, change.key);
+    const write: Write = {
+      kind,
+      path,
+      ...locate(current),
+      before: wrapper.before(...at),
+      document: wrapper.after ? toLine(fields === row ? at[0].payload(at[1]) : writeJson(fields)) : EMPTY,
+      after: wrapper.after?.(...at) ?? "",
+      ...(kept && { keep: { fields: kept, position: event?.position } }),
+      isMutable: at[0].metadata(at[1]).has(CHANGE_METADATA.operation) || this.context.routeInput?.rereadsRows === true,
+      isUpdate: event?.operation === "update",
+    };
+    if (!old) return write;
+    const isKeyed = !rule.source || rule.source.placement.fields.every((name) => change.key?.has(name));
+    const owner = isKeyed ? undefined : parseRowObject(event?.previousKey ?? event?.key);
+    return { ...write, remove: { ...this.remove(old, rule), owner } };
   }
 
-  private withMove(write: Write, event: ChangeEvent, batch: MessageBatch, index: number): Write {
-    const id = this.payloadId(batch, index);
-    const key = this.keyId(event.key, true);
-    const previous = this.keyId(event.previousKey, true);
-    // If the document's id is not the row's key, a key change does not move the document.
-    if (id === undefined || key === undefined || previous === undefined) return write;
-    if (textOf(id) !== textOf(key) || jsonEquals(key, previous)) return write;
-    const { unchanged = [] } = event;
-    const template = unchanged.length > 0 ? this.path("document", batch, index) : undefined;
-    // The new id comes first: on redelivery, the old one may already belong to another row.
-    const paths = template ? [id, previous].map((one) => template.replace("{id}", this.segment(textOf(one)))) : [];
-    return { ...write, move: { remove: this.remove(previous, batch, index), unchanged, paths } };
+  private validId(id: JsonValue | undefined, rule: IdRule): JsonValue | undefined {
+    if (!rule.isOptional) return this.identity.valid(id, rule);
+    if (this.api.product?.name !== "elasticsearch") return id;
+    if (id !== undefined) return this.identity.valid(id, rule);
+    if (this.context.requiredDelivery !== "effectively_once") return undefined;
+    throw this.rejected("it has no id, so a replay would duplicate it", "set id_field, or lower required_delivery");
   }
 
-  private remove(value: JsonValue | undefined, batch: MessageBatch, index: number): Write {
-    const path = this.path("delete", batch, index);
-    const { product, delete: request } = this.api;
-    const id = this.validId(value);
-    let entry = request?.line?.replaceAll("{id}", () => writeJson(id).toString());
-    if (path.includes("{ids}")) {
-      const quoted = product?.quoteId ? product.quoteId(textOf(id)) : (entry ?? textOf(id));
-      entry = this.segment(quoted ?? "");
+  /** Only Meilisearch has a request that replaces top-level fields. The others also merge nested objects. */
+  private keptFields({ event, table, row }: Change, hasMoved: boolean): readonly string[] | "all" | undefined {
+    const { product } = this.api;
+    if (product?.merges) {
+      const isRow = event !== undefined || table !== undefined || this.isBson;
+      return isRow && (hasMoved || [...row.values()].some(isJsonObject)) ? "all" : undefined;
     }
-    return { kind: "delete", path, before: entry ?? writeJson(id).toString(), document: EMPTY, after: "" };
-  }
-
-  private path(kind: WriteKind | "document", batch: MessageBatch, index: number): string {
-    const render = this.paths[kind];
-    if (render) return render(batch, index);
-    if (kind === "delete" || kind === "truncate")
-      throw this.rejected(`it is a ${kind}, and the output has no ${kind} request`, `add a ${kind} block`);
-    throw this.rejected("the change event omits unchanged columns", "set REPLICA IDENTITY FULL on the source table");
-  }
-
-  private payloadId(batch: MessageBatch, index: number): JsonValue | undefined {
-    const { fields } = this;
-    if (fields.select(batch, index) !== FieldKind.object) return undefined;
-    for (let field = 0; field < fields.width; field++)
-      if (fields.kind(field) !== FieldKind.absent) return tryParse(fields.json(field)) ?? undefined;
+    if (!event?.unchanged?.length) return undefined;
+    if (product?.documentPath) return hasMoved || product.name !== "meilisearch" ? event.unchanged : undefined;
+    if (hasMoved) throw this.omitsColumns();
     return undefined;
   }
 
-  /** The id field of a change event's key. For a key change, a key with one field may have been renamed. */
-  private keyId(json: string | undefined, mayBeRenamed = false): JsonValue | undefined {
-    const key = json === undefined ? undefined : parseJson(Buffer.from(json));
-    if (!isJsonObject(key)) return undefined;
-    return key.get(this.idField) ?? (mayBeRenamed && key.size === 1 ? [...key.values()][0] : undefined);
+  private remove(place: Place, rule: IdRule): Write {
+    const path = this.path("delete", place.at);
+    const { product, delete: request } = this.api;
+    const id = this.identity.valid(place.id, rule);
+    let entry = request?.line?.replaceAll("{id}", () => writeJson(product ? textOf(id) : id).toString());
+    if (path.includes("{ids}")) {
+      const quoted = (product?.quoteId ? product.quoteId(textOf(id)) : (entry ?? textOf(id))) ?? "";
+      if (!isSegment(quoted)) throw this.rejected("its id cannot be used in a request path");
+      entry = encodeURIComponent(quoted);
+    }
+    const before = entry ?? writeJson(id).toString();
+    return { kind: "delete", path, ...locate(place), before, document: EMPTY, after: "" };
   }
 
-  private validId(id: JsonValue | undefined): JsonValue {
-    if (typeof id !== "string" && !(id instanceof JsonNumber))
-      throw this.rejected(`its field "${this.idField}" is missing, or is not a string or number`);
-    const problem = this.api.product?.checkId?.(textOf(id));
-    if (problem) throw this.rejected(`its field "${this.idField}" ${problem}`);
-    return id;
+  private path(kind: WriteKind, at: At): string {
+    const render = this.paths[kind];
+    if (render) return render(...at);
+    if (kind === "delete" || kind === "truncate")
+      throw this.rejected(`it is a ${kind}, and the output has no ${kind} request`, `add a ${kind} block`);
+    throw this.omitsColumns();
   }
 
-  private segment(id: string): string {
-    if (isSegment(id)) return encodeURIComponent(id);
-    throw this.rejected(`its field "${this.idField}" cannot be used in a request path`);
+  private omitsColumns(): Error {
+    return this.rejected("the change event omits unchanged columns", "set REPLICA IDENTITY FULL on the source table");
   }
 
   private rejected(reason: string, hint?: string): Error {
@@ -215,19 +288,12 @@ export class Converter {
   }
 }
 
-/** Compiles the text before and after the payload. Without `after`, the entry does not contain the payload. */
-function compileWrapper({ action, document }: Upsert, context: ConvertContext): { before: Render; after?: Render } {
-  const line = (text: string) => text.trim().replace(/[\r\n]/g, " ");
-  const [before = "", after] = line(document ?? "{document}").split("{document}");
-  const options = { clock: context.clock, env: process.env, counter: { next: 0 }, json: true };
-  const lenient = (text: string): Render => {
-    const template = new Template(text, options);
-    return (batch, index) => template.render(batch, index);
-  };
-  const first = action == null ? () => "" : required(`${line(action)}\n`, context);
-  const head = lenient(before);
-  return {
-    before: (batch, index) => first(batch, index) + head(batch, index),
-    ...(after !== undefined && { after: lenient(after) }),
-  };
+function locate({ index, id }: Place): Location {
+  return { index, id: id === undefined ? undefined : textOf(id) };
+}
+
+/** Valid JSON has line breaks only between tokens. */
+function toLine(json: Uint8Array): Uint8Array {
+  if (!asBuffer(json).includes(0x0a) && !asBuffer(json).includes(0x0d)) return json;
+  return Uint8Array.from(json, (byte) => (byte === 0x0a || byte === 0x0d ? 0x20 : byte));
 }

@@ -51,9 +51,10 @@ const connectors: readonly Connector[] = [
   }),
   bulkConnector({
     name: "elasticsearch",
+    aliases: ["opensearch"],
     description: "Writes documents to an Elasticsearch or OpenSearch index",
     schema: elasticsearchSchema,
-    uri: { schemes: apiSchemes("elasticsearch"), path: "index" },
+    uri: { schemes: apiSchemes("elasticsearch", "opensearch"), path: "index" },
     expand: elasticsearch,
   }),
   bulkConnector({

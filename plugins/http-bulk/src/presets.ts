@@ -1,3 +1,4 @@
+import { isJsonObject } from "@mqb/json";
 import { toHttpUrl } from "@mqb/net/http-client";
 import { type ErrorCode, field, hasTokens, integer } from "@mqb/sdk";
 import * as z from "zod";
@@ -23,19 +24,46 @@ const name = (description: string) =>
     })
     .meta({ description: `${description} An output accepts a template.`, "x-mqb-template": "required" });
 
-const presetFields = { ...commonFields, api_key: apiKey };
+const presetFields = {
+  ...commonFields,
+  api_key: apiKey,
+  extended_json: z
+    .boolean()
+    .nullish()
+    .meta({
+      description:
+        "Payloads are MongoDB documents: `_id` is their key, and `$oid`, `$date` and the like become plain values. Default: on if the input is MongoDB.",
+      ...OUTPUT,
+    }),
+};
+
+const idField = (fallback: string) =>
+  z
+    .string()
+    .refine((text) => hasTokens(text) || /^[^}"\\|]+$/.test(text), {
+      error: 'expected a template, or a name without } " \\ or |',
+    })
+    .nullish()
+    .meta({
+      description: `The payload field or the template that gives a document's id. Default: the source's whole key, or else ${fallback}.`,
+      "x-mqb-template": "required",
+      ...OUTPUT,
+    });
+
+const MAX_MEILISEARCH_ID_BYTES = 511;
+const MAX_ELASTICSEARCH_ID_BYTES = 512;
 
 /** Combines the common fields of a preset with its requests. */
 function expand(
-  scheme: string,
-  config: { readonly url: string },
+  config: { readonly url: string; readonly extended_json?: boolean | null | undefined },
   requests: Partial<HttpBulkConfig>,
   product: Product,
 ): Api {
   const common = Object.entries(config).filter(([key]) => key in commonFields || key === "auth");
+  const url = toHttpUrl(config.url, product.name, ...(product.name === "elasticsearch" ? ["opensearch"] : []));
   return {
-    ...schema.parse({ ...Object.fromEntries(common), url: toHttpUrl(config.url, scheme), ...requests }),
-    product,
+    ...schema.parse({ ...Object.fromEntries(common), url, ...requests }),
+    product: { ...product, extendedJson: config.extended_json },
   };
 }
 
@@ -47,7 +75,11 @@ export const meilisearchSchema = z
       .string()
       .min(1)
       .nullish()
-      .meta({ description: "The id field. Default: inferred; `id` for deletes." }),
+      .meta({
+        description:
+          "The field that holds the id. Default: that of the index. A new index gets the source's integer or UUID key column, or `_mqb_id` for any other key; without a key, the server infers it.",
+      }),
+    id_field: idField("the value of the primary key"),
     max_request_bytes: field(integer(1), 90_000_000, { description: "Larger batches are split.", ...OUTPUT }),
     fields: z
       .string()
@@ -80,13 +112,13 @@ export function meilisearch(config: z.output<typeof meilisearchSchema>, route: s
     error: "/error/message",
   };
   const result = { job: { id: "/taskUid", poll: "/tasks/{id}", ...states } };
-  const upsert = { path: documents + (primaryKey ? `?primaryKey=${encodeURIComponent(primaryKey)}` : ""), result };
+  const upsert = { path: documents, result };
   const fields = config.fields ? `&fields=${encodeURIComponent(config.fields)}` : "";
   const requests = {
     headers: key ? { authorization: `Bearer ${key}` } : {},
     upsert,
     update: { ...upsert, method: "PUT" },
-    delete: { path: `${documents}/delete-batch`, id_field: primaryKey, result },
+    delete: { path: `${documents}/delete-batch`, result },
     truncate: { path: documents, method: "DELETE", result },
     read: {
       path: `${documents}?offset={cursor}&limit={limit}${fields}`,
@@ -94,14 +126,25 @@ export function meilisearch(config: z.output<typeof meilisearchSchema>, route: s
       ...{ cursor_id, checkpoint_store, polling_interval_ms, max_polling_interval_ms },
     },
   };
-  const checkId = (id: string) => (/^[\w-]+$/.test(id) ? undefined : "may contain only letters, digits, - and _");
-  return expand("meilisearch", config, requests, {
+  return expand(config, requests, {
+    name: "meilisearch",
+    index: { option: "index", template: index },
+    idField: config.id_field,
+    primaryKey,
     target: `Meilisearch index "${index}"`,
     probePath: `/indexes/${index}`,
     createsIndex: true,
-    documentPath: `${documents}/{id}`,
+    documentPath: "/indexes/{index}/documents/{id}",
     batchSize: 50_000,
-    checkId: primaryKey ? checkId : undefined,
+    checkId(id) {
+      if (id.length > MAX_MEILISEARCH_ID_BYTES) return `is longer than ${MAX_MEILISEARCH_ID_BYTES} bytes`;
+      return /^[\w-]+$/.test(id) ? undefined : "may contain only letters, digits, - and _";
+    },
+    explain(task) {
+      if (!textOf(at(task, "/error/code") ?? "").startsWith("index_primary_key_")) return undefined;
+      const reason = textOf(at(task, "/error/message") ?? "").replace(/\.? Please specify.*/s, "");
+      return { reason, hint: "set primary_key to the field that identifies a document, or id_field to a template" };
+    },
     classify(failure) {
       const task = at(failure, "/status");
       const code = textOf(at(failure, task ? "/error/code" : "/code") ?? "");
@@ -117,10 +160,8 @@ export function meilisearch(config: z.output<typeof meilisearchSchema>, route: s
 
 export const elasticsearchSchema = z.strictObject({
   ...presetFields,
-  index: name("Index or alias."),
-  id_field: field(z.string().regex(/^[^}"\\|]+$/, { error: 'expected a name without } " \\ or |' }), "id", {
-    description: "The payload field that becomes `_id`.",
-  }),
+  index: name("Index, alias or data stream."),
+  id_field: idField("the field `_id` or `id`, or else a generated id"),
   mode: field(z.enum(["index", "update"]), "index", { description: "Replace documents, or merge fields into them." }),
   auth,
 });
@@ -139,32 +180,39 @@ const ELASTICSEARCH_INDEX_FAULT =
 export function elasticsearch(config: z.output<typeof elasticsearchSchema>): Api {
   const { index, id_field, api_key: key } = config;
   const path = `/${index}/_bulk`;
-  const result = (action: string) => ({
-    items: { path: "/items", error: `/${action}/error`, status: `/${action}/status` },
-  });
-  const write = (action: string) => ({
-    path,
-    action: `{"${action}":{"_id":"\${payload:${id_field}}"}}`,
-    result: result(action),
-  });
-  const update = { ...write("update"), document: '{"doc":{document},"doc_as_upsert":true}' };
+  const result = { items: { path: "/items", error: "/error", status: "/status" } };
   const requests = {
     headers: key ? { authorization: `ApiKey ${key}` } : {},
-    upsert: config.mode === "update" ? update : write("index"),
-    update,
-    delete: { path, id_field, line: '{"delete":{"_id":{id}}}', result: result("delete") },
+    // `BulkActions` adds the action lines.
+    upsert: { path, result },
+    update: { path, result },
+    delete: { path, line: '{"delete":{"_id":{id}}}', result },
     truncate: { path: `/${index}/_delete_by_query?refresh=true`, body: '{"query":{"match_all":{}}}' },
   };
-  return expand("elasticsearch", config, requests, {
+  return expand(config, requests, {
+    name: "elasticsearch",
+    index: { option: "index", template: index },
+    idField: id_field,
+    merges: config.mode === "update",
+    // The update action parses the document and writes it again.
+    keepsDigits: config.mode === "index",
     target: `Elasticsearch index "${index}"`,
     probePath: `/${index}/_count`,
     createsIndex: true,
-    documentPath: `/${index}/_source/{id}`,
+    documentPath: "/{index}/_mget",
     // A delete by query finds only the documents that were refreshed.
     refreshPath: (truncate) => truncate.replace(/_delete_by_query[^/]*$/, "_refresh"),
-    checkId: (id) => (id === "" ? "is empty" : undefined),
+    checkId(id) {
+      if (id === "") return "is empty";
+      const isTooLong = Buffer.byteLength(id) > MAX_ELASTICSEARCH_ID_BYTES;
+      return isTooLong ? `is longer than ${MAX_ELASTICSEARCH_ID_BYTES} bytes` : undefined;
+    },
+    entryOf(item) {
+      const [action = "", entry] = isJsonObject(item) ? ([...item][0] ?? []) : [];
+      return isJsonObject(entry) ? new Map([...entry, ["action", action]]) : item;
+    },
     classify(failure) {
-      const error = ["", "/index", "/update", "/delete"].map((action) => at(failure, `${action}/error`)).find(Boolean);
+      const error = at(failure, "/error");
       const type = at(error, "/type");
       if (type === "invalid_index_name_exception" && !hasTokens(index)) return "UNAVAILABLE";
       return ELASTICSEARCH_INDEX_FAULT.test(textOf(at(error, "/reason") ?? ""))
@@ -174,29 +222,29 @@ export function elasticsearch(config: z.output<typeof elasticsearchSchema>): Api
   });
 }
 
-export const typesenseSchema = z.strictObject({ ...presetFields, collection: name("An existing collection.") });
+export const typesenseSchema = z.strictObject({
+  ...presetFields,
+  collection: name("An existing collection."),
+  id_field: idField("the field `id`"),
+});
 
 export function typesense(config: z.output<typeof typesenseSchema>): Api {
   const { collection, api_key: key } = config;
   const documents = `/collections/${collection}/documents`;
   const result = { lines: { success: "/success", error: "/error", status: "/code" } };
-  const write = (action: string) => ({
-    path: `${documents}/import?action=${action}`,
-    content_type: "text/plain",
-    result,
-  });
   const requests = {
     headers: key ? { "x-typesense-api-key": key } : {},
-    upsert: write("upsert"),
-    update: write("emplace"),
+    upsert: { path: `${documents}/import?action=upsert`, content_type: "text/plain", result },
     delete: { path: `${documents}?filter_by=id%3A%5B{ids}%5D`, method: "DELETE", max_ids: 100 },
     truncate: { path: `${documents}?truncate=true`, method: "DELETE" },
   };
-  return expand("typesense", config, requests, {
+  return expand(config, requests, {
+    name: "typesense",
+    index: { option: "collection", template: collection },
+    idField: config.id_field,
     target: `Typesense collection "${collection}"`,
     probePath: `/collections/${collection}`,
-    documentPath: `${documents}/{id}`,
-    stringIds: true,
+    documentPath: "/collections/{index}/documents/{id}",
     // A filter cannot escape a backtick, and * matches every document.
     quoteId: (id) => (/^\*?$|`|\\$/.test(id) ? undefined : `\`${id}\``),
   });
@@ -231,10 +279,12 @@ export function qdrant(config: z.output<typeof qdrantSchema>): Api {
       ...{ cursor_id, checkpoint_store },
     },
   };
-  const product = {
+  const product: Product = {
+    name: "qdrant",
+    index: { option: "collection", template: collection },
     target: `Qdrant collection "${collection}"`,
     probePath: `/collections/${collection}`,
     unconfirmed: !wait,
   };
-  return expand("qdrant", config, requests, product);
+  return expand(config, requests, product);
 }

@@ -14,7 +14,7 @@ import {
 } from "@mqb/sdk";
 import type { Api } from "./api.ts";
 import type { Query } from "./config.ts";
-import { compilePath } from "./convert.ts";
+import { compilePath } from "./templates.ts";
 import { arrayAt, at, errorAt, framing, numberOf, tryParse } from "./json.ts";
 
 interface Request {

@@ -71,7 +71,8 @@ export class ResultReader {
     if (!isIndexed && entries.length !== count) throw this.unexpected(`${entries.length} items for ${count} entries`);
     const expected = rules.success && tryParse(JSON.stringify(rules.success.equals));
     const failures = new Array<EntryResult>(count).fill(undefined);
-    for (const [i, entry] of entries.entries()) {
+    for (const [i, item] of entries.entries()) {
+      const entry = this.context.config.product?.entryOf?.(item) ?? item;
       const position = isIndexed ? numberOf(at(entry, rules.index)) : i;
       if (!(position in failures)) throw this.unexpected(`no valid position at ${rules.index}`);
       const differs = rules.success && !jsonEquals(at(entry, rules.success.path) ?? null, expected ?? null);
@@ -103,7 +104,9 @@ export class ResultReader {
       if (job.failed.includes(textOf(status))) {
         const code = this.classify(state!) ?? "REJECTED";
         if (code === "IGNORE") return;
-        throw errors[code]({ target, reason: `${name}: ${errorAt(state, job.error) ?? textOf(status)}` });
+        const explained = this.context.config.product?.explain?.(state!);
+        const reason = `${name}: ${explained?.reason ?? errorAt(state, job.error) ?? textOf(status)}`;
+        throw errors[code]({ target, reason }, explained && { hint: explained.hint });
       }
       if (clock.monotonic() - start > minutes * 60_000)
         log.info(`waiting for ${name} of ${target} for ${minutes++} min`);
@@ -113,11 +116,12 @@ export class ResultReader {
 
   private entryError(entry: JsonValue, rules: Pick<NonNullable<Rules["lines"]>, "error" | "status">): EntryResult {
     const failure = { target: this.context.target, reason: errorAt(entry, rules.error) ?? errorAt(entry, "") };
-    const code = this.classify(entry);
-    if (code) return code === "IGNORE" ? undefined : errors[code](failure);
     const status = numberOf(at(entry, rules.status));
     const { action, path } = this.context.config.upsert ?? {};
-    if (status === CONFLICT && this.kind === "upsert" && CREATES.test(`${action ?? ""} ${path}`)) return "duplicate";
+    const creates = at(entry, "/action") === "create" || CREATES.test(`${action ?? ""} ${path}`);
+    if (status === CONFLICT && this.kind === "upsert" && creates) return "duplicate";
+    const code = this.classify(entry);
+    if (code) return code === "IGNORE" ? undefined : errors[code](failure);
     return status >= 400 ? errorForStatus(status, failure) : errors.REJECTED(failure);
   }
 

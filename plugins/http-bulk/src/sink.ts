@@ -1,5 +1,4 @@
 import { Codings } from "@mqb/codecs/content-encoding";
-import { isJsonObject, spliceFields, writeJson } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
 import {
   batchSink,
@@ -16,8 +15,11 @@ import {
 } from "@mqb/sdk";
 import type { Api, WriteKind } from "./api.ts";
 import { Converter, type Write } from "./convert.ts";
-import { type Framing, framing, tryParse } from "./json.ts";
+import { BulkActions } from "./elasticsearch.ts";
+import { type Framing, framing } from "./json.ts";
+import { Mappings } from "./mappings.ts";
 import { ResultReader } from "./result.ts";
+import { StoredDocuments } from "./stored.ts";
 
 /** Consecutive writes of one kind form a run, which is sent as one request per path. */
 interface Entry {
@@ -25,13 +27,22 @@ interface Entry {
   readonly run: number;
 }
 
+/** The assumed size of the fields that are copied from a stored document. It bounds the documents that are read at once. */
+const STORED_BYTES = 65_536;
+/** The action line of Elasticsearch, without its id. */
+const ACTION_BYTES = 64;
+
 /** Upserts and deletes documents in the order of the messages. */
 export const sink: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Entry>({
   capabilities: ({ upsert, product, apply_changes }, context) => ({
     appliesChanges: changeMode(apply_changes, context) === "apply",
     confirms: !product?.unconfirmed,
     ordered: true,
-    idempotent: product !== undefined && { key: [], values: ["payload", ...templateParts(upsert?.path)] },
+    idempotent: product !== undefined && {
+      key: templateParts(product.idField),
+      values: ["payload", ...templateParts(upsert?.path)],
+      ...(product.name === "elasticsearch" && !product.idField && { verifies: "every document has an id" }),
+    },
   }),
   hints: ({ product }) => ({ defaultBatchSize: product?.batchSize }),
   open: (context) => new BulkWriter(context),
@@ -47,12 +58,23 @@ class BulkWriter implements Writer<Entry> {
   private readonly converter: Converter;
   private readonly codings = new Codings();
   private readonly framings: Partial<Record<WriteKind, Framing>>;
+  private readonly stored: StoredDocuments;
+  private readonly mappings: Mappings | undefined;
+  private readonly actions: BulkActions | undefined;
+  private readonly converted = new WeakMap<MessageBatch, readonly (Write | Error)[]>();
   private run = { number: 0, kind: "", remaining: 0 };
+  /** With `mode: update`: the ids of the current run. */
+  private readonly ids = new Set<string | undefined>();
 
   constructor(context: ConnectorContext<Api, HttpClient>) {
     const { upsert, update, delete: remove, max_request_bytes: maxBytes } = context.config;
     this.context = context;
-    this.converter = new Converter(context.config, context, changeMode(context.config.apply_changes, context));
+    if (context.config.product?.name === "elasticsearch") {
+      this.mappings = new Mappings(context);
+      this.actions = new BulkActions(context, (writes, signal) => this.post(writes, signal));
+    }
+    this.converter = new Converter(context, this.mappings);
+    this.stored = new StoredDocuments(context);
     const format = remove?.line != null && remove.envelope == null ? "ndjson" : "json_array";
     this.framings = {
       ...(upsert && { upsert: framing(upsert, "{documents}") }),
@@ -63,13 +85,23 @@ class BulkWriter implements Writer<Entry> {
     this.limits = { bytes: maxBytes - Math.max(...overheads) };
   }
 
+  async beforeBatch(batch: MessageBatch, signal: AbortSignal): Promise<void> {
+    this.converted.set(batch, await this.converter.convert(batch, signal));
+    await this.mappings?.flush(signal);
+  }
+
   toRecord(batch: MessageBatch, index: number): Entry {
     if (index === 0) this.run.remaining = 0;
-    const write = this.converter.convert(batch, index);
-    const kind = write.move ? "move" : write.kind;
-    if (kind !== this.run.kind || this.run.remaining === 0) {
+    const write = this.converted.get(batch)![index]!;
+    if (write instanceof Error) throw write;
+    const kind = write.remove ? "move" : write.kind;
+    // A merge is conditional on the version that was read, which an earlier entry of the same request would change.
+    const conflicts = write.keep?.fields === "all" && this.ids.has(write.id);
+    if (kind !== this.run.kind || this.run.remaining === 0 || conflicts) {
       this.run = { number: this.run.number + 1, kind, remaining: this.maxPerRequest(kind) ?? Infinity };
+      this.ids.clear();
     }
+    if (this.context.config.product?.merges) this.ids.add(write.id);
     this.run.remaining -= 1;
     return { write, run: this.run.number };
   }
@@ -81,7 +113,8 @@ class BulkWriter implements Writer<Entry> {
   }
 
   sizeOf({ write }: Entry): number {
-    return sizeOf(write) + 1;
+    const action = this.actions ? ACTION_BYTES + (write.id?.length ?? 0) : 0;
+    return sizeOf(write) + 1 + action + (write.keep ? STORED_BYTES : 0);
   }
 
   groupBy({ write, run }: Entry): string {
@@ -92,7 +125,7 @@ class BulkWriter implements Writer<Entry> {
     const writes = entries.map(({ write }) => write);
     const first = writes[0]!;
     if (first.kind === "truncate") return this.truncate(first.path, signal);
-    if (first.move) return this.move(first, first.move, signal);
+    if (first.remove) return this.move(first, first.remove, signal);
     try {
       return await this.send(writes, signal);
     } catch (error) {
@@ -103,6 +136,11 @@ class BulkWriter implements Writer<Entry> {
   }
 
   private async send(writes: readonly Write[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const completed = await this.stored.complete(writes, signal);
+    return this.actions ? this.actions.send(completed, signal) : this.post(completed, signal);
+  }
+
+  private async post(writes: readonly Write[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const { client, config } = this.context;
     const { kind, path } = writes[0]!;
     const content = path.includes("{ids}")
@@ -132,23 +170,10 @@ class BulkWriter implements Writer<Entry> {
   }
 
   /** Writes the document under its new id, and then deletes the old one. */
-  private async move(write: Write, { remove, unchanged, paths }: NonNullable<Write["move"]>, signal: AbortSignal) {
-    const { client, target } = this.context;
-    let { document } = write;
-    for (const path of paths) {
-      const response = await client.request({ path, signal });
-      if (response.status === 404) continue;
-      if (response.status >= 300) throw client.errorFor(response, "UNAVAILABLE");
-      const stored = tryParse(response.body);
-      if (!isJsonObject(stored))
-        throw errors.UNAVAILABLE({ target, reason: "the stored document is not a JSON object" });
-      const names = unchanged.filter((name) => stored.has(name));
-      const edits = names.map((name) => ({ path: [name], value: writeJson(stored.get(name)!) }));
-      document = spliceFields(document, 0, document.length, edits);
-      break;
-    }
-    const outcomes = await this.send([{ ...write, document }], signal);
-    return outcomes?.[0]?.type === "failed" ? outcomes : this.send([remove], signal);
+  private async move(write: Write, remove: Write, signal: AbortSignal) {
+    const outcomes = await this.send([write], signal);
+    if (outcomes?.[0]?.type === "failed" || (await this.stored.hasOtherOwner(remove, signal))) return outcomes;
+    return this.send([remove], signal);
   }
 
   private async truncate(path: string, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {

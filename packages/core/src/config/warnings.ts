@@ -20,6 +20,7 @@ const PLAIN: Readonly<Record<string, string>> = {
   http: "https://",
   meilisearch: "meilisearch+https://",
   elasticsearch: "elasticsearch+https://",
+  opensearch: "opensearch+https://",
   typesense: "typesense+https://",
   qdrant: "qdrant+https://",
   openai: "openai+https://",

@@ -67,6 +67,10 @@ export interface PlacementOptions {
   readonly template: string;
   /** The value must be unique per row, as an id must and an index name need not. */
   readonly unique: boolean;
+  /** The template of the index or collection. An id need not repeat the key columns that it reads. */
+  readonly within?: string | undefined;
+  /** How to use the source's key instead, if removing the option does not do that. */
+  readonly remedy?: string | undefined;
 }
 
 /**
@@ -79,11 +83,13 @@ export class Placement {
   private readonly parts: readonly MessagePart[];
   /** The top-level payload fields that the template reads. */
   readonly fields: readonly string[];
+  private readonly scope: readonly string[];
 
   constructor(options: PlacementOptions, context: Pick<OpenContext, "routeInput"> & { readonly target: string }) {
     this.options = options;
     this.context = context;
     this.parts = templateParts(options.template);
+    this.scope = templateParts(options.within);
     this.fields = this.parts.flatMap((part) => (part.startsWith(PAYLOAD) ? part.slice(PAYLOAD.length) : []));
   }
 
@@ -93,15 +99,16 @@ export class Placement {
    * @throws `MQB_INVALID_CONFIG` if different rows would share an id, or if a changed value could not be detected.
    */
   check(event: ChangeEvent | undefined, key: JsonObject | undefined, row: JsonObject): void {
-    if (!key) return;
-    const { option, unique } = this.options;
+    if (!key || this.parts.length === 0) return;
+    const { option, unique, remedy } = this.options;
     const { routeInput, target } = this.context;
     const columns = this.fields.map((field) => keyColumn(field, key, row));
     const others = this.fields.filter((_, i) => columns[i] === undefined);
-    const missing = [...key.keys()].filter((name) => !columns.includes(name));
+    const missing = [...key.keys()].filter((name) => !columns.includes(name) && !this.scope.includes(PAYLOAD + name));
     const keyText = `the source's key (${[...key.keys()].join(", ")})`;
     const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
-    const useKey = unique ? `remove ${option} to derive the id from the key` : `use only key columns in ${option}`;
+    const useKey =
+      remedy ?? (unique ? `remove ${option} to derive the id from the key` : `use only key columns in ${option}`);
     if (unique && columns.length > 0 && others.length === 0 && missing.length > 0)
       throw invalid(`${option} omits ${missing.join(", ")} of ${keyText}, so rows would overwrite each other`, useKey);
     if (!event) return;

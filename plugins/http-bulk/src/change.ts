@@ -1,0 +1,66 @@
+import { isUtf8 } from "node:buffer";
+import { type JsonObject, type JsonValue, writeJson } from "@mqb/json";
+import {
+  batchOf,
+  CHANGE_METADATA,
+  type ChangeEvent,
+  type MessageBatch,
+  parseRowObject,
+  sourceKey,
+  type TableDescription,
+} from "@mqb/sdk";
+import type { RowConverter } from "./values.ts";
+
+/** A message of a batch. Templates are rendered from it. */
+export type At = readonly [batch: MessageBatch, index: number];
+
+/** One message, with the values of its row, keys and old row in the forms of the target system. */
+export interface Change {
+  readonly at: At;
+  /** Set if the sink applies the message as a change event. */
+  readonly event: ChangeEvent | undefined;
+  readonly table: TableDescription | undefined;
+  /** Empty unless `isObject`. */
+  readonly row: JsonObject;
+  readonly isObject: boolean;
+  readonly key: JsonObject | undefined;
+  /** The field `_id` before its conversion. */
+  readonly documentId: JsonValue | undefined;
+}
+
+export interface ChangeOptions {
+  readonly values: RowConverter | undefined;
+  /** A field `_id` is the key of a row that has no other. */
+  readonly hasDocumentIds: boolean;
+}
+
+const NO_FIELDS: JsonObject = new Map();
+
+export function readChange(
+  at: At,
+  original: ChangeEvent | undefined,
+  table: TableDescription | undefined,
+  { values, hasDocumentIds }: ChangeOptions,
+): Change {
+  const [batch, index] = at;
+  const payload = batch.payload(index);
+  const parsed = isUtf8(payload) ? parseRowObject(payload) : undefined;
+  const row = parsed ? (values?.convert(parsed, table) ?? parsed) : NO_FIELDS;
+  const convert = (json: string | undefined) => {
+    const fields = parseRowObject(json);
+    const converted = fields && values?.convert(fields, table);
+    return converted && converted !== fields ? writeJson(converted).toString() : json;
+  };
+  const event = original && {
+    ...original,
+    key: convert(original.key),
+    previousKey: convert(original.previousKey),
+    oldRow: convert(original.oldRow),
+  };
+  const id = hasDocumentIds ? row.get("_id") : undefined;
+  const key = sourceKey(event, table, row) ?? (id === undefined ? undefined : new Map([["_id", id]]));
+  const change = { at, event, table, row, isObject: parsed !== undefined, key, documentId: parsed?.get("_id") };
+  if (!parsed || (row === parsed && event?.key === original?.key)) return change;
+  const metadata = event?.key === undefined ? {} : { [CHANGE_METADATA.key]: event.key };
+  return { ...change, at: [batchOf([batch.at(index).with({ payload: writeJson(row), metadata })]), 0] };
+}
