@@ -2706,6 +2706,33 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
+  tests/search:
+    dependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/http-bulk':
+        specifier: workspace:*
+        version: link:../../plugins/http-bulk
+      '@mqb/mongodb':
+        specifier: workspace:*
+        version: link:../../plugins/mongodb
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      mongodb:
+        specifier: 'catalog:'
+        version: 7.9.0(snappy@7.4.3)(socks@2.8.11)
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
   tests/sql:
     dependencies:
       '@modelcontextprotocol/sdk':

@@ -71,14 +71,10 @@ export const meilisearchSchema = z
   .strictObject({
     ...presetFields,
     index: name("Index. Default: the route name.").nullish(),
-    primary_key: z
-      .string()
-      .min(1)
-      .nullish()
-      .meta({
-        description:
-          "The field that holds the id. Default: that of the index. A new index gets the source's integer or UUID key column, or `_mqb_id` for any other key; without a key, the server infers it.",
-      }),
+    primary_key: z.string().min(1).nullish().meta({
+      description:
+        "The field that holds the id. Default: that of the index. A new index gets the source's integer or UUID key column, or `_mqb_id` for any other key; without a key, the server infers it.",
+    }),
     id_field: idField("the value of the primary key"),
     max_request_bytes: field(integer(1), 90_000_000, { description: "Larger batches are split.", ...OUTPUT }),
     fields: z

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { testConnector } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { call, connectorOn, KEY, task, URL_MAIN } from "./meilisearch.ts";
-import { CHANGES, output, probe } from "./support.ts";
+import { CHANGES, output, probe, rejection, SWAP } from "./support.ts";
 
 testConnector({ describe, it }, connectorOn(URL_MAIN));
 
@@ -23,6 +23,16 @@ describe("Meilisearch", () => {
     const outcomes = await send(...fields.map((field, id) => `{"id":${id},${field}}`), '{"id":9}');
     expect(outcomes).toEqual([...fields.map(() => expect.stringMatching(/accepted|permanent/)), "accepted"]);
     expect(await documents()).toHaveLength(outcomes.filter((outcome) => outcome === "accepted").length);
+  });
+
+  it("keeps the omitted columns of rows that swap their keys, also when that is redelivered", async () => {
+    const { config, documents } = freshIndex();
+    const send = await output("meilisearch", { ...config, apply_changes: true });
+    await send(...SWAP.rows, ...SWAP.events.slice(0, 2));
+    for (let deliveries = 0; deliveries < 2; deliveries++) {
+      expect(await send(...SWAP.events)).toEqual(["accepted", "accepted", "accepted"]);
+      expect(await documents()).toEqual(SWAP.documents);
+    }
   });
 
   it("applies change events in order, also when they are redelivered", async () => {
@@ -50,6 +60,14 @@ describe("Meilisearch", () => {
   it("does not blame the documents for an invalid index name", async () => {
     const send = await output("meilisearch", { url: URL_MAIN, api_key: KEY, index: "a.b" });
     expect(await send({ id: 1 }, { id: 2 })).toEqual(["connection", "connection"]);
+  });
+
+  it("names the option for an ambiguous primary key", async () => {
+    const config = { ...freshIndex().config, primary_key: undefined };
+    expect(await rejection("meilisearch", config, { id: 1, user_id: 2 })).toMatchObject({
+      message: expect.stringMatching(/'id' and 'user_id'$/),
+      hint: expect.stringContaining("set primary_key"),
+    });
   });
 
   it("is probed by doctor", async () => {

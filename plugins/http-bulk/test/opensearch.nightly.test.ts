@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { call } from "./meilisearch.ts";
-import { CHANGES, output, probe } from "./support.ts";
+import { CHANGES, output, probe, SWAP } from "./support.ts";
 
 const url = process.env["MQB_TEST_OPENSEARCH_URL"] ?? "http://127.0.0.1:29200";
 
@@ -17,6 +17,16 @@ function freshIndex() {
 }
 
 describe("OpenSearch", () => {
+  it("keeps the omitted columns of rows that swap their keys, also when that is redelivered", async () => {
+    const { index, documents } = freshIndex();
+    const send = await output("elasticsearch", { url, index, apply_changes: true });
+    await send(...SWAP.rows, ...SWAP.events.slice(0, 2));
+    for (let deliveries = 0; deliveries < 2; deliveries++) {
+      expect(await send(...SWAP.events)).toEqual(["accepted", "accepted", "accepted"]);
+      expect(await documents()).toEqual(SWAP.documents);
+    }
+  });
+
   it("applies change events in order, also when they are redelivered", async () => {
     const { index, documents } = freshIndex();
     const send = await output("elasticsearch", { url, index, compression: "gzip", apply_changes: true });

@@ -1,4 +1,13 @@
-import { batchOf, type ChangeEvent, Message, type Outcome, type Side, systemClock, writeChangeEvent } from "@mqb/sdk";
+import {
+  batchOf,
+  type ChangeEvent,
+  Message,
+  type OpenContext,
+  type Outcome,
+  type Side,
+  systemClock,
+  writeChangeEvent,
+} from "@mqb/sdk";
 import standard from "@mqb/standard";
 import { fakeContext } from "@mqb/testkit";
 import { onTestFinished } from "vitest";
@@ -6,7 +15,7 @@ import plugin from "../src/index.ts";
 
 export const never = new AbortController().signal;
 
-async function prepare(name: string, written: object, overrides: { side: Side; draining?: boolean }) {
+async function prepare(name: string, written: object, overrides: Partial<OpenContext> & { side: Side }) {
   const definition = plugin.endpoints![name]!;
   const result = await definition.schema["~standard"].validate(written);
   if (result.issues) throw new Error(JSON.stringify(result.issues));
@@ -15,8 +24,8 @@ async function prepare(name: string, written: object, overrides: { side: Side; d
 }
 
 /** Opens an output and returns a function that sends one batch. */
-export async function output(name: string, written: object) {
-  const { definition, config, context } = await prepare(name, written, { side: "output" });
+export async function output(name: string, written: object, overrides: Partial<OpenContext> = {}) {
+  const { definition, config, context } = await prepare(name, written, { ...overrides, side: "output" });
   const publisher = await definition.output!.open(config, context);
   onTestFinished(() => publisher.close());
   return async (...items: (Message | string | object)[]): Promise<string[]> => {
@@ -32,6 +41,15 @@ export async function output(name: string, written: object) {
 function summarize(outcome: Outcome): string {
   if (outcome.type === "replied") return outcome.message.text();
   return outcome.type === "failed" ? (outcome.error as { kind: string }).kind : outcome.type;
+}
+
+/** Sends one invalid document and returns its error. */
+export async function rejection(name: string, written: object, document: object): Promise<unknown> {
+  const { definition, config, context } = await prepare(name, written, { side: "output" });
+  const publisher = await definition.output!.open(config, context);
+  onTestFinished(() => publisher.close());
+  const [outcome] = (await publisher.send(batchOf([new Message(JSON.stringify(document))]), never)) ?? [];
+  return outcome?.type === "failed" ? outcome.error : undefined;
 }
 
 export async function input(name: string, written: object) {
@@ -70,5 +88,22 @@ export const CHANGES = {
     { id: 1, title: "a2", body: "long 1" },
     { id: 2, title: "reused" },
     { id: 4, title: "b", body: "long 2" },
+  ],
+};
+
+const move = (from: number, id: number) =>
+  change(
+    "update",
+    { id },
+    { key: `{"id":${id}}`, previousKey: `{"id":${from}}`, unchanged: ["body"], position: `${id}` },
+  );
+
+/** Two rows swap their keys in updates that omit a column. */
+export const SWAP = {
+  rows: [1, 2].map((id) => change("insert", { id, body: `long ${id}` })),
+  events: [move(1, 9), move(2, 1), move(9, 2)],
+  documents: [
+    { id: 1, body: "long 2" },
+    { id: 2, body: "long 1" },
   ],
 };

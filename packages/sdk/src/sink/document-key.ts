@@ -16,6 +16,15 @@ import { templateParts } from "../template/parts.ts";
 const HASHED = /^mqb-[\da-f]{64}$/;
 const PLAIN_PART = /^[A-Za-z\d-]+$/;
 const PAYLOAD = "payload:";
+const TABLE = `metadata:${CHANGE_METADATA.table}`;
+/** The parts of a message that differ between the changes of one row. */
+const PER_CHANGE: readonly MessagePart[] = [
+  "id",
+  "generated",
+  "payload",
+  `metadata:${CHANGE_METADATA.operation}`,
+  `metadata:${CHANGE_METADATA.position}`,
+];
 
 /** Parses a payload, a key or an old row. Returns `undefined` if it is absent or not a JSON object. */
 export function parseRowObject(json: Uint8Array | string | undefined): JsonObject | undefined {
@@ -109,10 +118,12 @@ export class Placement {
     const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
     const useKey =
       remedy ?? (unique ? `remove ${option} to derive the id from the key` : `use only key columns in ${option}`);
-    if (unique && columns.length > 0 && others.length === 0 && missing.length > 0)
+    // Any other part, such as a header, may be what makes the id unique.
+    const readsOnlyKey = others.length === 0 && this.parts.every((part) => part.startsWith(PAYLOAD) || part === TABLE);
+    if (unique && readsOnlyKey && missing.length > 0)
       throw invalid(`${option} omits ${missing.join(", ")} of ${keyText}, so rows would overwrite each other`, useKey);
     if (!event) return;
-    if (this.parts.some((part) => part === "id" || part === "generated" || part === "payload"))
+    if (this.parts.some((part) => PER_CHANGE.includes(part)))
       throw invalid(`${option} differs between the changes of one row`, useKey);
     // The first row of a snapshot already shows that later updates cannot be applied.
     const lacksOldRow =
