@@ -7,7 +7,7 @@ export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from ".
 export { Decimal, powerOfTen } from "./decimal.ts";
 export { framingError, jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
-export { doubleText, JsonNumber } from "./number.ts";
+export { doubleText, JsonNumber, shortestFloat } from "./number.ts";
 export { type ParseOptions, parseJson } from "./parse.ts";
 export { dottedPath, type FieldPath, formatPath, type JsonPath, parsePath } from "./path.ts";
 export { numberText, plainNumber, readString } from "./read.ts";

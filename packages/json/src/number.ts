@@ -137,3 +137,23 @@ export function doubleText(value: number): string {
   // Within that range, JavaScript uses no exponent.
   return value.toExponential();
 }
+
+/** Every decimal of 6 digits has a 32-bit float of its own, and 9 digits identify any of them. */
+const [MIN_FLOAT_DIGITS, MAX_FLOAT_DIGITS] = [6, 9];
+const POWERS_OF_TEN = Array.from({ length: 23 }, (_, i) => Number(`1e${i}`));
+
+/** Returns the shortest decimal that is the same 32-bit float, such as 0.1 for 0.10000000149011612. */
+export function shortestFloat(value: number): number {
+  if (value === 0) return value;
+  const integerDigits = Math.floor(Math.log10(Math.abs(value))) + 1;
+  // Dividing by an exact power of ten is faster than formatting.
+  const isOrdinary = integerDigits > -10 && integerDigits <= MIN_FLOAT_DIGITS;
+  for (let digits = isOrdinary ? MIN_FLOAT_DIGITS : 1; digits <= MAX_FLOAT_DIGITS; digits++) {
+    const scale = isOrdinary ? POWERS_OF_TEN[digits - integerDigits]! : 1;
+    const candidate = isOrdinary
+      ? (Math.sign(value) * Math.round(Math.abs(value) * scale)) / scale
+      : Number(value.toPrecision(digits));
+    if (Math.fround(candidate) === value) return candidate;
+  }
+  return value;
+}

@@ -1,4 +1,4 @@
-import { JsonNumber } from "@mqb/json";
+import { JsonNumber, shortestFloat } from "@mqb/json";
 import { describe, expect, test } from "vitest";
 
 const number = (text: string): JsonNumber => new JsonNumber(text);
@@ -87,4 +87,22 @@ describe("a JSON number", () => {
     expect(huge.isInteger()).toBe(true);
     expect(huge.toBigInt()).toBeUndefined();
   });
+});
+
+test("shortestFloat finds the fewest digits that identify a 32-bit float", () => {
+  const digitsOf = (value: number): number => value.toExponential().replace(/e.*|\D/g, "").length;
+  const bits = new Uint32Array(1);
+  const float = new Float32Array(bits.buffer);
+  const wrong: number[] = [];
+  for (bits[0] = 1; bits[0]! < 0x7f80_0000; bits[0]! += 100_003) {
+    const value = float[0]!;
+    let fewest = 1;
+    while (Math.fround(Number(value.toPrecision(fewest))) !== value) fewest++;
+    const found = shortestFloat(value);
+    if (Math.fround(found) !== value || digitsOf(found) > fewest || shortestFloat(-value) !== -found) wrong.push(value);
+  }
+  expect(wrong).toEqual([]);
+  expect([0.1, 1000, 16_777_216, -0].map((value) => shortestFloat(Math.fround(value)))).toEqual([
+    0.1, 1000, 16_777_216, -0,
+  ]);
 });

@@ -1,5 +1,6 @@
+import { inspect } from "node:util";
 import { createBridge, createRegistry } from "@mqb/core";
-import { batchOf, codeOf, isEndOfInput, Message, type Plugin, systemClock } from "@mqb/core/plugin";
+import { batchOf, type ColumnType, codeOf, isEndOfInput, Message, type Plugin, systemClock } from "@mqb/core/plugin";
 import { compileFields } from "@mqb/json";
 import { fakeContext } from "@mqb/testkit";
 import type { SqlxConfig } from "../src/config.ts";
@@ -48,35 +49,35 @@ export function sqlEndpoints(plugin: Plugin) {
     }
   }
 
+  /** Returns the replies of a lookup to `{"id":1}` up to `{"id":count}`. */
+  async function lookUp(options: Options, count: number): Promise<string[]> {
+    const publisher = await createBridge({ registry }).openPublisher({ sqlx: options });
+    try {
+      const requests = batchOf(Array.from({ length: count }, (_, i) => new Message(`{"id":${i + 1}}`)));
+      const outcomes = (await publisher.send(requests, new AbortController().signal)) ?? [];
+      return outcomes.map((outcome) => (outcome.type === "replied" ? outcome.message.text() : inspect(outcome)));
+    } finally {
+      await publisher.close();
+    }
+  }
+
   /** Reads a table, whose column `id` counts from 1, in every way that `sqlx` has. */
   async function readEveryWay(options: Options, table: string): Promise<Record<string, string[]>> {
     const scan = await read({ ...options, table });
-    const requests = batchOf(scan.map((_, i) => new Message(`{"id":${i + 1}}`)));
-    const lookUp = async (query: string): Promise<string[]> => {
-      const bridge = createBridge({ registry });
-      const publisher = await bridge.openPublisher({ sqlx: { ...options, table, lookup_query: query } });
-      try {
-        const outcomes = (await publisher.send(requests, new AbortController().signal)) ?? [];
-        return outcomes.map((outcome) =>
-          outcome.type === "replied" ? outcome.message.text() : JSON.stringify(outcome),
-        );
-      } finally {
-        await publisher.close();
-      }
-    };
+    const replies = (query: string) => lookUp({ ...options, table, lookup_query: query }, scan.length);
     const select = `SELECT * FROM ${table} WHERE id = \${payload:id}`;
     return {
       scan,
       cursor: await read({ ...options, table, cursor_column: "id", cursor_safety: "none" }),
       query: await read({ ...options, query: `SELECT * FROM ${table} ORDER BY id` }),
-      lookup: await lookUp(select),
+      lookup: await replies(select),
       // A statement that may write is not batched.
-      "single lookup": await lookUp(`${select} AND 'update' <> ''`),
+      "single lookup": await replies(`${select} AND 'update' <> ''`),
     };
   }
 
   /** Returns the type that an input gives to each column. */
-  async function describedTypes(options: Options): Promise<Record<string, unknown>> {
+  async function describedTypes(options: Options): Promise<Record<string, ColumnType>> {
     const consumer = await openInput(options as SqlxConfig, {
       ...fakeContext({ plugins: [plugin] }),
       clock: systemClock,
@@ -88,7 +89,7 @@ export function sqlEndpoints(plugin: Plugin) {
     }
   }
 
-  return { send, read, readEveryWay, describedTypes };
+  return { send, read, lookUp, readEveryWay, describedTypes };
 }
 
 /** Splits JSON objects into the exact text of their members, by name and then by row. */

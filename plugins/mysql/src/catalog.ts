@@ -56,10 +56,10 @@ export function columnOfField(field: Field): MysqlColumn {
 }
 
 /** The server prints a FLOAT with six digits, and a DOUBLE(M,D) with D decimals, unless it is multiplied by 1e0. */
-export function isPrintedRounded({ columnType, decimals = 0 }: Field): boolean {
+export function isPrintedRounded({ columnType, decimals = 0, orgName }: Field): boolean {
   const base = baseOfCode(columnType, false);
   // 31 or more stands for "not fixed".
-  return base === "float" || (base === "double" && decimals < 31);
+  return base === "float" || (base === "double" && decimals < 31 && Boolean(orgName));
 }
 
 function coercionOf(base: string, declared: string): Coercion | undefined {

@@ -7,7 +7,37 @@ const INTEGER_BITS: ReadonlyMap<string, 8 | 16 | 32 | 64> = new Map([
   ["int", 32],
   ["bigint", 64],
 ] as const);
-const BYTES = /blob$|^(?:vector|geom.*|(?:multi)?(?:point|linestring|polygon))$/;
+/** The names of the type codes that the client protocol and the binary log share. Every other code is a string. */
+const TYPE_NAMES: Readonly<Record<number, string>> = {
+  1: "tinyint",
+  2: "smallint",
+  3: "int",
+  4: "float",
+  5: "double",
+  7: "timestamp",
+  8: "bigint",
+  9: "mediumint",
+  10: "date",
+  11: "time",
+  12: "datetime",
+  13: "year",
+  14: "date",
+  16: "bit",
+  17: "timestamp",
+  18: "datetime",
+  19: "time",
+  245: "json",
+  246: "decimal",
+};
+
+/** @param holdsBytes Whether a string type has the binary character set. */
+export function baseOfCode(code: number, holdsBytes: boolean): string {
+  return TYPE_NAMES[code] ?? (holdsBytes ? "blob" : "text");
+}
+
+export function isBytes(base: string): boolean {
+  return /(?:blob|binary)$|^(?:vector|geom.*|(?:multi)?(?:point|linestring|polygon))$/.test(base);
+}
 
 /**
  * Maps a column type to its neutral type. `tinyint(1)` stays an integer, because it can hold values other than 0 and 1.
@@ -45,7 +75,7 @@ export function neutralType(base: string, declared: string): ColumnType {
     case "json":
       return { kind: "json", serialized: true };
     default:
-      return { kind: BYTES.test(base) ? "binary" : "string" };
+      return { kind: isBytes(base) ? "binary" : "string" };
   }
 }
 

@@ -44,6 +44,7 @@ export function columnEncoder(column: ColumnInfo): Encoder {
       case FieldKind.string:
         return stringLiteral(readText(bytes, start, end), kind, name);
       case FieldKind.number:
+        if (column.base === "float") return floatLiteral(numberText(bytes, start, end));
         return numberLiteral(numberText(bytes, start, end), kind, name);
       case FieldKind.true:
       case FieldKind.false:
@@ -121,13 +122,20 @@ function numberIn(text: string): string | undefined {
   return `${sign === "-" ? "-" : ""}${whole.replace(/^0+(?=\d)/, "") || "0"}${decimals}${exponent}`;
 }
 
+/** The server compares and checks a FLOAT as a double: 0.1 would not match it, and 3.4028235e38 would be too large. */
+function floatLiteral(text: string): Bound {
+  const single = Math.fround(Number(text));
+  return `'${Number.isFinite(single) && single !== 0 ? single : text}'`;
+}
+
 function numberLiteral(text: string, kind: Kind, column: string): Bound {
   switch (kind) {
     case "integer":
     case "bit": {
       const whole = /^-?\d+$/.test(text) ? text : integerText(text);
-      // The server would round a fraction, and read an overlong number as a double.
-      if (whole === undefined || whole.length > 20) throw sqlErrors.OUT_OF_RANGE({ column });
+      // The server would round a fraction, read an overlong number as a double, and wrap a negative one for BIT.
+      if (whole === undefined || whole.length > 20 || (kind === "bit" && Number(whole) < 0))
+        throw sqlErrors.OUT_OF_RANGE({ column });
       return whole;
     }
     case "year":

@@ -45,7 +45,7 @@ export function mysqlDatabase(pool: Connections): SqlDatabase {
       const keys = plan.key.length === 0 ? [] : await pool.use((session) => uniqueKeys(session, plan.table));
       return prepareColumns(pool, plan, keys);
     },
-    prepareLookup: (query, _options, signal) => prepareLookup(pool, query, signal),
+    prepareLookup: (query, options, signal) => prepareLookup(pool, query, options, signal),
     keyedTable: (table, key) => keyedTable(pool, table, key),
     async preparePages(source) {
       const empty = `SELECT * FROM ${(await existing(source.table)).sql} LIMIT 0`;

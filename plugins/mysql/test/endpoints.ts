@@ -1,4 +1,4 @@
 import { sqlEndpoints } from "../../../packages/sql/test/endpoints.ts";
 import plugin from "../src/index.ts";
 
-export const { send, read, readEveryWay, describedTypes } = sqlEndpoints(plugin);
+export const { send, read, lookUp, readEveryWay, describedTypes } = sqlEndpoints(plugin);

@@ -1,8 +1,9 @@
+import { doubleText } from "@mqb/json";
 import { expect, it } from "vitest";
 import { copyAndEncode, EDGE_FIELDS } from "../../../packages/sql/test/edge-fields.ts";
 import { columnEncoder, kindOf, tokenEncoder } from "../src/convert.ts";
 import { fragmentsAround, LiteralRows } from "../src/sink/literal-rows.ts";
-import { RowBytes, realText } from "../src/source/row-bytes.ts";
+import { JsonRows } from "../src/values/json-rows.ts";
 
 it.each(["token", "text", "bigint", "double", "bit", "blob", "json", "enum", "year"])(
   "fields for %s match the output of its encoder",
@@ -39,7 +40,7 @@ it.each([
   "999999999999999",
   "9007199254740993",
 ])("the float %s is formatted like its double", (text) => {
-  const rows = new RowBytes(["a"], ["real"]);
+  const rows = new JsonRows([{ name: "a", base: "double" }], { rfc3339: false });
   rows.row(Buffer.from([text.length, ...Buffer.from(text)]), 0, text.length + 1);
-  expect(rows.slab().bytes.toString()).toBe(`{"a":${realText(text)}}\n`);
+  expect(rows.slab().bytes.toString()).toBe(`{"a":${doubleText(Number(text))}}\n`);
 });

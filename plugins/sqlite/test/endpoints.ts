@@ -2,7 +2,7 @@ import { sqlEndpoints } from "../../../packages/sql/test/endpoints.ts";
 import { loadProvider } from "../src/client/provider.ts";
 import plugin from "../src/index.ts";
 
-export const { send, read, readEveryWay, describedTypes } = sqlEndpoints(plugin);
+export const { send, read, lookUp, readEveryWay, describedTypes } = sqlEndpoints(plugin);
 
 /** Runs statements on a new connection, and returns the rows of the last one. */
 export async function sql(path: string, ...statements: readonly string[]): Promise<unknown[][]> {

@@ -10,12 +10,13 @@ type Canonicalizer = (value: JsonValue) => string;
 const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(\.\d+)? ?(Z|[+-]\d\d(?::\d\d)?)?)?$/;
 const PADDING = /(?<!\0)\0+$/;
+const BPCHAR = "pg_catalog.bpchar";
 const TRUE = new Set(["true", "t", "1", "\u0001"]);
 const FALSE = new Set(["false", "f", "0", "\u0000"]);
 
 /** Parts of a value that PostgreSQL ignores, and adds or omits when it prints the value. */
 const INSIGNIFICANT: ReadonlyMap<string | undefined, RegExp> = new Map([
-  ["pg_catalog.bpchar", /(?<! ) +$/],
+  [BPCHAR, /(?<! ) +$/],
   ["pg_catalog.inet", /(?<=^[\d.]+)\/32$|\/128$/],
 ]);
 
@@ -35,7 +36,7 @@ export function columnCanonicalizer(compareAs: ColumnInfo, stored: ColumnInfo | 
     return (value) => Buffer.from(text(value)).toString("hex");
   const convert: Canonicalizer = restore ? (value) => canonical(restore(value)) : canonical;
   const isPadded = compareAs.neutral?.kind !== "binary" && [compareAs, stored].some((one) => readableOf(one)?.isPadded);
-  const suffix = isPadded ? PADDING : INSIGNIFICANT.get(compareAs.base);
+  const suffix = isPadded ? PADDING : INSIGNIFICANT.get(stored?.base === BPCHAR ? BPCHAR : compareAs.base);
   return suffix ? (value) => convert(value).replace(suffix, "") : convert;
 }
 

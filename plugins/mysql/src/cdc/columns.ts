@@ -1,24 +1,15 @@
 import { changedTable, labelOf } from "@mqb/cdc";
-import { writeEscaped } from "@mqb/sql";
+import type { ValueOptions } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
+import { baseOfCode } from "../column-types.ts";
 import { errors } from "../errors.ts";
 import { textLiteral } from "../literal.ts";
+import { formOf } from "../values/write.ts";
 import { type Charset, charsetNamed, singleByteCharset, toUtf8 } from "./decode/charset.ts";
 import { type Column, overheadOf } from "./decode/column.ts";
 import type { Table } from "./decode/rows.ts";
 import type { MapColumn, TableMap } from "./decode/table-map.ts";
-import {
-  BLOB,
-  ENUM,
-  INT24,
-  NEWDECIMAL,
-  SET,
-  STRING,
-  TINY,
-  UNSUPPORTED_TYPES,
-  VAR_STRING,
-  VARCHAR,
-} from "./decode/types.ts";
+import { BLOB, ENUM, SET, STRING, UNSUPPORTED_TYPES, VAR_STRING, VARCHAR } from "./decode/types.ts";
 
 const BINARY = 63;
 const TEXT_TYPES = new Set([STRING, VAR_STRING, VARCHAR, BLOB, ENUM, SET]);
@@ -40,6 +31,11 @@ interface Described {
 export class Columns {
   private readonly charsets = new Map<string, Charset | undefined>();
   private collations: ReadonlyMap<number, string> | undefined;
+  private readonly options: ValueOptions;
+
+  constructor(options: ValueOptions) {
+    this.options = options;
+  }
 
   async loadCollations(session: Session): Promise<void> {
     this.collations ??= await collationsOf(session);
@@ -90,7 +86,7 @@ export class Columns {
     if (typeof charset === "object" && "unknown" in charset)
       throw reject(`a string in the character set ${charset.unknown}`);
     const logicalType = type === STRING && collation === BINARY ? logicalTypeOf(described?.type, meta) : undefined;
-    const isBinary = type === STRING && charset === "binary" && logicalType === undefined;
+    const holdsBytes = charset === "binary" && logicalType === undefined && type !== ENUM && type !== SET;
     return {
       name,
       label: labelOf(name),
@@ -99,10 +95,10 @@ export class Columns {
       isUnsigned,
       isKey,
       charset,
-      labels: (labels ?? []).map((label) => escaped(toUtf8(charset, label))),
-      width: widthOf(type, described?.type),
+      labels: (labels ?? []).map((label) => toUtf8(charset, label)),
+      form: formOf(baseOfCode(type, holdsBytes), this.options),
       logicalType,
-      size: isBinary ? meta : 0,
+      size: type === STRING && holdsBytes ? meta : 0,
     };
   }
 
@@ -161,19 +157,7 @@ function isAscii(bytes: Buffer): boolean {
   return bytes.every((byte) => byte < 0x80);
 }
 
-function escaped(text: Buffer): Buffer {
-  const out = Buffer.alloc(6 * text.length);
-  return out.subarray(0, writeEscaped(text, 0, text.length, out, 0));
-}
-
 function logicalTypeOf(type: string | undefined, size: number): Column["logicalType"] {
   if (type === "uuid" || type === "inet6") return size === 16 ? type : undefined;
   return type === "inet4" && size === 4 ? type : undefined;
-}
-
-/** The minimum number of digits of a ZEROFILL number that `sqlx` emits as a string. */
-function widthOf(type: number, described: string | undefined): number {
-  const [, digits] = /^(?:tinyint|mediumint|decimal)\((\d+)[^)]*\).*\bzerofill/.exec(described ?? "") ?? [];
-  const isQuotedNumber = type === TINY || type === INT24 || type === NEWDECIMAL;
-  return isQuotedNumber && digits !== undefined ? Number(digits) : 0;
 }

@@ -1,5 +1,6 @@
 import { CONSUME_MODES, captureOptions } from "@mqb/cdc";
 import { tlsSchema } from "@mqb/net";
+import { valueOptionSchemas } from "@mqb/sql";
 import * as z from "zod";
 
 const text = z.string().min(1);
@@ -47,6 +48,7 @@ export const cdcSchema = z
       description: "Add each message's position as `mqb.src.mysql_source`, `_position` and `_ordinal`.",
     }),
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
+    timestamps: valueOptionSchemas.timestamps,
     id_hash: captureOptions.id_hash,
     old_values: flag.meta({
       default: false,

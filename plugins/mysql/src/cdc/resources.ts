@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import { ACKED, CaptureSource, ChangeCheckpoint, type StreamConsumer, type StreamOptions } from "@mqb/cdc";
 import { type CheckpointContext, type OpenContext, silentLogger } from "@mqb/sdk";
-import { settingsOf, type TablePatterns } from "@mqb/sql";
+import { settingsOf, type TablePatterns, valueOptionsOf } from "@mqb/sql";
 import { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";
@@ -119,6 +119,7 @@ export class Resources extends CaptureSource<CdcConfig> {
       // The server disconnects an earlier replica with the same id, which a dry run must not cause.
       serverId: (context.readOnly ? undefined : config.server_id) ?? randomInt(0x8000_0000, 0xffff_ffff),
       heartbeatMs: config.heartbeat_ms ?? DEFAULT_HEARTBEAT_MS,
+      values: valueOptionsOf(config),
       splitsKeyChange: config.split_key_change === true,
       context,
     };

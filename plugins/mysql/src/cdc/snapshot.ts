@@ -1,11 +1,11 @@
 import { changedTable, INSERT, RowIndexer, type SnapshotOutput, type SnapshotReader, type TableScan } from "@mqb/cdc";
 import { compileFields, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
-import { sourceTableName } from "@mqb/sql";
+import { sourceTableName, valueOptionsOf } from "@mqb/sql";
 import { describe, type MysqlTable } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
-import { formOf, selectInOrder, selectList } from "../source/pages.ts";
-import { RowBytes } from "../source/row-bytes.ts";
+import { selectInOrder, selectList } from "../source/pages.ts";
+import { JsonRows } from "../values/json-rows.ts";
 import { formatPosition, metadataNames } from "./binlog-position.ts";
 import { sourceName } from "./config.ts";
 import type { Resources } from "./resources.ts";
@@ -129,19 +129,18 @@ class TableScanner {
     const orderBy = this.isMirror || key.length > 1 ? undefined : key[0];
     const ordered = orderBy === undefined ? undefined : selectInOrder(info, orderBy, scan.after, this.resources.target);
     const sql = ordered ?? `SELECT ${selectList(info.columns)} FROM ${info.sql}`;
-    const forms = info.columns.map(formOf);
     if (ordered !== undefined) this.cursors.set(sourceTableName(scan), orderBy!);
-    const names = info.columns.map(({ name }) => name);
+    const options = valueOptionsOf(this.resources.config);
     const memory = new GrowingBuffer(2 * PAGE_BYTES);
     const append = pageAppender(scan, key, output);
-    let page = new RowBytes(names, forms, memory);
+    let page = new JsonRows(info.columns, options, memory);
     await session.rows(sql, {
       row(bytes, at, end) {
         page.row(bytes, at, end);
         if (page.size < PAGE_BYTES) return;
         append(page);
         memory.length = 0;
-        page = new RowBytes(names, forms, memory);
+        page = new JsonRows(info.columns, options, memory);
         if (!output.log.isFull) return;
         session.pause();
         // If the consumer is closed instead, the session is destroyed.
@@ -155,7 +154,7 @@ class TableScanner {
   }
 }
 
-function pageAppender(scan: TableScan, key: readonly string[], output: SnapshotOutput): (page: RowBytes) => void {
+function pageAppender(scan: TableScan, key: readonly string[], output: SnapshotOutput): (page: JsonRows) => void {
   const table = changedTable(scan, key);
   const finder = key.length > 0 ? compileFields(key.map((name) => [name])) : undefined;
   const indexer = new RowIndexer(output.log);

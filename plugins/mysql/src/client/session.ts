@@ -10,8 +10,8 @@ const SESSION = [
   // A global limit would end a snapshot early without an error.
   "@@SESSION.sql_select_limit = 18446744073709551615",
   "@@SESSION.sql_safe_updates = 0",
-  // No value is truncated or clamped, '' is not NULL, and 0 is a valid id. mq-bridge sets PIPES_AS_CONCAT.
-  "@@SESSION.sql_mode = CONCAT(REPLACE(@@SESSION.sql_mode, 'EMPTY_STRING_IS_NULL', ''), ',STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION,NO_AUTO_VALUE_ON_ZERO,PIPES_AS_CONCAT')",
+  // No value is truncated, clamped or padded, '' is not NULL, and 0 is a valid id. mq-bridge sets PIPES_AS_CONCAT.
+  "@@SESSION.sql_mode = CONCAT(REPLACE(REPLACE(@@SESSION.sql_mode, 'EMPTY_STRING_IS_NULL', ''), 'PAD_CHAR_TO_FULL_LENGTH', ''), ',STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION,NO_AUTO_VALUE_ON_ZERO,PIPES_AS_CONCAT')",
 ].join(", ");
 
 /** A value of a result: text, bytes, or null. */
@@ -24,8 +24,11 @@ export interface Field {
   readonly columnLength?: number;
   readonly decimals?: number;
   readonly flags?: number;
-  /** MariaDB marks JSON columns with it. */
+  /** The name of the table's column, or empty for an expression. */
+  readonly orgName?: string;
+  /** MariaDB marks JSON columns with the first, and UUID columns with the second. */
   readonly extendedFormat?: string;
+  readonly extendedTypeName?: string;
 }
 
 export interface Result {

@@ -13,6 +13,7 @@ import {
 import type { Kind as ColumnKind } from "../convert.ts";
 
 const APOSTROPHE = 0x27;
+const NINE = 0x39;
 /** No encoder changes a number of up to this length. */
 const MAX_DIGITS = 20;
 
@@ -72,6 +73,8 @@ export class LiteralRows implements BulkWriter {
     if (kind === FieldKind.string)
       return (columnKind === "other" || columnKind === "token") && this.quote(bytes, start + 1, end - 1);
     if (kind !== FieldKind.number || end - start > MAX_DIGITS) return false;
+    // The encoder adjusts the largest FLOAT.
+    if (columnKind === "real" && hasExponent(bytes, start, end)) return false;
     if (columnKind === "other" || columnKind === "real") return this.quote(bytes, start, end);
     return (
       (columnKind === "token" || (columnKind === "integer" && isInteger(bytes, start, end))) &&
@@ -97,4 +100,9 @@ export class LiteralRows implements BulkWriter {
     out.length = 0;
     out.text(around[0]!);
   }
+}
+
+function hasExponent(bytes: Buffer, start: number, end: number): boolean {
+  for (let i = start; i < end; i++) if (bytes[i]! > NINE) return true;
+  return false;
 }

@@ -27,6 +27,18 @@ export function hasOwnLimit(query: StatementPieces): boolean {
   return /\blimit\s+[\d\u0001][^()'"`]*$/i.test(text(query));
 }
 
+const NAME = "(?:`(?:[^`]|``)+`|[^\\s`(.]+)";
+const RETURNING = new RegExp(
+  `^\\s*(?:insert|replace|delete)\\s+(?:(?:low_priority|high_priority|quick|ignore|into|from)\\s+)*(${NAME}(?:\\.${NAME})?).*\\breturning\\b(.*)`,
+  "is",
+);
+
+/** Returns a query with the columns of a RETURNING clause, which MariaDB omits when it describes a statement. */
+export function returnedColumnsQuery(sql: string): string | undefined {
+  const [, table, columns] = RETURNING.exec(sql) ?? [];
+  return table && `SELECT ${columns}\nFROM ${table}`;
+}
+
 function text(query: StatementPieces): string {
   return query.map((piece) => (typeof piece === "number" ? TOKEN : piece)).join("");
 }

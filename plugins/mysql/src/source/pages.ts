@@ -11,10 +11,11 @@ import {
 } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
+import type { Cell } from "../client/session.ts";
 import { kindOf } from "../convert.ts";
 import { quoteName, textLiteral } from "../literal.ts";
+import { JsonRows } from "../values/json-rows.ts";
 import { checksumOf, prepareFences } from "./fences.ts";
-import { RowBytes, type ValueForm } from "./row-bytes.ts";
 
 const FIRST_BYTES = 64 * 1024;
 
@@ -28,19 +29,22 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
   // Tie-breakers complete a unique key.
   const ordered = order.map((column, i) => cursorOf(column, i >= key.length || isUnique(table, keyNames), pool.target));
   const cursors = ordered.slice(0, key.length);
-  const forms = table.columns.map(formOf);
-  const names = table.columns.map(({ name }) => name);
-  const mode = order.some(({ base }) => DATES.test(base)) ? ANY_DATE : "";
-  const from = `SELECT ${mode}${selectList(table.columns)} FROM ${table.sql}`;
+  const from = `SELECT ${selectList(table.columns)} FROM ${table.sql}`;
   const hasKey = keyNames.map((name) => `${quoteName(name)} IS NOT NULL`).join(" AND ");
   const orderBy = (list: readonly Cursor[], direction = ""): string =>
     list.map(({ sql }) => sql + direction).join(", ");
   const bound = (list: readonly Cursor[], operator: Operator, position: string | undefined): string =>
     position === undefined ? "" : ` AND ${compare(list, operator, positionValues(position, list.length))}`;
-  const selectPosition = `SELECT ${mode}${key.map(selected).join(", ")} FROM ${table.sql} WHERE ${hasKey}`;
+  const selectPosition = `SELECT ${selectList(key)} FROM ${table.sql} WHERE ${hasKey}`;
+  // A position has the same text as the values in a payload.
   const readPosition = async (clauses: string, signal: AbortSignal): Promise<string | undefined> => {
-    const { rows } = await pool.use((session) => session.query(selectPosition + clauses), signal);
-    return rows[0] && positionOf(rows[0].map(String));
+    const [row] = (await pool.use((session) => session.query(selectPosition + clauses), signal)).rows;
+    const textOf = (cell: Cell, i: number): string => {
+      const json = new JsonRows([{ name: "", base: key[i]!.base }], source).addCells([cell]).toString();
+      const value = json.slice('{"":'.length, -1);
+      return value.startsWith('"') ? (JSON.parse(value) as string) : value;
+    };
+    return row && positionOf(row.map(textOf));
   };
   const buffers = new BufferPool();
   return {
@@ -50,7 +54,7 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
     async read(after, limit, signal, upTo, start) {
       const lower = bound(ordered, ">", after) + bound(cursors, start?.inclusive ? ">=" : ">", start?.position);
       const sql = `${from} WHERE ${hasKey}${lower}${bound(cursors, "<=", upTo)} ORDER BY ${orderBy(ordered)} LIMIT ${limit}`;
-      const bytes = new RowBytes(names, forms, new GrowingBuffer(FIRST_BYTES, buffers));
+      const bytes = new JsonRows(table.columns, source, new GrowingBuffer(FIRST_BYTES, buffers));
       await pool.use((session) => session.rows(sql, bytes), signal);
       return bytes.slab();
     },
@@ -65,7 +69,7 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
           // An update can leave a value that is not unique unchanged, as a second one within the same second does.
           const compared = isUnique(table, keyNames) ? key : table.columns;
           const range = bound(cursors, ">=", first) + bound(cursors, "<=", last);
-          return `SELECT ${mode}${checksumOf(compared)} FROM ${table.sql} WHERE ${hasKey}${range}`;
+          return `SELECT ${modeFor(order)}${checksumOf(compared)} FROM ${table.sql} WHERE ${hasKey}${range}`;
         },
       }),
   };
@@ -87,7 +91,7 @@ export function selectInOrder(
     return undefined;
   const cursor = cursorOf(column, true, target);
   const where = after === undefined ? "" : ` WHERE ${cursor.sql} > ${cursor.literal(after)}`;
-  return `SELECT ${DATES.test(column.base) ? ANY_DATE : ""}${selectList(table.columns)} FROM ${table.sql}${where} ORDER BY ${cursor.sql}`;
+  return `SELECT ${selectList(table.columns)} FROM ${table.sql}${where} ORDER BY ${cursor.sql}`;
 }
 
 interface Cursor {
@@ -99,9 +103,6 @@ interface Cursor {
 
 const NUMBERS = /^(?:tinyint|mediumint|decimal|year)$/;
 const PLAIN = /^(?:date|datetime|timestamp|time|uuid|inet4|inet6)$/;
-const DATES = /^(?:date|datetime|timestamp)$/;
-/** By default, MySQL rejects a comparison with a zero date, even one that the table contains. */
-const ANY_DATE = "/*+ SET_VAR(sql_mode = 'ALLOW_INVALID_DATES') */ ";
 const TEXT_TYPES = /^(?:char|varchar|tinytext|text|mediumtext|longtext|enum|set)$/;
 
 function cursorOf(column: MysqlColumn, isUniqueKey: boolean, target: string): Cursor {
@@ -119,7 +120,9 @@ function cursorOf(column: MysqlColumn, isUniqueKey: boolean, target: string): Cu
   const asIs = (text: string): string => text;
   if (/^(?:smallint|int|bigint)$/.test(base)) return { kind: "int", sql, literal: checked(/^-?\d+$/, asIs) };
   if (NUMBERS.test(base)) return { kind: "str", sql, literal: checked(/^-?\d+(?:\.\d+)?$/, asIs) };
-  if (PLAIN.test(base)) return { kind: "str", sql, literal: checked(/^[\w:.\- ]+$/, (text) => `'${text}'`) };
+  // The server does not accept the `Z` of RFC 3339.
+  if (PLAIN.test(base))
+    return { kind: "str", sql, literal: checked(/^[\w:.\- ]+$/, (text) => `'${text.replace(/Z$/, "")}'`) };
   if (!TEXT_TYPES.test(base)) throw sqlErrors.CURSOR_TYPE({ column: name, target, type });
   // Unique values differ under the column's collation, so its index can be used. Otherwise compare bytes, because
   // values that the collation treats as equal could be skipped.
@@ -143,29 +146,22 @@ function compare(
   return `(${sql} ${strict} ${literal} OR (${sql} = ${literal} AND ${compare(cursors, operator, values)}))`;
 }
 
+/**
+ * Returns a hint for a statement that selects dates. By default, MySQL rejects a comparison with a zero date, and turns
+ * 2024-00-15 into 0000-00-00 in a subquery, even if the table contains these values.
+ */
+export function modeFor(columns: readonly MysqlColumn[]): string {
+  const hasDates = columns.some(({ base }) => /^(?:date|datetime|timestamp)$/.test(base));
+  return hasDates ? "/*+ SET_VAR(sql_mode = 'ALLOW_INVALID_DATES') */ " : "";
+}
+
 export function selectList(columns: readonly MysqlColumn[]): string {
   // mysql2 rejects a result with a column named like `__proto__`.
-  return columns.map((column, i) => selected(column) + (column.name.startsWith("__") ? ` AS mqb_${i}` : "")).join(", ");
+  const list = columns.map((column, i) => selected(column) + (column.name.startsWith("__") ? ` AS mqb_${i}` : ""));
+  return modeFor(columns) + list.join(", ");
 }
 
-/** Selects floats with all of their digits, and integers without leading zeros. */
-function selected({ name, type, base }: MysqlColumn): string {
-  const sql = quoteName(name);
-  if (base === "float" || base === "double") return `${sql} * 1e0`;
-  return /^(?:smallint|int|bigint)\b.*zerofill/i.test(type) ? `${sql} + 0` : sql;
-}
-
-export function formOf(column: MysqlColumn): ValueForm {
-  if (/^(?:smallint|int|bigint)$/.test(column.base)) return "digits";
-  switch (kindOf(column)) {
-    case "real":
-      return "real";
-    case "bytes":
-    case "geometry":
-      return "hex";
-    case "bit":
-      return "characters";
-    default:
-      return NUMBERS.test(column.base) || PLAIN.test(column.base) ? "plain" : "text";
-  }
+/** Selects floats with all of their digits. */
+function selected({ name, base }: MysqlColumn): string {
+  return base === "float" || base === "double" ? `${quoteName(name)} * 1e0` : quoteName(name);
 }

@@ -49,7 +49,7 @@ export class Feed {
   readonly decoder: Decoder;
   readonly warned: string[] = [];
   readonly unsupported: string[] = [];
-  private readonly columns = new Columns();
+  private readonly columns = new Columns({ rfc3339: false });
   private readonly session: Session;
   private readonly tables = new Map<TableMap, Table>();
 

@@ -25,7 +25,7 @@ export interface Prepared {
   all(...values: unknown[]): unknown[];
   setReadBigInts(enabled: boolean): void;
   setReturnArrays(enabled: boolean): void;
-  columns(): readonly { readonly name: string; readonly type: string | null }[];
+  columns(): readonly { readonly name: string; readonly type: string | null; readonly column: string | null }[];
 }
 
 const FALLBACK = "@photostructure/sqlite";

@@ -1,5 +1,13 @@
-import { type Bound, type Encoder, type PreparedLookup, type StatementPieces, sqlErrors } from "@mqb/sql";
+import {
+  type Bound,
+  type Encoder,
+  type PreparedLookup,
+  quoteIdentifier,
+  type StatementPieces,
+  sqlErrors,
+} from "@mqb/sql";
 import { hasCast, textValue } from "../cast.ts";
+import { isTransient } from "../client/classify.ts";
 import type { Access } from "../client/session.ts";
 import { tokenEncoder } from "../convert.ts";
 import { quotingBytes, quotingText, RowJson } from "../source/row-json.ts";
@@ -15,12 +23,25 @@ export async function prepareLookup(session: Access, query: StatementPieces): Pr
       reason: "it returns no rows; a statement that writes needs RETURNING",
     });
   }
-  const reads = /^\s*(?:select|with)\b/i.test(sql) && !/\b(?:insert|update|delete|replace)\b/i.test(sql);
-  const json = new RowJson(columns, { stringsAreQuoted: reads });
+  const isValid = (text: string) =>
+    session
+      .use(() => session.prepare(text))
+      .then(
+        () => true,
+        (error: unknown) => (isTransient(error) ? Promise.reject(error) : false),
+      );
+  const reads = await isValid(quoting(sql, columns.length, quotingText));
+  // The driver ends a string at a NUL, so a statement that writes also returns the text of its columns quoted.
+  const quoted = columns
+    .map(({ column }) => `\n, ${column === null ? "NULL" : quotingText(quoteIdentifier(column))}`)
+    .join("");
+  const suffix = !reads && (await isValid(withoutSemicolon(sql) + quoted)) ? quoted : "";
+  const json = new RowJson(columns);
   const first = (row: readonly Bound[], quote: (field: string) => string): unknown[] | undefined => {
     const text = hasCast(row) ? sqlOf(query, row).sql : sql;
-    const statement = session.prepare(reads ? quoting(text, columns.length, quote) : text);
-    return statement.get(...valuesOf(order, row)) as unknown[] | undefined;
+    const statement = session.prepare(reads ? quoting(text, columns.length, quote) : withoutSemicolon(text) + suffix);
+    const found = statement.get(...valuesOf(order, row)) as unknown[] | undefined;
+    return reads ? found : found?.map((value, i) => quotedText(value, found[columns.length + i]));
   };
   return {
     encoders: order.map((): Encoder => tokenEncoder),
@@ -50,5 +71,16 @@ export async function prepareLookup(session: Access, query: StatementPieces): Pr
  */
 function quoting(sql: string, columns: number, quote: (field: string) => string): string {
   const names = Array.from({ length: columns }, (_, i) => `c${i}`);
-  return `WITH mqb_row(${names.join(", ")}) AS (${sql.replace(/;\s*$/, "")}\n) SELECT ${names.map(quote).join(", ")} FROM mqb_row`;
+  return `WITH mqb_row(${names.join(", ")}) AS (${withoutSemicolon(sql)}\n) SELECT ${names.map(quote).join(", ")} FROM mqb_row`;
+}
+
+/** @param column The quoted text of the column that `value` comes from, or of a namesake if that is in a subquery. */
+function quotedText(value: unknown, column: unknown): unknown {
+  if (typeof value !== "string") return value;
+  const text = JSON.stringify(value);
+  return typeof column === "string" && column.startsWith(`${text.slice(0, -1)}\\u0000`) ? column : text;
+}
+
+function withoutSemicolon(sql: string): string {
+  return sql.replace(/;\s*$/, "");
 }

@@ -162,7 +162,7 @@ function rowReader(
   buffers: BufferPool,
 ): (from: string, values: readonly unknown[]) => Promise<RowPage> {
   const pieces = new RowPieces(columns);
-  const json = new RowJson(columns, { stringsAreQuoted: true });
+  const json = new RowJson(columns);
   const line = rowLine(columns);
   const all = columns.map(({ name }) => quotingText(quoteIdentifier(name))).join(", ");
   const allAsBytes = columns.map(({ name }) => quotingBytes(quoteIdentifier(name))).join(", ");

@@ -6,17 +6,11 @@ interface Column {
   readonly quotesNumbers: boolean;
 }
 
-/** Writes rows as JSON objects, with the columns in their order. */
+/** Writes rows as JSON objects, for every reader. Their strings are already quoted, as by `quotingText`. */
 export class RowJson {
   private readonly columns: readonly Column[];
-  private readonly stringsAreQuoted: boolean;
 
-  /** @param stringsAreQuoted The database returns strings quoted and escaped. */
-  constructor(
-    columns: readonly { readonly name: string; readonly type: string | null }[],
-    { stringsAreQuoted = false }: { readonly stringsAreQuoted?: boolean } = {},
-  ) {
-    this.stringsAreQuoted = stringsAreQuoted;
+  constructor(columns: readonly { readonly name: string; readonly type: string | null }[]) {
     this.columns = columns.map(({ name, type }) => ({
       key: JSON.stringify(name),
       quotesNumbers: quotesNumbers(type ?? ""),
@@ -43,7 +37,7 @@ export class RowJson {
   }
 
   private value(index: number, value: unknown): string {
-    const text = this.stringsAreQuoted && typeof value === "string" ? value : valueText(value);
+    const text = valueText(value);
     const isNumber = typeof value === "bigint" || Number.isFinite(value);
     return isNumber && this.columns[index]!.quotesNumbers ? `"${text}"` : text;
   }
@@ -73,7 +67,7 @@ export function quotesNumbers(type: string): boolean {
 export function valueText(value: unknown): string {
   switch (typeof value) {
     case "string":
-      return JSON.stringify(value);
+      return value;
     case "bigint":
       return String(value);
     case "number":

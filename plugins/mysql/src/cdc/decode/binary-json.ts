@@ -95,7 +95,7 @@ function opaqueText(type: number, bytes: Buffer): string {
       const [precision, scale] = [value.byte(), value.byte()];
       const from = value.take(decimalBytes(precision, scale));
       const out = Buffer.allocUnsafe(precision + 3);
-      return out.toString("latin1", 0, writeDecimal(bytes, from, precision, scale, false, out, 0));
+      return out.toString("latin1", 0, writeDecimal(bytes, from, precision, scale, out, 0));
     }
     case DATE:
     case TIME:

@@ -1,6 +1,5 @@
 import { DecodeError, type RowColumn } from "@mqb/cdc";
-import { doubleText } from "@mqb/json";
-import { writeEscaped } from "@mqb/sql";
+import { MAX_EXPANSION, type ValueForm, writeReal, writeValue } from "../../values/write.ts";
 import { binaryJsonText } from "./binary-json.ts";
 import { type Charset, toUtf8 } from "./charset.ts";
 import { decimalBytes, writeDecimal, writeDigits, writeInteger } from "./number-text.ts";
@@ -40,18 +39,18 @@ export interface Column extends RowColumn {
   readonly meta: number;
   readonly isUnsigned: boolean;
   readonly charset: Charset;
-  /** ENUM and SET labels, JSON-escaped and without quotes. */
+  /** ENUM and SET labels in UTF-8. */
   readonly labels: readonly Buffer[];
-  /** The minimum number of digits for ZEROFILL, or 0. */
-  readonly width: number;
+  readonly form: ValueForm;
   /** A MariaDB type that is logged as BINARY. */
   readonly logicalType: "uuid" | "inet6" | "inet4" | undefined;
   /** The length of a BINARY column, whose trailing zeros are not logged. */
   readonly size: number;
 }
 
-const QUOTE = 34;
-const HEX = Buffer.from("0123456789abcdef");
+const EMPTY = Buffer.alloc(0);
+/** Holds the text of a number or time. The longest is that of a DECIMAL(65). */
+const scratch = Buffer.alloc(80);
 const MAX_SAFE_LONG = 999_999_999_999_999n;
 
 /** The size of a value's length prefix, or 0. */
@@ -108,125 +107,75 @@ export function fixedBytes({ type, meta }: ColumnLayout): number {
 
 /** The maximum JSON size of a column in addition to its converted bytes. */
 export function overheadOf({ label, labels, size }: Column): number {
-  return label.length + 100 + 2 * size + labels.reduce((sum, one) => sum + one.length + 1, 0);
+  return label.length + 100 + 2 * size + labels.reduce((sum, one) => sum + MAX_EXPANSION * one.length + 1, 0);
 }
 
-/** Writes `bytes[from .. to)` as JSON in the format of `sqlx`, and returns the end offset. */
-export function writeValue(column: Column, bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
-  const { type, meta, isUnsigned, width } = column;
-  switch (type) {
-    case SHORT:
-      return writeInteger(isUnsigned ? bytes.readUInt16LE(from) : bytes.readInt16LE(from), 1, out, at);
-    case LONG:
-      return writeInteger(isUnsigned ? bytes.readUInt32LE(from) : bytes.readInt32LE(from), 1, out, at);
-    case LONGLONG:
-      return writeLong(isUnsigned ? bytes.readBigUInt64LE(from) : bytes.readBigInt64LE(from), out, at);
-    case FLOAT:
-      return writeReal(bytes.readFloatLE(from), out, at);
-    case DOUBLE:
-      return writeReal(bytes.readDoubleLE(from), out, at);
-    default:
-  }
-  out[at++] = QUOTE;
+/** Restores the value that the server would send for `bytes[from .. to)`, and writes its JSON. Returns the end offset. */
+export function writeLogged(column: Column, bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
+  const { type, form, charset, logicalType } = column;
+  if (type === FLOAT) return writeReal(form, bytes.readFloatLE(from), out, at);
+  if (type === DOUBLE) return writeReal(form, bytes.readDoubleLE(from), out, at);
+  const size = printFixed(column, bytes, from, to);
+  if (size >= 0) return writeValue(form, scratch, 0, size, out, at);
+  const isVerbatim = typeof charset === "string" && !logicalType && to - from >= column.size;
+  if (isVerbatim && type !== ENUM && type !== SET && type !== JSON_TYPE)
+    return writeValue(form, bytes, from, to, out, at);
+  const text = printOther(column, bytes, from, to);
+  return writeValue(form, text, 0, text.length, out, at);
+}
+
+/** Prints a number or time into `scratch`, and returns its length, or -1 for any other type. */
+function printFixed({ type, meta, isUnsigned }: Column, bytes: Buffer, from: number, to: number): number {
   switch (type) {
     case TINY:
-      at = writeInteger(isUnsigned ? bytes[from]! : bytes.readInt8(from), width, out, at);
-      break;
+    case SHORT:
     case INT24:
-      at = writeInteger(isUnsigned ? bytes.readUIntLE(from, 3) : bytes.readIntLE(from, 3), width, out, at);
-      break;
+    case LONG:
+      return writeInteger(
+        isUnsigned ? bytes.readUIntLE(from, to - from) : bytes.readIntLE(from, to - from),
+        scratch,
+        0,
+      );
+    case LONGLONG: {
+      const value = isUnsigned ? bytes.readBigUInt64LE(from) : bytes.readBigInt64LE(from);
+      const isSafe = value <= MAX_SAFE_LONG && value >= -MAX_SAFE_LONG;
+      return isSafe ? writeInteger(Number(value), scratch, 0) : scratch.write(value.toString(), "latin1");
+    }
     case YEAR:
-      at = writeDigits(bytes[from] === 0 ? 0 : 1900 + bytes[from]!, 4, out, at);
-      break;
+      return writeDigits(bytes[from] === 0 ? 0 : 1900 + bytes[from]!, 4, scratch, 0);
     case NEWDECIMAL:
-      at = writeDecimal(bytes, from, meta >> 8, meta & 0xff, width > 0, out, at);
-      break;
+      return writeDecimal(bytes, from, meta >> 8, meta & 0xff, scratch, 0);
     case DATE:
     case NEWDATE:
-      at = writeDate(bytes, from, out, at);
-      break;
+      return writeDate(bytes, from, scratch, 0);
     case DATETIME2:
-      at = writeDateTime(bytes, from, meta, out, at);
-      break;
+      return writeDateTime(bytes, from, meta, scratch, 0);
     case TIMESTAMP2:
-      at = writeTimestamp(bytes, from, meta, out, at);
-      break;
+      return writeTimestamp(bytes, from, meta, scratch, 0);
     case TIME2:
-      at = writeTime(bytes, from, meta, out, at);
-      break;
-    case BIT:
-      at = writeCharacters(bytes, from, to, out, at);
-      break;
-    case ENUM:
-      at = writeLabel(column, bytes.readUIntLE(from, meta), out, at);
-      break;
-    case SET:
-      at = writeLabels(column, bytes, from, out, at);
-      break;
-    case GEOMETRY:
-      at = writeHex(bytes, from, to, out, at);
-      break;
-    case JSON_TYPE: {
-      const text = Buffer.from(binaryJsonText(bytes, from, to));
-      at = writeEscaped(text, 0, text.length, out, at);
-      break;
-    }
+      return writeTime(bytes, from, meta, scratch, 0);
     default:
-      at = writeString(column, bytes, from, to, out, at);
+      return -1;
   }
-  out[at++] = QUOTE;
-  return at;
 }
 
-function writeLong(value: bigint, out: Buffer, at: number): number {
-  if (value <= MAX_SAFE_LONG && value >= -MAX_SAFE_LONG) return writeInteger(Number(value), 1, out, at);
-  return at + out.write(value.toString(), at, "latin1");
-}
-
-function writeReal(value: number, out: Buffer, at: number): number {
-  return at + out.write(Number.isFinite(value) ? doubleText(value) : "null", at, "latin1");
-}
-
-/** Writes one character per byte. */
-function writeCharacters(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
-  const text = Buffer.from(bytes.toString("latin1", from, to));
-  return writeEscaped(text, 0, text.length, out, at);
-}
-
-/** Labels count from 1; 0 is the empty string that MySQL stores for an invalid value. */
-function writeLabel({ labels, name }: Column, number: number, out: Buffer, at: number): number {
-  if (number === 0) return at;
-  const label = labels[number - 1];
-  if (!label) throw new DecodeError(`a value of ${name} without a name`);
-  return at + label.copy(out, at);
-}
-
-function writeLabels({ labels, meta }: Column, bytes: Buffer, from: number, out: Buffer, at: number): number {
-  let isFirst = true;
-  for (const [i, label] of labels.entries()) {
-    const byte = i >> 3;
-    if (byte >= meta || (bytes[from + byte]! & (1 << (i & 7))) === 0) continue;
-    if (!isFirst) out[at++] = 44;
-    isFirst = false;
-    at += label.copy(out, at);
+function printOther(column: Column, bytes: Buffer, from: number, to: number): Buffer {
+  const { type, name, labels, size, logicalType } = column;
+  if (type === JSON_TYPE) return Buffer.from(binaryJsonText(bytes, from, to));
+  if (type === SET)
+    return Buffer.from(
+      labels.filter((_, i) => from + (i >> 3) < to && bytes[from + (i >> 3)]! & (1 << (i & 7))).join(),
+    );
+  if (type === ENUM) {
+    // Labels count from 1; 0 is the empty string that MySQL stores for an invalid value.
+    const number = bytes.readUIntLE(from, to - from);
+    const label = number === 0 ? EMPTY : labels[number - 1];
+    if (!label) throw new DecodeError(`a value of ${name} without a name`);
+    return label;
   }
-  return at;
-}
-
-function writeString(column: Column, bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
-  const { charset, size, logicalType } = column;
-  if (logicalType) return at + out.write(formatLogicalType(logicalType, bytes.subarray(from, to)), at, "latin1");
-  if (charset === "utf8") return writeEscaped(bytes, from, to, out, at);
-  if (charset === "binary") {
-    at = writeHex(bytes, from, to, out, at);
-    for (let left = size - (to - from); left > 0; left--) {
-      out[at++] = 48;
-      out[at++] = 48;
-    }
-    return at;
-  }
-  const text = toUtf8(charset, bytes.subarray(from, to));
-  return writeEscaped(text, 0, text.length, out, at);
+  const logged = bytes.subarray(from, to);
+  if (logicalType) return Buffer.from(formatLogicalType(logicalType, logged));
+  return size > 0 ? Buffer.concat([logged], size) : toUtf8(column.charset, logged);
 }
 
 /** Formats the value like the server, after restoring its trailing zeros. */
@@ -242,7 +191,7 @@ function formatLogicalType(logicalType: NonNullable<Column["logicalType"]>, logg
 /** Compresses the longest run of zeros, and prints an embedded IPv4 address in dotted form. */
 function inet6Text(bytes: Buffer): string {
   const words = Array.from({ length: 8 }, (_, i) => bytes.readUInt16BE(2 * i));
-  let [start, length] = [-1, 1];
+  let [start, length] = [-1, 0];
   for (let i = 0; i < 8; i++) {
     let end = i;
     while (end < 8 && words[end] === 0) end++;
@@ -256,14 +205,4 @@ function inet6Text(bytes: Buffer): string {
   if (start < 0) return groups.join(":");
   const after = groups.slice(start + length);
   return `${groups.slice(0, start).join(":")}::${after.join(":")}`;
-}
-
-/** Writes two hexadecimal digits per byte. */
-function writeHex(bytes: Buffer, start: number, end: number, out: Buffer, at: number): number {
-  for (let i = start; i < end; i++) {
-    const byte = bytes[i]!;
-    out[at++] = HEX[byte >> 4]!;
-    out[at++] = HEX[byte & 15]!;
-  }
-  return at;
 }

@@ -15,10 +15,10 @@ export function writeDigits(value: number, width: number, out: Buffer, at: numbe
   return end;
 }
 
-export function writeInteger(value: number, width: number, out: Buffer, at: number): number {
-  if (value >= 0) return writeDigits(value, width, out, at);
+export function writeInteger(value: number, out: Buffer, at: number): number {
+  if (value >= 0) return writeDigits(value, 1, out, at);
   out[at] = MINUS;
-  return writeDigits(-value, width, out, at + 1);
+  return writeDigits(-value, 1, out, at + 1);
 }
 
 export function decimalBytes(precision: number, scale: number): number {
@@ -31,13 +31,12 @@ export function decimalBytes(precision: number, scale: number): number {
   );
 }
 
-/** Writes a DECIMAL with its full scale. `fill` pads the integer part with zeros. */
+/** Writes a DECIMAL with its full scale. */
 export function writeDecimal(
   bytes: Buffer,
   from: number,
   precision: number,
   scale: number,
-  fill: boolean,
   out: Buffer,
   at: number,
 ): number {
@@ -59,7 +58,7 @@ export function writeDecimal(
   let to = begin;
   const group = (digits: number): void => {
     const value = read(digits === 9 ? 4 : BYTES_BY_DIGITS[digits]!);
-    if (fill || to > begin) to = writeDigits(value, digits, out, to);
+    if (to > begin) to = writeDigits(value, digits, out, to);
     else if (value > 0) to = writeDigits(value, 1, out, to);
   };
   if (integerDigits % 9 > 0) group(integerDigits % 9);

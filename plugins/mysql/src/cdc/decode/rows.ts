@@ -11,7 +11,7 @@ import {
   UPDATE,
   type ValueFormat,
 } from "@mqb/cdc";
-import { type Column, type ColumnLayout, fixedBytes, lengthBytes, overheadOf, writeValue } from "./column.ts";
+import { type Column, type ColumnLayout, fixedBytes, lengthBytes, overheadOf, writeLogged } from "./column.ts";
 import type { TableMap } from "./table-map.ts";
 
 export interface Table extends RowTable<Column> {
@@ -25,7 +25,12 @@ export interface Table extends RowTable<Column> {
 /** InnoDB's limit. */
 const MAX_KEY_LENGTH = 3072;
 /** A control character inside binary JSON is escaped twice, into seven bytes. */
-const FORMAT: ValueFormat<Column> = { expansion: 7, maxKeyBytes: 6 * MAX_KEY_LENGTH, overheadOf, writeValue };
+const FORMAT: ValueFormat<Column> = {
+  expansion: 7,
+  maxKeyBytes: 6 * MAX_KEY_LENGTH,
+  overheadOf,
+  writeValue: writeLogged,
+};
 
 /** Decodes the row images of a rows event. */
 export class RowDecoder {

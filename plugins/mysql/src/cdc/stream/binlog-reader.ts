@@ -1,6 +1,6 @@
 import { cdcErrors, DecodeError, type LogReader, type StreamHost } from "@mqb/cdc";
 import { errors as commonErrors, type EndpointStatus, isMqbError, type OpenContext } from "@mqb/sdk";
-import type { TablePatterns } from "@mqb/sql";
+import type { TablePatterns, ValueOptions } from "@mqb/sql";
 import type { MysqlPool } from "../../client/pool.ts";
 import { errors } from "../../errors.ts";
 import { byteOf, fileName, fileOf, formatPosition } from "../binlog-position.ts";
@@ -24,6 +24,7 @@ export interface BinlogReaderSetup {
   readonly serverId: number;
   readonly heartbeatMs: number;
   readonly splitsKeyChange: boolean;
+  readonly values: ValueOptions;
   readonly context: Pick<OpenContext, "clock" | "log" | "signal">;
 }
 
@@ -38,7 +39,7 @@ export class BinlogReader implements LogReader, DecoderHost {
   private readonly host: StreamHost;
   private readonly decoder: Decoder;
   private readonly binlog: Binlog;
-  private readonly columns = new Columns();
+  private readonly columns: Columns;
   private tables = new Map<TableMap, Table | string>();
   private files: ReadonlyMap<number, number> = new Map();
   private cancelTick: () => void = () => {};
@@ -47,6 +48,7 @@ export class BinlogReader implements LogReader, DecoderHost {
     const { server, splitsKeyChange, mirror, position, context } = setup;
     this.setup = setup;
     this.host = host;
+    this.columns = new Columns(setup.values);
     this.decoder = new Decoder(host.log, this, {
       isMariaDb: server.isMariaDb,
       hasChecksums: server.hasChecksums,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { RowBytes, type ValueForm } from "../src/source/row-bytes.ts";
+import { JsonRows } from "../src/values/json-rows.ts";
 
 /** A row as the server sends it. */
 function packet(...values: readonly (string | Buffer | null)[]): Buffer {
@@ -14,8 +14,8 @@ function packet(...values: readonly (string | Buffer | null)[]): Buffer {
   return Buffer.concat(parts);
 }
 
-function line(form: ValueForm, value: string | Buffer | null): string {
-  const rows = new RowBytes(["a"], [form]);
+function line(base: string, value: string | Buffer | null): string {
+  const rows = new JsonRows([{ name: "a", base }], { rfc3339: false });
   const bytes = packet(value);
   rows.row(bytes, 0, bytes.length);
   const { bytes: out, starts, ends } = rows.slab();
@@ -31,13 +31,13 @@ describe("a value of a row", () => {
   );
 
   it("of every form", () => {
-    expect(line("digits", "18446744073709551615")).toBe('{"a":18446744073709551615}');
-    expect(line("plain", "0000-00-00")).toBe('{"a":"0000-00-00"}');
-    expect(line("hex", Buffer.from([0, 255, 39]))).toBe('{"a":"00ff27"}');
-    expect(line("characters", Buffer.from([1, 255, 34]))).toBe('{"a":"\\u0001ÿ\\""}');
-    expect(line("real", "100")).toBe('{"a":100.0}');
-    expect(line("real", "1e300")).toBe('{"a":1e+300}');
-    for (const form of ["digits", "plain", "text", "hex", "characters", "real"] as const)
+    expect(line("bigint", "18446744073709551615")).toBe('{"a":18446744073709551615}');
+    expect(line("date", "0000-00-00")).toBe('{"a":"0000-00-00"}');
+    expect(line("blob", Buffer.from([0, 255, 39]))).toBe('{"a":"00ff27"}');
+    expect(line("bit", Buffer.from([1, 255, 34]))).toBe('{"a":"\\u0001ÿ\\""}');
+    expect(line("double", "100")).toBe('{"a":100.0}');
+    expect(line("double", "1e300")).toBe('{"a":1e+300}');
+    for (const form of ["bigint", "date", "text", "blob", "bit", "double"] as const)
       expect(line(form, null)).toBe('{"a":null}');
   });
 
@@ -48,7 +48,13 @@ describe("a value of a row", () => {
 });
 
 it("rows are separated by line breaks", () => {
-  const rows = new RowBytes(["id", 'odd "name'], ["digits", "text"]);
+  const rows = new JsonRows(
+    [
+      { name: "id", base: "int" },
+      { name: 'odd "name', base: "text" },
+    ],
+    { rfc3339: false },
+  );
   for (const bytes of [packet("1", "a"), packet("2", null)]) {
     // At an offset, as in a real packet.
     rows.row(Buffer.concat([Buffer.from("head"), bytes]), 4, 4 + bytes.length);
