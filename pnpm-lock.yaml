@@ -2381,6 +2381,9 @@ importers:
 
   tests/clickhouse:
     dependencies:
+      '@mqb/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
       '@mqb/clickhouse':
         specifier: workspace:*
         version: link:../../plugins/clickhouse

@@ -51,7 +51,13 @@ export function openLocal(options: BucketOptions): Bucket {
       try {
         const { version } = infoOf(key, await createFile(staging, [bytes], options));
         const isWritten = await (ifVersion === null ? linkOnce(staging, path) : replace(staging, key, ifVersion));
-        if (options.fsync !== "off") await syncDirectory(dirname(path));
+        try {
+          if (options.fsync !== "off") await syncDirectory(dirname(path));
+        } catch (error) {
+          // A listing must not take a name that may not survive a power failure for a stored one.
+          if (isWritten && ifVersion === null) await rm(path, { force: true });
+          throw error;
+        }
         return isWritten ? version : undefined;
       } finally {
         await rm(staging, { force: true }).catch(() => {});
@@ -130,9 +136,10 @@ function localStaging(root: string, options: BucketOptions): Staging {
       const path = pathOf(key);
       options.local?.assertWritable?.(path);
       await createDirectory(dirname(path), options);
-      if (!(await rename(stagedPath(token), path).then(() => true, ignoring("ENOENT")))) return false;
+      const isRenamed = await rename(stagedPath(token), path).then(() => true, ignoring("ENOENT"));
+      // An earlier attempt may have ended between the two steps.
       if (options.fsync !== "off") await syncDirectory(dirname(path));
-      return true;
+      return isRenamed === true;
     },
     discard: (_key, token) => rm(stagedPath(token), { force: true }),
     async sweep(now) {

@@ -11,6 +11,7 @@ export { type Connector, type ConnectorOptions, defineConnector, probeClient } f
 export * from "./connector/provision.ts";
 export type * from "./connector/types.ts";
 export type { UriOptions } from "./connector/uri.ts";
+export { creationLog } from "./creation-log.ts";
 export { Diagnostics } from "./diagnostics.ts";
 export type { Durations } from "./durations.ts";
 export * from "./errors.ts";
@@ -18,6 +19,7 @@ export { decimal, type FieldMeta, field, formatField, integer, MAX_TIMER_MS, mil
 export * from "./file-modes.ts";
 export * from "./headers.ts";
 export * from "./inferred-type.ts";
+export * from "./json-nulls.ts";
 export { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
 export { outgoingMetadata, withMetadata } from "./metadata.ts";
 export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";

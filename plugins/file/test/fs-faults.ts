@@ -67,6 +67,14 @@ export class FsFaults implements Disposable {
     return this.replace(fs, "fsync", (_: number, done: Callback) => done(systemError(code)));
   }
 
+  /** The directory cannot be opened with `node:fs/promises`, which syncing it requires. */
+  syncDirectory(code: string, path: string): this {
+    const real = fsPromises.open;
+    return this.replace(fsPromises, "open", (...args: Parameters<typeof real>) =>
+      args[0] === path ? Promise.reject(systemError(code)) : real(...args),
+    );
+  }
+
   [Symbol.dispose](): void {
     // Restore in reverse order, because replacements may be nested.
     for (const restore of this.restores.reverse()) restore();

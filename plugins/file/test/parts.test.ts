@@ -120,7 +120,7 @@ describe("a sink of part files", () => {
     const sink = await workspace.sink(config);
     {
       using faults = new FsFaults();
-      faults.sync("EIO");
+      faults.syncDirectory("EIO", workspace.dir.file("parts"));
       const outcomes = await sink.send(at(0), at(1));
       expect(outcomes?.map(({ type }) => type)).toEqual(["failed", "failed"]);
     }

@@ -20,7 +20,10 @@ const part = (start: number, end: number): string =>
 
 function objects(dir: TempDir): Map<string, Buffer> {
   const files = readdirSync(dir.file("store"), { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
-  const paths = files.map((one) => `${one.parentPath}/${one.name}`).sort();
+  const paths = files
+    .map((one) => `${one.parentPath}/${one.name}`)
+    .filter((path) => !path.includes("/_mqb/"))
+    .sort();
   return new Map(paths.map((path) => [relative(dir.file("store"), path), readFileSync(path)]));
 }
 
@@ -123,9 +126,11 @@ describe("formats", () => {
   ])("%s with compression %s and encryption %s", async (format, compression, isEncrypted, extension) => {
     const { dir, write, read } = await setUp();
     const config = { url: "store", format, compression, ...(isEncrypted && { encryption: { key: KEY } }) };
-    await write(rows(25), { ...config, name_by: "auto" }, { batch_size: 10 });
-    expect([...objects(dir).keys()]).toEqual(Array(3).fill(expect.stringMatching(`[\\da-f]\\.${extension}$`)));
-    expect((await read(config, { batch_size: 7 })).lines).toEqual(rows(25));
+    await write(rows(25), { ...config, name_by: "write_time", date_partition: false }, { batch_size: 10 });
+    await write(rows(25), { ...config, name_by: "auto" }, { batch_size: 10, concurrency: 4 });
+    // One object per batch, and one rolling file.
+    expect([...objects(dir).keys()]).toEqual(Array(4).fill(expect.stringMatching(`[\\da-f]\\.${extension}$`)));
+    expect((await read(config, { batch_size: 7 })).lines).toEqual([...rows(25), ...rows(25)]);
   });
 });
 
@@ -174,10 +179,12 @@ describe("name_by", () => {
     ["auto", {}, [], "effectively_once"],
     ["idempotency: false", { idempotency: false }, [], "at_least_once"],
     ["name_by over idempotency", { idempotency: false, name_by: "source_position" }, [], "effectively_once"],
-    ["auto with CSV", { format: "csv" }, [], "at_least_once"],
+    ["auto with CSV", { format: "csv" }, [], "effectively_once"],
+    ["partitions", { partition_by: "a", partition_time: "t" }, [], "effectively_once"],
+    ["rolling with write_time", { name_by: "write_time", roll_bytes: 1 }, [], "at_least_once"],
     ["auto behind pack", {}, [{ pack: {} }], "at_least_once"],
   ])("%s", async (_name, options, middlewares, level) => {
-    const input = { positions: "replayable", redelivery: "durable" } as const;
+    const input = { positions: "replayable", tracksPositions: true, redelivery: "durable" } as const;
     const log = fakePlugin({ kafka: { consumer: () => new ScriptedConsumer(), input } });
     const bridge = createBridge({ registry: createRegistry([plugin, standard, log]) });
     const output = { object_store: { url: "s3://b/p", ...options }, middlewares };

@@ -43,7 +43,6 @@ export interface Group {
 export interface FileSet {
   /** @param outcomes Initially `ACCEPTED` for every message. */
   write(batch: MessageBatch, outcomes: Outcome[], signal: AbortSignal): Promise<void>;
-  flush?(): Promise<void>;
   close?(): Promise<void>;
 }
 

@@ -104,10 +104,6 @@ export class RollingFiles implements FileSet {
     });
   }
 
-  flush(): Promise<void> {
-    return this.run(() => this.complete());
-  }
-
   /** Called after `Output.closing` has aborted. */
   async close(): Promise<void> {
     const { context, target } = this.output;
@@ -123,8 +119,8 @@ export class RollingFiles implements FileSet {
     );
   }
 
-  /** A failure reaches the route through `durable`. */
-  private readonly completeSoon = (): void => void this.flush().catch(() => {});
+  /** For the age limit and the route's demand, which replaces `flush`. A failure reaches the route through `durable`. */
+  private readonly completeSoon = (): void => void this.run(() => this.complete()).catch(() => {});
 
   private run(task: () => Promise<void>): Promise<void> {
     return this.mutex.run(async () => {

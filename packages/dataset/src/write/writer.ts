@@ -103,7 +103,6 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
       lastError = others.map(outageOf).find(Boolean);
       return others.length > 0 ? outcomes : undefined;
     },
-    flush: async () => await files.flush?.(),
     close: once(async () => {
       closing.abort(errors.CLOSED({ target }));
       await files.close?.();
