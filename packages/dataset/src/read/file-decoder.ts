@@ -4,6 +4,7 @@ import {
   type CsvStreamHeader,
   codecOfPath,
   createDecoder,
+  type DecodedBatch,
   formatOf,
   isEnvelope,
   isJsonLinesPath,
@@ -162,7 +163,7 @@ export class FileDecoder {
         const { batch, oversize, release } = decoded;
         count += oversize ? 1 : batch.length;
         if (first < skip) continue;
-        if (oversize && this.isUnreported(file, oversize.offset)) reportOversize(path, oversize, this.context);
+        if (oversize) this.reportOnce(file, oversize);
         if (batch.length === 0) continue;
         if (first === 0) checkHeader(path, decoder!.header?.columns ?? [], this.context.log);
         return { batch: withOrigin(batch, path, first, false), first, format: options.format, release };
@@ -182,9 +183,10 @@ export class FileDecoder {
     for (let records = take(); records; records = take()) yield records;
   }
 
-  private isUnreported({ key, version }: DataFile, offset: number): boolean {
-    const { size } = this.reported;
-    return this.reported.add(`${offset} ${version} ${key}`).size > size;
+  private reportOnce({ name, version }: DataFile, oversize: NonNullable<DecodedBatch["oversize"]>): void {
+    const id = `${oversize.offset} ${version} ${name}`;
+    if (!this.reported.has(id)) reportOversize(name, oversize, this.context);
+    this.reported.add(id);
   }
 
   /**

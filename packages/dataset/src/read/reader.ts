@@ -105,7 +105,8 @@ export class DatasetReader implements CursorReader {
     const needsFiles = position === undefined && (context.draining || "files" in selection);
     const files = await reader.list(context.signal).catch(needsFiles ? ignoring("ENOENT") : ignoring());
     if (!files || (needsFiles && files.length === 0)) throw datasetErrors.NO_FILES({ path: reader.target });
-    if (files.length === 0 && position === undefined) context.log.info(`${reader.target} has no files yet`);
+    if (files.length === 0 && position === undefined)
+      context.log.warn(`${reader.target} has no files yet; waiting for them`);
     reader.isProven = position !== undefined;
     reader.position = position;
     reader.pages = reader.readPass(reader.plan(position, files));
