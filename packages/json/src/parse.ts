@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { asBuffer } from "@mqb/core/plugin";
 import { scanJsonString, skipJsonWhitespace } from "@mqb/kernel";
 import { framingError, jsonErrors } from "./errors.ts";
 import { JsonNumber } from "./number.ts";
@@ -22,6 +23,9 @@ const OPEN_ARRAY = 0x5b;
 const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
+const MAX_RECENT_KEY_LENGTH = 64;
+/** Indexed by a hash of the first bytes. */
+const recentKeys = new Array<string>(1024).fill("");
 
 /**
  * Parses one JSON document (RFC 8259) without losing digits. A byte order mark is invalid.
@@ -44,7 +48,7 @@ class Parser {
   private at = 0;
 
   constructor(bytes: Uint8Array, { maxDepth = DEFAULT_DEPTH, duplicateKeys = "last" }: ParseOptions) {
-    this.bytes = bytes;
+    this.bytes = asBuffer(bytes);
     this.end = bytes.length;
     this.maxDepth = maxDepth;
     this.duplicates = duplicateKeys;
@@ -84,7 +88,7 @@ class Parser {
     for (;;) {
       const offset = this.at;
       if (this.bytes[offset] !== QUOTE) throw this.expected("a key");
-      const key = this.text();
+      const key = this.key();
       this.skipWhitespace();
       if (!this.consume(COLON)) throw this.expected("a colon");
       const value = this.value(depth);
@@ -124,6 +128,24 @@ class Parser {
     const text = readString(this.bytes, this.at, close + 1);
     this.at = close + 1;
     return text;
+  }
+
+  /** Documents repeat their keys, and a reused string needs neither decoding nor hashing. */
+  private key(): string {
+    const { bytes } = this;
+    const start = this.at + 1;
+    const slot = (bytes[start]! * 961 + bytes[start + 1]! * 31 + bytes[start + 3]!) & (recentKeys.length - 1);
+    const recent = recentKeys[slot]!;
+    let length = 0;
+    while (length < recent.length && bytes[start + length] === recent.charCodeAt(length)) length++;
+    if (length === recent.length && bytes[start + length] === QUOTE) {
+      this.at = start + length + 1;
+      return recent;
+    }
+    const key = this.text();
+    // Only an ASCII key without escapes has as many characters as bytes.
+    if (key.length <= MAX_RECENT_KEY_LENGTH && key.length === this.at - start - 1) recentKeys[slot] = key;
+    return key;
   }
 
   private number(): JsonNumber {

@@ -123,8 +123,7 @@ class DescribedType {
 
   constructor(type: ScalarType) {
     this.type = type;
-    const isUnbounded = type.kind === "decimal" && (type.precision ?? Infinity) > MAX_PRECISION;
-    this.leaf = isUnbounded ? undefined : leafOf(type);
+    this.leaf = isUnboundedDecimal(type) ? undefined : leafOf(type);
   }
 
   accepts(value: JsonValue): boolean {
@@ -141,6 +140,13 @@ class DescribedType {
   resolve(isFinal: boolean): ScalarType {
     return this.leaf ? this.type : this.digits.decimal(isFinal);
   }
+}
+
+/** Includes the decimals that Parquet has no type for, such as PostgreSQL's `numeric(2,-3)`. */
+function isUnboundedDecimal(type: ScalarType): boolean {
+  if (type.kind !== "decimal") return false;
+  const { precision = Infinity, scale = 0 } = type;
+  return precision > MAX_PRECISION || scale < 0 || scale > precision;
 }
 
 /** The most digits before and after the decimal point. */

@@ -5,6 +5,8 @@ import type { Columns, ConvertedRow } from "./schema.ts";
 /** The `created_by` of the files that `ParquetFile` writes. */
 export const CREATED_BY = "mqb (hyparquet-writer)";
 
+const PAGE_BYTES = 256 * 1024;
+const SAMPLE_SIZE = 1000;
 const CODECS = { gzip: "GZIP", lz4: "LZ4_RAW", zstd: "ZSTD" } as const;
 
 type Compression = Pick<ConstructorParameters<typeof Library.ParquetWriter>[0], "codec" | "compressors">;
@@ -40,13 +42,8 @@ export class ParquetFile {
 
   /** Encodes one row group and returns the next bytes of the file. */
   write(rows: readonly ConvertedRow[]): Buffer {
-    const columnData = this.columns.map(({ name, elements }) => {
-      const data = rows.map((row) => row[name] ?? null);
-      // The library's dictionaries do not distinguish 0 from -0.
-      const isPlain = elements.some(({ type }) => type === "DOUBLE" || type === "FLOAT") && hasNegativeZero(data);
-      return { name, data, ...(isPlain && { encoding: "PLAIN" as const }) };
-    });
-    void this.writer.write({ columnData, rowGroupSize: rows.length });
+    const columnData = this.columns.map((column) => columnSource(column, rows));
+    void this.writer.write({ columnData, rowGroupSize: rows.length, pageSize: PAGE_BYTES });
     return this.takeBytes();
   }
 
@@ -61,11 +58,38 @@ export class ParquetFile {
     return this.takeBytes();
   }
 
+  /** Also releases the buffer, because many files may be open. */
   private takeBytes(): Buffer {
-    const taken = Buffer.from(this.bytes.getBuffer());
-    this.bytes.index = 0;
+    const { bytes } = this;
+    const taken = Buffer.from(bytes.getBuffer());
+    bytes.buffer = new ArrayBuffer(0);
+    bytes.view = new DataView(bytes.buffer);
+    bytes.index = 0;
     return taken;
   }
+}
+
+/** The values are collected when the library reaches the column, so that only one column is in memory twice. */
+function columnSource({ name, elements }: Columns[number], rows: readonly ConvertedRow[]): Library.ColumnSource {
+  // Such strings get no dictionary, and the library would allocate an `ArrayBuffer` for each.
+  const isDistinctText = elements[0]!.converted_type === "UTF8" && isMostlyDistinct(name, rows);
+  const hasFloats = elements.some(({ type }) => type === "DOUBLE" || type === "FLOAT");
+  // The library's dictionaries do not distinguish 0 from -0.
+  const isPlain = isDistinctText || (hasFloats && rows.some((row) => hasNegativeZero(row[name])));
+  return {
+    name,
+    ...(isPlain && { encoding: "PLAIN" }),
+    get data() {
+      const values = rows.map((row) => row[name] ?? null);
+      return isDistinctText ? values.map((text) => (text === null ? null : Buffer.from(text as string))) : values;
+    },
+  };
+}
+
+function isMostlyDistinct(name: string, rows: readonly ConvertedRow[]): boolean {
+  const step = Math.ceil(rows.length / SAMPLE_SIZE);
+  const sample = rows.filter((row, index) => index % step === 0 && row[name] != null).map((row) => row[name]);
+  return new Set(sample).size > 0.95 * sample.length;
 }
 
 function hasNegativeZero(value: unknown): boolean {

@@ -24,6 +24,7 @@ it.each<[type: ColumnType, written: string, read?: string, storedAs?: ColumnType
   [{ kind: "float", bits: 64 }, '"-Infinity"'],
   [{ kind: "decimal", precision: 10, scale: 2 }, '"-0.50"', "-0.50"],
   [{ kind: "decimal" }, '"1.125"', "1.125", { kind: "decimal", precision: 38, scale: 3 }],
+  [{ kind: "decimal", precision: 2, scale: -3 }, '"12000"', "12000", { kind: "decimal", precision: 38, scale: 0 }],
   [{ kind: "binary" }, '"\\\\x00ff"', '"00ff"'],
   [{ kind: "uuid" }, '"0190b7c4-1111-7222-8333-444455556666"'],
   [{ kind: "date" }, '"0001-01-01"'],

@@ -19,7 +19,7 @@ import type { FileEncoder, FileFormat, PreparedBatch } from "./file-format.ts";
 import { type ParquetContext, ParquetRows, type RowOptions } from "./parquet-rows.ts";
 
 /** The estimated memory of the rows at which they are encoded as a row group. */
-const ROW_GROUP_BYTES = 24 * 1024 * 1024;
+const ROW_GROUP_BYTES = 12 * 1024 * 1024;
 /** A converted row takes about twice the bytes of its JSON, and encoding adds this much for each column, even if it is null. */
 const BYTES_PER_COLUMN = 16;
 const TARGET = "the Parquet output";
