@@ -47,7 +47,8 @@ export function columnEncoder(type: PgType, name: string): Encoder {
   const plain = name === "" ? "a value" : `the value for ${name}`;
   const { base } = type;
   if (/\.jsonb?$/.test(base)) return (_kind, bytes, start, end) => bytes.toString("utf8", start, end);
-  if (base.endsWith(".bytea")) return (kind, bytes, start, end) => bytesText(textOf(kind, bytes, start, end), true);
+  if (base.endsWith(".bytea"))
+    return (kind, bytes, start, end) => bytesText(textOf(kind, bytes, start, end), kind === FieldKind.string);
   return valueEncoder(type, plain);
 }
 

@@ -43,16 +43,14 @@ export function testMysql(server: Server): void {
     ["binary(2)", undefined, "00ff", "ff"],
     ["binary(2)", INSERT, "ff", "f"],
     ["char(3)", undefined, " a", "a "],
-  ])("counts values that %s pads or trims: %j", async (type, options, exact, coerced) => {
+    ["char(3)", undefined, "a  ", "a "],
+  ])("rejects values that %s would pad or trim: %j", async (type, options, exact, coerced) => {
     const sink = await openSink(
       await createDatabase(server, `CREATE TABLE t (id int PRIMARY KEY, v ${type})`),
       options,
     );
-    await sink.send(JSON.stringify({ id: 1, v: exact }));
-    expect(sink.warnings()).toEqual([]);
-    expect(await sink.send(JSON.stringify({ id: 2, v: coerced }))).toEqual(["ok"]);
-    expect(sink.warnings()).toEqual([expect.stringContaining("column v")]);
-    expect(sink.details()).toMatchObject({ coerced_values: 1 });
+    const results = await sink.send(JSON.stringify({ id: 1, v: exact }), JSON.stringify({ id: 2, v: coerced }));
+    expect(results).toEqual(["ok", rejected("column v")]);
   });
 
   it("rejects a year that the server would expand", async () => {

@@ -3,12 +3,21 @@
  * its type: the byte 16 is the string "10", which a database would read as ten.
  */
 import { isUtf8 } from "node:buffer";
-import { FieldKind, isJsonArray, JsonNumber, type JsonValue, parseJson, readString, writeJson } from "@mqb/json";
+import {
+  FieldKind,
+  isJsonArray,
+  JsonNumber,
+  type JsonValue,
+  parseJson,
+  readString,
+  shortestFloat,
+  writeJson,
+} from "@mqb/json";
 import type { ColumnDescription, ColumnType } from "@mqb/sdk";
 import type { ColumnInfo, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { kindAt } from "./members.ts";
-import { type Field, readText, stringField } from "./values.ts";
+import { type Field, readText, stringField, trailingSpaces } from "./values.ts";
 
 /** Returns a replacement for a value that is not null, or `undefined` to keep it. Throws if the value does not fit. */
 export type Converter = (kind: Kind, bytes: Buffer, start: number, end: number) => Field | undefined;
@@ -42,6 +51,7 @@ const PADDED_TYPE = /^(?:char|character|bpchar)(?:\(\d+\))?$/;
 const HEX = /^(?:\\x)?((?:[0-9a-f]{2})*)$/;
 const UUID_BYTES = 16;
 const BACKSLASH = 0x5c;
+const OPEN_BRACE = 0x7b;
 
 /** Returns the conversion of a field's values for its column, or `undefined` if the column reads them correctly. */
 export function castFor(source: SourceType, column: ColumnInfo): Converter | undefined {
@@ -58,10 +68,29 @@ export function castFor(source: SourceType, column: ColumnInfo): Converter | und
       const json = bytes.subarray(start, end);
       return stringField(json.toString(storage === "binary" ? "hex" : "utf8"));
     };
+  // PostgreSQL would read the object {} as an empty array.
+  if (type.kind === "json" && storage === "array")
+    return (kind, bytes, start, end) =>
+      kind === FieldKind.object || (end - start === 4 && bytes[start + 1] === OPEN_BRACE)
+        ? mismatch(column, "an object")
+        : undefined;
   const cast = scalarCast(source, storage, column);
   if (!cast) return undefined;
   return (kind, bytes, start, end) =>
     cast(kind === FieldKind.string ? readText(bytes, start, end) : bytes.toString("utf8", start, end), kind);
+}
+
+/** For a field without a type: converts the numbers, booleans and documents that these columns would read as digits. */
+export function castByKind(column: ColumnInfo): Converter | undefined {
+  if (!["binary", "bitField", "bitString", "array"].includes(storageOf(column))) return undefined;
+  const [number, boolean, json] = (["decimal", "boolean", "json"] as const).map((kind) =>
+    castFor({ type: { kind } }, column),
+  );
+  return (kind, bytes, start, end) => {
+    if (kind === FieldKind.string) return undefined;
+    if (kind === FieldKind.number) return number?.(kind, bytes, start, end);
+    return (kind === FieldKind.true || kind === FieldKind.false ? boolean : json)?.(kind, bytes, start, end);
+  };
 }
 
 export function storageOf({ neutral, base, type, portableType = "" }: ColumnInfo): Storage {
@@ -153,27 +182,19 @@ function numberCast(type: ColumnType, storage: Storage, column: ColumnInfo): Cas
       return parts.length > 0 ? stringField(parts.join("-")) : mismatch(column, "a number");
     };
   if (type.kind !== "float" || type.bits !== 32 || column.neutral?.kind !== "decimal") return undefined;
-  return (text, kind) => (kind === FieldKind.number ? shortestFloat32(Number(text)) : undefined);
-}
-
-/** An input may emit the 32-bit float 19.99 as 19.989999771118164, which no `decimal(10,2)` stores. */
-function shortestFloat32(value: number): Field {
-  let digits = 1;
-  while (digits < 9 && Math.fround(Number(value.toPrecision(digits))) !== Math.fround(value)) digits++;
-  return numberField(String(Number(value.toPrecision(digits))));
+  // An input may emit the 32-bit float 19.99 as 19.989999771118164, which no decimal(10,2) stores.
+  return (text, kind) =>
+    kind === FieldKind.number ? numberField(String(shortestFloat(Math.fround(Number(text))))) : undefined;
 }
 
 /** A CHAR column does not keep trailing spaces. They are insignificant only if they are the padding of another CHAR. */
 function paddedCast({ native }: SourceType, column: ColumnInfo): Cast | undefined {
-  if (!column.coercion) return undefined;
+  if (!column.coercion || (native?.system === "postgres" && native.type === column.portableType)) return undefined;
   const isPadding = PADDED_TYPE.test(native?.type ?? "") && native?.system !== "sqlite";
   return (text) => {
     if (!text.endsWith(" ")) return undefined;
     if (isPadding) return stringField(text.replace(/(?<! ) +$/, ""));
-    throw errors.INEXACT(
-      { column: column.name, reason: "it has trailing spaces" },
-      { hint: "change the column to VARCHAR" },
-    );
+    throw trailingSpaces(column.name);
   };
 }
 

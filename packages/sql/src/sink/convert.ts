@@ -2,8 +2,8 @@ import { FieldKind, JsonNumber, readString } from "@mqb/json";
 import { type ColumnType, fitsInferred } from "@mqb/sdk";
 import type { Coercion, ColumnInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { BOOLEANS, type Converter, castFor, type SourceType, storageOf } from "./cast.ts";
-import { type Field, textOf } from "./values.ts";
+import { BOOLEANS, type Converter, castByKind, castFor, type SourceType, storageOf } from "./cast.ts";
+import { type Field, textOf, trailingSpaces } from "./values.ts";
 
 /** What is known about the types of the input's fields. */
 export interface FieldTypes {
@@ -29,6 +29,7 @@ const PADDED_NUMBER = /^\s*(?:\+|-?0\d)/;
 /** The order of day and month depends on server settings, and PostgreSQL reads some words as the current time. */
 const AMBIGUOUS_DATE = /^\s*(?:\d\d?[-/.]\d\d?[-/.]\d|now|today|tomorrow|yesterday)/i;
 const ZERO = 0x30;
+const SPACE = 0x20;
 
 /** Returns the conversion from a field's type to its column's type, if the driver's encoder alone would get it wrong. */
 export function converterFor(field: string, column: ColumnInfo, types: FieldTypes): Converter | undefined {
@@ -41,10 +42,10 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
     !type || type.kind === "string" || type.kind === "binary";
   const isEmptyNull = untyped && !takesStrings(inferred ?? target);
   const checked = takesStrings(inferred) || inferred?.kind === "json" ? undefined : inferred;
-  const cast = source ? castFor(source, column) : undefined;
+  const cast = source ? castFor(source, column) : types.isStrict && castByKind(column);
   const readsBoolean = untyped && (target?.kind === "boolean" || (target?.kind === "integer" && target.bits === 8));
   const checkString =
-    types.isStrict && (!source || source.type.kind === "string") && !cast ? stringCheck(column) : undefined;
+    types.isStrict && (!source || (source.type.kind === "string" && !cast)) ? stringCheck(column) : undefined;
   const checksDigits = types.isStrict && described?.type.kind === "decimal" && column.coercion?.type === "float64";
   if (!isEmptyNull && !checked && !cast && !readsBoolean && !checkString && !checksDigits) return undefined;
   return (kind, bytes, start, end) => {
@@ -59,7 +60,7 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
       if (isEmptyNull && end - start === 2) return NULL;
       if (readsBoolean) return BOOLEANS.get(readString(bytes, start, end));
     }
-    return cast?.(kind, bytes, start, end);
+    return cast ? cast(kind, bytes, start, end) : undefined;
   };
 }
 
@@ -90,9 +91,18 @@ function stringCheck(info: ColumnInfo): ((bytes: Buffer, start: number, end: num
       return info.neutral?.kind === "boolean"
         ? undefined
         : (bytes, start, end) => {
-            if (/^\d+$/.test(readString(bytes, start, end)))
-              throw reinterpreted(column, "a BIT column stores the character codes of a string of digits");
+            if (/^(?:\d|[\w.+-]{2,})$/.test(readString(bytes, start, end)))
+              throw reinterpreted(column, "a BIT column stores the character codes of a string");
           };
+    case "text": {
+      const { coercion } = info;
+      if (coercion?.type !== "string" || !coercion.padded) return undefined;
+      return (bytes, start, end) => {
+        // Spaces up to the column's length are the padding of a CHAR value.
+        if (bytes[end - 2] === SPACE && [...readString(bytes, start, end)].length < coercion.length)
+          throw trailingSpaces(column);
+      };
+    }
     case "bitString":
       return (bytes, start, end) => {
         if (/[^01]/.test(readString(bytes, start, end))) throw reinterpreted(column, "it is not a string of bits");

@@ -116,10 +116,7 @@ function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueC
     case "trimmed":
       // Spaces up to the column's length are the padding of a CHAR value.
       if (!text.endsWith(" ") || [...text].length === coercion.length) return undefined;
-      throw errors.INEXACT(
-        { column: name, reason: "it has trailing spaces" },
-        { hint: "change the column to VARCHAR" },
-      );
+      throw trailingSpaces(name);
     case "year":
       return checkYear(name, kind, text);
     case "json":
@@ -127,6 +124,10 @@ function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueC
     default:
       return undefined;
   }
+}
+
+export function trailingSpaces(column: string): Error {
+  return errors.INEXACT({ column, reason: "it has trailing spaces" }, { hint: "change the column to VARCHAR" });
 }
 
 /** Whether a column stores fewer digits than the value has. */
