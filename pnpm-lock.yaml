@@ -2444,6 +2444,9 @@ importers:
 
   tests/guarantees:
     dependencies:
+      '@aws-sdk/client-s3':
+        specifier: 'catalog:'
+        version: 3.1169.0
       '@mqb/aggregate':
         specifier: workspace:*
         version: link:../../plugins/aggregate
@@ -2555,6 +2558,9 @@ importers:
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
       mongodb:
         specifier: 'catalog:'
         version: 7.9.0(snappy@7.4.3)(socks@2.8.11)

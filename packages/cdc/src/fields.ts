@@ -3,6 +3,7 @@ import {
   changeOrder,
   formatChangeKey,
   idFromBytes,
+  JSON_NULLS,
   type MessageId,
   type Metadata,
   readChangeEvent,
@@ -10,7 +11,6 @@ import {
   writeChangeEvent,
 } from "@mqb/sdk";
 import type { SlabFields } from "@mqb/sdk/unstable";
-import { JSON_NULLS } from "@mqb/sql";
 import type { ChangeIds } from "./change-id.ts";
 import { type ChangeChunk, OPERATIONS } from "./chunk.ts";
 import type { LogPartition } from "./partition.ts";

@@ -1,4 +1,4 @@
-import type { FindService, Logger, OpenContext, Shared, Side } from "@mqb/core/plugin";
+import type { FindService, OpenContext, Shared, Side } from "@mqb/core/plugin";
 import type { TableDescription } from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
 import type { ConnectSettings, Dialect, SqlDatabase, SqlDriver, TableInfo } from "./contract.ts";
@@ -67,11 +67,6 @@ export function toDescription(table: TableInfo, system: Dialect, name?: string):
       })),
     primaryKey: table.primaryKey ?? [],
   };
-}
-
-/** The logger for objects that mqb creates in a database. The CLI shows its `info` entries without `--verbose`. */
-export function creationLog(log: Logger): Logger {
-  return log.module?.("created") ?? log;
 }
 
 interface DriverPackage {

@@ -1,10 +1,10 @@
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
-import { withLoadMode } from "@mqb/sdk";
+import { JSON_NULLS, withLoadMode } from "@mqb/sdk";
 import { changeCapabilities, changesOf, slotFor } from "./change-capture.ts";
 import { check } from "./check.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
-import { CURSOR_KEY, JSON_NULLS, TABLE_KEY } from "./metadata.ts";
+import { CURSOR_KEY, TABLE_KEY } from "./metadata.ts";
 import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";

@@ -1,11 +1,11 @@
 export { changeCapabilities, mirrorTargets, slotFor } from "./change-capture.ts";
 export type { SqlxConfig, SqlxOptions } from "./config.ts";
 export type * from "./contract.ts";
-export { creationLog, requiringTable, settingsOf, toDescription } from "./database.ts";
+export { requiringTable, settingsOf, toDescription } from "./database.ts";
 export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors, invalidConfig, rejected, rejectedStatement } from "./errors.ts";
 export { countEscapes, writeEscaped, writeEscapedByte } from "./json-escape.ts";
-export { JSON_NULLS, SQL_CONTROL_KEYS } from "./metadata.ts";
+export { SQL_CONTROL_KEYS } from "./metadata.ts";
 export { afterGrace, endPool, IDLE_LEASE_SECONDS, poolTimeout } from "./pool.ts";
 export { TableRegistry } from "./sink/mirror/registry.ts";
 export { IDLE_TRANSACTION_SECONDS, Reservation } from "./reservation.ts";

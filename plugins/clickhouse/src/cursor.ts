@@ -9,6 +9,7 @@ import {
   type OpenPass,
   type PassStart,
   parseTypedPosition,
+  sessionKey,
   type Source,
   splitPosition,
   stateStorage,
@@ -19,9 +20,11 @@ import { type Client, quoteName } from "./client.ts";
 import type { Config } from "./config.ts";
 import { RowConverter } from "./read-values.ts";
 import { isText, parseRow } from "./row.ts";
-import { detectingConverter, loadSelection } from "./selection.ts";
+import { binaryColumns, loadSelection } from "./selection.ts";
 import { parseType } from "./types.ts";
 
+/** Kept across reconnects, so that the form of a column does not change while the route runs. */
+const BINARY_COLUMNS = sessionKey<readonly string[]>("binary columns");
 const CURSOR_TYPE = /^(?:U?Int\d+|Decimal|String|FixedString|UUID|Date|Date32|DateTime|DateTime64)$/;
 
 /** Reads a table or query in the order of `cursor_column`. */
@@ -69,11 +72,13 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
     const { type, selection } = await describeCursor(client, config, opening);
     const closed = new AbortController();
     // A stored position continues an earlier run, so the form of a column must not depend on the rows that exist now.
-    const loadConverter = once(async () =>
-      config.cursor_id != null && config.checkpoint_store != null
-        ? new RowConverter(client, selection.columns, selection.binary ?? [])
-        : detectingConverter(client, selection, log, closed.signal),
-    );
+    const isStored = config.cursor_id != null && config.checkpoint_store != null;
+    const loadConverter = once(async () => {
+      const known = context.session.get(BINARY_COLUMNS) ?? (isStored ? (selection.binary ?? []) : undefined);
+      const binary = known ?? (await binaryColumns(client, selection, log, closed.signal));
+      context.session.set(BINARY_COLUMNS, binary);
+      return new RowConverter(client, selection.columns, binary);
+    });
     const isInteger = type.name.includes("Int");
     const isTime = type.name.startsWith("DateTime");
     if (type.nullable) log.warn(`rows of ${target} whose cursor column "${name}" is NULL are not read`);

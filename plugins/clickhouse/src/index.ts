@@ -5,6 +5,7 @@ import {
   definePlugin,
   errors,
   hasTokens,
+  JSON_NULLS_CONTROL_KEY,
   type Plugin,
 } from "@mqb/sdk";
 import { Client } from "./client.ts";
@@ -36,6 +37,7 @@ const plugin: Plugin = definePlugin({
   apiVersion: API_VERSION,
   controlMetadata: [
     ...CHANGE_CONTROL_KEYS,
+    JSON_NULLS_CONTROL_KEY,
     {
       key: "postgres.lsn",
       effect: "sets the version of a snapshot row",

@@ -12,8 +12,8 @@ import { slabBatch } from "@mqb/sdk/unstable";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
 import { classify } from "./errors.ts";
-import type { RowConverter } from "./read-values.ts";
-import { detectingConverter, loadSelection, type Selection } from "./selection.ts";
+import { RowConverter } from "./read-values.ts";
+import { binaryColumns, loadSelection, type Selection } from "./selection.ts";
 
 /** Reads a table or query once, as one streamed response. */
 export const scanSource: Source<Config, Client> = {
@@ -35,11 +35,12 @@ export const scanSource: Source<Config, Client> = {
       });
       const closed = new AbortController();
       // The detection reads the whole table, so it must not count toward the startup timeout.
-      const converter = once(() =>
-        detectingConverter(client, selection, context.log, closed.signal).catch((error: unknown) => {
+      const converter = once(async () => {
+        const binary = await binaryColumns(client, selection, context.log, closed.signal).catch((error: unknown) => {
           throw connection.classify(error);
-        }),
-      );
+        });
+        return new RowConverter(client, selection.columns, binary);
+      });
       return {
         target,
         describe: async () => ({ columns: (await converter()).columns, primaryKey: selection.primaryKey }),

@@ -4,7 +4,7 @@ import { type Client, quoteName, quoteTable } from "./client.ts";
 import type { DescribedColumn } from "./column-types.ts";
 import type { Config } from "./config.ts";
 import { queryError } from "./errors.ts";
-import { isAlwaysBinary, RowConverter } from "./read-values.ts";
+import { isAlwaysBinary } from "./read-values.ts";
 import { hasLeaf, holdsBytes, parseType } from "./types.ts";
 
 /** The rows that an input reads. */
@@ -45,15 +45,15 @@ export async function loadSelection(client: Client, options: Options, signal: Ab
   return { select, from, columns, primaryKey, binary: binary ?? undefined };
 }
 
-/** Unless `binary_columns` is set, has the server search the rows for strings that are not UTF-8. */
-export async function detectingConverter(
+/** Returns `binary_columns`, or else has the server search the rows for strings that are not UTF-8. */
+export async function binaryColumns(
   client: Client,
   { from, columns, binary }: Selection,
   log: Logger,
   signal: AbortSignal,
-): Promise<RowConverter> {
+): Promise<readonly string[]> {
   const candidates = columns.filter((column) => hasLeaf(column.type, holdsBytes) && !isAlwaysBinary(column));
-  if (binary || candidates.length === 0) return new RowConverter(client, columns, binary ?? []);
+  if (binary || candidates.length === 0) return binary ?? [];
   const counts = candidates.map(({ name }) => `countIf(NOT isValidUTF8(toString(${quoteName(name)}))) > 0`);
   const query = `SELECT [${counts.join()}] AS _mqb_binary FROM ${from}`;
   const [result] = await client.objects<{ _mqb_binary: number[] }>(query, { signal });
@@ -62,5 +62,5 @@ export async function detectingConverter(
     log.warn(
       `the column "${name}" of ${client.target} has bytes that are not UTF-8, so it is read as binary (hex digits in JSON); list it in binary_columns to read it that way in every run`,
     );
-  return new RowConverter(client, columns, found);
+  return found;
 }

@@ -15,6 +15,7 @@ import {
   InputTables,
   isMqbError,
   type MessageBatch,
+  type Metadata,
   type MqbError,
   type Outcome,
   parseRowObject,
@@ -44,6 +45,7 @@ interface Row {
   readonly fields: JsonObject;
   /** The payload, while it has the same values as `fields`. */
   readonly bytes?: Uint8Array | undefined;
+  readonly metadata?: Metadata;
   readonly source?: TableDescription | undefined;
   readonly change?: Change | undefined;
 }
@@ -121,6 +123,7 @@ class RowWriter implements Writer<Row> {
       const row = {
         table,
         change,
+        metadata,
         source: this.inputs.of(metadata),
         ...readPayload(batch.payload(index), event, target),
       };
@@ -247,8 +250,8 @@ function toSample({ fields, change }: Row): Sample {
   return { fields, event: change?.event };
 }
 
-function convertRow(row: Row, convert: (fields: JsonObject) => JsonObject): Row {
-  const fields = convert(row.fields);
+function convertRow(row: Row, convert: ReturnType<typeof rowConverter>): Row {
+  const fields = convert(row.fields, row.metadata);
   const { change } = row;
   if (!change) return fields === row.fields ? row : { ...row, fields, bytes: undefined };
   const convertKey = (key: string | undefined) => key && writeJson(convert(parseRowObject(key)!)).toString();

@@ -3,8 +3,9 @@ import { describeTable, loadEngine } from "./catalog.ts";
 import { Client, quoteName, quoteTable } from "./client.ts";
 import { parseUrl, schema } from "./config.ts";
 import { classify } from "./errors.ts";
+import { RowConverter } from "./read-values.ts";
 import { scanRows } from "./scan.ts";
-import { detectingConverter, loadSelection } from "./selection.ts";
+import { binaryColumns, loadSelection } from "./selection.ts";
 import { isDateTime, localZone, parseType } from "./types.ts";
 
 /** Reads tables for `mqb verify` as an input does. */
@@ -54,7 +55,7 @@ async function openTable(
     columns,
     binary: binary ?? undefined,
   };
-  const converter = await detectingConverter(client, selection, log, signal);
+  const converter = new RowConverter(client, columns, await binaryColumns(client, selection, log, signal));
   return {
     columns: converter.columns.map((column, i) => {
       const type = parseType(columns[i]!.type);

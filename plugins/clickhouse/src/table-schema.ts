@@ -4,6 +4,7 @@ import {
   type ColumnDescription,
   type ColumnType,
   type ConnectorContext,
+  creationLog,
   errors,
   InferredType,
   sessionKey,
@@ -66,7 +67,7 @@ export class TableSchema {
       const definition = this.definition(source, rows);
       if (definition === undefined) return false;
       await client.rows(`CREATE TABLE IF NOT EXISTS ${quoteTable(name)} ${definition}`, { signal });
-      log.info(`created the table ${name} for ${target}: ${definition}`);
+      creationLog(log).info(`created the table ${name} of ${target}: ${definition}`);
     }
     if (this.owned.size < MAX_TABLES) this.owned.set(name, isOwned);
     return true;

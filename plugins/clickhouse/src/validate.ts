@@ -13,6 +13,15 @@ export interface ValidatorOptions {
   readonly timezone: string;
 }
 
+type Rounding = (number: number) => number;
+
+/** How each floating-point type rounds a number. */
+export const ROUNDINGS: ReadonlyMap<string, Rounding> = new Map<string, Rounding>([
+  ["Float64", (number) => number],
+  ["Float32", Math.fround],
+  ["BFloat16", toBFloat16],
+]);
+
 const DATE_TIME: TimeRange = ["1970-01-01 00:00:00", "2106-02-07 06:28:15"];
 
 export function compileValidator(text: string, options: ValidatorOptions): Validator {
@@ -26,13 +35,9 @@ function compileNotNull(type: ParsedType, options: ValidatorOptions): Validator 
   const { name, args } = type;
   const [, unsigned, bits] = /^(U?)Int(\d+)$/.exec(name) ?? [];
   if (bits) return unsigned ? integer(0n, 2n ** BigInt(bits) - 1n) : signedInteger(bits);
+  const round = ROUNDINGS.get(name);
+  if (round) return float(round);
   switch (name) {
-    case "Float64":
-      return float((number) => number);
-    case "Float32":
-      return float(Math.fround);
-    case "BFloat16":
-      return float(toBFloat16);
     case "Decimal":
       return decimal(Number(args[0]), Number(args[1]));
     case "Enum8":
@@ -106,7 +111,7 @@ function signedInteger(bits: string): Validator {
 
 const NUMBER = /^[+-]?(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
 
-function float(round: (number: number) => number): Validator {
+function float(round: Rounding): Validator {
   return (value) => {
     const text = scalarText(value);
     const match = NUMBER.exec(text);
@@ -115,10 +120,20 @@ function float(round: (number: number) => number): Validator {
     const underflows = stored === 0 && /[1-9]/.test(`${match[1]}${match[2] ?? ""}`);
     if (!Number.isFinite(stored) || underflows) return "the number is out of range";
     // Fractions are approximate by nature, but an integer such as an id must keep its digits.
-    const digits = Number.isInteger(stored) && text.length < 50 ? /^[+-]?0*(\d*?)0*$/.exec(text)?.[1]?.length : 0;
-    const isRounded = digits && Number(stored.toPrecision(digits)) !== Number(text);
-    return isRounded ? "the integer has more digits than the type stores" : undefined;
+    const mustBeExact =
+      Number.isInteger(stored) && (round(stored + 1) === stored || round(stored - 1) === stored || !text.includes("."));
+    return mustBeExact && isRounded(text, round) ? "the integer has more digits than the type stores" : undefined;
   };
+}
+
+/** Whether a number is neither the exact value of the float that stores it, nor that value with fewer digits. */
+export function isRounded(text: string, round: (number: number) => number): boolean {
+  const [, whole = "", fraction = ""] = NUMBER.exec(text) ?? [];
+  const digits = (whole + fraction).replace(/^0+/, "").replace(/(?<!0)0+$/, "");
+  const stored = round(Number(text));
+  if (digits === "" || !Number.isFinite(stored)) return false;
+  const spellings = [stored.toExponential(), stored.toExponential(Math.min(digits.length - 1, 100))];
+  return !spellings.some((spelling) => spelling.replace(/e.*|\D/g, "") === digits);
 }
 
 function decimal(precision: number, scale: number): Validator {

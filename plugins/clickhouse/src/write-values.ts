@@ -4,6 +4,9 @@ import {
   type ColumnDescription,
   type ColumnType,
   InvalidValue,
+  isJsonNull,
+  JSON_NULLS,
+  type Metadata,
   readBoolean,
   readBytes,
   readJson,
@@ -23,12 +26,13 @@ import {
   type ParsedType,
   parseType,
 } from "./types.ts";
+import { isRounded, ROUNDINGS } from "./validate.ts";
 
 /** The column for a field without a name, such as the index that pandas writes. */
 export const UNNAMED_COLUMN = "_unnamed";
 
-const BINARY: ColumnType = { kind: "binary" };
 const NUMERIC = /^(?:U?Int\d|Decimal|B?Float)/;
+const BIT_STRING = /^bit(?: varying)?(?:\(\d+\))?$/;
 const HAS_OFFSET = /[T ].*[Z+-]/;
 
 export function describedColumn(source: TableDescription | undefined, name: string): ColumnDescription | undefined {
@@ -45,7 +49,7 @@ export function rowConverter(
   table: Table,
   isOwned: boolean,
   target: string,
-): (row: JsonObject) => JsonObject {
+): (row: JsonObject, metadata?: Metadata) => JsonObject {
   const untyped = source?.untyped === true;
   const converters = [...table.columns.values()].flatMap((column) => {
     const described = describedColumn(source, column.name);
@@ -53,8 +57,8 @@ export function rowConverter(
     const convert = columnConverter(column, described, untyped && !described, table.timezone);
     return convert || inferred ? { column, inferred, convert } : [];
   });
-  return (row) => {
-    let result: Map<string, JsonValue> | undefined;
+  return (row, metadata) => {
+    let result = metadata?.has(JSON_NULLS) ? withJsonNulls(row, metadata, table) : undefined;
     for (const { column, inferred, convert } of converters) {
       const value = row.get(column.name) ?? null;
       if (value === null) continue;
@@ -71,6 +75,13 @@ export function rowConverter(
   };
 }
 
+/** Keeps the JSON value `null` distinct from SQL NULL in the columns that hold JSON text. */
+function withJsonNulls(row: JsonObject, metadata: Metadata, { columns }: Table): Map<string, JsonValue> {
+  const isJsonText = (name: string) =>
+    isJsonNull(metadata, name) && parseType(columns.get(name)?.type ?? "").name === "String";
+  return new Map(Array.from(row, ([name, value]) => [name, value === null && isJsonText(name) ? "null" : value]));
+}
+
 function columnConverter(
   column: Column,
   described: ColumnDescription | undefined,
@@ -79,16 +90,13 @@ function columnConverter(
 ): Converter | undefined {
   const type = parseType(column.type);
   const isSerialized = described?.type.kind === "json" && described.type.serialized === true;
-  if (hasMark(column, "json") && type.name === "String") {
-    const isJsonValue = described ? ["json", "array"].includes(described.type.kind) : hasMark(column, "inferred");
-    return isJsonValue && !isSerialized && !untyped ? (value) => writeJson(value).toString() : undefined;
-  }
+  const isNested = described?.type.kind === "json" || described?.type.kind === "array";
+  const isJsonValue = described ? isNested : hasMark(column, "json") && hasMark(column, "inferred") && !untyped;
+  if (isJsonValue && !isStructured(type))
+    return holdsBytes(type) && !isSerialized ? (value) => writeJson(value).toString() : undefined;
   const isHex = described ? described.type.kind === "json" && hasBinaryLeaves(described) : hasMark(column, "binary");
-  const source = described && leafType(described.type);
-  // The value is stored as its JSON text.
-  if (described && ["array", "json"].includes(described.type.kind) && !isStructured(type)) return undefined;
   const leaves = compileLeaves(column.type, (leaf) =>
-    leafConverter(isHex && holdsBytes(leaf) ? BINARY : source, leaf, timezone),
+    isHex && holdsBytes(leaf) ? bytesConverter({ kind: "binary" }, leaf) : leafConverter(described, leaf, timezone),
   );
   const convert: Converter = leaves ?? ((value) => value);
   if (isStructured(type) && (untyped || isSerialized))
@@ -101,7 +109,12 @@ function columnConverter(
   };
 }
 
-function leafConverter(source: ColumnType | undefined, leaf: ParsedType, timezone: string): Converter | undefined {
+function leafConverter(
+  described: ColumnDescription | undefined,
+  leaf: ParsedType,
+  timezone: string,
+): Converter | undefined {
+  const source = described && leafType(described.type);
   switch (source?.kind) {
     case "boolean":
       return readBoolean;
@@ -111,9 +124,15 @@ function leafConverter(source: ColumnType | undefined, leaf: ParsedType, timezon
       // The server would read an instant without an offset in the column's time zone.
       if (!source.utc || !isDateTime(leaf) || localZone(leaf, timezone) === undefined) return undefined;
       return (value) => (typeof value === "string" && !HAS_OFFSET.test(value) ? `${value}Z` : value);
+    case "integer":
+    case "decimal":
+    case "float":
+      return floatConverter(source, leaf);
     case "string":
     case undefined:
-      return NUMERIC.test(leaf.name) ? rejectPadded : undefined;
+      if (source && leaf.name === "FixedString") return (value) => fixedString(value, Number(leaf.args[0]));
+      if (!NUMERIC.test(leaf.name)) return undefined;
+      return BIT_STRING.test(described?.native?.type ?? "") ? bitsToNumber : rejectPadded;
     default:
       return undefined;
   }
@@ -130,6 +149,29 @@ function bytesConverter(source: Extract<ColumnType, { kind: "binary" }>, leaf: P
     if (source.latin1 && NUMERIC.test(leaf.name)) return JsonNumber.of(BigInt(`0x0${bytes.toString("hex")}`));
     throw new InvalidValue("it is binary");
   };
+}
+
+/** A typed number means exactly its digits, so its fraction must not be rounded either. */
+function floatConverter(source: ColumnType, { name }: ParsedType): Converter | undefined {
+  const round = ROUNDINGS.get(name);
+  if (!round || (source.kind === "float" && (name === "Float64" || name === `Float${source.bits}`))) return undefined;
+  return (value) => {
+    if (isRounded(value instanceof JsonNumber ? value.text : String(value), round))
+      throw new InvalidValue("it has more digits than the type stores");
+    return value;
+  };
+}
+
+function fixedString(value: JsonValue, length: number): JsonValue {
+  if (typeof value === "string" && Buffer.byteLength(value) < length)
+    throw new InvalidValue("it would be padded with zero bytes");
+  return value;
+}
+
+/** PostgreSQL emits a bit string as its binary digits. */
+function bitsToNumber(value: JsonValue): JsonValue {
+  if (typeof value !== "string" || !/^[01]+$/.test(value)) throw new InvalidValue("it is not a string of bits");
+  return JsonNumber.of(BigInt(`0b${value}`));
 }
 
 /** A leading zero or plus sign marks a code or a phone number. */

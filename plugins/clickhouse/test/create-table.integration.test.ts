@@ -1,9 +1,10 @@
+import { writeFile } from "node:fs/promises";
 import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, type ColumnType, endOfInput, Message, type TableDescription } from "@mqb/sdk";
-import { fakePlugin, recordingLogger } from "@mqb/testkit";
+import { fakePlugin, recordingLogger, TempDir } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
-import { sql, testBridge, uniqueName, URL_MAIN as url } from "./servers.ts";
+import { createTable, dropAfterTest, sql, testBridge, URL_MAIN as url } from "./servers.ts";
 
 /** The input's type and value, and the resulting type and value. */
 const COLUMNS: [ColumnType, string, string, string][] = [
@@ -30,8 +31,7 @@ const COLUMNS: [ColumnType, string, string, string][] = [
 ];
 
 it("creates a table from the input's description, and describes it again", async () => {
-  const table = uniqueName();
-  onTestFinished(async () => void (await sql(`DROP TABLE IF EXISTS ${table} SYNC`)));
+  const table = dropAfterTest();
   const description: TableDescription = {
     columns: COLUMNS.map(([type], i) => ({ name: `c${i}`, type, nullable: true })),
     primaryKey: ["c0"],
@@ -65,4 +65,75 @@ it("creates a table from the input's description, and describes it again", async
   expect(described!.columns.map(({ type }) => type.kind).join(" ")).toBe(
     "integer boolean float decimal string binary date timestamp json json",
   );
+});
+
+const structure = (table: string) =>
+  sql(`SELECT concat(name, ' ', type) FROM system.columns WHERE table = '${table}' ORDER BY position FORMAT TSVRaw`);
+
+async function load(table: string, format: "csv" | "raw", lines: readonly string[]) {
+  await using dir = await TempDir.create();
+  await writeFile(dir.file("in"), `${lines.join("\n")}\n`);
+  const { accounting } = await testBridge().drain({
+    input: { file: { path: dir.file("in"), format } },
+    output: { clickhouse: { url, table, auto_create_table: true } },
+    batch_size: 2,
+  });
+  return accounting;
+}
+
+it("creates a table from CSV, and widens it for later rows", async () => {
+  const table = dropAfterTest();
+  const lines = [
+    ",zip,price,day,at,ok,note",
+    "1,10115,9223372036854775807,2031-04-05,2031-04-05 06:07:08.5,true,",
+    "2,,,,,,x",
+    "3,01067,0.125,soon,2031-04-05T06:07:08Z,false,007",
+  ];
+  expect(await load(table, "csv", lines)).toMatchObject({ delivered: 3 });
+  expect(await structure(table)).toEqual([
+    "_unnamed Nullable(Int64)",
+    "zip Nullable(String)",
+    "price Nullable(Decimal(38, 3))",
+    "day Nullable(String)",
+    "at Nullable(DateTime64(6, 'UTC'))",
+    "ok Nullable(Bool)",
+    "note Nullable(String)",
+  ]);
+  expect(await sql(`SELECT * FROM ${table} ORDER BY _unnamed`)).toEqual([
+    "1\t10115\t9223372036854775807\t2031-04-05\t2031-04-05 06:07:08.500000\ttrue\t",
+    "2\t\\N\t\\N\t\\N\t\\N\t\\N\tx",
+    "3\t01067\t0.125\tsoon\t2031-04-05 06:07:08.000000\tfalse\t007",
+  ]);
+});
+
+it("creates a table from JSON Lines, adds columns, and does not alter it in a later run", async () => {
+  const table = dropAfterTest();
+  const lines = [
+    '{"id":1,"v":1.10,"doc":{"a":[1]}}',
+    '{"id":2,"doc":"1"}',
+    '{"id":3,"added":true}',
+    '{"id":4,"v":"1.1.0"}',
+    '{"id":5,"other":1,"a\\u0000":1}',
+  ];
+  expect(await load(table, "raw", lines)).toMatchObject({ delivered: 3, dropped: 2 });
+  expect(await load(table, "raw", ['{"id":6,"late":1}', '{"id":6.5}'])).toMatchObject({ dropped: 2 });
+  expect(await sql(`SELECT * FROM ${table} ORDER BY id`)).toEqual([
+    '1\t1.1\t{"a":[1]}\t\\N',
+    '2\t\\N\t"1"\t\\N',
+    "3\t\\N\t\\N\ttrue",
+  ]);
+});
+
+it("reads CSV cells by the types of an existing table", async () => {
+  const table = await createTable("id UInt8, n Nullable(Int32), tags Array(String), flag UInt8");
+  const lines = ["id,n,tags,flag", '1,,"[""a""]",true', "2,007,[],0", ",1,[],0"];
+  expect(await load(table, "csv", lines)).toMatchObject({ delivered: 1, dropped: 2 });
+  expect(await sql(`SELECT * FROM ${table}`)).toEqual(["1\t\\N\t['a']\t1"]);
+});
+
+it("stores an instant as that instant in a column of another time zone", async () => {
+  const table = await createTable("t DateTime('Asia/Tokyo')");
+  const input = { clickhouse: { url, query: "SELECT toDateTime(1700000000, 'UTC') AS t" } };
+  await testBridge().drain({ input, output: { clickhouse: { url, table } } });
+  expect(await sql(`SELECT toUInt32(t) FROM ${table}`)).toEqual(["1700000000"]);
 });

@@ -21,11 +21,17 @@ export async function sql(query: string, server = URL_MAIN): Promise<string[]> {
   return text.split("\n").slice(0, -1);
 }
 
+/** Returns the name for a table that is dropped after the test. */
+export function dropAfterTest(): string {
+  const table = uniqueName();
+  onTestFinished(async () => void (await sql(`DROP TABLE IF EXISTS ${table} SYNC`)));
+  return table;
+}
+
 /** Creates a table that is dropped after the test. */
 export async function createTable(columns: string, engine = "MergeTree ORDER BY tuple()"): Promise<string> {
-  const table = uniqueName();
+  const table = dropAfterTest();
   await sql(`CREATE TABLE ${table} (${columns}) ENGINE = ${engine}`);
-  onTestFinished(async () => void (await sql(`DROP TABLE IF EXISTS ${table} SYNC`)));
   return table;
 }
 

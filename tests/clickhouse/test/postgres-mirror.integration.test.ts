@@ -7,9 +7,7 @@ import standard from "@mqb/standard";
 import { CollectingPublisher, fakePlugin, integer, randomFrom, recordingLogger, TempDir } from "@mqb/testkit";
 import pg from "pg";
 import { expect, it, onTestFinished } from "vitest";
-
-const POSTGRES_URL = process.env["MQB_TEST_POSTGRES_URL"]!;
-const CLICKHOUSE_URL = process.env["MQB_TEST_CLICKHOUSE_URL"]!;
+import { CLICKHOUSE_URL, POSTGRES_URL, queryClickHouse } from "./servers.ts";
 
 /** The recipe in the README of @mqb/clickhouse. */
 const TARGET = `(id Int64, total Decimal(12, 2), note Nullable(String), updated_at DateTime64(6, 'UTC'),
@@ -17,15 +15,6 @@ const TARGET = `(id Int64, total Decimal(12, 2), note Nullable(String), updated_
 /** Long enough to be stored out of line, so that PostgreSQL omits it from updates that do not change it. */
 const large = (seed: number) => `repeat(md5('${seed}'), 100)`;
 const insert = (id: number, seed = id) => `INSERT INTO t VALUES (${id}, 1.50, ${large(seed)}) ON CONFLICT DO NOTHING`;
-
-async function queryClickHouse(query: string): Promise<string[]> {
-  const { origin, username, password } = new URL(CLICKHOUSE_URL);
-  const headers = { "X-ClickHouse-User": username, "X-ClickHouse-Key": password };
-  const response = await fetch(origin, { method: "POST", headers, body: query });
-  const text = await response.text();
-  if (!response.ok) throw new Error(text);
-  return text.split("\n").slice(0, -1);
-}
 
 async function setUp(definition = TARGET) {
   const name = `mqb_test_${randomUUID().slice(-12)}`;

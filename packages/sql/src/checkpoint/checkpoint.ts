@@ -2,6 +2,7 @@ import {
   type Checkpoint,
   type CheckpointContext,
   checkpointKey,
+  creationLog,
   cursorTable,
   parseTypedPosition,
   stateStorage,
@@ -10,7 +11,7 @@ import {
 } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import { creationLog, driverFor } from "../database.ts";
+import { driverFor } from "../database.ts";
 import { parsePlainTableName } from "../table-name.ts";
 import { CheckpointTable } from "./checkpoint-table.ts";
 

@@ -1,9 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { FieldKind, framingError } from "@mqb/json";
-import type { MessageBatch } from "@mqb/sdk";
+import { isJsonNull, type MessageBatch } from "@mqb/sdk";
 import type { ColumnInfo, Kind, ValueWriter } from "../contract.ts";
 import { errors, rejected } from "../errors.ts";
-import { isJsonNull } from "../metadata.ts";
 import type { Converter } from "./cast.ts";
 import { ColumnMap, type Mapping } from "./column-map.ts";
 import { converterFor, type FieldTypes, isFullyChecked, jsonStringsOf, tooManyDigits } from "./convert.ts";

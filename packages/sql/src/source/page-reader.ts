@@ -1,9 +1,17 @@
 import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, numberText, readString } from "@mqb/json";
-import { type MessageBatch, type Metadata, NO_POSITIONS, type Page, type PassRows, type PassStart } from "@mqb/sdk";
+import {
+  JSON_NULLS,
+  type MessageBatch,
+  type Metadata,
+  NO_POSITIONS,
+  type Page,
+  type PassRows,
+  type PassStart,
+} from "@mqb/sdk";
 import type { PreparedPages, RowPage } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { CURSOR_KEY, JSON_NULLS, TABLE_KEY } from "../metadata.ts";
+import { CURSOR_KEY, TABLE_KEY } from "../metadata.ts";
 import type { Warnings } from "../sink/warnings.ts";
 import type { CursorOffsets } from "./cursor-offsets.ts";
 import type { Horizon } from "./horizon.ts";

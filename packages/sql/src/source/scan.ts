@@ -1,8 +1,7 @@
 import { slabBatch } from "@mqb/core/unstable";
-import type { Logger, Metadata, ScanPage, ScanReader } from "@mqb/sdk";
+import { JSON_NULLS, type Logger, type Metadata, type ScanPage, type ScanReader } from "@mqb/sdk";
 import type { PreparedScan, RowPage, SqlDatabase } from "../contract.ts";
 import { toDescription } from "../database.ts";
-import { JSON_NULLS } from "../metadata.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { reportAmbiguous } from "./page-reader.ts";
 

@@ -1,7 +1,6 @@
 import { hash, randomBytes } from "node:crypto";
-import { describeError, kindOf, sleep, type TableDescription } from "@mqb/sdk";
+import { creationLog, describeError, kindOf, sleep, type TableDescription } from "@mqb/sdk";
 import type { SqlConnection, TableInfo } from "../../contract.ts";
-import { creationLog } from "../../database.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
 import { UNNAMED_COLUMN } from "../column-map.ts";

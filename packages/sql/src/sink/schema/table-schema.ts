@@ -5,8 +5,9 @@ import {
   type ChangeMode,
   type ColumnDescription,
   type ColumnType,
-  errors as commonErrors,
+  creationLog,
   describeError,
+  errors as commonErrors,
   InferredType,
   type MessageBatch,
   Mutex,
@@ -16,7 +17,6 @@ import {
 } from "@mqb/sdk";
 import { keyNames, type SqlxConfig } from "../../config.ts";
 import type { ColumnInfo, Dialect, SqlDatabase, TableInfo } from "../../contract.ts";
-import { creationLog } from "../../database.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
 import { allowingNulls } from "../unstorable.ts";

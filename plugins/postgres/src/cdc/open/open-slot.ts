@@ -1,5 +1,4 @@
-import { sessionKey, sleep } from "@mqb/sdk";
-import { creationLog } from "@mqb/sql";
+import { creationLog, sessionKey, sleep } from "@mqb/sdk";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";

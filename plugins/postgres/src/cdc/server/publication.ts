@@ -1,6 +1,6 @@
 import { cdcErrors } from "@mqb/cdc";
-import type { Logger } from "@mqb/sdk";
-import { creationLog, invalidConfig, quoteIdentifier, type SourceTable, sourceTableName } from "@mqb/sql";
+import { creationLog, type Logger } from "@mqb/sdk";
+import { invalidConfig, quoteIdentifier, type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
