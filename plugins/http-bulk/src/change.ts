@@ -1,14 +1,17 @@
 import { isUtf8 } from "node:buffer";
-import { type JsonObject, type JsonValue, writeJson } from "@mqb/json";
+import { type BatchFields, compileBatchFields, FieldKind, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import {
   batchOf,
   CHANGE_METADATA,
   type ChangeEvent,
+  hasTokens,
   type MessageBatch,
   parseRowObject,
   sourceKey,
   type TableDescription,
 } from "@mqb/sdk";
+import { type Api, MQB_ID } from "./api.ts";
+import { tryParse } from "./json.ts";
 import type { RowConverter } from "./values.ts";
 
 /** A message of a batch. Templates are rendered from it. */
@@ -20,7 +23,7 @@ export interface Change {
   /** Set if the sink applies the message as a change event. */
   readonly event: ChangeEvent | undefined;
   readonly table: TableDescription | undefined;
-  /** Empty unless `isObject`. */
+  /** Empty unless `isObject`. From a `PlainReader`, it has only the id. */
   readonly row: JsonObject;
   readonly isObject: boolean;
   readonly key: JsonObject | undefined;
@@ -63,4 +66,33 @@ export function readChange(
   if (!parsed || (row === parsed && event?.key === original?.key)) return change;
   const metadata = event?.key === undefined ? {} : { [CHANGE_METADATA.key]: event.key };
   return { ...change, at: [batchOf([batch.at(index).with({ payload: writeJson(row), metadata })]), 0] };
+}
+
+/** Reads only the id of a document that is sent unchanged, which takes half the CPU time of parsing it. */
+export class PlainReader {
+  private readonly name: string;
+  private readonly fields: BatchFields;
+
+  /** Returns `undefined` if the configuration rewrites every document. */
+  static open({ product }: Api): PlainReader | undefined {
+    if (product?.idField && product.name !== "elasticsearch") return undefined;
+    const name = product?.idField ?? product?.primaryKey ?? "id";
+    return hasTokens(name) || name.includes(".") ? undefined : new PlainReader(name);
+  }
+
+  private constructor(name: string) {
+    this.name = name;
+    this.fields = compileBatchFields([[name], ["_id"], [MQB_ID]]);
+  }
+
+  /** For an upsert without an event or a description. Returns `undefined` if the message needs `readChange`. */
+  read(at: At): Change | undefined {
+    const { fields } = this;
+    if (fields.select(...at) !== FieldKind.object || !isUtf8(at[0].payload(at[1]))) return undefined;
+    if (fields.kind(1) !== FieldKind.absent || fields.kind(2) !== FieldKind.absent) return undefined;
+    const id = fields.kind(0) === FieldKind.absent ? null : tryParse(fields.json(0));
+    if (id === undefined) return undefined;
+    const row = new Map([[this.name, id]]);
+    return { at, event: undefined, table: undefined, row, isObject: true, key: undefined, documentId: undefined };
+  }
 }

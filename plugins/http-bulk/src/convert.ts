@@ -18,7 +18,7 @@ import {
   Template,
 } from "@mqb/sdk";
 import type { Api, WriteKind } from "./api.ts";
-import { type At, type Change, type ChangeOptions, readChange } from "./change.ts";
+import { type At, type Change, type ChangeOptions, PlainReader, readChange } from "./change.ts";
 import { Collisions } from "./collisions.ts";
 import { Identity, type IdRule } from "./identity.ts";
 import { textOf } from "./json.ts";
@@ -74,6 +74,7 @@ export class Converter {
   private readonly indexPlacement: Placement;
   private readonly tables: InputTables;
   private readonly reading: ChangeOptions;
+  private readonly plain: PlainReader | undefined;
   private readonly isBson: boolean;
   private readonly primaryKeys: PrimaryKeys;
   private readonly identity: Identity;
@@ -103,6 +104,7 @@ export class Converter {
       values: product && new RowConverter(product.keepsDigits === true, this.isBson),
       hasDocumentIds: this.isBson || product?.name === "elasticsearch",
     };
+    this.plain = this.isBson ? undefined : PlainReader.open(api);
     this.tables = new InputTables(context);
     this.primaryKeys = new PrimaryKeys(context);
     this.identity = new Identity(context, this.primaryKeys);
@@ -132,7 +134,9 @@ export class Converter {
     const event = changeToApply(metadata, this.mode);
     const kind = this.kindOf(at, event);
     if (kind === "truncate") return this.truncate(at, event);
-    const change = readChange(at, event, this.tables.of(metadata), this.reading);
+    const table = this.tables.of(metadata);
+    const isPlain = kind === "upsert" && !event && !table;
+    const change = (isPlain && this.plain?.read(at)) || readChange(at, event, table, this.reading);
     const isTracked = this.isTracked(event);
     const place = isTracked ? this.locateIndex(change, kind) : { at: change.at, index: "" };
     const { index } = place;

@@ -32,13 +32,13 @@ export class RowConverter {
     this.extendedJson = extendedJson;
   }
 
-  /** Returns `row` itself if no value changes. Each value of a MongoDB document has its own type, whatever `table` says. */
+  /** Returns `row` itself if no value changes. */
   convert(row: JsonObject, table: TableDescription | undefined): JsonObject {
     const columns = table && this.columnsOf(table);
     if (!columns?.size && !this.extendedJson) return row;
     let converted: Map<string, JsonValue> | undefined;
     for (const [name, value] of row) {
-      const convert = this.extendedJson ? this.fromBson : columns?.get(name);
+      const convert = columns?.get(name) ?? (this.extendedJson ? this.fromBson : undefined);
       const result = convert ? convert(value) : value;
       if (result !== value) (converted ??= new Map(row)).set(name, result);
     }
@@ -49,7 +49,11 @@ export class RowConverter {
     let columns = this.tables.get(table);
     if (!columns) {
       const compile = (type: ColumnType) => lenient(compileConverter(type, (leaf) => lenient(this.scalar(leaf))));
-      columns = new Map(table.columns.map(({ name, type }) => [name, compile(type)]));
+      // Of MongoDB's plain values, only bytes differ. Its description can change, which must not change an id.
+      const needed = table.columns.filter(
+        ({ name, type }) => !this.extendedJson || (type.kind === "binary" && !table.primaryKey.includes(name)),
+      );
+      columns = new Map(needed.map(({ name, type }) => [name, compile(type)]));
       this.tables.set(table, columns);
     }
     return columns;
