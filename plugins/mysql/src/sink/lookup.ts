@@ -43,7 +43,10 @@ export async function prepareLookup(
   if (fields.length === 0) throw invalid("it returns no rows; a statement that writes needs RETURNING");
   const reads = /^\s*(?:select|with)\b/i.test(sql) && !/\b(?:insert|update|delete|replace|into)\b/i.test(sql);
   const canBatch = reads && !typesDependOnValues(query);
-  const wrapped = canBatch || fields.some(isPrintedRounded) ? await wrappedQuery(pool, query, fields) : undefined;
+  const wrapped =
+    canBatch || fields.some((field) => needsWidening(field, query))
+      ? await wrappedQuery(pool, query, fields)
+      : undefined;
   const isBatched = canBatch && wrapped !== undefined;
   const floats = fields.filter((field) => columnOfField(field).base === "float");
   const select = `SELECT ${modeFor(fields.map(columnOfField))}`;
@@ -61,6 +64,11 @@ export async function prepareLookup(
         ? pool.use((session) => lookUpBatch(session, lookup, rows), signal)
         : pool.transaction((session) => lookUpEach(session, lookup, rows), signal),
   };
+}
+
+/** MariaDB describes any arithmetic with a token as a DOUBLE, although its result may be an integer. */
+function needsWidening(field: Field, query: StatementPieces): boolean {
+  return isPrintedRounded(field) && (columnOfField(field).base === "float" || !typesDependOnValues(query));
 }
 
 function invalid(reason: string): Error {
@@ -81,7 +89,7 @@ async function wrappedQuery(
   const selectList = fields
     .map((field) => {
       const name = quoteName(field.name);
-      if (isPrintedRounded(field)) return `${name} * 1e0 AS ${name}`;
+      if (needsWidening(field, query)) return `${name} * 1e0 AS ${name}`;
       // A UNION would turn the labels of a binary ENUM or SET into bytes.
       return holdsBytes(field) && columnOfField(field).base === "text"
         ? `CONVERT(${name} USING utf8mb4) AS ${name}`

@@ -147,9 +147,13 @@ function writeArray(form: ValueForm, bytes: Buffer, from: number, to: number, ou
   let i = from;
   do {
     const byte = bytes[i]!;
-    if (byte === OPEN || byte === CLOSE) {
-      depth += byte === OPEN ? 1 : -1;
-      out[at++] = byte === OPEN ? OPEN_BRACKET : CLOSE_BRACKET;
+    if (byte === OPEN) {
+      depth++;
+      out[at++] = OPEN_BRACKET;
+      i++;
+    } else if (byte === CLOSE) {
+      depth--;
+      out[at++] = CLOSE_BRACKET;
       i++;
     } else if (byte === form.delimiter) {
       out[at++] = COMMA;

@@ -64,16 +64,20 @@ it.each([
   await capture.close();
 });
 
-it("resumes a snapshot after an array key", async () => {
-  await db.sql(`${CREATE_TYPES}; CREATE TABLE t (id posint[] PRIMARY KEY); CREATE PUBLICATION p FOR TABLE t`);
-  await db.sql("INSERT INTO t VALUES ('{1}'), ('{1,2}'), ('{3}')");
+it.each([
+  ["posint[]", "('{1}'), ('{1,2}'), ('{3}')", ["[1]", "[1,2]", "[3]"]],
+  ["hash", String.raw`('\x01'), ('\x02'), ('\x03')`, ['"01"', '"02"', '"03"']],
+])("resumes a snapshot after a key of type %s", async (type, values, keys) => {
+  const rows = keys.map((key) => `{"id":${key}}`);
+  await db.sql(`${CREATE_TYPES}; CREATE DOMAIN hash AS bytea; CREATE TABLE t (id ${type} PRIMARY KEY)`);
+  await db.sql(`CREATE PUBLICATION p FOR TABLE t; INSERT INTO t VALUES ${values}`);
   const session = new Session();
   const first = await openCapture(config({ consume: "capture_all" }), { session });
   const delivery = await first.receive(2);
-  expect(texts([...delivery.batch])).toEqual(['{"id":[1]}', '{"id":[1,2]}']);
+  expect(texts([...delivery.batch])).toEqual(rows.slice(0, 2));
   await delivery.commit();
   await first.close();
   const second = await openCapture(config({ consume: "capture_all" }), { session });
-  expect(texts(await second.take(1))).toEqual(['{"id":[3]}']);
+  expect(texts(await second.take(1))).toEqual(rows.slice(2));
   await second.close();
 });

@@ -5,6 +5,8 @@ import type pg from "pg";
 import { destroyConnection, setStatements } from "../../client/connect.ts";
 import { arrayText } from "../../convert.ts";
 import { CopyText } from "../../values/copy-text.ts";
+import type { ValueForms } from "../../values/forms.ts";
+import { KIND } from "../../values/write.ts";
 import { publicationsOf } from "../config.ts";
 import { relationOf } from "../decode/relation.ts";
 import { RowDecoder } from "../decode/rows.ts";
@@ -14,8 +16,6 @@ import { type PublishedTable, tableSql } from "../server/catalog.ts";
 import { classifyCdcError } from "../server/classify.ts";
 import { CDC_SETTINGS, disconnect } from "../server/connection.ts";
 import { METADATA_NAMES } from "../server/lsn.ts";
-
-const BYTEA = 17;
 
 /** Opens a connection with a transaction that sees the exported snapshot, or else the current state. */
 export async function beginSnapshot(resources: Resources, exported: ExportedSnapshot | undefined): Promise<pg.Client> {
@@ -73,7 +73,7 @@ export function snapshotReader(
     resumeKey(name, payload) {
       const table = byName.get(sourceTableName(name))!;
       const cursor = cursorOf(table);
-      return cursor === undefined ? undefined : keyText(payload, table, cursor);
+      return cursor === undefined ? undefined : keyText(payload, table, cursor, types);
     },
     classify: (error) => classifyCdcError(error, target, slot),
     async close() {
@@ -84,13 +84,13 @@ export function snapshotReader(
 }
 
 /** Converts the payload's key to the text form of its type. */
-function keyText(payload: Buffer, { columns }: PublishedTable, name: string): string {
+function keyText(payload: Buffer, { columns }: PublishedTable, name: string, types: ValueForms): string {
   const record = parseJson(payload);
   const value = isJsonObject(record) ? record.get(name) : undefined;
   if (value instanceof JsonNumber) return value.text;
   if (isJsonArray(value)) return arrayText(value);
   if (isJsonObject(value)) return writeJson(value).toString();
-  const isBytes = columns.find((column) => column.name === name)?.type === BYTEA;
+  const isBytes = columns.some((column) => column.name === name && types.of(column.type).kind === KIND.bytes);
   return `${isBytes ? "\\x" : ""}${String(value)}`;
 }
 
