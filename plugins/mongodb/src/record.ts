@@ -83,7 +83,7 @@ export class WriteBuilder {
     if (field === undefined) return;
     if (hasTokens(field)) this.idTemplate = new Template(field, { clock, env: process.env, counter: { next: 0 } });
     const template = this.idTemplate ? field : `\${payload:${field}}`;
-    this.idPlacement = new Placement({ option: "id_field", template, unique: true }, context);
+    this.idPlacement = new Placement({ option: "id_field", template, unique: true, within: name }, context);
   }
 
   build(batch: MessageBatch, index: number, event: ChangeEvent | undefined, table?: TableDescription): Write {

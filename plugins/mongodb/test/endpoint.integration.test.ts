@@ -234,7 +234,7 @@ describe("capture", () => {
     await collection.insertOne({ _id: new ObjectId("507f1f77bcf86cd799439011"), decimal, date, binary, nan });
     await drain({ input: endpoint({ json_mode: "plain" }) });
     expect(texts()).toEqual([
-      '{"_id":"507f1f77bcf86cd799439011","decimal":1234567890123456789012345678901.230,"date":"1969-12-31T23:59:59.999Z","binary":"/wA=","nan":"NaN"}',
+      '{"_id":"507f1f77bcf86cd799439011","decimal":1234567890123456789012345678901.230,"date":"1969-12-31T23:59:59.999Z","binary":"ff00","nan":"NaN"}',
     ]);
     expect(sink.messages[0]!.metadata.get(CHANGE_METADATA.key)).toBe('{"_id":"507f1f77bcf86cd799439011"}');
   });

@@ -63,6 +63,7 @@ async function setUp(ddl: string) {
     name,
     run,
     drain,
+    bridge,
     mongo,
     ...inputs,
     copy: (input: object, options: object = {}) => drain(input, { mongodb: { ...mongo, format: "raw", ...options } }),
@@ -247,19 +248,25 @@ describe("keys", () => {
 });
 
 it("gives changes positions, so that a SQL sink skips exactly those that a crash repeats", async () => {
-  const { name, run, drain, mongo } = await setUp("CREATE TABLE @ (_id int)");
+  const { name, run, bridge, mongo } = await setUp("CREATE TABLE @ (_id int)");
   const [source, cursors] = [await db.createCollection<Doc>(name), db.collection(`mqb_cursors_${name}`)];
   const input = { mongodb: { ...mongo, consume: "capture_new", cursor_id: "c" } };
-  const copy = () =>
-    drain(input, { sqlx: { url, table: name, columns: "auto", exactly_once: true, apply_changes: false } });
-  expect(await copy()).toBeUndefined();
+  const output = { sqlx: { url, table: name, columns: "auto", exactly_once: true, apply_changes: false } };
+  const ids = async () => (await run("SELECT _id FROM @ ORDER BY 1")).rows.map(({ _id }) => _id);
+  const route = bridge.route(name, { input, output, startup_timeout_ms: 60_000 });
+  await route.start();
+  // The server now rejects every later position, as if the process had died before storing it.
   const { last_value } = (await cursors.findOne())!;
+  await db.command({ collMod: cursors.collectionName, validator: { last_value } });
   await client.withSession((session) =>
     session.withTransaction(() => source.insertMany([{ _id: 1 }, { _id: 2 }], { session })),
   );
-  await copy();
-  await cursors.updateOne({}, { $set: { last_value } });
+  await expect.poll(ids, { timeout: 30_000 }).toEqual([1, 2]);
+  await route.stop();
+  await db.command({ collMod: cursors.collectionName, validator: {} });
   await source.insertOne({ _id: 0 });
-  expect(await copy()).toBeUndefined();
-  expect((await run("SELECT _id FROM @ ORDER BY 1")).rows).toEqual([{ _id: 0 }, { _id: 1 }, { _id: 2 }]);
+  const again = bridge.route(name, { input, output, exit_on_empty: true, startup_timeout_ms: 60_000 });
+  await again.start();
+  expect((await again.done).accounting).toMatchObject({ received: 3, deduplicated: 2 });
+  expect(await ids()).toEqual([0, 1, 2]);
 });
