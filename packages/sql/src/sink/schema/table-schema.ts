@@ -341,17 +341,14 @@ export class TableSchema {
       admitted.push(group);
       for (const name of group.fields) if (this.isDescribed(name) || added.includes(name)) fields.add(name);
     }
-    const { fields: order, untyped } = this.source ?? {};
-    const untypedFields = batch ? [] : (order ?? []).filter((name) => !this.isDescribed(name));
+    const untypedFields = batch ? [] : this.untypedFields;
     // Without rows, a header still defines a table of strings, but the type of a computed field is unknown.
-    if (untypedFields.length > 0 && !untyped) return [];
+    if (untypedFields.length > 0 && !this.source!.untyped) return [];
     this.addDescribed(names, untypedFields);
     for (const name of untypedFields) fields.add(name);
     this.state.samples.clear();
     this.sample(batch, admitted, fields);
-    const hasOthers = [...fields].some((name) => !this.isDescribed(name));
-    const first = order?.filter((name) => fields.has(name) || this.isDescribed(name)) ?? (hasOthers ? fields : []);
-    const columns = [...new Set([...first, ...describedFields, ...fields])].map((name) => this.columnOf(name));
+    const columns = this.inOrder(fields).map((name) => this.columnOf(name));
     const missing = primaryKey.find((key) => !columns.some(({ name }) => name === key));
     if (missing !== undefined && describedFields.length > 0 && !this.source!.partial)
       throw errors.DEFINITION({ target, reason: `the input has no field for the key column ${missing}` });
@@ -360,6 +357,17 @@ export class TableSchema {
     if (extra != null && !columns.some(({ name }) => name === extra))
       columns.push({ name: extra, type: { kind: "json" }, nullable: true });
     return columns;
+  }
+
+  /** Adds the described fields. The order is that of the description, or of the messages if it does not list them all. */
+  private inOrder(fields: ReadonlySet<string>): string[] {
+    const listed = this.source?.fields?.filter((name) => fields.has(name) || this.isDescribed(name));
+    const hasOthers = [...fields].some((name) => !this.isDescribed(name));
+    return [...new Set([...(listed ?? (hasOthers ? fields : [])), ...this.describedFields, ...fields])];
+  }
+
+  private get untypedFields(): string[] {
+    return this.source?.fields?.filter((name) => !this.isDescribed(name)) ?? [];
   }
 
   /** Every message has the described fields, so a problem with one of them is not the fault of a message. */
