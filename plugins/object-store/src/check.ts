@@ -51,13 +51,13 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
     checkSource(config, location, report);
     checkDecoding(config, report);
     if (context.requiredDelivery != null && context.requiredDelivery !== "at_most_once") {
-      const message = `required_delivery does not cover objects that are never found. ${omissions(config)}`;
+      const message = `required_delivery does not cover an object that appears more than late_window_ms (${config.late_window_ms}) after its modification time`;
       report(
         "warning",
         "MQB_OBJECT_LATE",
         "late_window_ms",
         message,
-        "set it above the duration of the longest upload",
+        "set late_window_ms above the duration of the longest upload",
       );
     }
   }

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
+import { mkdir, utimes } from "node:fs/promises";
 import { dirname, relative } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { createBridge, createRegistry } from "@mqb/core";
@@ -9,6 +9,7 @@ import { fakePlugin, ScriptedConsumer, TempDir, testConnector } from "@mqb/testk
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { rows, setUp, sides } from "./helpers.ts";
+import { testStaging } from "./staging-suite.ts";
 
 const KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 const UUID = "[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f-]{21}";
@@ -52,6 +53,16 @@ testConnector(
   },
 );
 
+testStaging("a local directory", async () => ({ url: (await setUp()).dir.file("store") }));
+
+it("removes the staged files of a crash once they are an hour old", async () => {
+  const { dir, write } = await setUp();
+  await put(dir, { "_mqb/.stage-old": "x", "_mqb/.stage-young": "x" });
+  await utimes(dir.file("store/_mqb/.stage-old"), 0, Date.now() / 1000 - 3700);
+  await write(["a"], { ...RAW, name_by: "auto" });
+  expect(readdirSync(dir.file("store/_mqb"))).toEqual([".stage-young"]);
+});
+
 describe("vectors of mq-bridge", () => {
   it("174: writes envelopes under a UUIDv7", async () => {
     const { dir, run } = await setUp();
@@ -88,7 +99,9 @@ describe("vectors of mq-bridge", () => {
       '{"i":1,"s":"a","f":1.5,"b":true,"n":null,"x":null}',
       '{"i":2,"s":"b","f":2.0,"b":false,"n":null,"x":[1]}',
     ];
-    expect((await read(config)).lines).toEqual([...expected, ...expected]);
+    // A column gets its type, and is written, once it has a value.
+    const withoutNullColumn = expected.map((row) => row.replace('"n":null,', ""));
+    expect((await read(config)).lines).toEqual([...expected, ...withoutNullColumn]);
   });
 
   it("179: reads in key order and stores the last key", async () => {

@@ -8,6 +8,7 @@ import { testConnector } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 import { minio, requiredEnv, rows, setUp, sides, uniqueName } from "./helpers.ts";
+import { testStaging } from "./staging-suite.ts";
 import { testReading } from "./reading-suite.ts";
 
 const subject = { plugin, plugins: [standard], endpoint: "object_store", config: sides({ url: "s3://bucket/p" }) };
@@ -43,7 +44,17 @@ testReading("Azure Blob Storage", async () => {
 describe.each([
   ["Google Cloud Storage", gcs],
   ["Azure Blob Storage", azure],
-])("%s", (_name, create) => {
+])("%s", (name, create) => {
+  testStaging(name, create);
+
+  it("rolls files of several parts", async () => {
+    const { write, read } = await setUp();
+    const config = { ...(await create()), format: "raw" };
+    const lines = rows(10_000).map((row) => row.padEnd(1000));
+    await write(lines, { ...config, name_by: "auto", roll_bytes: 9_000_000 });
+    expect((await read(config)).lines.join() === lines.join()).toBe(true);
+  });
+
   const fixture = { fresh: async () => sides(await create()), waitTimeoutMs: 30_000 };
   testConnector({ describe, it }, { ...subject, fixture, subset: "smoke" });
 

@@ -8,6 +8,7 @@ import { type EnvironmentFault, fakeContext, testConnector } from "@mqb/testkit"
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import plugin from "../src/index.ts";
 import { minio, rows, setUp, sides } from "./helpers.ts";
+import { testStaging } from "./staging-suite.ts";
 import { testReading } from "./reading-suite.ts";
 
 const { s3, endpoint, server, keys, remove, fresh } = minio("MQB_TEST_MINIO_URL");
@@ -37,6 +38,12 @@ testConnector(
     },
   },
 );
+
+testStaging("S3", async () => {
+  const { output, cleanup } = await fresh();
+  onTestFinished(cleanup);
+  return output;
+});
 
 async function ownBucket() {
   const { bucket, cleanup } = await fresh();

@@ -46,7 +46,9 @@ export function checkFiles(
   if (flag === "overwrite" && to !== undefined && /\$\{\w+:/.test(to))
     throw hostErrors.INVALID_INPUT({ message: "--overwrite requires a target that is a single file, not a template" });
   if (flag === "overwrite" && plan.output.definition.withLoadMode) return undefined;
-  if (flag !== undefined && (to === undefined || plan.output.output?.requiresPositions !== undefined))
+  const { requiresPositions, defersAcks } = plan.output.output ?? {};
+  const isFolder = requiresPositions !== undefined || (defersAcks === true && flag === "overwrite");
+  if (flag !== undefined && (to === undefined || isFolder))
     throw hostErrors.INVALID_INPUT({
       message: `--${flag} requires a target that is a single file${flag === "overwrite" ? ", a SQL table or a collection" : ""}`,
     });

@@ -1,0 +1,74 @@
+import { S3 } from "@aws-sdk/client-s3";
+import { eventually } from "@mqb/testkit";
+import { Kafka, logLevel, Partitioners } from "kafkajs";
+import { onTestFinished } from "vitest";
+import { uniqueName } from "./targets.ts";
+
+export const env = (name: string): string => process.env[`MQB_TEST_${name}`]!;
+
+/** A new bucket on MinIO, whose credentials are set in the environment. */
+export async function createLake() {
+  const { origin: endpoint, username, password } = new URL(env("MINIO_URL"));
+  Object.assign(process.env, { AWS_ACCESS_KEY_ID: username, AWS_SECRET_ACCESS_KEY: password });
+  const s3 = new S3({ endpoint, region: "us-east-1", forcePathStyle: true });
+  const Bucket = uniqueName();
+  const keys = async () => (await s3.listObjectsV2({ Bucket })).Contents?.map(({ Key }) => Key!) ?? [];
+  const get = async (Key: string) =>
+    Buffer.from(await (await s3.getObject({ Bucket, Key })).Body!.transformToByteArray());
+  await s3.createBucket({ Bucket });
+  onTestFinished(async () => {
+    for (const Key of await keys()) await s3.deleteObject({ Bucket, Key });
+    await s3.deleteBucket({ Bucket });
+    s3.destroy();
+  });
+  return {
+    keys,
+    get,
+    put: (Key: string, Body: Buffer) => s3.putObject({ Bucket, Key, Body }),
+    location: { url: `s3://${Bucket}/lake`, endpoint },
+    /** The folder and the rows of each JSON Lines object, in key order. */
+    async files() {
+      const names = (await keys()).filter((key) => key.endsWith(".jsonl"));
+      const read = async (key: string) => ({
+        folder: key.slice("lake/".length, key.lastIndexOf("/") + 1),
+        rows: String(await get(key))
+          .trimEnd()
+          .split("\n")
+          .map((line) => JSON.parse(line) as Record<string, unknown>),
+      });
+      return await Promise.all(names.map(read));
+    },
+  };
+}
+
+/** A new topic with three partitions. */
+export async function createTopic() {
+  const kafka = new Kafka({ brokers: [env("KAFKA_URL")], logLevel: logLevel.NOTHING });
+  const admin = kafka.admin();
+  const producer = kafka.producer({
+    createPartitioner: Partitioners.DefaultPartitioner,
+    allowAutoTopicCreation: false,
+  });
+  const topic = uniqueName();
+  await Promise.all([admin.connect(), producer.connect()]);
+  await admin.createTopics({ topics: [{ topic, numPartitions: 3 }], waitForLeaders: false });
+  onTestFinished(async () => {
+    await admin.deleteTopics({ topics: [topic] });
+    await Promise.all([admin.disconnect(), producer.disconnect()]);
+  });
+  await eventually(() => admin.fetchTopicOffsets(topic).then(Boolean, () => false), "the topic", 30_000);
+  return {
+    input: { url: env("KAFKA_URL"), topic, group_id: topic },
+    async produce(rows: readonly { readonly id: number }[]): Promise<void> {
+      await producer.send({
+        topic,
+        messages: rows.map((row) => ({ value: JSON.stringify(row), partition: row.id % 3 })),
+      });
+    },
+    /** The number of records that the group has committed. */
+    async committed(): Promise<number> {
+      const [{ partitions } = { partitions: [] }] = await admin.fetchOffsets({ groupId: topic, topics: [topic] });
+      return partitions.reduce((sum, { offset }) => sum + Math.max(0, Number(offset)), 0);
+    },
+  };
+}
