@@ -51,15 +51,16 @@ export function readChange(
   const row = parsed ? (values?.convert(parsed, table) ?? parsed) : NO_FIELDS;
   const convert = (json: string | undefined) => {
     const fields = parseRowObject(json);
-    const converted = fields && values?.convert(fields, table);
-    return converted && converted !== fields ? writeJson(converted).toString() : json;
+    const result = fields && values?.convert(fields, table);
+    return result && result !== fields ? writeJson(result).toString() : json;
   };
-  const event = original && {
+  const converted = original && {
     ...original,
     key: convert(original.key),
     previousKey: convert(original.previousKey),
     oldRow: convert(original.oldRow),
   };
+  const event = converted && withoutRowKey(converted, table, row);
   const id = hasDocumentIds ? row.get("_id") : undefined;
   const key = sourceKey(event, table, row) ?? (id === undefined ? undefined : new Map([["_id", id]]));
   const change = { at, event, table, row, isObject: parsed !== undefined, key, documentId: parsed?.get("_id") };
@@ -68,7 +69,17 @@ export function readChange(
   return { ...change, at: [batchOf([batch.at(index).with({ payload: writeJson(row), metadata })]), 0] };
 }
 
-/** Reads only the id of a document that is sent unchanged, which takes half the CPU time of parsing it. */
+/**
+ * The events of a table without a primary key may have the whole row as their key. Rows can be equal, so that is no id, but it
+ * is the old row. An insert gets one too, which shows that the table can also be updated.
+ */
+function withoutRowKey(event: ChangeEvent, table: TableDescription | undefined, row: JsonObject): ChangeEvent {
+  const key = table?.primaryKey.length === 0 ? parseRowObject(event.key) : undefined;
+  if (!key || row.size === 0 || ![...row.keys()].every((name) => key.has(name))) return event;
+  return { ...event, key: undefined, previousKey: undefined, oldRow: event.oldRow ?? event.previousKey ?? event.key };
+}
+
+/** Reads only the id of a document that is sent unchanged, which is cheaper than parsing it. */
 export class PlainReader {
   private readonly name: string;
   private readonly fields: BatchFields;

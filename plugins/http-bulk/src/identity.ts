@@ -28,6 +28,13 @@ interface IdSource {
   readonly placement: Placement;
 }
 
+const ID_OPTIONS = {
+  elasticsearch: "id_field",
+  meilisearch: "primary_key or id_field",
+  typesense: "id_field",
+  qdrant: "the field id",
+  http_bulk: "delete.id_field",
+};
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
 
 /** Selects the rule of each row for the target system, and applies it. */
@@ -55,7 +62,9 @@ export class Identity {
         return this.meilisearchRule(change, index, source);
       case "elasticsearch":
         if (source) return { source };
-        return key ? {} : { source: field(), isOptional: !product.merges && event?.operation !== "update" };
+        return key
+          ? {}
+          : { source: field(), isOptional: !product.merges && event?.operation !== "update" && !event?.oldRow };
       case "typesense":
         if (source) return { source, into: "id" };
         if (key) return { into: "id" };
@@ -85,7 +94,10 @@ export class Identity {
     const { config, target } = this.context;
     const name = source?.template ? `its id ${source.text}` : `its field "${source?.text}"`;
     if (typeof id !== "string" && !(id instanceof JsonNumber))
-      throw errors.REJECTED({ target, reason: `${name} is missing, or is not a string or number` });
+      throw errors.REJECTED(
+        { target, reason: `${name} is missing, or is not a string or number` },
+        { hint: `set ${ID_OPTIONS[config.product?.name ?? "http_bulk"]} to a value that identifies every document` },
+      );
     const problem = config.product?.checkId?.(textOf(id));
     if (!problem) return id;
     const hint = `set id_field to the template \${payload:${source?.text}}, whose value mqb encodes where necessary`;
@@ -122,7 +134,9 @@ export class Identity {
     const configured = this.context.config.product!.primaryKey ?? undefined;
     const stored = configured ?? this.primaryKeys.of(index);
     if (!source && !change.key) {
-      const primaryKey = configured ?? (change.row.has(MQB_ID) ? (stored ?? MQB_ID) : undefined);
+      // A delete must know the field, so the server cannot infer it for change events.
+      const fallback = change.row.has(MQB_ID) ? MQB_ID : change.event && "id";
+      const primaryKey = configured ?? (fallback && (stored ?? fallback));
       const inferred = this.source(stored ?? primaryKey ?? "id", "primary_key");
       return primaryKey ? { source: inferred, primaryKey } : { source: inferred, isOptional: true };
     }

@@ -155,6 +155,19 @@ export function testEngine(engine: Engine, { hasIdField }: { readonly hasIdField
     ]);
   });
 
+  it("does not take the whole row for the key of a table that has none", async () => {
+    const { run, copy, changes, documents } = await setUp(
+      engine,
+      `CREATE TABLE @ (code text, n int); ALTER TABLE @ REPLICA IDENTITY FULL;
+       INSERT INTO @ VALUES ('a', 1), ('b', 1); CREATE PUBLICATION @ FOR TABLE @`,
+    );
+    expect(await copy(changes())).toMatch(/"id" is missing.*id_field/);
+    expect(await copy(changes(), { id_field: "code" })).toBeUndefined();
+    await run("UPDATE @ SET code = 'c' WHERE code = 'a'; DELETE FROM @ WHERE code = 'b'");
+    expect(await copy(changes(), { id_field: "code" })).toBeUndefined();
+    expect(await documents()).toEqual({ c: { code: "c", n: 1 } });
+  });
+
   it("does not let the rows of two tables overwrite each other", async () => {
     const { name, copy, changes, documents } = await setUp(
       engine,
