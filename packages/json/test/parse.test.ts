@@ -5,6 +5,13 @@ import { ILL_FORMED, INVALID, VALID } from "./corpus.ts";
 const parse = (text: string): JsonValue => parseJson(Buffer.from(text));
 
 describe("parsing", () => {
+  test("distinguishes a key from similar keys that it has seen", () => {
+    const keys = ["abcd", "abcde", "abxd", "abcd", "", "a", 'ab"d', "ab", "ab\\d", "abcdé", "abcd"];
+    for (const key of [...keys, ...keys.toReversed()])
+      expect(parse(JSON.stringify({ [key]: null }))).toEqual(new Map([[key, null]]));
+    expect(() => parse('{"abcd')).toThrow();
+  });
+
   test.each(VALID.map((text) => [text.slice(0, 40), text]))("parses %s like JSON.parse", (_, text) => {
     expect(plain(parse(text))).toEqual(JSON.parse(text));
   });

@@ -27,6 +27,24 @@ async function decodeValue(field: object, json: string): Promise<string | undefi
   return error ?? sent[0]!.text().slice('{"v":'.length, -1);
 }
 
+it.each([
+  [
+    { connector: "postgresql", lsn: 15 },
+    { connector: "postgresql", lsn: 100 },
+  ],
+  [
+    { connector: "mysql", file: "log.000009", pos: 500, row: 0 },
+    { connector: "mysql", file: "log.000010", pos: 4, row: 0 },
+  ],
+])("orders the change at %j before that at %j", async (...sources) => {
+  const records = sources.map((source) => ({
+    key: '{"id":1}',
+    value: JSON.stringify({ before: null, after: { id: 1 }, source: { ...source, db: "shop", table: "t" }, op: "c" }),
+  }));
+  const [first, second] = (await decode(records)).sent.map(({ metadata }) => metadata.get("mqb.change.order")!);
+  expect(first! < second!).toBe(true);
+});
+
 describe("records of Debezium's engine", () => {
   it("have the value forms of postgres_cdc", async () => {
     const { sent } = await decode(having(RECORDS, "9007199254740993"));
