@@ -61,7 +61,7 @@ export async function openLake(
       const batch = batchOf(rows.map((row) => (row instanceof Message ? row : new Message(JSON.stringify(row)))));
       if (positions) batch.positions = (index) => positions[index];
       const outcomes = await writer.send(batch, new AbortController().signal);
-      return rows.map((_, index) => outcomes?.[index]!.type ?? "accepted");
+      return rows.map((_, index) => outcomes?.[index]?.type ?? "accepted");
     },
     complete(): Promise<void> {
       demand();

@@ -108,7 +108,7 @@ describe("rolling", () => {
     const { send, complete, context } = await openLake(store.view(run), {}, { routeInput });
     await send(numbered(1));
     const completing = complete();
-    await eventually(() => context.log.entries.some(({ message }) => message.includes("retried")));
+    await eventually(() => context.log.entries.some(({ message }) => message.includes("retried")), "the first failure");
     await context.clock.advance(1000);
     await completing;
     expect(contents(store)).toEqual([lines(numbered(1))]);
@@ -196,13 +196,13 @@ describe("folders", () => {
     expect(await folderOf({ partition_by: "k" }, { k })).toBe(expected);
   });
 
-  it.each([
+  it.each<[string | number | null, string]>([
     ["2026-01-02T23:30:00Z", "dt=2026-01-02/hr=23"],
     ["2026-01-02T23:30:00.1234567891-02:00", "dt=2026-01-03/hr=01"],
     ["2026-01-02 03:04:05+05:30", "dt=2026-01-01/hr=21"],
     ["2026-01-02 03:04:05", "dt=2026-01-02/hr=03"],
     ["2026-01-02", "dt=2026-01-02/hr=00"],
-    ...[1, 1e3, 1e6, 1e9].map((unit) => [1_767_323_045 * unit, "dt=2026-01-02/hr=03"]),
+    ...[1, 1e3, 1e6, 1e9].map((unit): [number, string] => [1_767_323_045 * unit, "dt=2026-01-02/hr=03"]),
     [null, "dt=__HIVE_DEFAULT_PARTITION__/hr=__HIVE_DEFAULT_PARTITION__"],
     ["2026-02-30T00:00:00Z", "failed"],
     ["yesterday", "failed"],

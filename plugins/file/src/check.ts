@@ -33,20 +33,12 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   if (config.format === "csv") diagnostics.push(...checkCsv(config.csv ?? undefined, config.delimiter, context.side));
   else if (config.csv != null && !config.infer_format)
     add(NO_EFFECT, "csv", `the csv block has no effect with format: ${config.format}`, "set format: csv");
-  if (config.schema != null && config.format !== "parquet" && context.side === "output")
-    add(NO_EFFECT, "schema", `file.schema has no effect with format: ${config.format}`, "set format: parquet");
-  for (const { field, side, unset } of SINGLE_SIDE_FIELDS) {
-    const value = config[field];
-    if (side === context.side || value == null || value === unset) continue;
-    const message = `file.${field} has no effect on an ${context.side}, only on an ${side}`;
-    add(NO_EFFECT, field, message, "remove it");
-  }
+  checkSides(config, context.side, add);
   if (config.format === "json_array") checkJsonArray(config, context.side, add);
   if (config.infer_format && context.side === "input") checkInferred(config, add);
   const isFolder = context.side === "output" && folderModeOf(config) !== undefined;
   if (isFolder) diagnostics.push(...checkPartitions(config));
-  else if (context.side === "output" && config.extension != null)
-    add(NO_EFFECT, "extension", "file.extension has no effect on a single file", "end path with a slash");
+  if (context.side === "output") checkUnusedOutputFields(config, add);
   if (config.format === "parquet" && !isFolder) checkParquet(config, add);
   else if (context.side === "input") checkSource(config, add);
   else checkSink(config, add);
@@ -73,12 +65,27 @@ const SINGLE_SIDE_FIELDS: readonly { field: keyof FileConfig; side: Side; unset?
   { field: "fsync_interval_ms", side: "output" },
 ];
 
+function checkSides(config: FileConfig, actual: Side, add: AddDiagnostic): void {
+  for (const { field, side, unset } of SINGLE_SIDE_FIELDS) {
+    const value = config[field];
+    if (side === actual || value == null || value === unset) continue;
+    add(NO_EFFECT, field, `file.${field} has no effect on an ${actual}, only on an ${side}`, "remove it");
+  }
+}
+
+function checkUnusedOutputFields(config: FileConfig, add: AddDiagnostic): void {
+  if (config.schema != null && config.format !== "parquet")
+    add(NO_EFFECT, "schema", `file.schema has no effect with format: ${config.format}`, "set format: parquet");
+  if (config.extension != null && !folderModeOf(config))
+    add(NO_EFFECT, "extension", "file.extension has no effect on a single file", "end path with a slash");
+}
+
 function checkTemplatedSink(config: FileConfig, add: AddDiagnostic): void {
   // A part's name covers a range of positions, so parts can only be written to one directory.
   if (folderModeOf(config) === "source_position")
     add(TEMPLATE, "path", "name_by: source_position requires a constant path");
   // A file that is reopened must get the same columns.
-  if (config.format === "csv" && config.csv?.header === false && config.csv.columns == null)
+  if (config.format === "csv" && !folderModeOf(config) && config.csv?.header === false && config.csv.columns == null)
     add(TEMPLATE, "path", "a templated path requires csv.header or csv.columns");
 }
 

@@ -1,4 +1,4 @@
-import { checkPartitions, rollingOptionsOf, writeModeOf } from "@mqb/dataset";
+import { checkPartitions, configuredNaming, hasPositions, rollingOptionsOf, writeModeOf } from "@mqb/dataset";
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
 import { type CheckContext, type Diagnostic, hasTokens, storeScheme } from "@mqb/sdk";
 import type { Config } from "./config.ts";
@@ -40,12 +40,12 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
     unused("delimiter", `with format: ${config.format}`);
   if (location.provider !== "s3") unused("region", "except on S3");
   if (location.provider === "local") unused("endpoint", "on a local directory");
-  for (const field of context.side === "input" ? OUTPUT_ONLY : INPUT_ONLY) unused(field, `on an ${context.side}`);
+  const otherSide = context.side === "input" ? [...OUTPUT_ONLY, ...rollingOptionsOf(config)] : INPUT_ONLY;
+  for (const field of otherSide) unused(field, `on an ${context.side}`);
   if (context.side === "output") {
     diagnostics.push(...checkPartitions(config));
     checkSink(config, context, report);
   } else {
-    for (const field of rollingOptionsOf(config)) unused(field, "on an input");
     if (config.checkpoint_store == null) unused("cursor_id", "without checkpoint_store: every run reads all objects");
     if (config.cursor_id == null) unused("checkpoint_store", "without cursor_id: every run reads all objects");
     checkSource(config, location, report);
@@ -120,9 +120,16 @@ function checkSink(config: Config, context: CheckContext, report: Report): void 
       report("note", NO_EFFECT, "date_partition", message, hint);
     }
   }
+  const isUntracked = routeInput?.positions === "replayable" && !routeInput.tracksPositions;
+  if (mode === "rolling" && isUntracked && configuredNaming(config) === "auto") {
+    const message =
+      "name_by: auto works like write_time, because the input tracks no positions; a replay writes records again";
+    report("note", "MQB_OBJECT_WRITE_TIME", "name_by", message, "give Kafka a group_id, or a cursor a cursor_id");
+  }
   if (mode === "write_time" && upstream && upstream.concurrency > 1) {
     const message = `with concurrency ${upstream.concurrency}, objects can sort in another order than their records`;
-    const hint = "if the order matters, set concurrency: 1, or a rolling option such as roll_interval_ms";
+    const remedy = hasPositions(routeInput) && config.format !== "csv" ? "name_by: source_position" : "concurrency: 1";
+    const hint = `if the order matters, set ${remedy}, or a rolling option such as roll_interval_ms`;
     report("warning", "MQB_OBJECT_ORDER", "name_by", message, hint);
   }
 }

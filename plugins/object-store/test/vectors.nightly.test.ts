@@ -10,7 +10,9 @@ import { batchOf, describeError, Message } from "@mqb/sdk";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { minio, setUp } from "./helpers.ts";
 
-const { s3, endpoint, keys, fresh } = minio("MQB_TEST_MINIO_URL");
+const { s3, endpoint, keys: allKeys, fresh } = minio("MQB_TEST_MINIO_URL");
+/** Difference: the schema of Parquet objects is stored next to them. */
+const keys = async (bucket: string) => (await allKeys(bucket)).filter((key) => !key.includes("/_mqb/"));
 
 const bytes = (id: number, name: string): Buffer => readFileSync(new URL(`vectors/${id}/${name}`, import.meta.url));
 // Difference: mq-bridge sends no content type, so the server chooses one. The AWS SDK sends its own default.
@@ -33,7 +35,7 @@ function differ(text: string, theirs: string, ours: string): string {
 }
 
 /**
- * Difference: with a `file` input, `name_by: auto` selects `write_time`, because the records of a new file at the same
+ * Difference: with a `file` input, `name_by: auto` writes rolling files, because the records of a new file at the same
  * path would be skipped as a replay. The recorded names need this option.
  */
 const BY_POSITION = { name_by: "source_position" };
@@ -99,11 +101,11 @@ describe("output", () => {
     expect(await dump()).toBe(recorded(id));
   });
 
-  it("713: without name_by, the records of a file are named by write time", async () => {
+  it("713: without name_by, the records of a file go into a rolling file", async () => {
     const { write, dump } = await replay(713);
     await write({ format: "normal" });
-    // See BY_POSITION. Vector 734 is the same input with `name_by: write_time`.
-    expect(await dump()).toBe(recorded(734));
+    // See BY_POSITION. Vector 734 is the same input with `name_by: write_time`, which adds date folders.
+    expect(await dump()).toBe(recorded(734).replace(/(?<=^# p\/)\S+\//, ""));
   });
 
   it("715: one raw object per batch", async () => {
@@ -207,6 +209,9 @@ describe("input", () => {
   const checkpoint = (id: number, bucket: string): string =>
     differ(recorded(id, "expected.cp.json"), "_vec_", `_${bucket.replaceAll("-", "_")}_`);
 
+  // Difference: the checkpoint also lists the recent objects.
+  const withoutDetail = (text: string): string => mask(text).replace(/\\"detail\\":\\"[\da-f:]*\\",/, "");
+
   it("729: key order, envelopes and other lines", async () => {
     const { bucket, dir, put, drain } = await replay(729);
     const envelope = (n: number, rest: string) => `{"message_id":"01900000-0000-7000-8000-00000000000${n}",${rest}}`;
@@ -220,27 +225,24 @@ describe("input", () => {
     const config = resuming(dir.file("cp.json"));
     const expected = linesOf(recorded(729, "expected.out.jsonl"));
 
-    // Difference: mq-bridge delivers the gzip bytes as a record, which is garbage. mqb fails and names the option.
-    const { outcome, error } = await drain(config);
-    expect(outcome).toBe("failed");
-    expect(describeError(error)).toMatch(/z\.jsonl\.gz.*compression/s);
-    expect(linesOf(mask(await dir.read("out.jsonl")))).toEqual(expected.slice(0, 4));
-
-    await s3.deleteObject({ Bucket: bucket, Key: "in/z.jsonl.gz" });
     expect(await drain(config)).toMatchObject({ outcome: "completed" });
-    expect(linesOf(mask(await dir.read("out.jsonl")))).toEqual([...expected.slice(0, 4), ...expected.slice(5)]);
-    expect(mask(await dir.read("cp.json"))).toBe(checkpoint(729, bucket));
+    // Difference: mq-bridge delivers the gzip bytes as a record, which is garbage. mqb decompresses by the extension.
+    const decompressed = expect.stringContaining('"payload":"gz"') as string;
+    expect(linesOf(mask(await dir.read("out.jsonl")))).toEqual(expected.with(4, decompressed));
+    expect(withoutDetail(await dir.read("cp.json"))).toBe(checkpoint(729, bucket));
   });
 
-  it("730: a second run reads only the keys after the checkpoint", async () => {
+  it("730: a second run continues at the checkpoint", async () => {
     const { bucket, dir, put, drain } = await replay(730);
     const config = { ...resuming(dir.file("cp.json")), format: "raw" };
     await Promise.all([put("in/b", "b1\nb2\n"), put("in/c", "c1\n")]);
     await drain(config, { format: "raw" });
     await Promise.all([put("in/a", "late-before\n"), put("in/d", "d1\n"), put("in/c", "c1\nc2 changed\n")]);
     await drain(config, { format: "raw" });
-    expect(await dir.read("out.jsonl")).toBe(recorded(730, "expected.out.jsonl"));
-    expect(mask(await dir.read("cp.json"))).toBe(checkpoint(730, bucket));
+    // Difference: mq-bridge misses the late and the replaced object.
+    const expected = differ(recorded(730, "expected.out.jsonl"), "d1\n", "late-before\nc1\nc2 changed\nd1\n");
+    expect(await dir.read("out.jsonl")).toBe(expected);
+    expect(withoutDetail(await dir.read("cp.json"))).toBe(checkpoint(730, bucket));
   });
 
   it("731: the column types of pyarrow", async () => {

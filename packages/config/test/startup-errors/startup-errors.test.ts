@@ -31,7 +31,7 @@ const atStart = rows.filter((row) => row.start !== undefined);
 
 describe(`mistakes in a configuration: ${atCheck.length} that the check finds`, () => {
   it("are 317, and no two of a section have the same name", () => {
-    expect(rows.length).toBe(317);
+    expect(rows.length).toBe(313);
     expect(new Set(rows.map((row) => `${row.section}: ${row.what}`)).size).toBe(317);
   });
 

@@ -62,7 +62,10 @@ export class DataFile {
   }
 
   private push(chunks: readonly Buffer[]): void {
-    if (!this.packer) return this.spool.push(chunks);
+    if (!this.packer) {
+      this.spool.push(chunks);
+      return;
+    }
     for (const chunk of chunks) {
       this.unpacked.push(chunk);
       this.unpackedBytes += chunk.length;

@@ -54,18 +54,6 @@
 - what: "filter.on_error outside its values"
   yaml: '{input: {memory: {topic: a}, middlewares: [{filter: {expression: "a > 1", on_error: skip}}]}}'
   error: ["filter.on_error", "fail", "drop"]
-- what: "filter before an object_store sink on name_by: auto"
-  yaml: '{input: {kafka: {topic: a, url: "localhost:9092"}, middlewares: [{filter: "a > 1"}]}, output: {object_store: {url: "s3://b/p"}}}'
-  note: ["write_time", "filter"]
-- what: "deduplication before such a sink"
-  yaml: '{input: {kafka: {topic: a, url: "localhost:9092"}, middlewares: [{deduplication: {store: "memory://", ttl_seconds: 60}}]}, output: {object_store: {url: "s3://b/p"}}}'
-  note: ["write_time", "deduplication"]
-- what: "weak_join before such a sink"
-  yaml: '{input: {kafka: {topic: a, url: "localhost:9092"}, middlewares: [{weak_join: {group_by: k, expected_count: 2, timeout_ms: 9}}]}, output: {object_store: {url: "s3://b/p"}}}'
-  note: ["write_time", "weak_join"]
-- what: "transform with on_error: reject before such a sink"
-  yaml: '{input: {kafka: {topic: a, url: "localhost:9092"}, middlewares: [{transform: {schema: {type: object}}}]}, output: {object_store: {url: "s3://b/p"}}}'
-  note: ["write_time", "transform"]
-- what: "switch with when and no default around such a sink"
+- what: "an object_store sink on name_by: auto, also nested, behind an input that tracks no positions"
   yaml: '{input: {kafka: {topic: a, url: "localhost:9092"}}, output: {switch: {when: [{if: "a > 1", to: {object_store: {url: "s3://b/p"}}}]}}}'
-  note: ["write_time", "switch"]
+  note: ["write_time", "group_id"]
