@@ -1,11 +1,7 @@
-import { readFile, writeFile } from "node:fs/promises";
-import { compileFields } from "@mqb/json";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { read, send } from "./endpoints.ts";
 import { freshDatabase, isMysql, sql, withZeroDates } from "./server.ts";
 import { typesOf } from "./type-values.ts";
-
-const PAGE = new URL("../../../docs/types/mariadb.md", import.meta.url);
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 const rows = (query: string) => sql(query, database.url);
@@ -13,11 +9,6 @@ beforeAll(async () => {
   database = await freshDatabase();
 });
 afterAll(() => database.drop());
-
-function cell(text: string): string {
-  const fence = text.includes("`") ? "``" : "`";
-  return `${fence}${text.replaceAll("|", "\\|")}${fence}`;
-}
 
 it("a value of each type survives a round trip through JSON", async () => {
   const types = typesOf(await isMysql());
@@ -33,37 +24,18 @@ it("a value of each type survives a round trip through JSON", async () => {
   expect(await withZeroDates(() => send({ url: database.url, table: "sink", columns: "auto" }, texts))).toEqual(
     new Map(),
   );
-  const lines: string[] = [];
   for (const [i, [type, values]] of types.entries()) {
     const shown = (table: string) => `HEX(CAST(${table}.c${i} AS BINARY))`;
     const found = await rows(
       `SELECT ${shown("s")}, ${shown("t")}, s.c${i} <=> t.c${i} FROM source s JOIN sink t USING (id) ORDER BY id`,
     );
-    const finder = compileFields([[`c${i}`]]);
     for (let id = 0; id <= values.length; id++) {
-      const line = Buffer.from(texts[id]!);
-      finder.find(line, 0, line.length);
-      const json = line.toString("utf8", finder.starts[0], finder.ends[0]);
       const [value, back, isSame] = found[id]!;
       const written = values[id] ?? "NULL";
       expect([back, isSame], `${type}: ${written}`).toEqual([value, "1"]);
       expect(value === null, `${type}: ${written}`).toBe(values[id] === undefined);
-      lines.push(`| ${type.replaceAll("|", "\\|")} | ${cell(written)} | ${cell(json)} | unchanged |`);
     }
   }
-  if (await isMysql()) return;
-  const page = `# MySQL and MariaDB types
-
-This table shows how a cursor emits each SQL value as JSON, and the result of writing it to an identical table with \`columns: auto\`.
-It is checked on MariaDB by \`plugins/mysql/test/types.integration.test.ts\`. To regenerate it, run
-\`MQB_WRITE_DOCS=1 pnpm vitest run --project integration plugins/mysql/test/types\`.
-
-| type | value | as JSON | round trip |
-| --- | --- | --- | --- |
-${lines.join("\n")}
-`;
-  if (process.env["MQB_WRITE_DOCS"]) await writeFile(PAGE, page);
-  expect(await readFile(PAGE, "utf8")).toBe(page);
 });
 
 it("long values are not truncated", async () => {

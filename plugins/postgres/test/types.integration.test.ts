@@ -1,11 +1,7 @@
-import { readFile, writeFile } from "node:fs/promises";
-import { compileFields } from "@mqb/json";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { read, send } from "./endpoints.ts";
 import { freshDatabase, sql } from "./server.ts";
 import { BECOMES_NULL, CREATE_TYPES, TYPES } from "./type-values.ts";
-
-const PAGE = new URL("../../../docs/types/postgresql.md", import.meta.url);
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 const rows = (query: string) => sql(query, database.url);
@@ -15,11 +11,10 @@ beforeAll(async () => {
 });
 afterAll(() => database.drop());
 
-/** Each value as JSON and as stored by the sink. The server formats the values of both tables. */
+/** Each value in the source and in the sink. The server formats the values of both tables. */
 interface RoundTrip {
   readonly type: string;
   readonly value: string | null;
-  readonly json: string;
   readonly back: string | null;
 }
 
@@ -37,38 +32,11 @@ async function roundTrip(): Promise<RoundTrip[]> {
   const results: RoundTrip[] = [];
   for (const [i, [type, values]] of types.entries()) {
     const found = await rows(`SELECT s.c${i}::text, t.c${i}::text FROM source s JOIN sink t USING (id) ORDER BY id`);
-    const finder = compileFields([[`c${i}`]]);
     for (let id = 0; id <= values.length; id++) {
-      const line = Buffer.from(texts[id]!);
-      finder.find(line, 0, line.length);
-      const json = line.toString("utf8", finder.starts[0], finder.ends[0]);
-      results.push({ type, value: found[id]![0]!, json, back: found[id]![1]! });
+      results.push({ type, value: found[id]![0]!, back: found[id]![1]! });
     }
   }
   return results;
-}
-
-function cell(text: string | null): string {
-  if (text === null) return "NULL";
-  const shown = text.replace(/[\n\t\r]/g, (char) => ({ "\n": "\\n", "\t": "\\t", "\r": "\\r" })[char]!);
-  const fence = shown.includes("`") ? "``" : "`";
-  return shown === "" ? "(empty)" : `${fence}${shown.replaceAll("|", "\\|")}${fence}`;
-}
-
-function pageOf(results: readonly RoundTrip[]): string {
-  const lines = results.map(({ type, value, json, back }) => {
-    return `| ${type} | ${cell(value)} | ${cell(json)} | ${value === back ? "unchanged" : cell(back)} |`;
-  });
-  return `# PostgreSQL types
-
-This table shows how a cursor emits each value as JSON, and the result of writing it to an identical table with \`columns: auto\`.
-It is checked by \`plugins/postgres/test/types.integration.test.ts\`. To regenerate it, run
-\`MQB_WRITE_DOCS=1 pnpm vitest run --project integration plugins/postgres/test/types\`.
-
-| type | value | as JSON | round trip |
-| --- | --- | --- | --- |
-${lines.join("\n")}
-`;
 }
 
 it("a value of each type survives a round trip through JSON", async () => {
@@ -77,9 +45,6 @@ it("a value of each type survives a round trip through JSON", async () => {
     const becomesNull = value !== null && BECOMES_NULL[type]?.includes(value);
     expect(back, `${type}: ${value}`).toBe(becomesNull ? null : value);
   }
-  const page = pageOf(results);
-  if (process.env["MQB_WRITE_DOCS"]) await writeFile(PAGE, page);
-  expect(await readFile(PAGE, "utf8")).toBe(page);
 });
 
 it("column names may contain uppercase letters, keywords, quotes and special characters", async () => {

@@ -1,10 +1,6 @@
-import { readFile, writeFile } from "node:fs/promises";
-import { compileFields } from "@mqb/json";
 import { TempDir } from "@mqb/testkit";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { read, send, sql } from "./endpoints.ts";
-
-const PAGE = new URL("../../../docs/types/sqlite.md", import.meta.url);
 
 let dir: TempDir;
 let url: string;
@@ -42,36 +38,14 @@ it("a value of each declared type survives a round trip through JSON", async () 
     await rows(`INSERT INTO source VALUES (${id}, ${types.map(([, all]) => all[id] ?? "NULL").join(", ")})`);
   const texts = await read({ url, table: "source", cursor_column: "id" });
   expect(await send({ url, table: "sink", columns: "auto" }, texts)).toEqual(new Map());
-  const lines: string[] = [];
   for (const [i, [type, values]] of types.entries()) {
     const shown = (table: string) => `typeof(${table}.c${i}), quote(${table}.c${i})`;
     const found = await rows(`SELECT ${shown("s")}, ${shown("t")} FROM source s JOIN sink t USING (id) ORDER BY id`);
-    const finder = compileFields([[`c${i}`]]);
     for (let id = 0; id <= values.length; id++) {
-      const line = Buffer.from(texts[id]!);
-      finder.find(line, 0, line.length);
-      const json = line.toString("utf8", finder.starts[0], finder.ends[0]);
       const [kind, value, kindBack, back] = found[id] as [string, string, string, string];
       expect([kindBack, back], `${type}: ${value}`).toEqual([kind, value]);
-      const written = values[id] ?? "NULL";
-      lines.push(
-        `| ${type || "(none)"} | \`${written.replaceAll("|", "\\|")}\` | ${kind} | \`${json.replaceAll("|", "\\|")}\` | unchanged |`,
-      );
     }
   }
-  const page = `# SQLite types
-
-This table shows how a cursor emits each SQL value as JSON, and the result of writing it to an identical table with \`columns: auto\`.
-SQLite accepts any value in any column, so the storage class is listed too.
-The table is checked by \`plugins/sqlite/test/types.e2e.test.ts\`. To regenerate it, run
-\`MQB_WRITE_DOCS=1 pnpm vitest run plugins/sqlite/test/types\`.
-
-| declared | value | stored as | as JSON | round trip |
-| --- | --- | --- | --- | --- |
-${lines.join("\n")}
-`;
-  if (process.env["MQB_WRITE_DOCS"]) await writeFile(PAGE, page);
-  expect(await readFile(PAGE, "utf8")).toBe(page);
 });
 
 it("column names may contain uppercase letters, keywords, quotes and special characters", async () => {

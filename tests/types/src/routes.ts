@@ -1,0 +1,92 @@
+/** Each reader runs once. Its messages and its description are then replayed into every target. */
+import clickhouse from "@mqb/clickhouse";
+import { createBridge, createRegistry } from "@mqb/core";
+import file from "@mqb/file";
+import mongodb from "@mqb/mongodb";
+import mysql from "@mqb/mysql";
+import postgres from "@mqb/postgres";
+import {
+  batchOf,
+  type Consumer,
+  DEAD_LETTER,
+  describeError,
+  endOfInput,
+  Message,
+  type OpenContext,
+  type Publisher,
+  type TableDescription,
+} from "@mqb/sdk";
+import sqlite from "@mqb/sqlite";
+import standard from "@mqb/standard";
+import { type FakeEndpoint, fakePlugin, recordingLogger } from "@mqb/testkit";
+
+export interface Recording {
+  readonly messages: readonly Message[];
+  readonly tables: readonly TableDescription[];
+  /** Whether the input declares that it produces change events. */
+  readonly changes: boolean;
+}
+
+/** Runs a route to the end of its input. Throws if it fails. */
+export async function drain(config: object, fakes: Record<string, FakeEndpoint> = {}): Promise<void> {
+  const registry = createRegistry([standard, file, postgres, mysql, sqlite, clickhouse, mongodb, fakePlugin(fakes)]);
+  const bridge = createBridge({ registry, log: recordingLogger() });
+  try {
+    const route = bridge.route("matrix", { ...config, exit_on_empty: true, startup_timeout_ms: 60_000 });
+    await route.start();
+    const { outcome, error } = await route.done;
+    if (outcome !== "completed") throw new Error(`the route ${outcome}: ${describeError(error)}`);
+  } finally {
+    await bridge.stop();
+  }
+}
+
+function collector(messages: Message[], afterSend?: () => Promise<void>): Publisher {
+  return {
+    async send(batch) {
+      for (const { payload, metadata } of batch) messages.push(new Message(Buffer.from(payload), new Map(metadata)));
+      await afterSend?.();
+      return undefined;
+    },
+    close: async () => {},
+  };
+}
+
+export async function record(input: object): Promise<Recording> {
+  const recording = { messages: [] as Message[], tables: [] as readonly TableDescription[], changes: false };
+  const publisher = (_: unknown, context: OpenContext) =>
+    collector(recording.messages, async () => {
+      recording.tables = await context.describeInput();
+      recording.changes = context.routeInput?.changes === true;
+    });
+  await drain({ input, output: { collect: {} } }, { collect: { publisher } });
+  return recording;
+}
+
+/** Writes the messages, and returns the error of each rejected one by its `id`. */
+export async function replay(recording: Recording, output: object): Promise<Map<number, string>> {
+  const pending = [...recording.messages];
+  const consumer: Consumer = {
+    async receive(max) {
+      if (pending.length === 0) throw endOfInput();
+      return { batch: batchOf(pending.splice(0, max)), commit: async () => {} };
+    },
+    describe: async () => recording.tables,
+    close: async () => {},
+  };
+  const rejected: Message[] = [];
+  await drain(
+    {
+      input: { replay: {} },
+      output: { ...output, middlewares: [{ dlq: { endpoint: { collect: {} } } }] },
+      batch_size: 1000,
+      concurrency: 1,
+    },
+    { replay: { consumer, input: { changes: recording.changes } }, collect: { publisher: collector(rejected) } },
+  );
+  return new Map(rejected.map((message) => [idOf(message), message.metadata.get(DEAD_LETTER.error)!]));
+}
+
+export function idOf({ payload }: Message): number {
+  return (JSON.parse(Buffer.from(payload).toString()) as { id: number }).id;
+}
