@@ -278,8 +278,14 @@ export type Coercion =
   /**
    * `strings`: whether the driver's encoder treats a string as JSON text or as a JSON string.
    * `rejectsNumbers`: the server accepts a number only as JSON text.
+   * `roundsNumbers`: the server stores the numbers of a document as 64-bit integers or doubles.
    */
-  | { readonly type: "json"; readonly strings: "parse" | "keep"; readonly rejectsNumbers?: boolean };
+  | {
+      readonly type: "json";
+      readonly strings: "parse" | "keep";
+      readonly rejectsNumbers?: boolean;
+      readonly roundsNumbers?: boolean;
+    };
 
 /** A statement as SQL fragments and parameters: encoded column values, or strings whose type the server infers. */
 export type Sql = readonly (

@@ -7,10 +7,12 @@ import { ignore } from "./errors.ts";
 const HIDDEN_TYPES = new Map<string, ColumnType>([
   ["date", { kind: "timestamp", precision: 3, utc: true }],
   ["decimal", { kind: "decimal" }],
+  ["binData", { kind: "binary" }],
 ]);
 const TYPE_NAMES = new Map<number, string>([
   [BSONType.date, "date"],
   [BSONType.decimal, "decimal"],
+  [BSONType.binData, "binData"],
   [BSONType.null, "null"],
   [BSONType.undefined, "null"],
 ]);
@@ -21,7 +23,7 @@ const SURVEY_TIMEOUT_MS = 10_000;
 const TIME_LIMIT_EXCEEDED = 50;
 
 /**
- * Finds the top-level fields that hold only dates, or only decimals. A field's type is `null` until a value is seen, then
+ * Finds the top-level fields that hold only dates, only decimals or only bytes. A field's type is `null` until a value is seen, then
  * that value's type, and permanently `other` after a conflict. Before a field is first described, one query compares it with
  * the rest of the collection. If that takes too long, the documents that were read decide.
  */
@@ -35,7 +37,7 @@ export class FieldTypes {
   }
 
   observe(members: Members): void {
-    for (const [name, { type }] of members) this.add(name, TYPE_NAMES.get(type) ?? OTHER);
+    for (const [name, { type, isUuid }] of members) this.add(name, isUuid ? OTHER : (TYPE_NAMES.get(type) ?? OTHER));
   }
 
   async columns(): Promise<ColumnDescription[]> {
@@ -55,7 +57,10 @@ export class FieldTypes {
     const $group = { _id: null, ...Object.fromEntries(names.map((name, i) => [`f${i}`, typesOf(name)])) };
     const [found] = await this.collection.aggregate([{ $group }], { maxTimeMS: SURVEY_TIMEOUT_MS }).toArray();
     for (const [i, name] of names.entries())
-      for (const type of (found?.[`f${i}`] ?? []) as string[]) if (!NO_VALUE.includes(type)) this.add(name, type);
+      for (const type of (found?.[`f${i}`] ?? []) as string[])
+        if (!NO_VALUE.includes(type))
+          // The query does not distinguish bytes from UUIDs.
+          this.add(name, type === "binData" && this.types.get(name) === "null" ? OTHER : type);
   }
 
   private add(name: string, type: string): void {

@@ -97,7 +97,7 @@ export class BsonValue {
 
   private plainJson(): string | undefined {
     const { binary } = this;
-    if (binary) return `"${this.isUuid ? new BSON.UUID(binary).toHexString() : binary.toString("base64")}"`;
+    if (binary) return `"${this.isUuid ? new BSON.UUID(binary).toHexString() : binary.toString("hex")}"`;
     if (this.type !== BSONType.decimal) return undefined;
     const text = (this.decode() as BSON.Decimal128).toString();
     return /\d/.test(text) ? text : `"${text}"`;

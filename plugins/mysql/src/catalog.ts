@@ -37,7 +37,7 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
       // MariaDB has types that MySQL lacks, and stores JSON as text.
       portableType: /^(?:json|uuid|inet[46])$/.test(base) ? undefined : type,
       notNull: nullable === "NO",
-      coercion: coercionOf(base, type),
+      coercion: coercionOf(base, type, session.isMariaDb),
       ignoresCase: collation.endsWith("_ci"),
       generated: /\bgenerated\b/i.test(extra) && !/default_generated/i.test(extra),
     };
@@ -62,13 +62,13 @@ export function isPrintedRounded({ columnType, decimals = 0, orgName }: Field): 
   return base === "float" || (base === "double" && decimals < 31 && Boolean(orgName));
 }
 
-function coercionOf(base: string, declared: string): Coercion | undefined {
+function coercionOf(base: string, declared: string, isMariaDb: boolean): Coercion | undefined {
   const scale = Number(/(\d+)\)/.exec(declared)?.[1] ?? 0);
   if (/^(?:tiny|small|medium|big)?int$/.test(base)) return { type: "decimal", scale: 0 };
   if (base === "decimal") return { type: "decimal", scale };
   if (/^(?:datetime|timestamp|time)$/.test(base))
     return { type: "time", scale, dropsZone: true, dropsDate: base === "time" };
-  if (base === "json") return { type: "json", strings: "parse", rejectsNumbers: true };
+  if (base === "json") return { type: "json", strings: "parse", rejectsNumbers: true, roundsNumbers: !isMariaDb };
   if (base === "varchar") return { type: "string", length: scale, padded: false };
   if (base === "char") return { type: "trimmed", length: scale };
   if (base === "binary") return { type: "binary", length: scale };

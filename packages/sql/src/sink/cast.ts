@@ -17,7 +17,7 @@ import type { ColumnDescription, ColumnType } from "@mqb/sdk";
 import type { ColumnInfo, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { kindAt } from "./members.ts";
-import { type Field, readText, stringField, trailingSpaces } from "./values.ts";
+import { type Field, quoteLongNumbers, readText, stringField, trailingSpaces } from "./values.ts";
 
 /** Returns a replacement for a value that is not null, or `undefined` to keep it. Throws if the value does not fit. */
 export type Converter = (kind: Kind, bytes: Buffer, start: number, end: number) => Field | undefined;
@@ -57,6 +57,8 @@ const OPEN_BRACE = 0x7b;
 export function castFor(source: SourceType, column: ColumnInfo): Converter | undefined {
   const { type } = source;
   const storage = storageOf(column);
+  // MySQL's VECTOR is described as bytes, but its encoder also reads arrays and their text.
+  if (column.base === "vector") return undefined;
   if (type.kind === "array" && column.neutral?.kind === "array") return arrayCast(source, type.element, column);
   if (type.kind === "binary" && !type.latin1 && storage === "binary") return withoutHexPrefix;
   if (type.kind === "boolean" && storage === "boolean")
@@ -122,6 +124,11 @@ function scalarCast(source: SourceType, storage: Storage, column: ColumnInfo): C
   }
   if (type.kind === "integer" || type.kind === "decimal" || type.kind === "float")
     return numberCast(type, storage, column);
+  // A decimal may be a string, and MySQL's JSON would round it as a number.
+  if (type.kind === "array" && type.element.kind === "decimal" && column.coercion?.type === "json")
+    return column.coercion.roundsNumbers
+      ? (text, kind) => (kind === FieldKind.array ? { kind, bytes: Buffer.from(quoteLongNumbers(text)) } : undefined)
+      : undefined;
   if (storage === "bitField") return (text) => integerBits(text, storage, column);
   if (type.kind === "time" && (storage === "date" || storage === "timestamp")) return () => mismatch(column, "a time");
   if (type.kind === "timestamp" && type.precision > 6 && storage === "text")

@@ -9,7 +9,7 @@ import { converterFor, type FieldTypes, isFullyChecked, jsonStringsOf, tooManyDi
 import { kindAt, Members } from "./members.ts";
 import { payloadAt } from "./rows.ts";
 import type { Conversion, Conversions } from "./unstorable.ts";
-import { adaptValue, type Field, JSON_NULL, type ValueContext } from "./values.ts";
+import { adaptValue, type Field, JSON_NULL, stringField, type ValueContext } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
 
 const MAX_UNKNOWN_FIELDS = 10_000;
@@ -34,6 +34,8 @@ interface Check {
   readonly field: string;
   readonly convert: Converter | undefined;
   readonly isCoerced: boolean;
+  /** The field is JSON, and its column stores text. */
+  readonly holdsJsonText: boolean;
   readonly conversion: Conversion | undefined;
 }
 
@@ -165,8 +167,10 @@ export class RecordReader {
       if (field === undefined) return [];
       const convert = types && converterFor(field, column, types);
       const isCoerced = column.coercion !== undefined && !(types && isFullyChecked(field, column, types));
-      const conversion = this.setup.conversions?.(column, types?.described.get(field)?.type);
-      return convert || isCoerced || conversion ? { index, field, convert, isCoerced, conversion } : [];
+      const source = types?.described.get(field)?.type;
+      const conversion = this.setup.conversions?.(column, source);
+      const holdsJsonText = source?.kind === "json" && column.neutral?.kind === "string";
+      return convert || isCoerced || conversion ? { index, field, convert, isCoerced, holdsJsonText, conversion } : [];
     });
     this.checks.set(mapping, checks);
     return checks;
@@ -185,6 +189,7 @@ export class RecordReader {
       let replacement: Field | undefined;
       if (kind === FieldKind.null) {
         if (column.coercion?.type === "json" && isJsonNull(batch.metadata(index), field)) replacement = JSON_NULL;
+        else if (check.holdsJsonText && isJsonNull(batch.metadata(index), field)) replacement = stringField("null");
       } else {
         const storable = conversion?.apply(kind, bytes, start, end, context.jsonStrings);
         if (storable) this.reportConversion(conversion!, column, storable, context);
@@ -224,10 +229,10 @@ export class RecordReader {
       },
       decodesHex: true,
       report: (loss, message) => warnings.report(loss, message, batch, index),
-      rounded: ({ name, coercion }, isLarge) => {
+      rounded: ({ name, coercion }, isUnexpected) => {
         if (types?.rejectsRounding && coercion?.type === "time")
           throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} fractional digits` });
-        if (types?.rejectsAllRounding || (types?.isStrict && (isLarge || types.described.has(this.field))))
+        if (types?.rejectsAllRounding || (types?.isStrict && (isUnexpected || types.described.has(this.field))))
           throw tooManyDigits(name);
         warnings.rounded(name, batch, index);
       },

@@ -22,8 +22,8 @@ export interface ValueContext {
   /** Whether a string of hexadecimal digit pairs is decoded for a binary column. */
   readonly decodesHex: boolean;
   report(loss: Loss, message: string): void;
-  /** @param isLarge The value is beyond the integers that the floating-point column holds, so more than a fraction is lost. */
-  rounded(column: ColumnInfo, isLarge?: boolean): void;
+  /** @param isUnexpected More than a fraction is lost, or the column is not a floating-point column. */
+  rounded(column: ColumnInfo, isUnexpected?: boolean): void;
 }
 
 /** A double holds every decimal number with this many digits. */
@@ -68,18 +68,10 @@ export function adaptValue(
   if (coercion?.type === "label") return adaptLabel(name, coercion.labels, kind, textOf(kind, bytes, start, end));
   if (coercion?.type === "byte" && !ONE_BYTE.test(textOf(kind, bytes, start, end)))
     throw errors.INEXACT({ column: name, reason: "it is longer than one byte" });
-  // SQLite's encoder would store a boolean as 1 or 0.
-  if (
-    coercion?.type === "json" &&
-    (kind === FieldKind.true || kind === FieldKind.false) &&
-    coercion.strings === "parse"
-  )
-    return { kind: FieldKind.object, bytes: bytes.subarray(start, end) };
+  if (coercion?.type === "json") return adaptJson(column, coercion, kind, bytes.subarray(start, end), context);
   if (kind !== FieldKind.string && kind !== FieldKind.number) return checkScalar(column);
   if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;
   if (coercion?.type === "decimal" && coercion.scale >= 0 && isInteger(bytes, start, end)) return undefined;
-  if (coercion?.type === "json" && kind === FieldKind.number && coercion.rejectsNumbers)
-    return { kind: FieldKind.object, bytes: bytes.subarray(start, end) };
   return adaptText(column, kind, textOf(kind, bytes, start, end), context);
 }
 
@@ -119,8 +111,6 @@ function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueC
       throw trailingSpaces(name);
     case "year":
       return checkYear(name, kind, text);
-    case "json":
-      return kind === FieldKind.string ? adaptJsonString(name, coercion.strings, text, context) : undefined;
     default:
       return undefined;
   }
@@ -277,6 +267,34 @@ function toUtc(text: string): Field | undefined {
   const offsetMs = (sign === "-" ? -60_000 : 60_000) * (Number(hours) * 60 + Number(minutes));
   const utc = new Date(local.getTime() - offsetMs).toISOString();
   return stringField(utc.slice(0, -":00.000Z".length).replace("T", " ") + seconds);
+}
+
+function adaptJson(
+  column: ColumnInfo,
+  { strings, rejectsNumbers, roundsNumbers }: Extract<Coercion, { type: "json" }>,
+  kind: Kind,
+  json: Buffer,
+  context: ValueContext,
+): Field | undefined {
+  const isString = kind === FieldKind.string;
+  if (roundsNumbers && !(isString && (context.jsonStrings() ?? strings) === "keep")) {
+    const text = textOf(kind, json, 0, json.length);
+    if (quoteLongNumbers(text) !== text) context.rounded(column, true);
+  }
+  if (isString) return adaptJsonString(column.name, strings, readString(json, 0, json.length), context);
+  // SQLite's encoder would store a boolean as 1 or 0.
+  const isBoolean = kind === FieldKind.true || kind === FieldKind.false;
+  const needsText = isBoolean ? strings === "parse" : kind === FieldKind.number && rejectsNumbers;
+  return needsText ? { kind: FieldKind.object, bytes: json } : undefined;
+}
+
+/** Turns the numbers of JSON text that are neither 64-bit integers nor doubles into strings. */
+export function quoteLongNumbers(json: string): string {
+  if (!/[\d.]{19}/.test(json)) return json;
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?[\d.]{19,}(?:e[+-]?\d+)?/gi, (token) => {
+    const isInt64 = /^-?\d{1,20}$/.test(token) && BigInt(token) >= -(2n ** 63n) && BigInt(token) < 2n ** 64n;
+    return token.startsWith('"') || isInt64 || fitsFloat64(token) ? token : `"${token}"`;
+  });
 }
 
 /** PostgreSQL sources emit a JSON column as a nested value; MySQL and SQLite sources emit its text as a string. */

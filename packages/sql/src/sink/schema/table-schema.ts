@@ -510,10 +510,11 @@ export class TableSchema {
   }
 
   /** Whether a migration of the mirrored table has widened this column. SQLite does not enforce sizes. */
-  private isOutgrown({ neutral }: ColumnInfo, { name, type }: ColumnDescription): boolean {
+  private isOutgrown({ neutral }: ColumnInfo, { name, type, native }: ColumnDescription): boolean {
     if (!this.hasChanges || !neutral || !this.isDescribed(name) || this.setup.dialect === "sqlite") return false;
     if (neutral.kind === "integer" && type.kind === "integer") return type.bits > neutral.bits;
-    if (neutral.kind === "string" && type.kind === "string")
+    // A type such as `money` is described as a string without a length, but is not a longer one.
+    if (neutral.kind === "string" && type.kind === "string" && /char|text|^enum|^set/i.test(native?.type ?? "text"))
       return (type.length ?? Infinity) > (neutral.length ?? Infinity);
     if (neutral.kind !== "decimal" || type.kind !== "decimal" || neutral.precision === undefined) return false;
     const [scale, digits] = [type.scale ?? 0, (type.precision ?? 0) - (type.scale ?? 0)];
