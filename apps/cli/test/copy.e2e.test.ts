@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { runCli, startCli } from "./support/cli.ts";
@@ -85,6 +85,18 @@ describe("mqb copy", () => {
     await running.stderr(/route copy:[\s\S]*route copy:/);
     appendFileSync(file("in.txt"), "late\n");
     expect(await running.done).toMatchObject({ code: 0, stdout: expect.stringMatching(/^copied 1 row in/) });
+    expect(lines("out.txt")).toEqual(["late"]);
+  });
+
+  it("waits with --wait for a pattern to match, and then overwrites the target", async () => {
+    writeFileSync(file("out.txt"), "old\n");
+    const running = startCli(["copy", "./*.log", "out.txt", "--overwrite", "--wait", "30", "-v"], {
+      cwd: scratch.path,
+    });
+    await running.stderr(/route copy:[\s\S]*route copy:/);
+    writeFileSync(file(".late"), "late\n");
+    renameSync(file(".late"), file("late.log"));
+    expect(await running.done).toMatchObject({ code: 0 });
     expect(lines("out.txt")).toEqual(["late"]);
   });
 

@@ -93,7 +93,8 @@ async function runCopy(
     let result = await runToEnd(route, prepared.overwrites, context);
     while (isEmpty(result) && remaining() > 0 && (await sleep(clock, Math.min(WAIT_POLL_MS, remaining()), signal))) {
       route = createRoute();
-      result = await runToEnd(route, undefined, context);
+      // A run that failed has restored the file that it was to overwrite.
+      result = await runToEnd(route, result.outcome === "failed" ? prepared.overwrites : undefined, context);
     }
     return result;
   } finally {
@@ -124,7 +125,8 @@ function progressOf(route: Route): { readonly delivered: number; readonly fracti
 }
 
 function isEmpty(result: RouteResult): boolean {
-  return result.outcome === "completed" && result.accounting.received === 0;
+  const hasNoFiles = codeOf(result.error) === "MQB_DATASET_NO_FILES";
+  return (result.outcome === "completed" || hasNoFiles) && result.accounting.received === 0;
 }
 
 function isBrokenPipe(error: unknown): boolean {
