@@ -124,11 +124,7 @@ function scalarCast(source: SourceType, storage: Storage, column: ColumnInfo): C
   }
   if (type.kind === "integer" || type.kind === "decimal" || type.kind === "float")
     return numberCast(type, storage, column);
-  // A decimal may be a string, and MySQL's JSON would round it as a number.
-  if (type.kind === "array" && type.element.kind === "decimal" && column.coercion?.type === "json")
-    return column.coercion.roundsNumbers
-      ? (text, kind) => (kind === FieldKind.array ? { kind, bytes: Buffer.from(quoteLongNumbers(text)) } : undefined)
-      : undefined;
+  if (type.kind === "array" && storage === "json") return jsonArrayCast(type.element, column);
   if (storage === "bitField") return (text) => integerBits(text, storage, column);
   if (type.kind === "time" && (storage === "date" || storage === "timestamp")) return () => mismatch(column, "a time");
   if (type.kind === "timestamp" && type.precision > 6 && storage === "text")
@@ -192,6 +188,12 @@ function numberCast(type: ColumnType, storage: Storage, column: ColumnInfo): Cas
   // An input may emit the 32-bit float 19.99 as 19.989999771118164, which no decimal(10,2) stores.
   return (text, kind) =>
     kind === FieldKind.number ? numberField(String(shortestFloat(Math.fround(Number(text))))) : undefined;
+}
+
+/** MySQL's JSON would round a long decimal, which keeps its digits as a string. */
+function jsonArrayCast(element: ColumnType, { coercion }: ColumnInfo): Cast | undefined {
+  if (element.kind !== "decimal" || coercion?.type !== "json" || !coercion.roundsNumbers) return undefined;
+  return (text, kind) => (kind === FieldKind.array ? { kind, bytes: Buffer.from(quoteLongNumbers(text)) } : undefined);
 }
 
 /** A CHAR column does not keep trailing spaces. They are insignificant only if they are the padding of another CHAR. */

@@ -54,6 +54,13 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
   point: ["point(1.5, -2)"],
 };
 
+/** MySQL has neither `uuid` nor `inet6`, and its own JSON parser reads 1e-45 as 1.0000000000000001e-45. */
+const MYSQL_VALUES = Object.fromEntries(
+  Object.entries(VALUES)
+    .filter(([type]) => !/^(?:uuid|inet6)/.test(type))
+    .map(([type, all]) => [type, all.filter((literal) => literal !== "1e-45")]),
+);
+
 /** The kind of each type, and an expression for its exact value. */
 const KINDS: readonly (readonly [RegExp, ScalarKind | "json", string?])[] = [
   [/^(?:\w*int\b(?<!point)|decimal|year)/, "number"],
@@ -74,7 +81,7 @@ function mysqlSystem(server: "mariadb" | "mysql8"): System {
     name: isMariaDb ? "MariaDB" : "MySQL",
     page: "mariadb.md",
     title: "MySQL and MariaDB",
-    values: Object.fromEntries(Object.entries(VALUES).filter(([type]) => isMariaDb || !/^(?:uuid|inet6)/.test(type))),
+    values: isMariaDb ? VALUES : MYSQL_VALUES,
     targets: [
       ...["tinyint(1)", "int", "bigint unsigned", "decimal(10,2)", "decimal(65,30)", "float", "double", "bit(1)"],
       ...["bit(12)", "bit(64)", "char(5)", "varchar(5)", "longtext", "binary(4)", "binary(16)", "longblob", "date"],

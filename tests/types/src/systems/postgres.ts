@@ -1,5 +1,5 @@
 import pg from "pg";
-import { expect } from "vitest";
+import { vi } from "vitest";
 import {
   CHANGE_STREAM,
   checkpoint,
@@ -148,7 +148,7 @@ export const postgres: System = {
       output,
       async [Symbol.asyncDispose]() {
         const active = `SELECT 1 FROM pg_replication_slots WHERE active AND database = '${name}'`;
-        await expect.poll(() => query(active)).toEqual([]);
+        await vi.waitUntil(async () => (await query(active)).length === 0, { timeout: 60_000 });
         await client.end();
         await admin.query(`DROP DATABASE ${name} WITH (FORCE)`);
         await admin.end();
