@@ -149,6 +149,11 @@ export class ChangeWriter {
     if (!change || change.event.operation === "truncate") return undefined;
     const { target } = this.client;
     const { key, previousKey, unchanged = [] } = change.event;
+    if (key === undefined)
+      throw this.mismatch(
+        "the source table has no primary key",
+        "add one, or set apply_changes: false to store the events as a log",
+      );
     const unknown = unknownField(table, [...fields.keys(), ...unchanged]);
     if (unknown)
       throw this.mismatch(`the field ${unknown} has no column`, "add it with ALTER TABLE; the route then continues");
@@ -158,7 +163,7 @@ export class ChangeWriter {
         "rename it in ClickHouse",
       );
     for (const text of previousKey === undefined ? [key] : [key, previousKey]) {
-      const values = parseRowObject(text) ?? new Map();
+      const values = parseRowObject(text)!;
       if (values.size !== layout.key.length || !layout.key.every((name) => values.has(name)))
         throw this.mismatch(
           `the source's key is (${[...values.keys()].join(", ")}), but ORDER BY is (${layout.key.join(", ")})`,

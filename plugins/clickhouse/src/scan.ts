@@ -1,6 +1,7 @@
 import {
   batchOf,
   classifyError,
+  errors,
   Message,
   type MessageBatch,
   once,
@@ -31,7 +32,13 @@ export const scanSource: Source<Config, Client> = {
       const { client, target } = connection;
       const selection = await loadSelection(client, config, context.signal).catch(async (error: unknown) => {
         await connection.release();
-        throw connection.classify(error);
+        const cause = connection.classify(error);
+        if (cause.code !== errors.NOT_FOUND.code) throw cause;
+        // A cursor waits for its table, but a copy has nothing to wait for.
+        throw errors.INVALID_CONFIG(
+          { target },
+          { cause: error, hint: "check the names of the database and the table" },
+        );
       });
       const closed = new AbortController();
       // The detection reads the whole table, so it must not count toward the startup timeout.

@@ -118,13 +118,14 @@ class RowWriter implements Writer<Row> {
     const table = this.destination.resolve(batch, index);
     const metadata = batch.metadata(index);
     if (!this.mapping) {
-      const event = changeToApply(metadata, this.mode);
+      const source = this.inputs.of(metadata);
+      const event = withoutRowKey(changeToApply(metadata, this.mode), source);
       const change = event && { event, version: changeVersion(event, metadata) };
       const row = {
         table,
         change,
         metadata,
-        source: this.inputs.of(metadata),
+        source,
         ...readPayload(batch.payload(index), event, target),
       };
       return this.schema ? withNamedFields(row) : row;
@@ -227,6 +228,13 @@ class RowWriter implements Writer<Row> {
       nulls.length === 0 ? fields : new Map([...fields, ...nulls.map(([name]) => [name, null] as const)]),
     );
   }
+}
+
+/** The events of a table without a primary key can have the whole row as their key. Equal rows would become one. */
+function withoutRowKey(event: ChangeEvent | undefined, source: TableDescription | undefined): ChangeEvent | undefined {
+  const key = source?.primaryKey.length === 0 && source.columns.length > 0 ? parseRowObject(event?.key) : undefined;
+  const isRow = key !== undefined && source!.columns.every(({ name }) => key.has(name));
+  return isRow ? { ...event!, key: undefined, previousKey: undefined } : event;
 }
 
 function readPayload(bytes: Uint8Array, event: ChangeEvent | undefined, target: string): Pick<Row, "fields" | "bytes"> {

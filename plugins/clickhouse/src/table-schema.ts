@@ -15,7 +15,7 @@ import {
 import { loadEngine } from "./catalog.ts";
 import { type Client, quoteName, quoteString, quoteTable } from "./client.ts";
 import { columnDefinition, neutralType } from "./column-types.ts";
-import type { Config } from "./config.ts";
+import { type Config, targetOf } from "./config.ts";
 import { type Column, inferredType, type Table } from "./table.ts";
 import { describedColumn, UNNAMED_COLUMN } from "./write-values.ts";
 
@@ -57,7 +57,7 @@ export class TableSchema {
 
   /** Creates a missing table. Returns `false` if neither the description nor a row has a column for it. */
   async ensure(name: string, source: TableDescription | undefined, rows: readonly Sample[], signal: AbortSignal) {
-    const { client, log, target } = this.context;
+    const { client, config, log } = this.context;
     if (this.owned.has(name)) return true;
     const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(name)}`, { signal });
     let isOwned = true;
@@ -67,7 +67,7 @@ export class TableSchema {
       const definition = this.definition(source, rows);
       if (definition === undefined) return false;
       await client.rows(`CREATE TABLE IF NOT EXISTS ${quoteTable(name)} ${definition}`, { signal });
-      creationLog(log).info(`created the table ${name} of ${target}: ${definition}`);
+      creationLog(log).info(`created ${targetOf({ ...config, table: name })} ${definition}`);
     }
     if (this.owned.size < MAX_TABLES) this.owned.set(name, isOwned);
     return true;

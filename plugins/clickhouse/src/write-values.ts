@@ -55,21 +55,24 @@ export function rowConverter(
     const described = describedColumn(source, column.name);
     const inferred = isOwned && !described ? inferredType(column) : undefined;
     const convert = columnConverter(column, described, untyped && !described, table.timezone);
-    return convert || inferred ? { column, inferred, convert } : [];
-  });
-  return (row, metadata) => {
-    let result = metadata?.has(JSON_NULLS) ? withJsonNulls(row, metadata, table) : undefined;
-    for (const { column, inferred, convert } of converters) {
-      const value = row.get(column.name) ?? null;
-      if (value === null) continue;
+    if (!convert && !inferred) return [];
+    const convertValue: Converter = (value) => {
       try {
         if (inferred && !valueFitsInferred(inferred, untyped, value))
           throw new InvalidValue("the type was inferred from earlier rows");
-        const converted = convert ? convert(value) : value;
-        if (converted !== value) (result ??= new Map(row)).set(column.name, converted);
+        return convert ? convert(value) : value;
       } catch (error) {
         throw error instanceof InvalidValue ? misfit(column, error.message, target) : error;
       }
+    };
+    return { name: column.name, convertValue };
+  });
+  return (row, metadata) => {
+    let result = metadata?.has(JSON_NULLS) ? withJsonNulls(row, metadata, table) : undefined;
+    for (const { name, convertValue } of converters) {
+      const value = row.get(name) ?? null;
+      const converted = value === null ? null : convertValue(value);
+      if (converted !== value) (result ??= new Map(row)).set(name, converted);
     }
     return result ?? row;
   };

@@ -104,6 +104,7 @@ it("reads a result of several pages, and completes the route without a drain", a
 
 it.each([
   [{ query: "SELECT missing FROM numbers(1)" }, /query or select_columns is invalid.*missing/s],
+  [{ table: "no_such_table" }, /invalid configuration.*does not exist/],
   [{ query: "DROP TABLE t" }, /query or select_columns is invalid/],
   [{ query: "SELECT 1 AS a", binary_columns: ["a"] }, /binary_columns lists "a"/],
 ])("rejects %j before it reads", async (options, message) => {

@@ -35,6 +35,11 @@ async function setUp(...statements: string[]) {
   return { name, dir, source, postgres, clickhouse, run };
 }
 
+function changesOf(postgres: string, slot: string, dir: TempDir): string {
+  const position = `slot_name=${slot}&cursor_id=c&checkpoint_store=file://${dir.file("c.json")}`;
+  return `${postgres.replace(/^\w+/, "postgres-cdc")}?publication=p&consume=capture_all&${position}`;
+}
+
 it("creates a table for a change stream with a composite key, and keeps it equal", { timeout: 180_000 }, async () => {
   const { name, dir, source, postgres, clickhouse, run } = await setUp(
     `CREATE TABLE t (tenant text, k bytea, at timestamptz, n int, doc jsonb, big bytea, PRIMARY KEY (tenant, k, at));
@@ -42,9 +47,7 @@ it("creates a table for a change stream with a composite key, and keeps it equal
     `INSERT INTO t SELECT 'é' || g, '\\xff00', '2024-01-02 03:04:05.5+02', g, 'null', decode(repeat('80', 4000 + g), 'hex')
     FROM generate_series(1, 3) g`,
   );
-  const position = `slot_name=${name}&cursor_id=c&checkpoint_store=file://${dir.file("c.json")}`;
-  const changes = `${postgres.replace(/^\w+/, "postgres-cdc")}?publication=p&consume=capture_all&${position}`;
-  const copy = () => run("copy", changes, `${clickhouse}?table=t`, "--drain");
+  const copy = () => run("copy", changesOf(postgres, name, dir), `${clickhouse}?table=t`, "--drain");
   expect(await copy()).toMatchObject({ code: 0, stderr: expect.stringContaining("ReplacingMergeTree") });
   await source.query(`UPDATE t SET k = '\\x81' WHERE n = 1; DELETE FROM t WHERE n = 2`);
   await source.query("ALTER TABLE t ADD extra text, ALTER n TYPE bigint");
@@ -56,6 +59,16 @@ it("creates a table for a change stream with a composite key, and keeps it equal
     ),
   ).toEqual(["é1\t81\t1\tnull\t4001\t80\t\\N", "é3\tFF00\t5000000003\t\\N\t4003\t80\tx"]);
   expect(await run("verify", `${clickhouse}?table=t`, postgres)).toMatchObject({ code: 0 });
+});
+
+it("does not merge the equal rows of a table without a key", { timeout: 180_000 }, async () => {
+  const { name, dir, postgres, clickhouse, run } = await setUp(
+    "CREATE TABLE t (v int NOT NULL); ALTER TABLE t REPLICA IDENTITY FULL; CREATE PUBLICATION p FOR TABLE t",
+    "INSERT INTO t VALUES (1), (1)",
+  );
+  const result = await run("copy", changesOf(postgres, name, dir), `${clickhouse}?table=t`, "--drain");
+  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("public.t has no primary key") });
+  expect(await queryClickHouse(`SHOW TABLES FROM ${name}`)).toEqual([]);
 });
 
 it("compares a prepared table by meaning, and finds each kind of difference", { timeout: 180_000 }, async () => {
