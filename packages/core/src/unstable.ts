@@ -34,7 +34,7 @@ declare module "./contract/endpoint.ts" {
     /**
      * Lets the source forget the payloads of a delivery whose ack is deferred, if it can read them again after a reconnect.
      * The route then calls the returned function instead of `commit`, which acks every message, or abandons the delivery.
-     * The function must not reference the batch. A wrapper with its own `commit` must wrap it too, or omit this member.
+     * The function must not reference the batch. A wrapper with its own `commit` wraps it too, or omits this member.
      */
     unsafeDetach?: (() => (() => Promise<void>) | undefined) | undefined;
   }

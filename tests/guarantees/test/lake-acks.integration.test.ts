@@ -23,7 +23,10 @@ it("files are larger than the memory for unacknowledged rows of a scan, a snapsh
     `CREATE TABLE ${table} (id int PRIMARY KEY, note text); CREATE PUBLICATION ${table} FOR TABLE ${table}`,
   );
   onTestFinished(async () => {
-    const drop = () => client.query("SELECT pg_drop_replication_slot($1)", [table]).then(Boolean, () => false);
+    const drop = () =>
+      client
+        .query("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1", [table])
+        .then(Boolean, () => false);
     await eventually(drop, "the release of the slot", 30_000);
     await client.query(`DROP PUBLICATION ${table}; DROP TABLE ${table}`);
     await client.end();

@@ -15,6 +15,7 @@ import { countingConsumer } from "../route/counting-consumer.ts";
 import type { Injector } from "../route/injector.ts";
 import { untilIdle } from "../route/until-idle.ts";
 import { type Closable, closeEndpoint } from "./close.ts";
+import { detachGuard } from "./detach-guard.ts";
 import { getOrCreate } from "./get-or-create.ts";
 import { assertReadOnly, withoutCommits, withWritesInMemory } from "./read-only.ts";
 import { shareForReplay } from "./reentry.ts";
@@ -40,13 +41,14 @@ export async function openConsumer(
   scope.guarded?.collect(resolved);
   const markReceived = (inner: Consumer): Consumer => scope.guarded?.markReceived(inner) ?? inner;
   const source = carriesSenderMetadata(resolved) ? markReceived(injected) : injected;
-  const transport = middlewares.length > 0 ? countingConsumer(source, scope.accounting) : source;
+  const guard = scope.deferredAcks ? detachGuard() : (layer: Consumer) => layer;
+  const transport = middlewares.length > 0 ? guard(countingConsumer(source, scope.accounting)) : source;
   let describe: Describe | undefined = opened.describe?.bind(opened);
   const wrap: Wrap<Consumer, InputCapabilities> = async (one, inner, context) => {
     const outer = await one.definition.input!(inner, one.config, context);
     const hasOwn = outer.describe && outer.describe !== inner.describe && !one.definition.preservesPayload;
     describe = hasOwn ? outer.describe!.bind(outer) : describeAfter(one, describe, context);
-    return one.definition.restoresMetadata ? markReceived(outer) : outer;
+    return guard(one.definition.restoresMetadata ? markReceived(guard(outer)) : outer);
   };
   const consumer = await wrapped(transport, resolved, middlewares.toReversed(), scope, wrap);
   if (consumer === opened || !(describe || opened.describe)) return consumer;

@@ -21,7 +21,7 @@ import type { RouteStatus } from "./status.ts";
 export const NO_LOAD = { batches: 0, bytes: 0 };
 
 /** Settings shared by all connections of a route. */
-export interface ConnectionSettings extends Omit<PumpSettings, "recycleBuffers" | "handler" | "gate" | "detaches"> {
+export interface ConnectionSettings extends Omit<PumpSettings, "recycleBuffers" | "handler" | "gate"> {
   readonly bridge: BridgeScope;
   readonly handler: Handler | undefined;
   readonly onHandlerError: HandlerErrorPolicy | undefined;
@@ -171,11 +171,7 @@ export class Connection {
     const policy = this.deadLetter && { ...onHandlerError, publisher: this.deadLetter };
     const runner = handler && new HandlerRunner(handler, plan.name, bridge.clock, policy, plan.input.input!.originKeys);
     const { accounting, deferredAcks: gate } = this.scope;
-    // An unknown middleware may copy `unsafeDetach` from the delivery that it wraps, which would bypass its `commit`.
-    const detaches = withDescendants(plan.input).every(({ middlewares }) =>
-      middlewares.every(({ definition }) => definition.unsafeBufferReuse),
-    );
-    const settings = { ...this.settings, accounting, recycleBuffers, handler: runner, gate, detaches };
+    const settings = { ...this.settings, accounting, recycleBuffers, handler: runner, gate };
     this.pump = new Pump(this.load?.wrap(this.consumer!) ?? this.consumer!, this.publisher!, settings);
     if (this.lifetime.signal.aborted) this.pump.stop();
     const end = await this.pump.run();

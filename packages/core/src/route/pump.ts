@@ -46,8 +46,6 @@ export interface PumpSettings {
   readonly recycleBuffers: boolean;
   /** Set if a sink may accept messages before they are durable. */
   readonly gate?: AckGate | undefined;
-  /** Whether `Delivery.unsafeDetach` may be called. */
-  readonly detaches?: boolean;
   /** Returns how many more messages the route's `limit` allows. */
   readonly remaining: () => number;
   /** While this returns `true`, no further batch is requested. Call `wake` when it changes. */
@@ -298,7 +296,7 @@ export class Pump {
     const { result, sourceBytes } = unsettled;
     const retained = Math.max(sourceBytes, retainedBytes(delivery.batch));
     const isLarge = inFlight.bytes + retained > this.options.maxInFlightBytes * DETACH_SHARE;
-    const commit = isLarge && this.settings.detaches && !result?.dispositions ? delivery.unsafeDetach?.() : undefined;
+    const commit = isLarge && !result?.dispositions ? delivery.unsafeDetach?.() : undefined;
     if (commit) unsettled.delivery = { commit };
     const bytes = HELD_BATCH_BYTES + (commit ? 0 : retained);
     inFlight.bytes += bytes - unsettled.bytes;

@@ -133,6 +133,30 @@ describe("a sink that defers acks", () => {
     expect([h.sink.files.length, acks]).toEqual([files, 20]);
   });
 
+  it("does not bypass the commit of a middleware that copies its deliveries", async () => {
+    let commits = 0;
+    const ack = async (): Promise<void> => {};
+    const step: Step = () => ({
+      batch: batchOf([new Message("x".repeat(50_000))]),
+      commit: ack,
+      unsafeDetach: () => ack,
+    });
+    const counting = middleware({
+      input: (inner) => ({
+        receive: async (max, signal) => ({
+          ...(await inner.receive(max, signal)),
+          commit: async () => void (commits += 1),
+        }),
+        close: () => inner.close(),
+      }),
+    });
+    const input = { source: {}, middlewares: [{ counting: {} }] };
+    const route = { input, exit_on_empty: true, max_in_flight_bytes: 100_000 };
+    const consumer = new FakeConsumer([step, step], { ends: true });
+    await runToEnd(rolling(consumer, { route, middlewares: { counting }, input: { bounded: true } }));
+    expect(commits).toBe(2);
+  });
+
   it("must store each batch at once below a middleware that may act on the result", async () => {
     const middlewares = { unknown: middleware({ output: (inner) => inner }) };
     const route = { output: { sink: {}, middlewares: [{ unknown: {} }] } };

@@ -109,6 +109,20 @@ export function joinDeliveries(parts: readonly Delivery[]): Delivery {
     unsafeRecycle() {
       for (const part of parts) part.unsafeRecycle?.();
     },
+    unsafeDetach() {
+      const first = parts[0]!.unsafeDetach?.();
+      return first && inSequence([first, ...parts.slice(1).map(detachOrCommit)]);
+    },
+  };
+}
+
+function detachOrCommit(part: Delivery): () => Promise<void> {
+  return part.unsafeDetach?.() ?? (() => part.commit());
+}
+
+function inSequence(acks: readonly (() => Promise<void>)[]): () => Promise<void> {
+  return async () => {
+    for (const ack of acks) await ack();
   };
 }
 
