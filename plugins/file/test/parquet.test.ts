@@ -68,6 +68,24 @@ describe("format: parquet", () => {
     ]);
   });
 
+  it("converts to a declared schema, and keeps nested types when appending and copying", async () => {
+    const { dir, copy, write, read } = await setUp();
+    const schema = { "o.at": "timestamp", price: "decimal(4,2)" };
+    await dir.write("typed.jsonl", '{"id":1,"price":"1.5","o":{"at":"2024-01-02 03:04:05"}}\n{"id":2,"price":1.555}\n');
+    const input = { path: "typed.jsonl", format: "raw" };
+    const typed = { ...PARQUET, path: "typed.parquet" };
+    expect((await copy(input, { ...typed, schema })).accounting).toMatchObject({ delivered: 1, dropped: 1 });
+    await expect(copy(input, { ...typed, schema: { price: "string" } })).rejects.toSatisfy((error) =>
+      describeError(error).includes("the existing data has decimal(4,2)"),
+    );
+    await copy(typed, PARQUET);
+    await write('{"o":{"at":"2024-01-02T05:00:00+01:00"},"id":3}');
+    expect(await read()).toEqual([
+      '{"id":1,"price":1.50,"o":{"at":"2024-01-02T03:04:05Z"}}',
+      '{"id":3,"price":null,"o":{"at":"2024-01-02T04:00:00Z"}}',
+    ]);
+  });
+
   it("rejects a payload that is not an object and keeps the rest", async () => {
     const { write, read } = await setUp();
     expect((await write('{"a":1}', "text", '{"a":2}')).accounting).toMatchObject({ delivered: 2, dropped: 1 });

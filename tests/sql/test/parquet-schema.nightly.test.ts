@@ -4,6 +4,8 @@ import { TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { runCli } from "./cli.ts";
 
+const run = promisify(execFile);
+
 const READ = `
 import duckdb, pyarrow.parquet as pq
 duckdb.sql("SET TimeZone = 'UTC'")
@@ -30,8 +32,13 @@ it("DuckDB and pyarrow read the Parquet files of several runs as one table", asy
     stderr: expect.stringContaining('"price" does not fit its type double') as string,
   });
 
-  const python = process.env["MQB_TEST_PYTHON"]!;
-  const { stdout } = await promisify(execFile)(python, ["-c", READ], { cwd: dir.path });
+  const given = process.env["MQB_TEST_PYTHON"];
+  const python = given ?? dir.file("venv/bin/python");
+  if (!given) {
+    await run("python3", ["-m", "venv", dir.file("venv")]);
+    await run(python, ["-m", "pip", "install", "--quiet", "duckdb", "pyarrow"]);
+  }
+  const { stdout } = await run(python, ["-c", READ], { cwd: dir.path });
   expect(stdout.trim().split("\n")).toEqual([
     "[(10.0, '2024-01-02 03:04:05+00', Decimal('1.50'), '10115'), (10.4, None, None, None), (7.0, None, None, None)]",
     "[(None, None), (None, None), (5, 2)]",
