@@ -6,7 +6,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { batchOf, describeError, Message } from "@mqb/sdk";
+import { batchOf, Message } from "@mqb/sdk";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { minio, setUp } from "./helpers.ts";
 
