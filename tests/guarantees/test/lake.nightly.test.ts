@@ -10,6 +10,10 @@ import { createLake, createTopic } from "./lake.ts";
 import { drain, orderFile, tempDir } from "./support.ts";
 
 const CLI = fileURLToPath(new URL("../../../apps/cli/dist/mqb.cjs", import.meta.url));
+const PLUGINS = ["kafka", "object-store"].flatMap((name) => [
+  "--plugin",
+  fileURLToPath(new URL(`../../../plugins/${name}`, import.meta.url)),
+]);
 const ROLL_INTERVAL_MS = 2000;
 const DAYS = ["2026-01-01", "2026-01-02", "2026-01-03"];
 
@@ -50,7 +54,7 @@ it.each([
       "mqb.json",
       JSON.stringify({ routes: { lake: { ...route, required_delivery: "effectively_once" } } }),
     );
-    const start = () => runProcess({ args: [CLI, "run", "mqb.json"], cwd: dir.path });
+    const start = () => runProcess({ args: [CLI, "run", "-c", "mqb.json", ...PLUGINS], cwd: dir.path });
     const processes = Array.from({ length: count }, start);
     onTestFinished(async () => void (await Promise.all(processes.map((one) => one.kill()))));
 
@@ -66,6 +70,10 @@ it.each([
         await sleep(100);
       }
     })();
+    onTestFinished(() => {
+      state.isLive = false;
+      return producing;
+    });
     await eventually(() => state.produced > 3, "the first records", 60_000);
 
     const random = randomFrom(count);

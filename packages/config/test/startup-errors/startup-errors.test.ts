@@ -30,9 +30,9 @@ const atCheck = rows.filter((row) => row.start === undefined);
 const atStart = rows.filter((row) => row.start !== undefined);
 
 describe(`mistakes in a configuration: ${atCheck.length} that the check finds`, () => {
-  it("are 317, and no two of a section have the same name", () => {
+  it("are 313, and no two of a section have the same name", () => {
     expect(rows.length).toBe(313);
-    expect(new Set(rows.map((row) => `${row.section}: ${row.what}`)).size).toBe(317);
+    expect(new Set(rows.map((row) => `${row.section}: ${row.what}`)).size).toBe(313);
   });
 
   it.each(atCheck)("$section: $what", async (row) => {

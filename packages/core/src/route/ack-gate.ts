@@ -88,9 +88,14 @@ export class AckGate implements DeferredAcks {
     const { idleMs, maxMs } = this.limits;
     if (idleMs !== undefined && !isEmpty) {
       this.cancelIdle?.();
-      this.cancelIdle = this.clock.timer(idleMs, () => this.demand());
+      this.awaitIdle(idleMs);
     }
     if (maxMs !== undefined) this.cancelMax ??= this.clock.timer(maxMs, () => this.demand());
+  }
+
+  /** A slow send, such as one that uploads a file, does not mean that the source is idle. */
+  private awaitIdle(ms: number): void {
+    this.cancelIdle = this.clock.timer(ms, () => (this.sending > 0 ? this.awaitIdle(ms) : this.demand()));
   }
 
   /** Makes everything durable that was sent so far, for a caller that bypasses the pump. Rejects with the sink's error. */

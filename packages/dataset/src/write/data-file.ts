@@ -5,7 +5,8 @@ import { Spool } from "./spool.ts";
 
 /** The size of a compressed member or an encrypted frame. */
 const PACK_BYTES = 1024 * 1024;
-const SPILL_BYTES = 4 * 1024 * 1024;
+/** Chunks that are kept longer reach the old generation, where they are collected late. */
+const SPILL_BYTES = 256 * 1024;
 
 /** One file that is being written. Its bytes pass from the encoder through the packer to the spool. */
 export class DataFile {

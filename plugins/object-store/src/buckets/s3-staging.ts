@@ -12,7 +12,9 @@ export function s3Staging(client: S3, Bucket: string, root: string): Staging {
     void (await client.abortMultipartUpload({ Bucket, Key, UploadId }).catch(ignoring(404)));
   return {
     async stage(Key, content, abortSignal) {
-      const UploadId = (await client.createMultipartUpload({ Bucket, Key }, { abortSignal })).UploadId!;
+      const UploadId = (
+        await client.createMultipartUpload({ Bucket, Key, ContentType: "application/octet-stream" }, { abortSignal })
+      ).UploadId!;
       const etags: string[] = [];
       try {
         for await (const Body of content.parts()) {
