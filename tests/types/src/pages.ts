@@ -78,6 +78,7 @@ ${table(["type", "example", "as JSON", ...sinks.map(({ name }) => name)], types)
 ## Edge values
 
 The targets that reject one of these values, or that use another type if the input has them. All other tested values are stored unchanged.
+If a BSON type has too few digits for a value, MongoDB gets the rounded value, and the exact one in the field \`NAME__exact\`.
 
 ${table(["type", "values", "result"], edges)}
 `;
