@@ -11,6 +11,8 @@ export const TRUNCATE = 3;
 export interface ChangedTable extends SourceTable {
   /** Names of the columns that identify a row, in table order. */
   readonly keyColumns: readonly string[];
+  /** The key is the whole row, which several rows can share. */
+  readonly hasRowKey?: boolean;
   /** The hash state after the table name, which all ids of this table share. */
   readonly idPrefix: Fnv128;
 }

@@ -155,7 +155,8 @@ export class ChangeFields implements SlabFields {
     const [from, to] = [chunk.keyStarts[row]!, chunk.keyEnds[row]!];
     const operation = OPERATIONS[chunk.operations[row]!]!;
     if (to === from && operation !== "truncate") return false;
-    const { schema, table, idPrefix: prefix } = chunk.relations[chunk.relationOf[row]!]!;
+    const { schema, table, idPrefix: prefix, hasRowKey } = chunk.relations[chunk.relationOf[row]!]!;
+    if (hasRowKey && options.isSnapshot && operation !== "truncate") return false;
     // A snapshot row keeps its id when it is read again with another ordinal.
     const change = {
       schema,

@@ -9,6 +9,7 @@ import {
   parseRowObject,
   sourceKey,
   type TableDescription,
+  withoutRowKey,
 } from "@mqb/sdk";
 import { type Api, MQB_ID } from "./api.ts";
 import { tryParse } from "./json.ts";
@@ -67,16 +68,6 @@ export function readChange(
   if (!parsed || (row === parsed && event?.key === original?.key)) return change;
   const metadata = event?.key === undefined ? {} : { [CHANGE_METADATA.key]: event.key };
   return { ...change, at: [batchOf([batch.at(index).with({ payload: writeJson(row), metadata })]), 0] };
-}
-
-/**
- * The events of a table without a primary key may have the whole row as their key. Rows can be equal, so that is no id, but it
- * is the old row. An insert gets one too, which shows that the table can also be updated.
- */
-function withoutRowKey(event: ChangeEvent, table: TableDescription | undefined, row: JsonObject): ChangeEvent {
-  const key = table?.primaryKey.length === 0 ? parseRowObject(event.key) : undefined;
-  if (!key || row.size === 0 || ![...row.keys()].every((name) => key.has(name))) return event;
-  return { ...event, key: undefined, previousKey: undefined, oldRow: event.oldRow ?? event.previousKey ?? event.key };
 }
 
 /** Reads only the id of a document that is sent unchanged, which is cheaper than parsing it. */

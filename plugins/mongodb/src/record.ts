@@ -13,6 +13,7 @@ import {
   sourceKey,
   type TableDescription,
   Template,
+  withoutRowKey,
 } from "@mqb/sdk";
 import { BSON, type MongoClient } from "mongodb";
 import { ColumnConverter } from "./columns.ts";
@@ -86,10 +87,11 @@ export class WriteBuilder {
     this.idPlacement = new Placement({ option: "id_field", template, unique: true, within: name }, context);
   }
 
-  build(batch: MessageBatch, index: number, event: ChangeEvent | undefined, table?: TableDescription): Write {
+  build(batch: MessageBatch, index: number, change: ChangeEvent | undefined, table?: TableDescription): Write {
     const message = batch.at(index);
-    const json = event || this.format === "raw" || this.idField ? parsePayload(message.payload) : undefined;
+    const json = change || this.format === "raw" || this.idField ? parsePayload(message.payload) : undefined;
     const row = isJsonObject(json) ? json : undefined;
+    const event = change && row ? withoutRowKey(change, table, row) : change;
     const columns = this.converterOf(table);
     // The rows of a table without a key can only be appended.
     if (event && (event.operation !== "insert" || event.key || this.idField))
@@ -170,7 +172,7 @@ export class WriteBuilder {
 
   /** The value of the source's key, or a document of its columns if it has several or is an array. */
   private keyId(key: JsonObject | undefined, row: JsonObject, columns: ColumnConverter): unknown {
-    if (!key) throw new ConversionError("the change event has no key; set id_field");
+    if (!key) throw new ConversionError("the change event has no key; give its table a primary key, or set id_field");
     if (this.format === "raw" && row.has("_id") && !key.has("_id"))
       throw new ConversionError("the row has a field _id that is not its key; rename the field, or set id_field");
     const [name, value] = [...key][0]!;

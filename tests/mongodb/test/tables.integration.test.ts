@@ -52,11 +52,12 @@ async function setUp(ddl: string) {
       text = `${text ?? ""} ${error.message} ${(error as { hint?: string }).hint}`;
     return text;
   };
+  const checkpoint_store = `${MONGODB_URL}/${database}/checkpoints?authSource=admin`;
   const inputs = {
     scan: { sqlx: { url, table: name, cursor_column: "id" } },
     cursor: { sqlx: { url, table: name, cursor_column: "version", cursor_id: "c" } },
     changes: (options: object = {}) => ({
-      postgres_cdc: { url, publication: name, slot_name: name, consume: "capture_all", ...options },
+      postgres_cdc: { url, publication: name, slot_name: name, consume: "capture_all", checkpoint_store, ...options },
     }),
   };
   return {
@@ -212,6 +213,19 @@ describe("keys", () => {
     expect(await documents("us")).toEqual([]);
   });
 
+  it("keeps equal rows of a table without a key, and updates its rows only by id_field", async () => {
+    const { run, copy, changes, documents } = await setUp(`
+      CREATE TABLE @ (id int, n int); ALTER TABLE @ REPLICA IDENTITY FULL;
+      INSERT INTO @ VALUES (1, 1), (1, 1);
+      CREATE PUBLICATION @ FOR TABLE @`);
+    await copy(changes());
+    await run("INSERT INTO @ VALUES (2, 1), (2, 1); UPDATE @ SET n = 2 WHERE id = 2");
+    expect(await copy(changes())).toContain("primary key, or set id_field");
+    expect(await documents()).toHaveLength(4);
+    expect(await copy(changes(), { id_field: "id" })).toBeUndefined();
+    expect((await documents())[0]).toEqual({ _id: 2, id: 2, n: 2 });
+  });
+
   it("keeps a second table out of a collection in every run, unless merge_tables is set", async () => {
     const { run, copy, changes, documents } = await setUp(`
       CREATE TABLE @ (id int PRIMARY KEY); CREATE TABLE @_b (id int PRIMARY KEY);
@@ -239,7 +253,7 @@ describe("keys", () => {
       UPDATE @ SET id = 3 WHERE id = 1; UPDATE @ SET id = 1 WHERE id = 2; UPDATE @ SET id = 2 WHERE id = 3`);
     const fields = { "a.b": { color: "red" }, $at: new Date("2024-01-01") };
     for (const slot_name of [name, `${name}_replay`]) {
-      expect(await copy(changes({ slot_name, consume: "capture_new" }))).toBeUndefined();
+      expect(await copy(changes({ slot_name, consume: "capture_new", checkpoint_store: undefined }))).toBeUndefined();
       expect(await documents()).toEqual(
         [1, 2].map((id) => ({ _id: id, id, ...fields, "big.$": `${3 - id}`.repeat(9000) })),
       );

@@ -54,6 +54,16 @@ export function sourceKey(
 }
 
 /**
+ * The events of a table without a primary key may have the whole row as their key. Rows can be equal, so that is no id, but it
+ * is the old row. An insert gets one too, which shows that the table can also be updated.
+ */
+export function withoutRowKey(event: ChangeEvent, table: TableDescription | undefined, row: JsonObject): ChangeEvent {
+  const key = table?.primaryKey.length === 0 ? parseRowObject(event.key) : undefined;
+  if (!key || row.size === 0 || ![...row.keys()].every((name) => key.has(name))) return event;
+  return { ...event, key: undefined, previousKey: undefined, oldRow: event.oldRow ?? event.previousKey ?? event.key };
+}
+
+/**
  * Encodes the values of a key as a string that no other key of the same table has. A single value is unchanged, and several
  * values of letters, digits and `-` are joined with `_`. Any other key becomes `mqb-` and 64 hex digits of its SHA-256.
  * A number and the string of its digits are the same value, because readers differ in which of them they deliver.

@@ -108,6 +108,7 @@ export function relationOf(
     ...changedTable({ schema, table }, splitsUpdates ? [] : key),
     columns: all,
     isFull: isFull && !splitsUpdates,
+    hasRowKey: isFull && !usesPrimaryKey,
     splitsUpdates,
     // A label and `null` for each column.
     overhead: 16 + all.reduce((sum, { label }) => sum + label.length + MAX_OVERHEAD, 0),
