@@ -39,7 +39,7 @@ export function minio(variable: string) {
 /** The configurations of a conformance target. */
 export function sides(common: { url: string; endpoint?: string }) {
   const position = { cursor_id: "c", checkpoint_store: "memory://positions", polling_interval_ms: 20 };
-  return { input: { ...common, ...position }, output: common };
+  return { input: { ...common, ...position }, output: { ...common, roll_interval_ms: 20 } };
 }
 
 /** A bridge whose relative paths are in a temporary directory. */

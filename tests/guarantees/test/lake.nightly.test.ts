@@ -81,7 +81,11 @@ it.each([
     for (let kill = 0; kill < kills; kill++) {
       if (kill === kills / 2) state.addedAt = state.produced + 1;
       const before = await topic.committed();
-      await eventually(async () => (await topic.committed()) > before, "progress", 120_000);
+      await Promise.race([
+        eventually(async () => (await topic.committed()) > before, "progress", 60_000),
+        ...processes.map(({ ended }) => ended),
+      ]).catch(() => {});
+      expect(await topic.committed(), processes.map(({ stderr }) => stderr).join()).toBeGreaterThan(before);
       // Every other kill aims between the commit point and the last file.
       const deadline = Date.now() + 3 * ROLL_INTERVAL_MS;
       if (kill % 2 === 0) while (Date.now() < deadline && !(await positions()).includes('"pending"'));
