@@ -1772,18 +1772,12 @@ importers:
       '@aws-sdk/client-s3':
         specifier: 'catalog:'
         version: 3.1169.0
-      '@mqb/codecs':
-        specifier: workspace:*
-        version: link:../../packages/codecs
       '@mqb/dataset':
         specifier: workspace:*
         version: link:../../packages/dataset
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
-      '@mqb/parquet':
-        specifier: workspace:*
-        version: link:../../packages/parquet
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk

@@ -16,7 +16,7 @@ import type { FieldKind } from "@mqb/json";
 import type { TlsConfig } from "@mqb/net";
 import type { CheckpointStorage, PassStart } from "@mqb/sdk";
 import type { TableName } from "./table-name.ts";
-import type { ValueConfig } from "./value-format.ts";
+import type { ValueConfig, ValueOptions } from "./value-format.ts";
 
 declare module "@mqb/core/plugin" {
   /** The drivers that the database plugins provide. */
@@ -403,14 +403,6 @@ export interface PreparedLookup {
   readonly replacesInvalidUtf8?: boolean;
   /** Runs the query for each parameter row, in order. Returns its first result as a JSON object, or `undefined`. */
   execute(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<readonly (Buffer | undefined)[]>;
-}
-
-/** How a reader writes values as JSON. */
-export interface ValueOptions {
-  /** `timestamps: rfc3339`. */
-  readonly rfc3339: boolean;
-  /** `value_format: mq_bridge`. */
-  readonly mqBridge?: boolean;
 }
 
 export interface PageSource extends ValueOptions {

@@ -46,5 +46,5 @@ export {
   TablePatterns,
 } from "./table-pattern.ts";
 export { cdcScheme, sqlScheme } from "./uri.ts";
-export { valueOptionSchemas, valueOptionsOf, writeRfc3339 } from "./value-format.ts";
+export { type ValueOptions, valueOptionSchemas, valueOptionsOf, writeRfc3339 } from "./value-format.ts";
 export { type TableReport, verifyTables } from "./verify/verify.ts";

@@ -1,5 +1,4 @@
 import * as z from "zod";
-import type { ValueOptions } from "./contract.ts";
 
 const [SPACE, QUOTE, DOT, ZERO, NINE, COLON, LETTER_T, LETTER_Z] = [32, 34, 46, 48, 57, 58, 84, 90];
 const FRACTION_DIGITS = 6;
@@ -19,6 +18,14 @@ export const valueOptionSchemas = {
       "`standard`: a value has the same JSON in scans, cursors, lookups and change streams. `mq_bridge`: domains over scalar types are strings; except in change streams, 32-bit floats also have the digits of a double, and PostgreSQL's `char(n)`, `inet` and arrays look like the server's casts to `text` and `jsonb`.",
   }),
 };
+
+/** How a reader writes values as JSON. */
+export interface ValueOptions {
+  /** `timestamps: rfc3339`. */
+  readonly rfc3339: boolean;
+  /** `value_format: mq_bridge`. */
+  readonly mqBridge?: boolean;
+}
 
 export interface ValueConfig {
   readonly timestamps?: "text" | "rfc3339" | null | undefined;

@@ -18,7 +18,14 @@ export const sink: Sink<Config, Client> = {
         const classify = (error: unknown) => connection.classify(error);
         const hasDates = configuredNaming(options) === "write_time" || !hasPositions(context.routeInput);
         const writer = await openWriter({ ...folder, mode, options, hasDates, classify }, context);
-        return { ...writer, close: once(() => writer.close().finally(() => connection.release())) };
+        const close = async (): Promise<void> => {
+          try {
+            await writer.close();
+          } finally {
+            await connection.release();
+          }
+        };
+        return { ...writer, close: once(close) };
       },
       (late) => late.close(),
     ),

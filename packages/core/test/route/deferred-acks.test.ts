@@ -37,9 +37,11 @@ class RollingSink {
   complete(): void {
     const { file, failure } = this;
     this.file = undefined;
-    if (!file || failure) return file?.done.reject(failure);
-    this.files.push(file.texts);
-    file.done.resolve();
+    if (failure) file?.done.reject(failure);
+    else if (file) {
+      this.files.push(file.texts);
+      file.done.resolve();
+    }
   }
 }
 

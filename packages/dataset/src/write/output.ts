@@ -1,24 +1,11 @@
-import type { MessageBatch, MqbError, OpenContext, Outcome } from "@mqb/sdk";
-import type { Bucket } from "../bucket.ts";
+import type { MessageBatch, Outcome } from "@mqb/sdk";
 import type { DataFile } from "./data-file.ts";
 import type { PreparedBatch } from "./file-format.ts";
 import type { SharedFormat } from "./shared-format.ts";
+import type { Storage } from "./storage.ts";
 
 /** What the parts of a writer share. */
-export interface Output {
-  readonly bucket: Bucket;
-  /** The prefix as it is configured, possibly a template. */
-  readonly prefix: string;
-  /** See `Folders.root`. */
-  readonly root: string;
-  /** Without the leading dot. */
-  readonly extension: string;
-  readonly target: string;
-  readonly context: OpenContext;
-  /** Aborts when the writer closes. */
-  readonly closing: AbortSignal;
-  /** Converts an error of the bucket. */
-  classify(error: unknown): MqbError;
+export interface Output extends Storage {
   createFile(format: SharedFormat): DataFile;
   /**
    * Validates the messages whose outcome is `ACCEPTED`, sets the outcomes of the invalid ones, and groups the rest by folder.

@@ -1,6 +1,6 @@
 import { Mutex } from "@mqb/sdk";
 import type { FileFormat } from "./file-format.ts";
-import type { Output } from "./output.ts";
+import type { Storage } from "./storage.ts";
 import { StateFile } from "./state-file.ts";
 
 /** A format whose state, such as a schema, all runs and processes share through the state folder. */
@@ -16,7 +16,7 @@ export class SharedFormat {
   }
 
   static async load(
-    output: Output,
+    output: Storage,
     name: string,
     open: (state: string | undefined) => Promise<FileFormat> | FileFormat,
     signal: AbortSignal,

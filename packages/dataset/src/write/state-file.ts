@@ -2,7 +2,7 @@ import { text } from "node:stream/consumers";
 import { errors } from "@mqb/sdk";
 import { STATE_FOLDER } from "../bucket.ts";
 import { ignoring, statusOf } from "../status.ts";
-import type { Output } from "./output.ts";
+import type { Storage } from "./storage.ts";
 
 /** A read fails if another process replaces the object between the two requests. */
 const READ_ATTEMPTS = 5;
@@ -15,11 +15,11 @@ export class StateFile {
   readonly key: string;
   value: string | undefined;
   isDenied = false;
-  private readonly output: Output;
+  private readonly output: Storage;
   private version: string | null = null;
 
   /** @param name It gets an extension that the patterns for data files do not match. */
-  constructor(output: Output, name: string) {
+  constructor(output: Storage, name: string) {
     this.output = output;
     this.key = `${output.root}${STATE_FOLDER}${name}.state`;
   }
