@@ -44,3 +44,4 @@ export {
   writeModeOf,
 } from "./write/options.ts";
 export { openWriter } from "./write/writer.ts";
+export { checkpointPath, localCheckpointStore } from "./write/checkpoint-store.ts";

@@ -1,4 +1,4 @@
-import { writeCapabilities } from "@mqb/dataset";
+import { localCheckpointStore, writeCapabilities } from "@mqb/dataset";
 import { FORMAT_CONTROL_KEYS, formatOf, isEnvelope } from "@mqb/formats";
 import { defineEndpoint, definePlugin, findMqbError, isTemplate, type RetainedLog } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
@@ -31,6 +31,10 @@ export const file = defineEndpoint<FileConfig>({
   probe: probeFile,
   checkpoint: groupCheckpoint,
   retainedLog,
+  stateStore(written) {
+    const { data } = fileConfig.safeParse(written);
+    return data && folderModeOf(data) ? localCheckpointStore(data.path) : undefined;
+  },
   input: {
     capabilities: (config) => ({
       // After a crash, neither a subscription nor a pipe can redeliver unsettled records.

@@ -16,7 +16,7 @@ import { classify } from "./errors.ts";
 import { constantPrefix, directoryOf, PROVIDERS, parseLocation } from "./location.ts";
 import { sink } from "./sink.ts";
 import { probeSource, source } from "./source.ts";
-import { store } from "./store.ts";
+import { store, storeOfOutput } from "./store.ts";
 
 export type { ObjectStoreConfig };
 
@@ -75,6 +75,7 @@ const plugin: Plugin = definePlugin({
     classify,
     source,
     sink,
+    stateStore: storeOfOutput,
     async probe({ client, side, signal, target, baseDir }) {
       if (side === "input") return [await probeSource(client, baseDir, target, signal)];
       const { bucket, location } = client;

@@ -1,4 +1,4 @@
-import { download } from "@mqb/dataset";
+import { checkpointPath, download, localCheckpointStore } from "@mqb/dataset";
 import { nameHash } from "@mqb/formats";
 import {
   checkpointKey,
@@ -64,6 +64,18 @@ export const store: StoreDefinition = {
     };
   },
 };
+
+/** Implements `stateStore`: the URL of a store in the state folder of an output. */
+export function storeOfOutput({ url, endpoint, region }: Readonly<Record<string, unknown>>): string | undefined {
+  if (typeof url !== "string") return undefined;
+  const { provider, path } = parseLocation(url, ".");
+  if (provider === "local") return localCheckpointStore(path);
+  const query = new URLSearchParams();
+  for (const [name, value] of Object.entries({ endpoint, region }))
+    if (typeof value === "string") query.set(name, value);
+  const origin = url.split("/", 3).join("/");
+  return `${origin}/${checkpointPath(path)}${query.size > 0 ? `?${query}` : ""}`;
+}
 
 /** The hash keeps keys apart that differ only in replaced characters. */
 function objectName(key: string, options: StoreOptions | undefined): string {

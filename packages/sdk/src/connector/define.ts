@@ -26,6 +26,7 @@ type Passthrough =
   | "check"
   | "pin"
   | "openTables"
+  | "stateStore"
   | "withLoadMode";
 
 /** The argument of {@link defineConnector}. */

@@ -50,7 +50,9 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
     await createMainSlot(resources, false);
   } else if (state.isNew) {
     // The slot shows that an earlier run has written to the target.
-    for (const table of tables) state.invalidate(table, "the replication slot exists, but no state was stored");
+    const remedy = resources.checkpoint ? "" : "; set checkpoint_store to resume instead";
+    for (const table of tables)
+      state.invalidate(table, `the replication slot exists, but no state was stored${remedy}`);
   }
   if (found?.confirmed) await copyAfterGap(resources, state, found.confirmed, server);
   const catalog = new MirrorCatalog(state);
