@@ -1,7 +1,7 @@
 import { gunzipSync } from "node:zlib";
 import { Message, type SourcePartition, type SourcePosition } from "@mqb/sdk";
 import { eventually, isPending, turns } from "@mqb/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { checkPartitions, type WriteOptions } from "../src/write/options.ts";
 import { type Interceptor, MemoryStore } from "./memory-bucket.ts";
 import { DURABLE_INPUT, openLake } from "./open-lake.ts";
@@ -221,6 +221,27 @@ describe("folders", () => {
     [{ prefix: "lake/${payload:r}" }, "failed"],
   ] as const)("%j gives %s", async (options, expected) => {
     expect(await folderOf(options, { t: "2026-01-02", r: "_x", a: { b: "c" } })).toBe(expected);
+  });
+
+  it.each([
+    [20260131, "dt=2026-01-31/hr=00"],
+    ["20260131103000", "dt=2026-01-31/hr=10"],
+    ["20260131T233000-0500", "dt=2026-02-01/hr=04"],
+    [20260230, "failed"],
+    [2026013110, "dt=2034-03-15/hr=05"],
+  ])("reads the digits %s as %s", async (t, expected) => {
+    expect(await folderOf({ partition_time: "t", partition_granularity: "hour" }, { t })).toBe(expected);
+  });
+
+  it.each([
+    ["2026-01-31T10:00:00Z", 1],
+    ["2026-01-31", 0],
+  ])("reports a field that its folder hides: %s", async (dt, warnings) => {
+    const { send, context } = await openLake(new MemoryStore().view(), { partition_time: "dt" });
+    const warn = vi.spyOn(context.log, "warn");
+    await send([{ dt }]);
+    await send([{ dt }]);
+    expect(warn).toHaveBeenCalledTimes(warnings);
   });
 
   it.each([{ partition_by: "_id" }, { partition_by: "a,A" }, { partition_by: "dt", partition_time: "t" }])(

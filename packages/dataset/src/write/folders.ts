@@ -1,11 +1,19 @@
-import { Destination, describeError, errors, literalsOf, type MessageBatch, type OpenContext } from "@mqb/sdk";
+import {
+  Destination,
+  describeError,
+  errors,
+  literalsOf,
+  type MessageBatch,
+  type OpenContext,
+  Template,
+} from "@mqb/sdk";
 import { compileLevels, type Level, type PartitionOptions } from "./partition-levels.ts";
 
 /** Leaves room for the name within the 1,024 bytes of a key. */
 const MAX_FOLDER_BYTES = 640;
 const MAX_SEGMENT_BYTES = 255;
 
-type FolderContext = Pick<OpenContext, "clock" | "assertWritable"> & { readonly target: string };
+type FolderContext = Pick<OpenContext, "clock" | "log" | "assertWritable"> & { readonly target: string };
 
 /** Chooses the folder of each message: the output's prefix, which may be a template, and the partitions below it. */
 export class Folders {
@@ -16,6 +24,8 @@ export class Folders {
   private readonly destination: Destination;
   private readonly levels: readonly Level[];
   private readonly context: FolderContext;
+  /** By the name of a partition, the payload field of that name. `undefined` once a difference was reported. */
+  private readonly namesakes = new Map<string, Template | undefined>();
 
   /**
    * @param prefix Without a slash at either end.
@@ -39,11 +49,32 @@ export class Folders {
     const levels = this.levels.map((level) => level.forBatch(batch));
     const checked = new Set([root]);
     return (index) => {
-      let folder = destination.constant === undefined ? `${destination.resolve(batch, index)}/` : root;
+      const prefix = destination.constant === undefined ? `${destination.resolve(batch, index)}/` : root;
+      let folder = prefix;
       for (const level of levels) folder += level(index);
-      if (!checked.has(folder)) checked.add(this.check(folder));
+      if (checked.has(folder)) return folder;
+      checked.add(this.check(folder));
+      this.reportHiddenFields(folder.slice(prefix.length), batch, index);
       return folder;
     };
+  }
+
+  /** Query engines return the value of a Hive folder in place of a column with the same name. */
+  private reportHiddenFields(partitions: string, batch: MessageBatch, index: number): void {
+    const { clock, log, target } = this.context;
+    for (const segment of partitions.split("/")) {
+      const [name = "", escaped] = segment.split("=");
+      if (escaped === undefined || this.fields.includes(name)) continue;
+      if (!this.namesakes.has(name))
+        this.namesakes.set(name, new Template(`\${payload:${name}}`, { clock, env: {}, counter: { next: 0 } }));
+      const own = this.namesakes.get(name)?.resolve(batch, index);
+      const value = decodeURIComponent(escaped);
+      if (own === undefined || own === value || Number(own) === Number(value)) continue;
+      this.namesakes.set(name, undefined);
+      log.warn(
+        `${target}: the field "${name}" differs from its folder ${segment}, whose value query engines return instead; rename the field with the transform middleware`,
+      );
+    }
   }
 
   /** A protected path fails only the message that names it. */

@@ -32,6 +32,8 @@ const COLUMN_NAME = /^[\p{L}\p{N}][\p{L}\p{N}_ .-]*$/u;
 /** Its first 13 characters determine the hour. */
 const UTC_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:[0-5]\d:[0-5]\d(?:\.\d+)?(?:Z|\+00(?::00)?)?$/;
 const UNIX_TIME = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
+/** A date or time without separators. As a Unix time, these digits would mean the year 1970, or one after 2500. */
+const BASIC_TIME = /^((?:19|20)\d\d)(\d\d)(\d\d)(?:T?(\d\d)(\d\d)(\d\d)(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
 /** As seconds, this is the year 5138, and as milliseconds 1973. */
 const MAX_UNIX_SECONDS = 1e11;
 
@@ -146,6 +148,8 @@ function timeLevel(source: string | undefined, layout: readonly string[], contex
 
 /** Returns milliseconds since 1970, or NaN. The size of a number tells seconds from milli-, micro- and nanoseconds. */
 function parseTime(text: string): number {
+  const [, year, month, day, hour = "00", minute = "00", second = "00", zone = ""] = BASIC_TIME.exec(text) ?? [];
+  if (year) return parseTime(`${year}-${month}-${day}T${hour}:${minute}:${second}${zone}`);
   if (UNIX_TIME.test(text)) {
     let ms = Number(text) * 1000;
     for (let unit = 0; unit < 3 && Math.abs(ms) >= MAX_UNIX_SECONDS * 1000; unit++) ms /= 1000;

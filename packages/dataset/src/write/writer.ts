@@ -59,7 +59,8 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
     cipher: openEncryption(options.encryption, context),
   };
   const packer = await openPacker(packing);
-  const folderContext = { clock: context.clock, target, assertWritable: isLocal ? context.assertWritable : undefined };
+  const { clock, log } = context;
+  const folderContext = { clock, log, target, assertWritable: isLocal ? context.assertWritable : undefined };
   const folders = new Folders(
     prefix,
     mode === "source_position" ? { date_partition: false } : options,
