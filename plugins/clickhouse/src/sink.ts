@@ -86,6 +86,7 @@ class RowWriter implements Writer<Row> {
   private readonly inputs: InputTables;
   /** Set with `auto_create_table`. */
   private readonly schema: TableSchema | undefined;
+  private hasRows = false;
 
   constructor(context: ConnectorContext<Config, Client>) {
     const { columns, async_insert: isAsync, wait_for_async_insert: waits } = context.config;
@@ -106,6 +107,7 @@ class RowWriter implements Writer<Row> {
   }
 
   async beforeBatch(batch: MessageBatch): Promise<void> {
+    this.hasRows = true;
     if (!this.mapping) await this.inputs.load(batch);
   }
 
@@ -170,12 +172,12 @@ class RowWriter implements Writer<Row> {
     return problems.map((problem) => (problem ? failed(problem) : ACCEPTED));
   }
 
-  /** Creates the table for an input that had no rows. */
+  /** Creates the table for an input that had no rows. A flush can overtake a write, whose rows must decide the types. */
   async flush(): Promise<void> {
     const { constant } = this.destination;
-    if (constant === undefined || !this.schema || this.tables.has(constant)) return;
+    if (constant === undefined || !this.schema || this.hasRows) return;
     const [source, other] = await this.context.describeInput();
-    if (source && !other) await this.schema.ensure(constant, source, [], this.context.signal);
+    if (source && !other && !this.hasRows) await this.schema.ensure(constant, source, [], this.context.signal);
   }
 
   async reload(name: string, signal: AbortSignal): Promise<Table> {

@@ -131,7 +131,9 @@ export class TableSchema {
       );
     });
     const order = `ORDER BY tuple(${key.map(quoteName).join(", ")})`;
-    if (!isVersioned) return `(${columns.join(", ")}) ENGINE = MergeTree ${order}`;
+    // A cursor reads an updated row again. Without a version, the row that was inserted last wins.
+    const plainEngine = routeInput?.rereadsRows && key.length > 0 ? "ReplacingMergeTree" : "MergeTree";
+    if (!isVersioned) return `(${columns.join(", ")}) ENGINE = ${plainEngine} ${order}`;
     const [version, deleted] = ["_version", "_deleted"].map((name) => (names.includes(name) ? `_mqb${name}` : name));
     const engine = `ReplacingMergeTree(${version}, ${deleted}) ${order} COMMENT ${quoteString(CHANGES_MARK)}`;
     return `(${columns.join(", ")}, ${version} UInt128, ${deleted} UInt8) ENGINE = ${engine}`;

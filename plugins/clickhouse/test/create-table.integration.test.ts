@@ -1,7 +1,15 @@
 import { writeFile } from "node:fs/promises";
 import { createBridge, createRegistry } from "@mqb/core";
-import { batchOf, type ColumnType, endOfInput, Message, type TableDescription } from "@mqb/sdk";
-import { fakePlugin, recordingLogger, TempDir } from "@mqb/testkit";
+import {
+  batchOf,
+  type ColumnType,
+  endOfInput,
+  type InputCapabilities,
+  Message,
+  systemClock,
+  type TableDescription,
+} from "@mqb/sdk";
+import { fakeContext, fakePlugin, recordingLogger, TempDir } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 import { createTable, dropAfterTest, sql, testBridge, URL_MAIN as url } from "./servers.ts";
@@ -65,6 +73,25 @@ it("creates a table from the input's description, and describes it again", async
   expect(described!.columns.map(({ type }) => type.kind).join(" ")).toBe(
     "integer boolean float decimal string binary date timestamp json json",
   );
+});
+
+it("creates one table from the rows of a cursor, even if a flush overtakes them", async () => {
+  const table = dropAfterTest();
+  const { schema, output } = plugin.endpoints!["clickhouse"]!;
+  const parsed = await schema["~standard"].validate({ url, table, auto_create_table: true });
+  const context = fakeContext({
+    side: "output",
+    clock: systemClock,
+    routeInput: { rereadsRows: true } as InputCapabilities,
+    describeInput: async () => [{ columns: [], fields: ["id", "n"], primaryKey: ["id"] }],
+  });
+  const publisher = await output!.open((parsed as { value: never }).value, context);
+  onTestFinished(() => publisher.close());
+  const send = (n: number) => publisher.send(batchOf([new Message(`{"id":1,"n":${n}}`)]), context.signal);
+  await Promise.all([publisher.flush!(), send(1)]);
+  await send(2);
+  expect(await structure(table)).toEqual(["id Int64", "n Nullable(Int64)"]);
+  expect(await sql(`SELECT n FROM ${table} FINAL`)).toEqual(["2"]);
 });
 
 const structure = (table: string) =>
