@@ -1,13 +1,17 @@
+import { crc32 } from "node:zlib";
 import { isJsonObject, JsonNumber, type JsonValue } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
 import { CHANGE_METADATA, type ChangeEvent, type ConnectorContext, errors, templateParts } from "@mqb/sdk";
 import { type Api, MAX_INDEXES } from "./api.ts";
+import type { At } from "./change.ts";
 
 const TABLE_TOKEN = `\${metadata:${CHANGE_METADATA.table}}`;
+const MAX_GUESSED_IDS = 200_000;
 
 /**
- * Stops a route whose rows have different keys but can get the same id: the rows of several tables in one index, and MongoDB
- * ids that differ only in their type. It remembers the table of each index, and the kinds of ids, since the sink opened.
+ * Stops a route whose different rows can get the same id: the rows of several tables in one index, MongoDB ids that differ
+ * only in their type, and rows without a key. It remembers the table of each index, the kinds of ids, and a bounded number of
+ * guessed ids, since the sink opened.
  */
 export class Collisions {
   private readonly context: ConnectorContext<Api, HttpClient>;
@@ -15,6 +19,8 @@ export class Collisions {
   private readonly sharedIndexes = new Set<string>();
   /** Whether the ids of each form were strings. */
   private readonly idForms = new Map<string, boolean>();
+  /** Checksums of the message that had each guessed id. A retry has the same message id, and a reread the same payload. */
+  private readonly guessedIds = new Map<string, readonly [messageId: number, payload: number]>();
   private readonly idNamesTable: boolean;
 
   constructor(context: ConnectorContext<Api, HttpClient>) {
@@ -53,6 +59,22 @@ export class Collisions {
     if (this.owners.size >= MAX_INDEXES) this.owners.clear();
     this.owners.set(index, table!);
     if (other !== undefined) this.sharedIndexes.add(index);
+  }
+
+  /**
+   * Checks an id that comes from a field which neither the source nor the configuration declares to be unique.
+   * @throws `INVALID_CONFIG` if another row had the same id.
+   */
+  checkGuessedId(index: string, field: string, id: string, [batch, i]: At): void {
+    const key = `${index} ${id}`;
+    const sums = [crc32(batch.at(i).id), crc32(batch.payload(i))] as const;
+    if (this.guessedIds.get(key)?.every((sum, n) => sum !== sums[n])) {
+      const reason = `the input has no key, and two rows with the ${field} ${JSON.stringify(id)} would overwrite each other`;
+      const hint = `set id_field to the fields that identify a row, as in \${payload:a}-\${payload:b}, or to ${field} to keep the last such row`;
+      throw errors.INVALID_CONFIG({ target: this.context.target, reason }, { hint });
+    }
+    if (this.guessedIds.size >= MAX_GUESSED_IDS) this.guessedIds.clear();
+    this.guessedIds.set(key, sums);
   }
 
   /**

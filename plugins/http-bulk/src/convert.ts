@@ -189,10 +189,22 @@ export class Converter {
     if (isTracked) rule.source?.placement.check(event, key, row);
     if (this.isBson && (!rule.source || rule.source.text === "_id")) this.collisions.checkDocumentId(change.documentId);
     const current = { ...place, id: this.identity.idOf(rule, change.at, row, key) };
+    if (kind === "upsert" && rule.source && current.id !== undefined && this.guessesId(change))
+      this.collisions.checkGuessedId(place.index, rule.source.text, textOf(current.id), change.at);
     const old = event && isTracked ? this.oldPlace(change, event, rule, current) : current;
     if (kind === "delete") return this.remove(old, rule);
     const hasMoved = old.id !== undefined && (old.index !== current.index || locate(old).id !== locate(current).id);
     return this.upsert(change, rule, current, hasMoved ? old : undefined);
+  }
+
+  /** Whether a table is read once and has no declared id. In a stream, a repeated id is a new version of its document. */
+  private guessesId({ at: [batch, index], table, key }: Change): boolean {
+    const { product } = this.api;
+    if (!table || key || !product || product.name === "qdrant" || this.operation) return false;
+    const { routeInput } = this.context;
+    const isStream =
+      routeInput?.advances || routeInput?.rereadsRows || batch.metadata(index).has(CHANGE_METADATA.operation);
+    return !isStream && !product.idField && !product.primaryKey && !product.merges;
   }
 
   private oldPlace(change: Change, event: ChangeEvent, rule: IdRule, current: Place): Place {

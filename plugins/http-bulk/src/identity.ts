@@ -137,7 +137,7 @@ export class Identity {
       // A delete must know the field, so the server cannot infer it for change events.
       const fallback = change.row.has(MQB_ID) ? MQB_ID : change.event && "id";
       const primaryKey = configured ?? (fallback && (stored ?? fallback));
-      const inferred = this.source(stored ?? primaryKey ?? "id", "primary_key");
+      const inferred = this.source(stored ?? primaryKey ?? inferredKey(change.row), "primary_key");
       return primaryKey ? { source: inferred, primaryKey } : { source: inferred, isOptional: true };
     }
     const primaryKey = stored ?? this.primaryKeys.choose(index, source ? undefined : change);
@@ -182,6 +182,12 @@ export class Identity {
     this.sources.set(`${option} ${text}`, source);
     return source;
   }
+}
+
+/** Meilisearch takes the only field whose name ends with `id`. */
+function inferredKey(row: JsonObject): string {
+  const [only, other] = [...row.keys()].filter((name) => /^\w*id$/i.test(name));
+  return only !== undefined && other === undefined ? only : "id";
 }
 
 function nested(row: JsonObject, path: readonly string[]): JsonValue | undefined {

@@ -18,10 +18,10 @@ export class PrimaryKeys {
   }
 
   /** Whether `load` must precede `of`. For documents without a source key, the server infers the primary key. */
-  isNeeded(index: string, { key, event, row }: Change): boolean {
+  isNeeded(index: string, { key, event, row, table }: Change): boolean {
     const { product } = this.context.config;
     if (product?.name !== "meilisearch" || product.primaryKey || this.fields.has(index)) return false;
-    return key !== undefined || event !== undefined || product.idField != null || row.has(MQB_ID);
+    return (key ?? event ?? table) !== undefined || product.idField != null || row.has(MQB_ID);
   }
 
   async load(index: string, signal: AbortSignal): Promise<void> {

@@ -91,6 +91,18 @@ describe("elasticsearch", () => {
   });
 });
 
+it.each([
+  ["elasticsearch", "id", { index: "a" }, "config"],
+  ["meilisearch", "user_id", { index: "a" }, "config"],
+  ["elasticsearch", "id", { index: "a", id_field: "id" }, "accepted"],
+])("%s and rows without a key that repeat their %s, with %j: %s", async (name, field, config, outcome) => {
+  const table: TableDescription = { primaryKey: [], columns: [] };
+  const { send } = await open(name, config, undefined, { describeInput: async () => [table] });
+  const row = { [field]: 1, tenant: "eu" };
+  if (name === "elasticsearch") expect(await send(row, row)).toEqual(["accepted", "accepted"]);
+  expect(await send(row, { ...row, tenant: "us" })).toEqual([outcome, outcome]);
+});
+
 it("typesense keeps a column id that is only a part of the key", async () => {
   const { send, sent } = await open("typesense", { collection: "c" });
   await send(change("insert", { id: 1, tenant: "eu" }, { key: KEY }), change("delete", {}, { key: KEY }));
