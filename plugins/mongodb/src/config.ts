@@ -20,7 +20,17 @@ const OUTPUT = { "x-mqb-side": "output" } as const;
 const TEMPLATE = { "x-mqb-template": true } as const;
 const text = z.string().min(1).nullish();
 const FORMAT_ALIASES = { envelope: "normal", envelope_json: "json", envelope_text: "text", payload: "raw" } as const;
-const FORMATS = ["normal", "json", "text", "raw", "envelope", "envelope_json", "envelope_text", "payload"] as const;
+const FORMATS = [
+  "auto",
+  "normal",
+  "json",
+  "text",
+  "raw",
+  "envelope",
+  "envelope_json",
+  "envelope_text",
+  "payload",
+] as const;
 
 export const schema = z.strictObject({
   url: z.string().meta({
@@ -88,7 +98,7 @@ export const schema = z.strictObject({
   }),
   format: z.enum(FORMATS).nullish().meta({
     description:
-      "Output: `normal` (default), `json` and `text` wrap the payload as binary data, a BSON value or a string, with its metadata; `raw` stores a JSON object as the document. Input: `raw` delivers every document whole, and the others also unwrap the envelopes of other applications; by default, only those that the output writes are unwrapped.",
+      "Output: `normal` (default), `json` and `text` wrap the payload as binary data, a BSON value or a string, with its metadata; `raw` stores a JSON object as the document; `auto`, the default if the path of a URI names the collection, is `raw` for tables, collections and files, and `normal` for brokers and dead letters. Input: `raw` delivers every document whole, and the others also unwrap the envelopes of other applications; by default, only those that the output writes are unwrapped.",
   }),
   id_field: text.meta({
     ...OUTPUT,
@@ -184,17 +194,26 @@ export function usesChangeStream(config: Pick<Config, "consume" | "change_stream
   return modeOf(config) !== "delete" && modeOf(config) !== "snapshot";
 }
 
-export function formatOf({ format }: Config): Format {
+type RouteContext = Parameters<typeof changeMode>[1];
+
+export function formatOf({ format }: Config, { routeInput, storesDeadLetters }: RouteContext): Format {
   if (format == null) return "normal";
+  if (format === "auto") return routeInput && !storesDeadLetters && deliversRows(routeInput) ? "raw" : "normal";
   return (FORMAT_ALIASES as Partial<Record<string, Format>>)[format] ?? (format as Format);
+}
+
+/** Other inputs deliver messages, whose headers only an envelope keeps, and whose senders must not choose an `_id`. */
+function deliversRows(input: NonNullable<RouteContext["routeInput"]>): boolean {
+  const isSnapshot = input.extendedJson === true && !input.advances && input.redelivery === "durable";
+  return input.changes || input.metadataKeys?.includes("*") === false || isSnapshot;
 }
 
 /** Which documents an input unwraps: none, those with exactly the shape that the output writes, or any envelope. */
 export type Unwrap = "none" | "exact" | "any";
 
 export function unwrapOf(config: Config): Unwrap {
-  if (config.format == null) return "exact";
-  return formatOf(config) === "raw" ? "none" : "any";
+  if (config.format == null || config.format === "auto") return "exact";
+  return formatOf(config, {}) === "raw" ? "none" : "any";
 }
 
 export function isLookup(config: Config): boolean {
@@ -202,8 +221,8 @@ export function isLookup(config: Config): boolean {
 }
 
 /** An `_id` from the message id or from metadata identifies an event, not a row, so such a sink appends by default. */
-export function changeModeOf(config: Config, context: Parameters<typeof changeMode>[1]): ChangeMode {
-  const keyedByRow = config.id_field ? !config.id_field.includes("${metadata:") : formatOf(config) === "raw";
+export function changeModeOf(config: Config, context: RouteContext): ChangeMode {
+  const keyedByRow = config.id_field ? !config.id_field.includes("${metadata:") : formatOf(config, context) === "raw";
   const canApply = keyedByRow && !config.report_outcome && !config.request_reply && !isLookup(config);
   return canApply || config.apply_changes ? changeMode(config.apply_changes, context) : "append";
 }
@@ -212,14 +231,10 @@ export function changeModeOf(config: Config, context: Parameters<typeof changeMo
  * Whether an ordinary message replaces the document with its `_id`.
  * @param isDerived `_id` is derived from the source's key, so an existing document is a version of the same row.
  */
-export function upsertsRows(
-  config: Config,
-  { routeInput }: Pick<CheckContext, "routeInput">,
-  isDerived: boolean,
-): boolean {
+export function upsertsRows(config: Config, context: RouteContext, isDerived: boolean): boolean {
   if (config.upsert != null) return config.upsert;
   if (config.report_outcome || config.request_reply) return false;
-  if (routeInput?.rereadsRows) return config.id_field != null || formatOf(config) === "raw";
+  if (context.routeInput?.rereadsRows) return config.id_field != null || formatOf(config, context) === "raw";
   return isDerived && !config.load_mode;
 }
 
@@ -237,7 +252,8 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (hasTokens(collection) && (context.side === "input" || isLookup(config) || config.request_reply))
     report.error("collection", "only an output that writes without request_reply accepts a template");
   if (config.meta_collection) report.warning("meta_collection", "meta_collection has no effect", "remove it");
-  (context.side === "input" ? checkInput : checkOutput)(config, report);
+  if (context.side === "input") checkInput(config, report);
+  else checkOutput(config, formatOf(config, context), report);
   return report.all;
 }
 
@@ -269,16 +285,16 @@ function checkInput(config: Config, report: Diagnostics): void {
   });
 }
 
-function checkOutput(config: Config, report: Diagnostics): void {
+function checkOutput(config: Config, format: Format, report: Diagnostics): void {
   const roles = (["find", "aggregate_query", "request_reply", "report_outcome", "apply_changes"] as const).filter(
     (option) => config[option],
   );
   if (roles.length > 1) report.error(roles[1]!, `${roles.join(" and ")} cannot be combined`, "keep one of them");
   const reply = roles.find((role) => role !== "apply_changes");
   if (config.upsert && reply) report.error("upsert", `upsert and ${reply} cannot be combined`, "keep one of them");
-  if (config.upsert && !config.id_field && formatOf(config) !== "raw")
+  if (config.upsert && !config.id_field && format !== "raw")
     report.error("upsert", "upsert needs an _id that identifies the row", "set format: raw, or id_field");
-  if (formatOf(config) !== "raw" && config.inexact_values !== "keep")
+  if (format !== "raw" && config.inexact_values !== "keep")
     report.warning("inexact_values", "an envelope stores its payload unchanged", "set format: raw");
   if (config.load_mode && (reply || hasTokens(config.collection ?? "")))
     report.error("load_mode", `load_mode cannot be combined with ${reply ?? "a templated collection"}`);
@@ -288,7 +304,7 @@ function checkOutput(config: Config, report: Diagnostics): void {
     if (typeof segment === "object" && segment.source.from !== "payload" && segment.source.from !== "metadata")
       report.error("id_field", `${token} may differ on redelivery; only payload and metadata tokens are allowed`);
   }
-  if (config.ttl_seconds != null && formatOf(config) === "raw")
+  if (config.ttl_seconds != null && format === "raw")
     report.note("ttl_seconds", "a raw document expires only if it has a date in created_at");
 }
 

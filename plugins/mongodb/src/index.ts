@@ -63,13 +63,15 @@ const plugin: Plugin = definePlugin({
     uri: {
       schemes: ["mongodb", "mongodb+srv"],
       driverParams: "url",
-      config({ scheme, body }) {
+      config({ scheme, body }, side) {
         if (/^\/*$/.test(body)) return {};
         const { text, database, collection } = parseUrl(`${scheme}:${body}`);
         return {
           url: collection ? text : `${scheme}:${body}`,
           ...(database && { database }),
           ...(collection && { collection }),
+          // mq-bridge takes the collection only as a parameter, and such a URI keeps its envelopes.
+          ...(collection && side === "output" && { format: "auto" }),
         };
       },
     },

@@ -74,7 +74,7 @@ export class WriteBuilder {
   constructor(context: Context) {
     const { config, clock } = context;
     this.context = context;
-    this.format = formatOf(config);
+    this.format = formatOf(config, context);
     this.undescribed = new ColumnConverter(undefined, config);
     const name = collectionOf(config, context);
     this.destination = new Destination(name, context, hasTokens(name) ? destinationProblem : collectionProblem);

@@ -1,4 +1,12 @@
-import { batchSink, hasTokens, type Idempotence, payloadPart, templateParts, type Writer } from "@mqb/sdk";
+import {
+  batchSink,
+  type CheckContext,
+  hasTokens,
+  type Idempotence,
+  payloadPart,
+  templateParts,
+  type Writer,
+} from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
 import { type Config, changeModeOf, formatOf, isLookup, upsertsRows } from "./config.ts";
 import { analyzeLookup } from "./query.ts";
@@ -8,7 +16,7 @@ export const sink = batchSink<Config, MongoClient, unknown>({
     confirms: true,
     appliesChanges: changeModeOf(config, context) === "apply",
     ordered: !isLookup(config) && !config.request_reply,
-    idempotent: idempotenceOf(config, changeModeOf(config, context) === "apply" || upsertsRows(config, context, false)),
+    idempotent: idempotenceOf(config, context),
     hazard: {
       reason: "may write a repeated message twice",
       remedy: "set id_field to a business key, without request_reply",
@@ -27,13 +35,14 @@ export const sink = batchSink<Config, MongoClient, unknown>({
 });
 
 /** An ordinary message is inserted if its id is new. A change event or an upsert replaces the document. */
-function idempotenceOf(config: Config, replaces: boolean): Idempotence | false {
+function idempotenceOf(config: Config, context: CheckContext): Idempotence | false {
   const { id_field: field, collection } = config;
   if (!field || config.request_reply || isLookup(config)) return false;
   const id = hasTokens(field) ? templateParts(field) : [payloadPart([field]), payloadPart(field.split("."))];
   const key = [...new Set([...id, ...templateParts(collection)])];
+  const replaces = changeModeOf(config, context) === "apply" || upsertsRows(config, context, false);
   if (!replaces) return { key };
-  return { key, values: formatOf(config) === "raw" ? ["payload"] : ["payload", "metadata"] };
+  return { key, values: formatOf(config, context) === "raw" ? ["payload"] : ["payload", "metadata"] };
 }
 
 function isBatchedLookup(config: Config): boolean {

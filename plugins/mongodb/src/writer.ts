@@ -78,7 +78,7 @@ export class CollectionWriter implements Writer<Entry> {
 
   async beforeBatch(batch: MessageBatch): Promise<void> {
     const { config } = this.context;
-    if (config.id_field || formatOf(config) === "raw") await this.tables.load(batch);
+    if (config.id_field || formatOf(config, this.context) === "raw") await this.tables.load(batch);
   }
 
   toRecord(batch: MessageBatch, index: number): Entry {
