@@ -171,7 +171,7 @@ export const sqlxSchema = z
       ...input,
       "x-mqb-store": true,
       description:
-        "The URL of a state store, or the name of a table, that stores the position. Default: a table in the same database.",
+        "The URL of a state store, a path that ends with `.json`, or the name of a table, that stores the position. Default: a table in the same database.",
     }),
     polling_interval_ms: millis.meta({
       ...input,

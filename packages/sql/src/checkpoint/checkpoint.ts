@@ -24,7 +24,8 @@ export function checkpointLocation({
   checkpoint_store: store,
 }: SqlxConfig): { url: string } | { table: string } {
   if (store == null) return { table: cursorTable(table ?? "") };
-  if (storeScheme(store) !== undefined) return { url: store };
+  // As a table name, `a.json` and `b.json` would both be the table `json`.
+  if (storeScheme(store) !== undefined || store.endsWith(".json")) return { url: store };
   return { table: parsePlainTableName(store.replace(/^\//, ""), "checkpoint_store").table };
 }
 
