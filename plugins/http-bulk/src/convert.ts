@@ -234,7 +234,7 @@ export class Converter {
     const wrapper = this.wrappers[kind]!;
     if (wrapper.after && !change.isObject) throw this.rejected("it is not a JSON object");
     const fields = this.identity.document(row, this.validId(current.id, rule), rule);
-    if (table || event || this.isBson) this.mappings?.note(current.index, fields, table, change.key);
+    if (table || event || this.isBson) this.mappings?.note(current.index, fields, change, this.isBson);
     const write: Write = {
       kind,
       path,

@@ -2,6 +2,7 @@ import { isJsonArray, isJsonObject, JsonNumber, type JsonObject, type JsonValue 
 import type { HttpClient, HttpResponse } from "@mqb/net/http-client";
 import { type ColumnType, type ConnectorContext, describeError, type TableDescription } from "@mqb/sdk";
 import { type Api, MAX_INDEXES } from "./api.ts";
+import type { Change } from "./change.ts";
 import { at, tryParse } from "./json.ts";
 
 interface Mapping {
@@ -27,6 +28,8 @@ const LONG: Mapping = { type: "long" };
 /** With `ignore_malformed`, a document keeps `NaN` or `infinity` without indexing it. */
 const DOUBLE: Mapping = { type: "double", ignore_malformed: true };
 const DATE: Mapping = { type: "date", ignore_malformed: true };
+/** A string that the server may take for a date, but that is not the form of a BSON date. */
+const DATE_LIKE = /^\d{4}[-/](?!\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,3})?Z$)/;
 /** The dynamic mapping of a string, without the risk that the first value looks like a date. */
 const TEXT: Mapping = { type: "text", fields: { keyword: { type: "keyword", ignore_above: 256 } } };
 
@@ -45,7 +48,8 @@ export class Mappings {
     this.context = context;
   }
 
-  note(name: string, document: JsonObject, table: TableDescription | undefined, key: JsonObject | undefined): void {
+  /** @param isBson The document's source has a type for dates, so its other strings are text. */
+  note(name: string, document: JsonObject, { table, key }: Pick<Change, "table" | "key">, isBson: boolean): void {
     let index = this.indexes.get(name);
     if (!index) {
       index = { tables: new WeakSet(), seen: new Map(), described: new Map(), inferred: new Map() };
@@ -60,7 +64,7 @@ export class Mappings {
         index.described.set(column.name, mapping);
       }
     }
-    for (const [field, value] of document) if (!key?.has(field)) infer(index, field, value);
+    for (const [field, value] of document) if (!key?.has(field)) infer(index, field, value, isBson);
     if (index.described.size + index.inferred.size > 0) this.pending.add(name);
   }
 
@@ -139,21 +143,21 @@ function mappingOf(type: ColumnType): Mapping | undefined {
 }
 
 /** A number without a declared type may have a fraction in the next document, unless a double cannot hold it. */
-function infer(index: Index, path: string, value: JsonValue): void {
+function infer(index: Index, path: string, value: JsonValue, isBson: boolean): void {
   if (value === null) return;
   if (isJsonArray(value)) {
-    for (const item of value) infer(index, path, item);
+    for (const item of value) infer(index, path, item, isBson);
     return;
   }
   const { seen, inferred } = index;
   const isNew = !seen.has(path) && seen.size < MAX_FIELDS;
   if (isNew) seen.set(path, isJsonObject(value));
   if (isJsonObject(value)) {
-    if (seen.get(path)) for (const [name, member] of value) infer(index, `${path}.${name}`, member);
+    if (seen.get(path)) for (const [name, member] of value) infer(index, `${path}.${name}`, member, isBson);
   } else if (value instanceof JsonNumber && (isNew || inferred.get(path) === DOUBLE)) {
     const isLarge = /^-?\d{16,19}$/.test(value.text) && !Number.isSafeInteger(value.toNumber());
     inferred.set(path, isLarge && BigInt.asIntN(64, BigInt(value.text)) === BigInt(value.text) ? LONG : DOUBLE);
-  }
+  } else if (isBson && isNew && typeof value === "string" && DATE_LIKE.test(value)) inferred.set(path, TEXT);
 }
 
 /** Returns the `properties` of the fields that every index leaves to the server's defaults. */

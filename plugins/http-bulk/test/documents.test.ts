@@ -79,6 +79,16 @@ describe("elasticsearch", () => {
     expect(sent().slice(1)).toEqual([1, 2].map((n) => `POST /a/_bulk {"create":{}}\n{"n":${n}}`));
   });
 
+  it("maps a MongoDB string that looks like a date as text", async () => {
+    const { send, sent } = await open("elasticsearch", { index: "a", extended_json: true }, (path) =>
+      path.endsWith("_mapping") ? { json: { a: { mappings: {} } } } : undefined,
+    );
+    await send({ _id: "x", version: "2024-01-02", at: { $date: { $numberLong: "0" } } });
+    expect(sent()[1]).toBe(
+      'PUT /a/_mapping {"properties":{"version":{"type":"text","fields":{"keyword":{"type":"keyword","ignore_above":256}}}}}',
+    );
+  });
+
   it("stops at MongoDB ids that differ only in their type", async () => {
     const { send, sent } = await open("elasticsearch", { index: "a", extended_json: true });
     expect([await send({ _id: { $numberInt: "1" } }, { _id: "1" }), sent()]).toEqual([["config", "config"], []]);
