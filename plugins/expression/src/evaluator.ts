@@ -19,6 +19,7 @@ export function compileEvaluator(source: string): Required<Evaluator> {
     return code(frame);
   };
   return {
+    fields: fields.paths.map(([name]) => String(name)),
     evaluate(message: Message): Uint8Array {
       messages.begin(batchOf([message]));
       messages.select(0);

@@ -28,8 +28,8 @@ import {
   type MessageBatch,
   type MessageEffects,
   type MessagePart,
-  type Metadata,
   type OpenContext,
+  parseRowObject,
   parseTemplate,
   payloadPart,
   readChangeEvent,
@@ -46,6 +46,7 @@ import {
 import * as z from "zod";
 import { NEEDS_JSON, toJsonValue } from "./config.ts";
 import { invalidConfig, rejected } from "./errors.ts";
+import { fieldsOf, needsOmitted, omittedFields } from "./omitted.ts";
 import { type Copies, describeCopies, renameInMetadata } from "./renames.ts";
 
 const paths = z.union([z.string().transform((path) => [path]), z.array(z.string())], {
@@ -148,18 +149,33 @@ function fieldChanges({ set, hash, mask, remove }: EditSettings) {
   ];
   const kept = (names: readonly string[]): string[] => names.filter((name) => !removed.includes(name));
   const obscured = kept(whole([...hash, ...mask]));
-  return { copiesOf, hasCopies: copies.length > 0, assigned: kept(assigned), replaced: kept(changed), obscured };
+  const otherwiseChanged = [...assigned, ...topLevel([...mask, ...remove])];
+  const hashed = whole(hash).filter((name) => !otherwiseChanged.includes(name));
+  return {
+    copiesOf,
+    hasCopies: copies.length > 0,
+    assigned: kept(assigned),
+    replaced: kept(changed),
+    obscured,
+    hashed,
+  };
 }
 
 function describe(table: TableDescription, settings: EditSettings): TableDescription {
-  const { copiesOf, assigned, replaced, obscured } = fieldChanges(settings);
+  const { copiesOf, assigned, replaced, obscured, hashed } = fieldChanges(settings);
   if (replaced.length + settings.remove.length === 0) return table;
   const edited = describeCopies(table, copiesOf, assigned, replaced);
   // Digits and asterisks must not be taken for another type.
   const strings = obscured
     .filter((name) => edited.fields!.includes(name))
     .map((name) => ({ name, type: { kind: "string" as const }, nullable: true }));
-  return { ...edited, columns: [...edited.columns, ...new Map(strings.map((one) => [one.name, one])).values()] };
+  // Distinct values have distinct hashes.
+  const key = table.primaryKey.map((name) => (hashed.includes(name) ? name : copiesOf(name)[0]));
+  return {
+    ...edited,
+    columns: [...edited.columns, ...new Map(strings.map((one) => [one.name, one])).values()],
+    primaryKey: edited.primaryKey.length === 0 && key.every((name) => name !== undefined) ? key : edited.primaryKey,
+  };
 }
 
 function createEditor(settings: EditSettings, { clock, log, session }: Context): (message: Message) => Message {
@@ -184,15 +200,24 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
     remove: () => undefined,
   };
 
-  const { copiesOf, hasCopies } = fieldChanges(settings);
+  const { copiesOf, hasCopies, hashed } = fieldChanges(settings);
 
   /** An update can omit large values that it did not change. What is computed from one is unchanged too, not null. */
-  function unchangedSetters(metadata: Metadata): typeof setters {
+  function unchangedSetters({ metadata, payload }: Message): typeof setters {
     if (!metadata.has(CHANGE_METADATA.unchanged)) return [];
-    const omitted = readChangeEvent(metadata)?.unchanged?.map((name) => payloadPart([name])) ?? [];
-    return setters.filter(({ path, reads }) =>
+    const omitted = omittedFields(metadata, payload).map((name) => payloadPart([name]));
+    const skipped = setters.filter(({ path, reads }) =>
       [...reads, ...(path.length > 1 ? [payloadPart(path)] : [])].some((part) => omitted.includes(part)),
     );
+    const row = fieldsOf(payload);
+    const mixed = skipped.find(
+      ({ path, reads }) =>
+        reads.some((part) => part.startsWith("payload") && !omitted.includes(part)) ||
+        (path.length > 1 && (row.get(String(path[0])) ?? null) !== null) ||
+        setters.some((other) => other.path[0] === path[0] && !skipped.includes(other)),
+    );
+    if (mixed) throw rejected("edit", needsOmitted(`the field ${formatPath(mixed.path)}`));
+    return skipped;
   }
 
   /** Follows the fields that the metadata of a change event names. */
@@ -202,6 +227,16 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
         ? renameInMetadata(message.metadata, (name) => (copiesOf(name).length > 0 ? copiesOf(name) : [name]))
         : message.metadata,
     );
+    // Sinks build ids from the key, and find the row of a delete by it.
+    for (const name of hashed.length > 0 ? [CHANGE_METADATA.key, CHANGE_METADATA.previousKey] : []) {
+      const key = [...(parseRowObject(renamed.get(name)) ?? [])];
+      if (!key.some(([column]) => hashed.includes(column))) continue;
+      const members = key.map(([column, value]): [string, JsonValue] => [
+        column,
+        value !== null && hashed.includes(column) ? hash(value, settings.hash_key) : value,
+      ]);
+      renamed.set(name, writeJson(new Map(members)).toString());
+    }
     if (skipped.length > 0) {
       const names = [...(readChangeEvent(renamed)?.unchanged ?? []), ...skipped.map(({ path }) => path[0])];
       renamed.set(CHANGE_METADATA.unchanged, JSON.stringify([...new Set(names)]));
@@ -221,9 +256,10 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
           "edit",
           `cannot set ${formatPath(blocked.path)}: its parent has another type, or the array is too short`,
         );
+      // The input's own field of that name is not the result either.
       const edits = setters
-        .filter((one) => !skipped.includes(one))
-        .map(({ path, value }) => ({ path, value: value(batch) }));
+        .filter((one) => !skipped.includes(one) || one.path.length === 1)
+        .map((one) => ({ path: one.path, value: skipped.includes(one) ? undefined : one.value(batch) }));
       payload = spliceFields(payload, 0, payload.length, edits);
       if (rules.length > 0) document = parse(payload);
     }
@@ -254,11 +290,12 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
   return (message) => {
     const batch = batchOf([message]);
     const matches = removed.flatMap((pattern) => [...message.metadata.keys()].filter((key) => pattern.test(key)));
-    const skipped = unchangedSetters(message.metadata);
+    const skipped = unchangedSetters(message);
+    const hashesKey = hashed.length > 0 && message.metadata.has(CHANGE_METADATA.key);
     return message.with({
       payload: editPayload(batch, skipped),
       metadata: [
-        ...(hasCopies || skipped.length > 0 ? editChange(message, skipped) : []),
+        ...(hasCopies || hashesKey || skipped.length > 0 ? editChange(message, skipped) : []),
         ...editOldRow(message),
         ...matches.map((key) => [key, undefined] as const),
         ...metadata.map(([key, template]) => [key, template?.resolve(batch, 0)] as const),

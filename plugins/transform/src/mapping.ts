@@ -15,6 +15,7 @@ import type { MappingRule } from "./config.ts";
 import { toJsonValue } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
 import { type Failure, keySegment, parseFailure } from "./failure.ts";
+import { needsOmitted } from "./omitted.ts";
 import { type Copies, describeCopies } from "./renames.ts";
 
 interface Rule {
@@ -57,6 +58,8 @@ export class Mapping {
   failure: Failure | undefined;
   /** Whether an output field comes from an input field of another name. */
   readonly renames: boolean;
+  /** Whether an absent input field leaves each output field either absent or unaffected. */
+  readonly keepsAbsence: boolean;
   private readonly rules: readonly Rule[];
   /** The top-level copies of each input field, with the one of the same name first. */
   private readonly copies = new Map<string, string[]>();
@@ -79,6 +82,9 @@ export class Mapping {
       this.copies.set(source, key === source ? [key, ...others] : [...others, key]);
     }
     this.renames = rules.some(({ parts, steps }) => parts[0] !== steps[0]);
+    this.keepsAbsence = rules.every(
+      (rule) => rule.default === undefined && rule.parts.length === 1 && rule.steps.length > 0,
+    );
   }
 
   readonly copiesOf: Copies = (field) => this.copies.get(field) ?? [];
@@ -87,6 +93,22 @@ export class Mapping {
     this.outputFields
       .map(({ name }) => name)
       .filter((name) => this.rules.every(({ parts, steps }) => parts[0] !== name || steps[0] === field));
+
+  /** The output fields that come only from omitted input fields. If one also needs others, sets `failure` instead. */
+  omittedOutputs(omitted: readonly string[]): string[] | undefined {
+    const names: string[] = [];
+    for (const { name } of this.outputFields) {
+      const sources = this.rules.filter(({ parts }) => parts[0] === name).map(({ steps }) => steps[0]);
+      const isOmitted = (source: unknown): boolean => omitted.includes(source as string);
+      if (sources.every(isOmitted)) names.push(name);
+      // A rule without steps copies the whole payload.
+      else if (sources.some((source) => source === undefined || isOmitted(source))) {
+        this.failure = { path: `$${keySegment(name)}`, reason: "missing_required", text: needsOmitted("the field") };
+        return undefined;
+      }
+    }
+    return names;
+  }
 
   describe(table: TableDescription): TableDescription {
     return describeCopies(

@@ -1,5 +1,6 @@
-import { isJsonArray, isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
+import { isJsonArray, isJsonObject, type JsonValue, writeJson } from "@mqb/json";
 import { CHANGE_METADATA, type Metadata, type TableDescription } from "@mqb/sdk";
+import { tryParse } from "./omitted.ts";
 
 const JSON_NULLS = "mqb.sql.json_nulls";
 const KEYS = [CHANGE_METADATA.key, CHANGE_METADATA.previousKey];
@@ -38,7 +39,8 @@ export function renameInMetadata(metadata: Metadata, copiesOf: Copies, derivedFr
   let renamed: Map<string, string> | undefined;
   const rename = (keys: readonly string[], map: (value: JsonValue) => JsonValue | undefined): void => {
     for (const key of keys) {
-      const value = parse(metadata.get(key));
+      const json = metadata.get(key);
+      const value = json === undefined ? undefined : tryParse(Buffer.from(json));
       const result = value === undefined ? undefined : map(value);
       if (result !== undefined) (renamed ??= new Map(metadata)).set(key, writeJson(result).toString());
     }
@@ -53,13 +55,4 @@ export function renameInMetadata(metadata: Metadata, copiesOf: Copies, derivedFr
   rename([CHANGE_METADATA.unchanged], list(derivedFrom));
   rename([JSON_NULLS], list(copiesOf));
   return renamed ?? metadata;
-}
-
-/** Malformed metadata is left to the sink, which reports it. */
-function parse(text: string | undefined): JsonValue | undefined {
-  try {
-    return text === undefined ? undefined : parseJson(Buffer.from(text));
-  } catch {
-    return undefined;
-  }
 }

@@ -11,6 +11,7 @@ import {
   integer,
   Message,
   SOURCE_PART,
+  withComputedFields,
 } from "@mqb/sdk";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
@@ -53,6 +54,12 @@ export const split = defineMiddleware<Settings>({
       [`metadata:${SOURCE_PART}`]: ["payload"],
     },
   }),
+  describe(table, { path, keep_parent }) {
+    const [name] = parsePath(path);
+    if (!keep_parent || typeof name !== "string") return undefined;
+    // The parts of a row share its key.
+    return { ...withComputedFields(table, [name]), primaryKey: [] };
+  },
   check({ path }) {
     parsePath(path);
     return [];

@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { spliceFields } from "@mqb/json";
 import { Pieces } from "@mqb/kernel";
 import {
   batchOf,
@@ -15,8 +16,9 @@ import {
 import { BatchBuilder, BufferPool, GrowingBuffer, isSlabUtf8 } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import type { ExpressionStage } from "./expression.ts";
-import { type Failure, parseFailure } from "./failure.ts";
+import { type Failure, keySegment, parseFailure } from "./failure.ts";
 import type { Mapping } from "./mapping.ts";
+import { fieldsOf, needsOmitted, omittedFields } from "./omitted.ts";
 import { renameInMetadata } from "./renames.ts";
 import type { SchemaStage } from "./schema/stage.ts";
 
@@ -36,6 +38,8 @@ export class Transformer implements Stage {
   private readonly stages: Stages;
   private readonly passThrough: boolean;
   private readonly transformsOldRows: boolean;
+  /** Whether a stage could replace a value that an update omits. Otherwise no pass over the metadata is needed. */
+  private readonly guardsOmitted: boolean;
   private readonly scratch = new GrowingBuffer();
   private readonly pieces = new Pieces();
   private readonly pool = new BufferPool();
@@ -46,6 +50,8 @@ export class Transformer implements Stage {
     this.transformsOldRows = transformsOldRows;
     this.stages = stages;
     this.passThrough = onError === "pass_through";
+    const { mapping, expression, schema } = stages;
+    this.guardsOmitted = mapping?.keepsAbsence === false || expression !== undefined || schema?.hasDefaults === true;
   }
 
   process(batch: MessageBatch): StageResult {
@@ -80,6 +86,7 @@ export class Transformer implements Stage {
     const isKnownUtf8 = isSlabUtf8(slab);
     const rejected: Rejection[] = [];
     const reasons = new Map<number, string>();
+    const unchanged = new Map<number, readonly string[]>();
     const { mapping, expression, schema } = this.stages;
     (mapping ?? expression ?? schema)?.begin(batch);
     for (let index = 0; index < length; index++) {
@@ -87,7 +94,11 @@ export class Transformer implements Stage {
       const start = slab ? slab.starts[index]! : 0;
       const end = slab ? slab.ends[index]! : bytes.length;
       const mark = out.length;
-      if (!this.transformMessage(batch, index, bytes, start, end, isKnownUtf8, out)) {
+      const isWritten =
+        this.guardsOmitted && batch.metadata(index).has(CHANGE_METADATA.unchanged)
+          ? this.transformPartial(batch, index, out, unchanged)
+          : this.transformMessage(batch, index, bytes, start, end, isKnownUtf8, out);
+      if (!isWritten) {
         out.length = mark;
         const failure = this.failure!;
         if (!this.passThrough) {
@@ -103,10 +114,46 @@ export class Transformer implements Stage {
       let metadata = mapOldRow(batch.metadata(index), () => oldRows?.get(index));
       if (reasons.has(index)) return new Map(metadata).set(ERROR_KEY, reasons.get(index)!);
       if (mapping?.renames && !expression) metadata = renameInMetadata(metadata, mapping.copiesOf, mapping.derivedFrom);
+      if (unchanged.has(index))
+        metadata = new Map(metadata).set(CHANGE_METADATA.unchanged, JSON.stringify(unchanged.get(index)));
       return metadata === batch.shared ? undefined : metadata;
     };
     const written = out.join(this.pool.take);
     return { ...builder.finish(written, metadataOf), rejected, unsafeRelease: () => this.pool.release(written) };
+  }
+
+  /** Transforms an update that omits fields, and stores their new names in `unchanged`. */
+  private transformPartial(
+    batch: MessageBatch,
+    index: number,
+    out: ByteSink,
+    unchanged: Map<number, readonly string[]>,
+  ): boolean {
+    const { mapping, expression } = this.stages;
+    const { unsafeSlab: slab } = batch;
+    const payload = batch.payload(index);
+    const omitted = omittedFields(batch.metadata(index), payload);
+    const names = mapping && omitted.length > 0 ? mapping.omittedOutputs(omitted) : omitted;
+    if (!names) return this.failed(mapping!);
+    const buffer = new GrowingBuffer();
+    const [bytes, start] = slab ? [slab.bytes, slab.starts[index]!] : [payload, 0];
+    if (!this.transformMessage(batch, index, bytes, start, start + payload.length, false, buffer)) return false;
+    let result: Uint8Array = buffer.written();
+    const fields = fieldsOf(result);
+    if (expression) {
+      // It is not known which results depend on a field. Sinks only recognize a null under the same name.
+      const lost = names.find((name) => expression.fields.includes(name) && fields.get(name) !== null);
+      if (lost !== undefined) {
+        const text = needsOmitted("the expression");
+        return this.failed({ failure: { path: `$${keySegment(lost)}`, reason: "expression", text } });
+      }
+    } else {
+      const defaults = names.filter((name) => fields.has(name)).map((name) => ({ path: [name], value: undefined }));
+      if (defaults.length > 0) result = spliceFields(result, 0, result.length, defaults);
+    }
+    if (mapping) unchanged.set(index, names);
+    out.put(result);
+    return true;
   }
 
   private transformMessage(

@@ -46,6 +46,15 @@ describe("edit", () => {
     expect([...sent[0]!.metadata.keys()]).toEqual(expected);
   });
 
+  it("hashes the keys of a change event like its row", async () => {
+    const metadata = new Map([
+      ["mqb.change.key", '{"email":"a@b","n":1}'],
+      ["mqb.change.previous_key", '{"email":"old","n":1}'],
+    ]);
+    const { sent } = await send("edit", { hash: "email" }, [new Message('{"email":"a@b","n":1}', metadata)]);
+    expect([...sent[0]!.metadata.values()]).toEqual([sent[0]!.text(), `{"email":"${sha256("old")}","n":1}`]);
+  });
+
   it.each<[EditConfig, string, string]>([
     [{ set: { a: "x", "b.c": [1, null] } }, `{${EXACT}}`, `{${EXACT},"a":"x","b":{"c":[1,null]}}`],
     [{ set: { n: "${payload:a}" }, remove: "a" }, '{"a":1e400,"z":0.10}', '{"z":0.10,"n":1e400}'],

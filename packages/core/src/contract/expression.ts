@@ -18,6 +18,8 @@ export interface Predicate {
 
 /** Computes a value from a message as lossless JSON. Evaluation failures are `permanent` errors. */
 export interface Evaluator {
+  /** The top-level payload fields that the expression names. */
+  readonly fields?: readonly string[];
   evaluate(message: Message): Uint8Array;
   /**
    * Batch API: `begin` selects a batch and `write` appends one message's value. If `write` throws, the caller truncates

@@ -45,6 +45,8 @@ const NULL = Buffer.from("null");
  */
 export class SchemaStage {
   failure: Failure | undefined;
+  /** Whether it fills in absent top-level fields. */
+  readonly hasDefaults: boolean;
   private readonly root: SchemaNode;
   /** The fast path; undefined if the schema does not allow it. */
   private readonly flat: FlatSchema | undefined;
@@ -63,6 +65,7 @@ export class SchemaStage {
 
   constructor(root: SchemaNode, options: SchemaOptions) {
     this.root = root;
+    this.hasDefaults = options.applyDefaults && root.members?.nodes.some((node) => node?.default) === true;
     this.flat = FlatSchema.of(root, options);
     this.options = options;
   }

@@ -1,0 +1,34 @@
+import { isJsonArray, isJsonObject, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
+import { CHANGE_METADATA, type Metadata } from "@mqb/sdk";
+
+/**
+ * The fields that an update omits because it did not change them, such as large values in PostgreSQL. Sinks keep the stored
+ * values, so a middleware must neither fill such a field in nor write a result that lacks it.
+ */
+export function omittedFields(metadata: Metadata, payload: Uint8Array): string[] {
+  const names = tryParse(Buffer.from(metadata.get(CHANGE_METADATA.unchanged) ?? ""));
+  if (names === undefined || !isJsonArray(names)) return [];
+  const row = fieldsOf(payload);
+  // An earlier middleware may have assigned one of them.
+  return names.filter((name): name is string => typeof name === "string" && (row.get(name) ?? null) === null);
+}
+
+/** Explains why a field that needs an omitted value cannot be written. */
+export function needsOmitted(subject: string): string {
+  return `${subject} needs a value that the update omits as unchanged; set REPLICA IDENTITY FULL on the source table`;
+}
+
+/** Empty if the payload is not a JSON object. */
+export function fieldsOf(payload: Uint8Array): JsonObject {
+  const value = tryParse(payload);
+  return value !== undefined && isJsonObject(value) ? value : new Map();
+}
+
+/** Malformed JSON is reported by the stage or sink that needs it. */
+export function tryParse(json: Uint8Array): JsonValue | undefined {
+  try {
+    return parseJson(json);
+  } catch {
+    return undefined;
+  }
+}
