@@ -66,6 +66,10 @@ describe("parseUri", () => {
     expect(() => parse(uri)).toThrow(message);
   });
 
+  it("suggests a path for a bare word, so that the files of a folder keep their formats", () => {
+    expect(() => parse("in")).toThrow(expect.objectContaining({ hint: expect.stringContaining("./in for a folder") }));
+  });
+
   it("treats a drive letter as a missing scheme", () => {
     expect(() => parse("C:\\data\\a.jsonl")).toThrow(
       expect.objectContaining({ hint: "for a file write file:///C:/data/a.jsonl" }),

@@ -129,6 +129,12 @@ export function testReading(name: string, create: (dir: TempDir) => Promise<Fold
       expect(await rows("_in/_SUCCESS", RAW)).toEqual(["_in/_SUCCESS"]);
     });
 
+    it("rejects a folder whose transaction log may have removed files", async () => {
+      const { read, rows } = await folderWith(named("in/t/a.txt", "in/t/_delta_log/0.json"));
+      for (const path of ["in", "in/t/"]) expect((await read(path)).error).toContain("transaction log _delta_log");
+      expect(await rows("in/**/*.txt")).toEqual(["in/t/a.txt"]);
+    });
+
     it("takes format and compression from each extension, and names each record", async () => {
       const { put, read, rows, relative } = await folderWith({
         "in/a.csv.gz": gzipSync("n;m\n1;\n"),

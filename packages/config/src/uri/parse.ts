@@ -45,7 +45,11 @@ function splitEndpoint(text: string, shown: string, side: "input" | "output"): P
   const endpoint = withScheme(first, side);
   if (endpoint.trim() === "") throw configErrors.URI_EMPTY({});
   const scheme = SCHEME.exec(endpoint)?.[1];
-  if (scheme === undefined) throw configErrors.URI_NO_SCHEME({ uri: shown });
+  if (scheme === undefined)
+    throw configErrors.URI_NO_SCHEME(
+      { uri: shown },
+      { hint: `write ./${shown} for a folder, or file:${shown} for a file` },
+    );
   if (/^[a-z]$/i.test(scheme))
     throw configErrors.URI_NO_SCHEME({ uri: shown, near: `///${shown.replaceAll("\\", "/")}` });
   const { body, query } = splitQuery(endpoint.slice(scheme.length + 1));

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { errors } from "@mqb/sdk";
 import { type Bucket, compareKeys, type ObjectInfo } from "../bucket.ts";
 import { localKey } from "../local-bucket.ts";
 import { ignoring } from "../status.ts";
@@ -33,6 +34,9 @@ const WILDCARD = /[*?[{]/;
 /** A segment of a pattern that asks for hidden names, such as `_meta*` or `{data,.old}`. */
 const NAMES_HIDDEN = /^(?:\{(?:[^}]*,)?)?[_.]/;
 
+/** The transaction log of a Delta Lake or Hudi table. Only it tells which of the table's files are current. */
+const TABLE_LOG = /(?:^|\/)(_delta_log|\.hoodie)\//;
+
 /** Whether a path has the syntax of a glob pattern. */
 export function isPattern(path: string): boolean {
   return WILDCARD.test(path);
@@ -41,7 +45,8 @@ export function isPattern(path: string): boolean {
 /**
  * Lists the file, else the folder with its subfolders, else the pattern that `path` names. Hidden names below the
  * constant part of the path are omitted.
- * @throws The bucket's errors, such as `ENOENT` for a local folder. A pattern in a missing folder has no files.
+ * @throws The bucket's errors, such as `ENOENT` for a local folder. A pattern in a missing folder has no files. A `config`
+ * error if a folder has a table whose files include deleted rows.
  */
 export async function listFiles(dataset: Dataset, signal?: AbortSignal): Promise<Listing> {
   const { bucket, path, root } = dataset;
@@ -51,7 +56,7 @@ export async function listFiles(dataset: Dataset, signal?: AbortSignal): Promise
   const single = named && { files: [{ ...named, name: root + path, folder: "" }], listed: 1 };
   // An empty object can be the marker of a folder.
   if (single && (named.size > 0 || isLocal(dataset))) return single;
-  const listing = listBelow(dataset, path, await compileFilter([]), signal);
+  const listing = listBelow(dataset, path, withoutTables(await compileFilter([]), root + path), signal);
   const folder = isPattern(path) ? await listing.catch(ignoring("ENOENT", "ENOTDIR", 403)) : await listing;
   if (folder && folder.listed > 0) return folder;
   if (single || !isPattern(path)) return single ?? folder!;
@@ -76,6 +81,20 @@ interface Filter {
   readonly prefix: string;
   /** For a path that ends with `/`: whether that folder can contain a match. */
   accepts(path: string): boolean;
+}
+
+function withoutTables({ prefix, accepts }: Filter, target: string): Filter {
+  return {
+    prefix,
+    accepts(path) {
+      const log = TABLE_LOG.exec(path);
+      if (!log || !accepts(path.slice(0, log.index))) return accepts(path);
+      const reason = `it has a table with the transaction log ${log[1]}, whose files can include deleted and replaced rows`;
+      const hint =
+        "export the table with Spark or DuckDB first, or add **/*.parquet to the path to read all of its files";
+      throw errors.INVALID_CONFIG({ target, reason }, { hint });
+    },
+  };
 }
 
 async function listBelow(dataset: Dataset, folder: string, filter: Filter, signal?: AbortSignal): Promise<Listing> {

@@ -1,6 +1,6 @@
 import { sep } from "node:path";
 import { type DataFile, type Dataset, isPattern, listFiles, openLocal } from "@mqb/dataset";
-import type { OpenContext } from "@mqb/sdk";
+import { isMqbError, type OpenContext } from "@mqb/sdk";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";
@@ -24,6 +24,7 @@ export async function listSource(
   try {
     return (await listFiles(datasetOf(config, baseDir))).files;
   } catch (cause) {
+    if (isMqbError(cause)) throw cause;
     const { path = config.path } = cause as NodeJS.ErrnoException;
     throw fileErrors.NOT_READABLE({ path, reason: reasonOf(cause) }, { cause });
   }
