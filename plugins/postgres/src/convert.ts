@@ -64,16 +64,17 @@ function valueEncoder(type: PgType, what: string): Encoder {
   const isInteger = conversionOf(type) === "integer";
   const takesArray = isArray(type);
   const holdsJson = /\._jsonb?$/.test(type.base);
+  const delimiter = type.base.endsWith("._box") ? ";" : ",";
   return (kind, bytes, start, end) => {
     switch (kind) {
       case FieldKind.string: {
         const text = readString(bytes, start, end);
-        return checked(takesArray ? arrayLiteral(text, holdsJson) : text, what);
+        return checked(takesArray ? arrayLiteral(text, holdsJson, delimiter) : text, what);
       }
       case FieldKind.number:
         return isInteger ? integerText(numberText(bytes, start, end)) : numberText(bytes, start, end);
       case FieldKind.array:
-        if (takesArray) return checked(arrayText(parseJson(bytes.subarray(start, end)), holdsJson), what);
+        if (takesArray) return checked(arrayText(parseJson(bytes.subarray(start, end)), holdsJson, delimiter), what);
         return bytes.toString("utf8", start, end);
       case FieldKind.object:
         return bytes.toString("utf8", start, end);
@@ -114,10 +115,10 @@ function integerText(text: string): string {
 }
 
 /** Accepts an array literal, or the JSON text of an array, as a CSV export contains it. */
-function arrayLiteral(text: string, holdsJson: boolean): string {
+function arrayLiteral(text: string, holdsJson: boolean, delimiter: string): string {
   if (!text.startsWith("[") || !text.endsWith("]")) return text;
   try {
-    return arrayText(parseJson(Buffer.from(wellFormed(text))), holdsJson);
+    return arrayText(parseJson(Buffer.from(wellFormed(text))), holdsJson, delimiter);
   } catch {
     // The server rejects it with the name of the type.
     return text;
@@ -125,8 +126,8 @@ function arrayLiteral(text: string, holdsJson: boolean): string {
 }
 
 /** Converts a JSON array to an array literal. With `holdsJson`, a string element stays a JSON string. */
-export function arrayText(value: JsonValue, holdsJson = false): string {
-  if (isJsonArray(value)) return `{${value.map((item) => arrayText(item, holdsJson)).join(",")}}`;
+export function arrayText(value: JsonValue, holdsJson = false, delimiter = ","): string {
+  if (isJsonArray(value)) return `{${value.map((item) => arrayText(item, holdsJson, delimiter)).join(delimiter)}}`;
   if (value === null) return "NULL";
   if (value instanceof JsonNumber) return value.text;
   if (typeof value === "boolean") return String(value);

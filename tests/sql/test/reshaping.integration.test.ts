@@ -36,6 +36,7 @@ it.each([
     ["sku character varying(12)*", "price text", "at timestamp with time zone", "secret uuid"],
   ],
   ["input", { transform: { mapping: { price: "price" } } }, ["price numeric(8,3)"]],
+  ["input", { edit: { hash: "sku", remove: ["at", "secret"] } }, ["sku text*", "price numeric(8,3)"]],
 ] as const)("untouched columns keep their type, order and key on the %s: %j", async (side, middleware, expected) => {
   const database = await createDatabase("postgres", SOURCE, ROW);
   await drain(route(side, [middleware], endpointFromUri(uri(database, "t"), "input", registry), database));
@@ -51,6 +52,21 @@ it("infers the types of mapped CSV columns, except for those that a schema decla
   const input = endpointFromUri(dir.file("in.csv"), "input", registry);
   await drain(route("output", [{ transform: { mapping, schema } }], input, database));
   expect(await columnsOf(database)).toEqual(["id bigint", "name text", "amount numeric", "zip text"]);
+});
+
+it("restores padded CHAR values and an array of boxes from a Parquet file", async () => {
+  await using dir = await TempDir.create();
+  const tables = [
+    "CREATE TABLE t (code char(5), codes char(3)[], boxes box[])",
+    "CREATE TABLE b (LIKE t)",
+    "INSERT INTO t VALUES ('ab', '{a}', '{(1,1),(0,0);(2,2),(0,0)}')",
+  ];
+  const database = await createDatabase("postgres", ...tables);
+  const file = dir.file("t.parquet");
+  const input = endpointFromUri(uri(database, "t"), "input", registry);
+  await drain({ input, output: endpointFromUri(file, "output", registry) });
+  await drain(route("input", [], endpointFromUri(file, "input", registry), database));
+  expect(await database.query("SELECT b::text FROM b")).toEqual(await database.query("SELECT t::text FROM t"));
 });
 
 it.each([

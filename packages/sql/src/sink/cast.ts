@@ -200,8 +200,11 @@ function jsonArrayCast(element: ColumnType, { coercion }: ColumnInfo): Cast | un
 function paddedCast({ native }: SourceType, column: ColumnInfo): Cast | undefined {
   if (!column.coercion || (native?.system === "postgres" && native.type === column.portableType)) return undefined;
   const isPadding = PADDED_TYPE.test(native?.type ?? "") && native?.system !== "sqlite";
+  const { coercion } = column;
+  // A file has no CHAR type, so its values keep their padding. PostgreSQL returns them as they were.
+  const paddedLength = !native && coercion.type === "string" && coercion.padded ? coercion.length : undefined;
   return (text) => {
-    if (!text.endsWith(" ")) return undefined;
+    if (!text.endsWith(" ") || [...text].length === paddedLength) return undefined;
     if (isPadding) return stringField(text.replace(/(?<! ) +$/, ""));
     throw trailingSpaces(column.name);
   };
