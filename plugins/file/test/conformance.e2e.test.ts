@@ -61,7 +61,7 @@ const variants: readonly Variant[] = [
 ];
 
 const invalidConfigs: ConnectorFixture["invalidConfigs"] = [
-  { name: "a directory to write to", side: "output", config: { path: "/" } },
+  { name: "a directory to write to", side: "output", config: { path: "/dev" } },
   { name: "an unknown codec", side: "output", config: { path: "x", compression: "brotli" } },
   { name: "encryption at rest", side: "output", config: { path: "x", encryption: { key: "AAAA" } } },
   { name: "a group without a name", side: "input", config: { path: "x", mode: "group_subscribe" } },
