@@ -100,6 +100,21 @@ describe("cursorSource", () => {
     expect(await receiving).toMatchObject({ kind: "end" });
   });
 
+  it("demands the deferred acks when it has finished", async () => {
+    const { openSource, storage, clock, context } = setup({ isFinished: () => true }, false);
+    let demands = 0;
+    Object.assign(context, { deferredAcks: { demand: () => demands++ } });
+    storage.value = "2";
+    const consumer = await openSource();
+    await consumer.receive(1, never);
+    expect(demands).toBe(0);
+    const receiving = consumer.receive(1, never).catch(() => {});
+    await clock.advance(100);
+    expect(demands).toBeGreaterThan(0);
+    await consumer.close();
+    await receiving;
+  });
+
   it("retries a failed checkpoint write while the commit waits", async () => {
     const { openSource, storage, clock, checkpoint, context } = setup();
     const consumer = await openSource();

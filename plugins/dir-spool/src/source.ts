@@ -264,6 +264,7 @@ class SpoolReader implements Poller<Chunk> {
       this.assertAllRead();
       throw errors.FINISHED({ target });
     }
+    this.context.deferredAcks?.demand();
     this.nextWaitWarningAt ??= clock.monotonic() + WAIT_WARNING_MS;
     if (clock.monotonic() < this.nextWaitWarningAt) return;
     this.nextWaitWarningAt = undefined;

@@ -37,6 +37,21 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     expect(await source.drain()).toEqual(["a"]);
   });
 
+  it("demands the deferred acks at its end", async () => {
+    await using workspace = await withPipe();
+    let demands = 0;
+    const deferredAcks = { until() {}, onDemand: () => () => {}, demand: () => void demands++ };
+    const source = await workspace.source(raw, workspace.context({ deferredAcks }));
+    const writer = await open(workspace.dir.file("pipe"), "w");
+    await writer.write("a\n");
+    await writer.close();
+    const delivery = await source.receive();
+    const end = expect(source.receive()).rejects.toMatchObject({ code: "MQB_FINISHED" });
+    await expect.poll(() => demands).toBe(1);
+    await delivery.commit();
+    await end;
+  });
+
   it("does not end until all records are settled", async () => {
     await using workspace = await withPipe();
     const source = await workspace.source(raw, workspace.context());

@@ -166,7 +166,7 @@ export class ReplayGuard {
     const { context, target } = this.output;
     const record = batch.locate?.(index) ?? `offset ${offset}`;
     context.log.warn(
-      `skipping redelivered messages from ${record} on, because ${target} has them. This is expected after a crash; to write them again, stop the route and delete ${this.log.file.key}`,
+      `skipping redelivered messages from ${record} on, because ${target} has them. This is expected after a crash; to write them again, stop the route and delete ${this.log.file.key.slice(this.output.root.length)} there`,
     );
   }
 }

@@ -1,4 +1,5 @@
 import {
+  AbortScope,
   type Backoff,
   type Consumer,
   type Delivery,
@@ -178,7 +179,7 @@ class CursorConsumer implements Consumer {
   private readonly backoff: Backoff;
   private readonly changed: Notifier;
   private readonly acks = new AckTracker<PageEnd>("rewind");
-  private readonly closing = new AbortController();
+  private readonly closing = new AbortScope();
   /** The position after the last page that was read. */
   private position: string | undefined;
   private reading: Promise<void> | undefined;
@@ -257,8 +258,10 @@ class CursorConsumer implements Consumer {
 
   private async idle(signal: AbortSignal): Promise<void> {
     if (this.context.draining && (this.reader.isDrained?.() ?? true)) throw endOfInput();
-    if (this.position === this.checkpointer.acked && this.reader.isFinished?.())
-      throw errors.FINISHED({ target: this.connection.target });
+    if (this.reader.isFinished?.()) {
+      if (this.position === this.checkpointer.acked) throw errors.FINISHED({ target: this.connection.target });
+      this.context.deferredAcks?.demand();
+    }
     await this.changed.wait(signal, this.backoff.next());
   }
 

@@ -35,7 +35,7 @@ export interface ScanReader {
   close(): Promise<void>;
 }
 
-type Context = Pick<OpenContext, "clock" | "draining" | "session" | "willReconnect">;
+type Context = Pick<OpenContext, "clock" | "deferredAcks" | "draining" | "session" | "willReconnect">;
 
 /** Holds the scan in progress, or `null` once the input is known not to be one. */
 const SCAN = sessionKey<Scan | null>("scan");
@@ -55,7 +55,7 @@ export async function openScan(
     session.set(SCAN, reader ? new Scan(reader, context) : null);
   }
   const scan = session.get(SCAN);
-  return scan?.consumer(async () => {
+  return scan?.consumer(context, async () => {
     if (context.willReconnect() && !scan.canRestart) return;
     session.delete(SCAN);
     await scan[Symbol.asyncDispose]();
@@ -110,7 +110,7 @@ class Scan {
   }
 
   /** Returns a consumer for one connection of the route. `onClose` decides whether the scan is kept. */
-  consumer(onClose: () => Promise<void>): Consumer {
+  consumer({ deferredAcks }: Context, onClose: () => Promise<void>): Consumer {
     const closed = new AbortController();
     const hasLostRows = this.detached > 0;
     return {
@@ -124,6 +124,7 @@ class Scan {
           const batch = this.take(max);
           if (batch) return this.deliver(batch, closed.signal);
           this.throwIfEnded();
+          if (this.end) deferredAcks?.demand();
           await this.changed.wait(signal);
         }
         return EMPTY_DELIVERY;

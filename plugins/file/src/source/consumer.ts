@@ -52,6 +52,8 @@ export interface ConsumerOptions {
   reopen(regular: RegularInput): Promise<ByteInput>;
   /** Called when the acked position advances. Resolves when it is stored. */
   acked(acked: Acked, header: CsvStreamHeader | undefined): Promise<void>;
+  /** Called when a stream has ended, but some of its records are not settled. */
+  onStreamEnd?(): void;
   /** Releases resources other than the input. */
   closed(): Promise<void>;
 }
@@ -351,6 +353,7 @@ export class FileConsumer implements Consumer {
     if (this.options.draining) throw endOfInput();
     if (this.opened!.regular) return false;
     if (this.queue.isEmpty) throw errors.FINISHED({ target: this.options.path });
+    this.options.onStreamEnd?.();
     // Any commit ends the wait.
     await this.interrupted.wait(signal);
     return this.shouldContinue(signal);

@@ -16,11 +16,14 @@ interface StreamSession extends AsyncDisposable {
 }
 
 const STREAM = sessionKey<StreamSession>("file stream");
+/** That of the current connection. */
+const DEFERRED_ACKS = sessionKey<OpenContext["deferredAcks"]>("file stream acks");
 
 /** Opens a pipe, a FIFO, a terminal or standard input. */
 export async function openStream(config: FileConfig, path: string, context: OpenContext): Promise<Consumer> {
   if (modeOf(config) === "group_subscribe") throw notRegularError(config.path, "mode: group_subscribe");
   if (deletes(config)) throw notRegularError(config.path, "delete: true");
+  context.session.set(DEFERRED_ACKS, context.deferredAcks);
   const existing = context.session.get(STREAM);
   if (existing) {
     await existing.input.resume();
@@ -55,6 +58,7 @@ async function createConsumer(config: FileConfig, stream: StreamInput, context: 
       losses: new Losses(config.path, context),
       decoder: decoderOptions(config, settings, context),
       records: 0,
+      onStreamEnd: () => context.session.get(DEFERRED_ACKS)?.demand(),
       stamp: createStamp({
         path: config.path,
         positions: config.source_metadata === true || context.positions,
