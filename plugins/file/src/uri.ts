@@ -22,10 +22,11 @@ export const fileScheme: SchemeDefinition = {
     return { path, ...format, ...csv, ...lines, ...(compression === undefined ? {} : { compression }) };
   },
   uri(config) {
-    const { path, compression } = config as { readonly path?: unknown; readonly compression?: unknown };
+    const { path, compression, extension, format } = config as Readonly<Record<string, unknown>>;
     if (typeof path !== "string") return undefined;
-    // The extension would otherwise imply a codec that is not configured.
-    const isPlain = compression === undefined && codecOfPath(path) !== undefined;
+    // The URI would otherwise imply a codec that is not configured.
+    const hasCodec = [path.replace(/\/$/, ""), `file.${extension}`].some((name) => codecOfPath(name) !== undefined);
+    const isPlain = compression === undefined && (hasCodec || (path.endsWith("/") && format === "parquet"));
     const body = path.replace(/[%?#]/g, encodeURIComponent);
     return {
       scheme: "file",

@@ -43,7 +43,10 @@ export const rollingFields = {
       }),
     ),
   partition_by: z
-    .union([z.string().min(1), z.array(z.string().min(1)).min(1)])
+    .union([
+      z.string().regex(/^\s*[^\s[]/, { error: "expected the name of a field" }),
+      z.array(z.string().min(1)).min(1),
+    ])
     .nullish()
     .meta(
       output(
