@@ -137,7 +137,7 @@ describe("a run", () => {
   });
 
   it("ends with 1 when no route can be started", async () => {
-    write("config.yml", "bad:\n  input: { static: x }\n  output: { file: { path: ./ } }\n");
+    write("config.yml", "bad:\n  input: { static: x }\n  output: { file: { path: . } }\n");
     const { code, stderr } = await mqb([]);
     expect([code, stderr]).toEqual([
       1,

@@ -70,6 +70,8 @@ describe("an input with a publication", () => {
         slotName: "s",
         createPublication: true,
         sourceMetadata: false,
+        rfc3339: false,
+        mqBridge: false,
       },
     ]);
   });
