@@ -22,6 +22,8 @@ async function start(argv: readonly string[]): Promise<void> {
   const filename = join(__dirname, "main.cjs");
   const { script, save } = compileCached(filename, variantOf(argv), process.env);
   if (save) saveAfterStartup(save);
+  // Only after the cache was saved, because V8 rejects cached code that was created with other flags.
+  setTimeout(limitHeapGrowth, SAVE_DELAY_MS).unref();
   const bundled: { exports?: Exports } = {};
   (script.runInThisContext() as Bundle)(
     bundled,
@@ -51,6 +53,12 @@ function saveAfterStartup(save: () => void): void {
     process.off("exit", onExit);
     save();
   }, SAVE_DELAY_MS).unref();
+}
+
+/** By default, V8 lets garbage grow to three times the live heap, which dominates the memory of a long copy. */
+function limitHeapGrowth(): void {
+  if (process.execArgv.some((flag) => /^--heap.growing.percent/.test(flag))) return;
+  process.getBuiltinModule("node:v8").setFlagsFromString("--heap-growing-percent=100");
 }
 
 start(process.argv.slice(2)).catch((error: unknown) => {
