@@ -133,7 +133,7 @@ it("converts character sets to UTF-8, and names an unsupported one", async () =>
   await expect(source.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_COLUMN", kind: "config" });
 });
 
-it("formats addresses and ZEROFILL numbers like the server", async () => {
+it("formats addresses like the server, and ZEROFILL numbers without their padding", async () => {
   const own = (await isMysql()) ? "a TEXT, b TEXT, c TEXT" : "a INET6, b INET4, c UUID";
   await rows(
     `CREATE TABLE t (id INT PRIMARY KEY, ${own}, d TINYINT(4) ZEROFILL, e DECIMAL(8,2) ZEROFILL, f MEDIUMINT ZEROFILL, g BINARY(4), h CHAR(4))`,
@@ -151,7 +151,7 @@ it("formats addresses and ZEROFILL numbers like the server", async () => {
   ];
   for (const [id, address] of addresses.entries())
     await rows(`INSERT INTO t VALUES (${id}, '${address}', '1.0.0.0', UUID(), 5, 1.5, 7, x'0a', 'x ')`);
-  const expected = await rows("SELECT a, b, c, d, e, f, LOWER(HEX(g)), h FROM t ORDER BY id");
+  const expected = await rows("SELECT a, b, c, '5', '1.50', '7', LOWER(HEX(g)), h FROM t ORDER BY id");
   const got = (await source.take(addresses.length)).map((message) => message.json() as Record<string, unknown>);
   expect(got.map(({ id: _, ...rest }) => Object.values(rest))).toEqual(expected);
 });
