@@ -57,7 +57,7 @@ describe("an input with a publication", () => {
   });
 
   it("passes its settings to the CDC source", async () => {
-    const more = { username: "n", password: "w", slot_name: "s", create_publication: true };
+    const more = { username: "n", password: "w", slot_name: "s", create_publication: true, timestamps: "rfc3339" };
     const context = { service: () => driver } as unknown as OpenContext;
     await expect(sqlx.input!.open(config(more), context)).rejects.toThrow("opened");
     expect(opened).toEqual([
@@ -70,8 +70,7 @@ describe("an input with a publication", () => {
         slotName: "s",
         createPublication: true,
         sourceMetadata: false,
-        rfc3339: false,
-        mqBridge: false,
+        values: { timestamps: "rfc3339" },
       },
     ]);
   });
