@@ -187,17 +187,30 @@ function openTransport(context: Context, codec: HeaderCodec): Transport {
     new Requests<NatsRecord>(context, {
       timeoutMs: ACK_TIMEOUT_MS,
       isIdleTimeout: true,
-      timeoutError: () => errors.TIMEOUT({ target, reason: `the stream sent no ack for ${ACK_TIMEOUT_MS} ms` }),
-      toOutcome: (response) => ackOutcome(response, target),
+      timeoutError: ({ subject }) =>
+        errors.TIMEOUT({ target, reason: `the stream sent no ack for ${ACK_TIMEOUT_MS} ms` }, streamHint(subject)),
+      toOutcome: (response, { subject }) => ackOutcome(response, target, subject),
     }),
   );
 }
 
+/**
+ * The subjects of a template or wildcard cannot all be checked when the output opens. For one without a stream, the server
+ * responds with "no responders", or not at all if a core subscriber received the message.
+ */
+function streamHint(subject: string | undefined): { readonly hint: string } {
+  const name = subject === undefined ? "the subject" : `the subject ${quote(subject)}`;
+  return { hint: `check that a stream captures ${name}; for core subscribers only, set no_jetstream=true` };
+}
+
 /** Returns `undefined` for a response that is not from a stream: core subscribers of the subject can reply too. */
-function ackOutcome(response: Msg, target: string): Outcome | undefined {
+function ackOutcome(response: Msg, target: string, subject?: string): Outcome | undefined {
   if (statusOf(response) === 503)
     return failed(
-      errors.UNAVAILABLE({ target, reason: "no stream captures the subject, or the stream has no leader" }),
+      errors.UNAVAILABLE(
+        { target, reason: "no stream captures the subject, or the stream has no leader" },
+        streamHint(subject),
+      ),
     );
   try {
     const { error, stream, seq, duplicate } = response.json<PublishAck>();

@@ -97,6 +97,18 @@ await withServer("nats", NATS_URL, () => {
       expect(await contentOf(client, stream)).toHaveLength(1);
     });
 
+    it.for([false, true])("names a subject that no stream captures (core subscriber: %s)", async (isSubscribed) => {
+      // Its subjects match the template, so the output opens.
+      await using unrelated = await TestStream.with(0);
+      await using endpoints = new Endpoints();
+      const subject = `${freshName()}.new`;
+      if (isSubscribed) await unrelated.client.collect(subject);
+      const publisher = await endpoints.output({ url: NATS_URL, subject: "${metadata:to}" });
+      const outcomes = await publisher.send(batchOf([new Message("x", new Map([["to", subject]]))]), forever);
+      const hint = `check that a stream captures the subject "${subject}"; for core subscribers only, set no_jetstream=true`;
+      expect(outcomes).toMatchObject([{ error: { kind: "connection", hint } }]);
+    });
+
     it("sends no message whose subject is missing, invalid, outside the pattern or an API", async () => {
       await using fixture = await TestStream.with(0);
       await using endpoints = new Endpoints();
