@@ -43,6 +43,8 @@ describe("an unknown parameter", () => {
     ["http://0.0.0.0:8088/x?max_body=1", "input", "max_body_bytes"],
     ["ws://0.0.0.0:8088/x?origins=s", "input", "allowed_origins"],
     ["null:|retry?attempts=3", "output", "max_attempts"],
+    ["null:|edit?renme.price=amount", "output", "rename.price"],
+    ["kafka://h/t?heders.trace=1", "output", "headers.trace"],
   ])("%s leads to its option", (uri, side, option) => {
     expect(hintOf(uri, side)).toMatch(new RegExp(`^did you mean "${option}"\\? See \`mqb describe [\\w-]+\`$`));
   });

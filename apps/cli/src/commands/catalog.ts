@@ -39,7 +39,7 @@ export const list = defineCommand({
 export const describe = defineCommand({
   name: "describe",
   summary: "Show the examples, URI syntax and parameters of an endpoint or middleware",
-  arguments: [new Argument("<name>", "a URI scheme, an alias, an endpoint type or a middleware")],
+  arguments: [new Argument("<name>", "a URI scheme, an alias, an endpoint type or a middleware; see `mqb list`")],
   options: OPTIONS,
   examples: ["mqb describe postgres", "mqb describe csv", "mqb describe retry --json"],
   async run({ args: [name = ""], host, output }) {

@@ -10,8 +10,8 @@ import {
   type OpenContext,
   type Plugin,
   type ProbeContext,
-  sessionKey,
   type Publisher,
+  sessionKey,
 } from "@mqb/core/plugin";
 
 /** The CLI does not depend on these plugins, so they are loaded by path. */

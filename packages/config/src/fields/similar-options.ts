@@ -103,6 +103,11 @@ export function synonymOf(written: string, names: readonly string[]): string | u
 export function similarOptions(written: string, names: readonly string[]): string[] {
   const typo = nearest(written, names);
   if (typo !== undefined) return [typo];
+  // The keys of a map, as in `rename.price`, are not among the names.
+  const [parent = "", ...keys] = written.split(".");
+  const isMap = (name: string): boolean => !names.some((one) => one.startsWith(`${name}.`));
+  const map = keys.length > 0 && !names.includes(parent) ? nearest(parent, names.filter(isMap)) : undefined;
+  if (map !== undefined) return [[map, ...keys].join(".")];
   const words = normalized(written).split("_");
   const containing = names.filter((name) => words.every((word) => hasWord(name, word)));
   if (containing.length > 0) return outermost(containing).slice(0, MAX_SUGGESTIONS);
