@@ -219,6 +219,11 @@ export const kafkaSchema = z
       "x-mqb-side": "output",
       description: "Replicas of a topic that the output creates. Default: the broker's `default.replication.factor`.",
     }),
+    retention_ms: z.int().min(-1).nullish().meta({
+      "x-mqb-side": "output",
+      description:
+        "`retention.ms` of a topic that the output creates; -1 is unlimited. Default: the broker's; -1 in a copy that restores a `file:` or sets `timestamp`, because old records would expire at once.",
+    }),
     create_topic: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       default: true,
@@ -322,7 +327,7 @@ export const kafkaSchema = z
     "x-mqb-groups": {
       record: "value tombstone key_separator timestamp partition headers",
       common: "url topic group_id start_from peek key_field key",
-      "topic creation": "create_topic partitions replication_factor copy_topic_config",
+      "topic creation": "create_topic partitions replication_factor retention_ms copy_topic_config",
     },
     "x-mqb-source": { identifiedBy: ["url", "topic"], mustDiffer: ["group_id"] },
     "x-mqb-credentials-imply-tls": true,

@@ -49,8 +49,11 @@ export const copy: CopyDefinition = {
     const isPlaced = ["key", "key_separator", "partition_key", "partition"].some((name) => written[name] != null);
     const hasPartitioner = hasProperty(written["producer_options"], "partitioner");
     const preservesPartition = isFromKafka && !isPlaced && !hasPartitioner && written["partitioner"] == null;
+    const mayBeOld = written["timestamp"] != null || (storesEnvelopes(peer) && written["preserve_timestamp"] !== false);
     return {
       config: {
+        // Retention goes by the timestamp of a record, not by the time at which it was written.
+        ...(mayBeOld && !isFromKafka && { retention_ms: -1 }),
         ...(!hasPartitioner && { partitioner: "murmur2_random" }),
         id_key: false,
         // Records without a key are spread at random, so only a single partition keeps the order of a file or table.

@@ -257,6 +257,19 @@ it("copies topics to another cluster with their partitions, records and settings
   );
 });
 
+it("restores old records into a topic that does not let them expire", { timeout: 120_000 }, async () => {
+  const { name, succeed } = await setUp();
+  const old = records.map((record) => ({ ...record, timestamp: String(Date.UTC(2020, 0, 1)) }));
+  await first.create(name("orders"), old, { configEntries: [{ name: "retention.ms", value: "-1" }] });
+  await succeed('mqb copy "$KAFKA/orders" file:saved.jsonl --drain');
+  const { stderr } = await succeed('mqb copy file:saved.jsonl "$KAFKA/events" --drain');
+  expect(stderr).toContain(`created the topic ${name("events")} with 1 partition and retention.ms=-1`);
+  expect(await first.read(name("events"))).toMatchObject(old.map(({ timestamp }) => ({ timestamp })));
+  const resources = [{ type: ConfigResourceTypes.TOPIC, name: name("events"), configNames: ["retention.ms"] }];
+  const [described] = (await first.admin.describeConfigs({ resources, includeSynonyms: false })).resources;
+  expect(described!.configEntries).toMatchObject([{ configValue: "-1" }]);
+});
+
 it("knows the key, the position and the headers of a record by their short names", { timeout: 120_000 }, async () => {
   const { name, succeed } = await setUp();
   await first.create(

@@ -89,7 +89,7 @@ async function create(client: KafkaClient, topic: string, layout: TopicLayout): 
   if (ignored.includes(errorCode)) return;
   if (errorCode === CODE.INVALID_TOPIC) throw kafkaErrors.INVALID_TOPIC({ topic });
   const rejected = authorizationError(errorCode, `to create the topic "${topic}"`);
-  const copied = settings.size > 0 ? ` (with the source's ${[...settings.keys()].join(", ")})` : "";
+  const copied = settings.size > 0 ? ` (with the settings ${[...settings.keys()].join(", ")})` : "";
   throw rejected ?? notCreated(topic, (errorMessage || errorName(errorCode)) + copied);
 }
 

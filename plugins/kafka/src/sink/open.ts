@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import type { OpenContext, Publisher, Shared } from "@mqb/sdk";
 import {
   codeOf,
+  creationLog,
   isTemplate,
   OmittedMetadata,
   onAbort,
@@ -122,7 +123,17 @@ async function prepareTopic(
     {
       name: `"${topic}"`,
       find: () => findTopic(client, topic, "output").catch(ignoreMissing),
-      create: async () => ensureTopic(client, topic, await layoutFor(client, topic, config, context), context.signal),
+      async create() {
+        const layout = await layoutFor(client, topic, config, context);
+        const created = await ensureTopic(client, topic, layout, context.signal);
+        const partitions = created.leaders.length === 1 ? "1 partition" : `${created.leaders.length} partitions`;
+        const retention = layout.settings.get("retention.ms");
+        const settings = retention === undefined ? "the default retention" : `retention.ms=${retention}`;
+        creationLog(context.log).info(`created the topic ${topic} with ${partitions} and ${settings}`, {
+          route: context.route,
+        });
+        return created;
+      },
     },
   );
   producer.cacheTopic(topic, info);

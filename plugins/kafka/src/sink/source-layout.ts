@@ -25,6 +25,7 @@ export async function layoutFor(
   const inherited = source?.replicas && source.replicas > 1 ? Math.min(source.replicas, client.brokerCount) : undefined;
   const replicas = config.replication_factor ?? inherited;
   const settings = new Map(source?.settings);
+  if (config.retention_ms != null) settings.set("retention.ms", String(config.retention_ms));
   if (Number(settings.get(MIN_IN_SYNC)) > (replicas ?? 1)) settings.delete(MIN_IN_SYNC);
   return { partitions: config.partitions ?? source?.partitions ?? DEFAULT_PARTITIONS, replicas, settings };
 }
