@@ -103,6 +103,11 @@ export class HeaderCodec {
 
   private report(warning: string): void {
     this.losses += 1;
+    this.warn(warning);
+  }
+
+  /** Logs each distinct warning once. */
+  warn(warning: string): void {
     if (this.warnings.has(warning) || this.warnings.size >= MAX_WARNINGS) return;
     this.warnings.add(warning);
     this.context.log.warn(warning, { route: this.context.route });

@@ -14,6 +14,7 @@ import {
   messageEditor,
   Notifier,
   type Outcome,
+  PACKED_METADATA,
   type Publisher,
   replied,
   type Sink,
@@ -31,6 +32,7 @@ import { ALL_SUBJECTS, covers, hasWildcard, patternOf, untrustedSubjectProblem, 
 
 /** Marks the deletion of a key in a key-value bucket. */
 const KV_OPERATION = "KV-Operation";
+const PACKED_ID_WARNING = `the header ${DEDUP_HEADER} is stored inside ${PACKED_METADATA}, because the stream would discard messages by it; set deduplicate=true to send it as it is`;
 const ACK_TIMEOUT_MS = 5000;
 const MAX_WRITE_BYTES = 16 * 1024 * 1024;
 
@@ -90,6 +92,7 @@ const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
           mayReadOwnStream && !setsId && metadata.has(DEDUP_HEADER) && originalSubject(metadata) !== to;
         const commands = deduplicates && !needsOwnId ? [DEDUP_HEADER, ...configured] : [...configured];
         if (copiesBucket && payload.length === 0) commands.push(KV_OPERATION);
+        if (usesStream && !deduplicates && !setsId && metadata.has(DEDUP_HEADER)) codec.warn(PACKED_ID_WARNING);
         const headers = codec.encode(metadata, client.maxPayload - payload.length, commands);
         headers[ID_HEADER] = [id.replaceAll("-", "")];
         if (deduplicates && needsOwnId) headers[DEDUP_HEADER] = [hashId(`${to} ${metadata.get(DEDUP_HEADER)}`)];

@@ -32,7 +32,7 @@ async function setUp(count: number, { retention = RetentionPolicy.Limits, NATS2 
   const shell = await createShell({ NATS: serverUrl("NATS"), NATS2 });
   const succeed = (text: string) => shell.succeed(named(command(text)));
   const state = async () => (await manager.streams.info(stream)).state;
-  return { ...shell, stream, manager, named, add, succeed, state };
+  return { ...shell, stream, connection, manager, named, add, succeed, state };
 }
 
 it("exports the current keys of a bucket with the command that an error suggests", async () => {
@@ -152,6 +152,21 @@ it("restores a saved stream with its subjects", async () => {
   await manager.streams.purge(stream);
   expect(await run(named('mqb copy file:saved.jsonl "$NATS?stream=orders" --drain'))).toMatchObject({ code: 0 });
   expect(await contentOf(manager, stream)).toEqual(original);
+});
+
+it("restores Nats-Msg-Id with the option that its warning names", async () => {
+  const { run, named, manager, stream, connection } = await setUp(0);
+  await connection.jetstream().publish(`${stream}.new`, row(1), { msgID: "m1" });
+  await run(named('mqb copy "$NATS?stream=orders" file:saved.jsonl --drain'));
+  const restore = async (option: string) => {
+    await manager.streams.delete(stream);
+    await manager.streams.add({ name: stream, subjects: [`${stream}.>`] });
+    const { stderr } = await run(named(`mqb copy file:saved.jsonl "$NATS?stream=orders${option}" --drain`));
+    const { header } = await manager.streams.getMessage(stream, { seq: 2 });
+    return { warns: stderr.includes("set deduplicate=true"), id: header.get("Nats-Msg-Id") };
+  };
+  expect(await restore("")).toEqual({ warns: true, id: "" });
+  expect(await restore("&deduplicate=true")).toEqual({ warns: false, id: "m1" });
 });
 
 it("init reads a subject through a durable consumer", async () => {
