@@ -136,6 +136,12 @@ export const hostErrors = defineErrors("MQB_HOST", {
     message: (p) => `copy failed after ${p.rows}`,
     hint: (p) => p.remedies.join("; "),
   }),
+  COPY_OUTPUT_CLOSED: errorRow<{ rows: string; effect: string }>({
+    kind: "permanent",
+    message: (p) =>
+      `standard output was closed after ${p.rows}, which its reader may not all have read; this copy ${p.effect}`,
+    hint: "to take only the first messages, use --limit N instead of `head`; to look at them, add --peek",
+  }),
   RESUME_UNSUPPORTED: errorRow<{ source: string }>({
     kind: "config",
     message: (p) => `source \`${p.source}\` does not support resumable copy`,

@@ -9,10 +9,10 @@ export { type LocalProcess, localProcesses, serveLocalSocket } from "./instances
 export {
   defineOperation,
   type InputOf,
+  type Notice,
   type Operation,
   type OperationContext,
   type OutputOf,
-  type Notice,
   type Progress,
 } from "./operation.ts";
 export { type CopyCounts, describeCounts, groupDigits } from "./operations/copy/counts.ts";

@@ -16,6 +16,7 @@ export type { UriOptions } from "./connector/uri.ts";
 export {
   isDatabase,
   isPlainFolder,
+  MOVE_HINT,
   needsEnvelopes,
   rejectColumnSelection,
   SELECT_HINT,

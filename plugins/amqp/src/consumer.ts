@@ -6,7 +6,7 @@ import type { Config } from "./config.ts";
 import { toMessage } from "./convert.ts";
 import { isAckTimeout } from "./errors.ts";
 import { replier } from "./reply.ts";
-import { declareInput } from "./topology.ts";
+import { declareInput, QUEUE_TYPE } from "./topology.ts";
 
 export const MAX_PREFETCH = 65_535;
 /** RabbitMQ's default `consumer_timeout`. A broker reports another value only once it has expired. */
@@ -153,11 +153,14 @@ function backlogEnd(size: number, isEmpty: () => Promise<boolean>, fail: (error:
 }
 
 /** A route that fails in every run requeues the same messages, and AMQP cannot query or avoid the limit. */
-export function warnOfDeliveryLimit(requeued: readonly Delivery[], { log, target }: ConnectorContext<Config, Client>) {
+export function warnOfDeliveryLimit(requeued: readonly Delivery[], context: ConnectorContext<Config, Client>): void {
+  const { log, target, session } = context;
   const counts = requeued.map(({ properties }) => Number(properties.headers?.["x-delivery-count"] ?? 0));
   const earlier = counts.reduce((a, b) => Math.max(a, b), 0);
-  if (earlier === 0) return;
+  // A first delivery has no count, so only the type of the queue reveals that it has a limit.
+  if (requeued.length === 0 || (earlier === 0 && session.get(QUEUE_TYPE) !== "quorum")) return;
+  const deliveries = earlier === 0 ? "their first delivery" : `up to ${earlier + 1} deliveries`;
   log.warn(
-    `${requeued.length} messages return to ${target} after up to ${earlier + 1} deliveries; a quorum queue discards a message at its delivery limit (20 by default) unless it has a dead-letter exchange`,
+    `${requeued.length} messages return to ${target} after ${deliveries}; a quorum queue discards a message at its delivery limit (20 by default) unless it has a dead-letter exchange`,
   );
 }

@@ -1,11 +1,11 @@
-import { errors, type OpenContext, once, openWith, SELECT_HINT, type Source, sessionKey } from "@mqb/sdk";
+import { errors, MOVE_HINT, type OpenContext, once, openWith, SELECT_HINT, type Source, sessionKey } from "@mqb/sdk";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
 import { ANY_QUEUE_OFFSETS, type Config } from "./config.ts";
 import { consumer } from "./consumer.ts";
 import { limitedGet, peek } from "./get.ts";
 import { stream } from "./stream.ts";
-import { declareInput, type QueueType, queueType } from "./topology.ts";
+import { declareInput, QUEUE_TYPE, type QueueType, queueType } from "./topology.ts";
 
 const READER = sessionKey<Source<Config, Client>>("reader");
 
@@ -35,6 +35,7 @@ export const source: Source<Config, Client> = {
       async (opened) => {
         const type = await queueType(opened.client, await declareInput(opened));
         const chosen = readerOf(type, config, context, opened.target);
+        context.session.set(QUEUE_TYPE, type);
         context.session.set(READER, chosen);
         return chosen;
       },
@@ -75,9 +76,7 @@ function readerOf(type: QueueType, config: Config, context: OpenContext, target:
       type === "quorum"
         ? "it is a quorum queue, which counts each peek as a failed delivery and discards or dead-letters a message at its delivery limit"
         : "a peek could discard messages at a delivery limit, because it is not known to be a classic queue on RabbitMQ 3.12 or later";
-    const hint =
-      "move the messages to a file and back: mqb copy QUEUE file:saved.jsonl --drain, then mqb copy file:saved.jsonl QUEUE --drain";
-    throw invalid(reason, hint);
+    throw invalid(reason, MOVE_HINT);
   }
   if (context.draining) return peek;
   const hint = "omit --follow or set exit_on_empty; to watch new messages, read their exchange with ?exchange=NAME";

@@ -8,6 +8,7 @@ import {
   type ProbeResult,
   provision,
   type Side,
+  sessionKey,
 } from "@mqb/sdk";
 import type { Channel, Replies } from "amqplib";
 import type { Client } from "./client.ts";
@@ -68,7 +69,7 @@ async function ensure(context: Context, name: string, check: Operation, declare:
       if (!config.no_declare_queue) return undefined;
       const isDrained = context.side === "input" && context.draining;
       const hint = `check the name and the virtual host${isDrained ? "" : ", or set no_declare_queue=false to create it"}`;
-      throw errors.NOT_FOUND({ target, reason: "no_declare_queue is set" }, { hint });
+      throw errors.NOT_FOUND({ target, reason: `${name} does not exist` }, { hint });
     },
     create: () => withChannel(client, declare).then(() => "created"),
   });
@@ -122,6 +123,9 @@ export async function declareInput(context: Context): Promise<string> {
 
 /** `unknown` stands for another type, another broker, or RabbitMQ before 3.12. */
 export type QueueType = "classic" | "quorum" | "stream" | "unknown";
+
+/** The type of an input's queue, if the input has determined it. */
+export const QUEUE_TYPE = sessionKey<QueueType>("queue type");
 
 /**
  * AMQP cannot query the type of a queue, but RabbitMQ names it when it rejects a consumer. This request is invalid for every

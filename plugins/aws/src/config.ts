@@ -7,6 +7,7 @@ import {
   hasTokens,
   headersField,
   integer,
+  MOVE_HINT,
   messageField,
   SELECT_HINT,
 } from "@mqb/sdk";
@@ -119,10 +120,6 @@ export type Config = z.output<typeof schema>;
 /** The first group is constant, so that a template cannot select another host or account. */
 export const QUEUE_URL = /^(https?:\/\/[^\s/?#@$]+\/(?:[\w.-]+\/)*)([^/]+|\$\{.+)$/;
 export const TOPIC_ARN = /^(arn:[\w-]+:sns:[\w-]+:\w+:)(.+)$/;
-
-/** What works instead of a peek. */
-export const MOVE_HINT =
-  "move the messages to a file and back: mqb copy QUEUE file:saved.jsonl --drain, then mqb copy file:saved.jsonl QUEUE --drain";
 
 /** Returns why a queue or topic name is invalid. */
 export function nameProblem(name: string): string | undefined {

@@ -1,7 +1,7 @@
 import type { Message as SqsMessage } from "@aws-sdk/client-sqs";
-import { type ConnectorContext, errors, type Poller, SELECT_HINT, scanErrors, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, errors, MOVE_HINT, type Poller, SELECT_HINT, scanErrors, sessionKey } from "@mqb/sdk";
 import type { Client, Snapshot } from "./client.ts";
-import { type Config, MOVE_HINT } from "./config.ts";
+import type { Config } from "./config.ts";
 
 /** The messages that are made visible at a time, in concurrent requests. */
 const RELEASE_COUNT = 500;

@@ -64,6 +64,50 @@ it("saves, restores and moves a quorum queue, which it neither peeks nor reads w
   expect(await bodies("failed")).toEqual([]);
 });
 
+it("can repeat the commands that replace the peek of a quorum queue", options, async () => {
+  const { shell, own, bodies } = await setUp();
+  const queue = own('"$AMQP?queue=failed"');
+  await shell.succeed(own('mqb copy orders.jsonl "$AMQP?queue=failed&arguments.x-queue-type=quorum"'));
+  const { stderr } = await shell.run(`mqb copy ${queue} - --peek`);
+  const hint = /and back: (.*)/.exec(stderr)![1]!.replaceAll("QUEUE", () => queue);
+  const commands = hint.split(/, then | && /);
+  for (const text of [...commands, ...commands]) await shell.succeed(text);
+  expect(await bodies("failed")).toEqual(ORDERS);
+});
+
+it("reports that a dump is added to an earlier one", options, async () => {
+  const { shell, channel, name, own } = await setUp();
+  await channel.queueDeclare(name("orders"));
+  const notes = [];
+  for (const flags of ["", "", "--append"]) {
+    await channel.basicPublish("", name("orders"), "a");
+    const { stderr } = await shell.succeed(own(`mqb copy "$AMQP?queue=orders" file:saved.jsonl --drain ${flags}`));
+    notes.push(stderr.includes("saved.jsonl is not empty"));
+  }
+  expect(notes).toEqual([false, true, false]);
+});
+
+it("warns of the delivery limit of a quorum queue at the first failure", options, async () => {
+  const { shell, channel, name, own } = await setUp();
+  await channel.queueDeclare(name("failed"), { durable: true }, { "x-queue-type": "quorum" });
+  await channel.basicPublish("", name("failed"), "not JSON");
+  expect(await shell.run(own('mqb copy "$AMQP?queue=failed" failed.csv --drain'))).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("after their first delivery; a quorum queue discards"),
+  });
+});
+
+it("fails if standard output is closed after it has consumed messages, but not in a peek", options, async () => {
+  const { shell, channel, name, own } = await setUp();
+  await channel.queueDeclare(name("orders"));
+  // More than a pipe can buffer, so the copy writes after `head` has ended.
+  await Promise.all(Array.from({ length: 2000 }, () => channel.basicPublish("", name("orders"), "x".repeat(1000))));
+  const head = (flag: string) =>
+    shell.run(own(`{ (mqb copy "$AMQP?queue=orders" - ${flag} --batch-size 10); echo "exit $?" >&2; } | head -n 1`));
+  expect((await head("--drain")).stderr).toMatch(/standard output was closed after [\d,]+ .*--limit N.*exit 1/s);
+  expect((await head("--peek")).stderr).toContain("exit 0");
+});
+
 it("watches an exchange while a copy publishes to it", options, async () => {
   const { shell, channel, name, own, bodies, succeed } = await setUp();
   await channel.exchangeDeclare(name("events"), "topic");

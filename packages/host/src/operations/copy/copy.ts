@@ -46,10 +46,15 @@ export const copy = defineOperation({
     const result = await runCopy(prepared, input, log, context);
     const counts = countsOf(result.accounting);
     const summary = { ...counts, elapsed_ms: context.clock.monotonic() - started, uses_stdout: prepared.usesStdout };
-    if (prepared.usesStdout && isBrokenPipe(result.error)) return { ...summary, outcome: "output_closed" as const };
+    const rows = describeCounts(counts);
+    if (prepared.usesStdout && isBrokenPipe(result.error)) {
+      // The pipe accepts rows that its reader never reads.
+      if (prepared.effect !== undefined && counts.delivered > 0)
+        throw hostErrors.COPY_OUTPUT_CLOSED({ rows, effect: prepared.effect });
+      return { ...summary, outcome: "output_closed" as const };
+    }
     if (result.outcome === "failed" && prepared.plan.load)
       throw new Error(`copy failed: ${describeError(result.error)}`, { cause: result.error });
-    const rows = describeCounts(counts);
     if (codeOf(result.error) === coreErrors.MESSAGE_FAILED.code)
       throw hostErrors.COPY_STOPPED({ rows, remedies: remediesFor(result, prepared) }, { cause: result.error });
     if (codeOf(result.error) === "MQB_FIELD_UNKNOWN" && hasSeveralSteps(input))

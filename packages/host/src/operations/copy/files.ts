@@ -15,6 +15,7 @@ import type { ParsedUri } from "@mqb/config";
 import type { ResolvedEndpoint, Route, RoutePlan } from "@mqb/core";
 import { type Clock, sleep } from "@mqb/core/plugin";
 import { hostErrors, systemReason } from "../../errors.ts";
+import type { Notice } from "../../operation.ts";
 import type { CopyInput } from "./input.ts";
 
 /** The beginning of a record in the formats `normal`, `json` and `text`. */
@@ -59,6 +60,16 @@ export function checkFiles(
   if (flag === "overwrite") return resolve(cwd, to);
   if (target.bare && flag === undefined && !resume) throw hostErrors.TARGET_EXISTS({ path: to });
   return undefined;
+}
+
+/** A `file:` URI appends without a flag, so a dump that is repeated holds the messages of both runs. */
+export function appendNotices(plan: RoutePlan, options: CopyInput, cwd: string): Notice[] {
+  const to = pathOf(plan.output);
+  const isIntended = options.if_exists !== undefined || options.resume || options.route_defaults;
+  if (to === undefined || isIntended || !hasContent(resolve(cwd, to))) return [];
+  return [
+    { text: `${to} is not empty, and this copy adds to it; a restore of the file includes its earlier messages` },
+  ];
 }
 
 /** One file per table would get the rows of its table a second time. */

@@ -23,7 +23,7 @@ import type { Notice } from "../../operation.ts";
 import { discoverPlugins } from "../../plugins/discover.ts";
 import { loadRegistry } from "../../plugins/load.ts";
 import { splitsArrays, withRowSplit } from "./arrays.ts";
-import { checkFiles, needsAppend } from "./files.ts";
+import { appendNotices, checkFiles, needsAppend } from "./files.ts";
 import type { CopyInput } from "./input.ts";
 import { checkIntent, effectOf, flagsOf, noticesOf, withLast } from "./intent.ts";
 import { withLoadMode } from "./load.ts";
@@ -200,7 +200,11 @@ async function planCopy(options: CopyInput, aliases: MetadataAliases, context: H
     warnings: [...route.warnings, ...lossWarnings(plan)],
     source: described,
     effect: effectOf(plan, described),
-    notices: [...noticesOf(plan, described, options, planPeek), ...(endpoints.notices ?? []).map((text) => ({ text }))],
+    notices: [
+      ...noticesOf(plan, described, options, planPeek),
+      ...(endpoints.notices ?? []).map((text) => ({ text })),
+      ...appendNotices(plan, options, context.cwd),
+    ],
     usesStdout: exactJson(output).includes('"/dev/stdout"'),
     draining,
     overwrites: checkFiles({ source, target }, plan, options, context.cwd),
