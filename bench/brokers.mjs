@@ -1,13 +1,14 @@
-// node bench/brokers.mjs NAME [--messages N] [--runs N] [--stall-seconds N]
+// node bench/brokers.mjs NAME [--messages N] [--runs N] [--stall-seconds N] [--only mqb,loop] [--direction write] [--profile]
 // Measures a broker connector through the adapter bench/brokers/NAME.mjs.
-import { execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
+import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { CLI, here, PYTHON } from "./paths.mjs";
+import { here, MQ_BRIDGE, MQB, PYTHON } from "./paths.mjs";
+import { measure, medianBy, routeCommand, start } from "./process.mjs";
+import { printProfile, profile } from "./profile.mjs";
 
 /**
  * The default export of an adapter. `name` is a unique queue, topic or stream name.
@@ -24,7 +25,6 @@ import { CLI, here, PYTHON } from "./paths.mjs";
 
 const BATCH_SIZE = 1024;
 const LINE_BYTES = 200;
-const TRANSFER_TIMEOUT_MS = 60_000;
 const NEWLINE = Buffer.from("\n");
 
 const { values: flags, positionals } = parseArgs({
@@ -33,6 +33,9 @@ const { values: flags, positionals } = parseArgs({
     messages: { type: "string" },
     runs: { type: "string", default: "3" },
     "stall-seconds": { type: "string", default: "8" },
+    only: { type: "string", default: "mqb,loop,mq-bridge" },
+    direction: { type: "string" },
+    profile: { type: "boolean" },
     json: { type: "boolean" },
     // Internal: runs the plain loop in a child process, so that every contender pays for its startup.
     loop: { type: "string" },
@@ -54,33 +57,60 @@ else await main();
 async function main() {
   const folder = fs.mkdtempSync(join(tmpdir(), "mqb-bench-"));
   process.on("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
-  const source = join(folder, "in.jsonl");
-  const line = (id) => `${`{"id":${id},"note":"`.padEnd(LINE_BYTES - 3, "x")}"}\n`;
-  fs.writeFileSync(source, Array.from({ length: total }, (_, id) => line(id)).join(""));
+  const [source, sink, pipe] = ["in.jsonl", "out.jsonl", "stalled.pipe"].map((name) => join(folder, name));
+  const lines = Buffer.alloc(total * LINE_BYTES);
+  for (let id = 0; id < total; id++) lines.latin1Write(lineOf(id), id * LINE_BYTES);
+  fs.writeFileSync(source, lines);
 
-  const samples = { mqb: [], loop: [], "mq-bridge": [] };
-  let peerFailure = fs.existsSync(PYTHON) ? undefined : "not installed (bench/peers/install.sh)";
+  const contenders = flags.only.split(",").filter((name) => name !== "mq-bridge" || fs.existsSync(PYTHON));
+  const directions = flags.direction === "write" ? ["write"] : ["write", "read"];
+  const transfer = { write: (command) => write(command, source), read: (command) => read(command, sink) };
+  const samples = new Map(contenders.map((contender) => [contender, { write: [], read: [] }]));
   for (let run = 0; run < Number(flags.runs); run++) {
-    const measure = async (contender) =>
-      samples[contender].push(
-        await withDestination((to) => roundTrip(contender, to, source, join(folder, "out.jsonl"))),
-      );
-    await measure("mqb");
-    await measure("loop");
-    if (!peerFailure) await measure("mq-bridge").catch((error) => (peerFailure = error.message));
+    for (const [contender, lists] of samples) {
+      await withDestination(async (destination) => {
+        for (const direction of directions) {
+          const command = (path) => commandLine(contender, direction, destination, path);
+          lists[direction].push(await transfer[direction](command));
+        }
+      }).catch((error) => {
+        if (contender !== "mq-bridge") throw error;
+        console.error(error.message);
+        samples.delete(contender);
+      });
+    }
   }
 
-  const rates = (direction) =>
-    Object.fromEntries(
-      Object.entries(samples).map(([name, list]) => [name, median(list.map((one) => Math.round(one[direction])))]),
-    );
-  const { peakMiB: stalledMiB } = await withDestination((to) => stall(to, source, join(folder, "stalled.pipe")));
-  const result = { write: rates("write"), read: rates("read") };
-  if (peerFailure) console.error(`mq-bridge: ${peerFailure}`);
-  if (flags.json) return console.log(JSON.stringify({ ...result, stalledMiB }));
-  console.log(`${broker}: ${total} messages of ${LINE_BYTES - 1} bytes, messages/s, median of ${flags.runs}`);
-  console.table(result);
-  console.log(`Peak memory with a stalled sink: ${stalledMiB} MiB`);
+  const result = { messages: total };
+  for (const direction of directions) {
+    const tools = [...samples].map(([tool, lists]) => ({ tool, ...medianBy("wall", lists[direction]) }));
+    result[direction] = { tools };
+  }
+  if (flags.profile) {
+    await withDestination(async (destination) => {
+      for (const direction of directions) {
+        result[direction].profile = await profile((mqb) =>
+          transfer[direction]((path) => commandLine("mqb", direction, destination, path, mqb)),
+        );
+      }
+    });
+  }
+  if (Number(flags["stall-seconds"]) > 0) result.stalledRss = await withDestination((to) => stall(to, source, pipe));
+  if (flags.json) console.log(JSON.stringify(result));
+  else print(result, directions);
+}
+
+function print(result, directions) {
+  const mebibytes = (bytes) => Math.round(bytes / 2 ** 20);
+  for (const direction of directions) {
+    console.log(`${broker} ${direction}: ${total} messages of ${LINE_BYTES - 1} bytes, median of ${flags.runs}`);
+    const { tools, profile: entries = [] } = result[direction];
+    for (const { tool, wall, cpu, rss } of tools) {
+      console.log(`  ${tool.padEnd(10)} ${wall.toFixed(2)} s, CPU ${cpu.toFixed(2)} s, ${mebibytes(rss)} MiB`);
+    }
+    printProfile(entries);
+  }
+  if (result.stalledRss) console.log(`Peak memory with a stalled sink: ${mebibytes(result.stalledRss)} MiB`);
 }
 
 async function withDestination(use) {
@@ -93,77 +123,63 @@ async function withDestination(use) {
   }
 }
 
-/** Writes the file to the broker, reads it back, verifies every line, and returns both rates. */
-async function roundTrip(contender, destination, source, sink) {
-  const writer = start(contender, "write", destination, source);
-  if ((await writer.exited)[0] !== 0) throw writer.failure();
-  const write = total / writer.seconds();
-
-  // The clock stops at the last byte: a drain would add its idle timeout.
-  fs.writeFileSync(sink, "");
-  const reader = start(contender, "read", destination, sink);
-  while (fs.statSync(sink).size < total * LINE_BYTES) {
-    if (!reader.running()) throw reader.failure();
-    await sleep(10);
-  }
-  const read = total / reader.seconds();
-  await reader.kill();
-
-  const sorted = (path) => fs.readFileSync(path, "latin1").split("\n").sort().join("\n");
-  if (sorted(sink) !== sorted(source)) throw new Error(`${contender}: the lines read differ from the lines written`);
-  return { write, read };
+function write(command, source) {
+  return measure(command(source));
 }
 
-/** Runs mqb into a pipe that is never read while the plain loop keeps publishing. */
+/** Reads everything back and verifies it. The clock stops at the last byte: a drain would add its idle timeout. */
+async function read(command, sink) {
+  fs.writeFileSync(sink, "");
+  const argv = command(sink);
+  const reader = start(argv);
+  while (fs.statSync(sink).size < total * LINE_BYTES) {
+    reader.assertRunning();
+    await sleep(10);
+  }
+  const usage = reader.usage();
+  await reader.kill(argv.includes("--cpu-prof") ? "SIGTERM" : "SIGKILL");
+  if (!hasEveryLineOnce(fs.readFileSync(sink))) throw new Error(`${argv.join(" ")} read other lines than were written`);
+  return usage;
+}
+
+function lineOf(id) {
+  return `${`{"id":${id},"note":"`.padEnd(LINE_BYTES - 3, "x")}"}\n`;
+}
+
+function hasEveryLineOnce(bytes) {
+  const seen = new Uint8Array(total);
+  for (let offset = 0; offset < bytes.length; offset += LINE_BYTES) {
+    const line = bytes.toString("latin1", offset, offset + LINE_BYTES);
+    const id = Number.parseInt(line.slice('{"id":'.length), 10);
+    if (seen[id] !== 0 || line !== lineOf(id)) return false;
+    seen[id] = 1;
+  }
+  return !seen.includes(0);
+}
+
+/** Runs mqb into a pipe that is never read while the plain loop keeps publishing, and returns its peak memory. */
 async function stall(destination, source, pipe) {
   execFileSync("mkfifo", [pipe]);
   const held = fs.openSync(pipe, "r+");
-  const reader = start("mqb", "read", destination, pipe);
   const [batch] = batchesOf(source);
+  const reader = start(commandLine("mqb", "read", destination, pipe));
   function* live() {
     while (reader.seconds() < Number(flags["stall-seconds"])) yield batch;
   }
   try {
     await adapter.write(destination.name, live());
-    if (!reader.running()) throw reader.failure();
-    const status = fs.readFileSync(`/proc/${reader.pid}/status`, "utf8");
-    return { peakMiB: Math.round(Number(/^VmHWM:\s+(\d+) kB/m.exec(status)[1]) / 1024) };
+    return reader.usage().rss;
   } finally {
     await reader.kill();
     fs.closeSync(held);
   }
 }
 
-function start(contender, direction, destination, path) {
-  const [program, ...args] = commandLine(contender, direction, destination, path);
-  const began = performance.now();
-  const child = spawn(program, args, { timeout: TRANSFER_TIMEOUT_MS, killSignal: "SIGKILL" });
-  const exited = once(child, "close");
-  let output = "";
-  for (const stream of [child.stdout, child.stderr])
-    stream.on("data", (text) => (output = (output + text).slice(-2000)));
-  return {
-    pid: child.pid,
-    exited,
-    seconds: () => (performance.now() - began) / 1000,
-    running: () => child.exitCode === null && child.signalCode === null,
-    failure: () => new Error(`${contender} ${direction} exited with ${child.exitCode ?? child.signalCode}\n${output}`),
-    kill() {
-      child.kill("SIGKILL");
-      return exited;
-    },
-  };
-}
-
-function commandLine(contender, direction, { name, input, output }, path) {
+function commandLine(contender, direction, { name, input, output }, path, mqb = MQB) {
   if (contender === "loop") return [process.execPath, here("brokers.mjs"), broker, "--loop", direction, name, path];
   const file = { file: { path, format: "raw" } };
   const route = direction === "write" ? { input: file, output, exit_on_empty: true } : { input, output: file };
-  const config = `${path}.yaml`;
-  fs.writeFileSync(config, JSON.stringify(contender === "mqb" ? { routes: { [name]: route } } : { [name]: route }));
-  return contender === "mqb"
-    ? [process.execPath, CLI, "--config", config, "--no-ui", "--no-metrics"]
-    : [PYTHON, here("peers/mq_bridge_route.py"), config, name];
+  return routeCommand(contender === "mqb" ? mqb : MQ_BRIDGE, `${path}.yaml`, name, route);
 }
 
 function runLoop(direction, name, path) {
@@ -174,17 +190,13 @@ function runLoop(direction, name, path) {
   });
 }
 
+/** Reads the file one batch at a time, as mqb does. */
 function* batchesOf(path) {
-  const bytes = fs.readFileSync(path);
-  for (let offset = 0; offset < bytes.length; ) {
-    const batch = [];
-    for (; batch.length < BATCH_SIZE && offset < bytes.length; offset += LINE_BYTES) {
-      batch.push(bytes.subarray(offset, offset + LINE_BYTES - 1));
-    }
-    yield batch;
+  const file = fs.openSync(path);
+  for (;;) {
+    const bytes = Buffer.allocUnsafe(BATCH_SIZE * LINE_BYTES);
+    const length = fs.readSync(file, bytes) / LINE_BYTES;
+    if (length === 0) return fs.closeSync(file);
+    yield Array.from({ length }, (_, index) => bytes.subarray(index * LINE_BYTES, (index + 1) * LINE_BYTES - 1));
   }
-}
-
-function median(numbers) {
-  return numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
 }

@@ -11,3 +11,7 @@ export const PYTHON = join(CACHE, "peers/bin/python");
 
 /** The CLI to measure. run.mjs points it at the packed and installed one. */
 export const CLI = process.env.MQB_BENCH_CLI ?? here("../mqb");
+
+/** The command lines that start the two bridges. */
+export const MQB = [process.execPath, CLI];
+export const MQ_BRIDGE = [PYTHON, here("peers/mq_bridge_route.py")];
