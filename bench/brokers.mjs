@@ -1,19 +1,19 @@
-// node bench/brokers.mjs NAME [--messages N] [--runs N] [--stall-seconds N] [--only mqb,loop] [--direction write] [--profile]
-// Measures a broker connector through the adapter bench/brokers/NAME.mjs.
+// node bench/brokers.mjs NAME [--messages N] [--stall-seconds N] [--only mqb,loop] [--direction write]
+// Measures a connector through the adapter bench/brokers/NAME.mjs. See compare.mjs for the other options.
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
-import { here, MQ_BRIDGE, MQB, PYTHON } from "./paths.mjs";
+import { parseFlags, print } from "./compare.mjs";
+import { here, MQ_BRIDGE, MQB, scratchFolder } from "./paths.mjs";
 import { measure, medianBy, routeCommand, start } from "./process.mjs";
-import { printProfile, profile } from "./profile.mjs";
+import { profile } from "./profile.mjs";
+import { missedTargets } from "./report.mjs";
 
 /**
  * The default export of an adapter. `name` is a unique queue, topic or stream name.
  * @typedef {object} Adapter
- * @property {number} messages  Default message count. One transfer should take about three seconds.
+ * @property {number} messages  Default message count. One transfer should take mqb at least ten times as long as its startup.
  * @property {(name: string) => Promise<{ input: object, output: object }>} create  Creates an empty destination that
  *   retains messages until they are read. Returns endpoint configurations that both mqb and mq-bridge accept.
  * @property {(name: string) => Promise<void>} remove
@@ -27,24 +27,18 @@ const BATCH_SIZE = 1024;
 const LINE_BYTES = 200;
 const NEWLINE = Buffer.from("\n");
 
-const { values: flags, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    messages: { type: "string" },
-    runs: { type: "string", default: "3" },
-    "stall-seconds": { type: "string", default: "8" },
-    only: { type: "string", default: "mqb,loop,mq-bridge" },
-    direction: { type: "string" },
-    profile: { type: "boolean" },
-    json: { type: "boolean" },
-    // Internal: runs the plain loop in a child process, so that every contender pays for its startup.
-    loop: { type: "string" },
-  },
+const flags = parseFlags({
+  messages: { type: "string" },
+  "stall-seconds": { type: "string", default: "4" },
+  only: { type: "string", default: "mqb,loop,mq-bridge" },
+  direction: { type: "string" },
+  // Internal: runs the plain loop in a child process, so that every contender pays for its startup.
+  loop: { type: "string" },
 });
-const [broker, ...loopArguments] = positionals;
+const [broker, ...loopArguments] = flags.positionals;
 const brokers = fs.readdirSync(here("brokers")).map((file) => file.replace(".mjs", ""));
 if (!brokers.includes(broker)) {
-  console.error(`usage: node bench/brokers.mjs ${brokers.join("|")} [--messages N] [--runs N] [--stall-seconds N]`);
+  console.error(`usage: node bench/brokers.mjs ${brokers.join("|")}`);
   process.exit(2);
 }
 /** @type {Adapter} */
@@ -55,62 +49,55 @@ if (flags.loop) await runLoop(flags.loop, ...loopArguments);
 else await main();
 
 async function main() {
-  const folder = fs.mkdtempSync(join(tmpdir(), "mqb-bench-"));
-  process.on("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
-  const [source, sink, pipe] = ["in.jsonl", "out.jsonl", "stalled.pipe"].map((name) => join(folder, name));
+  const folder = scratchFolder();
+  const [source, single, sink, pipe] = ["in", "single", "out", "pipe"].map((name) => join(folder, name));
   const lines = Buffer.alloc(total * LINE_BYTES);
-  for (let id = 0; id < total; id++) lines.latin1Write(lineOf(id), id * LINE_BYTES);
+  for (let id = 0; id < total; id++) lines.write(lineOf(id), id * LINE_BYTES);
   fs.writeFileSync(source, lines);
+  fs.writeFileSync(single, lineOf(0));
 
-  const contenders = flags.only.split(",").filter((name) => name !== "mq-bridge" || fs.existsSync(PYTHON));
   const directions = flags.direction === "write" ? ["write"] : ["write", "read"];
-  const transfer = { write: (command) => write(command, source), read: (command) => read(command, sink) };
-  const samples = new Map(contenders.map((contender) => [contender, { write: [], read: [] }]));
-  for (let run = 0; run < Number(flags.runs); run++) {
+  const transfer = (contender, direction, destination, mqb) =>
+    direction === "write"
+      ? measure(commandLine(contender, direction, destination, source, mqb))
+      : read(commandLine(contender, direction, destination, sink, mqb), sink);
+  const samples = new Map(flags.only.split(",").map((contender) => [contender, { write: [], read: [] }]));
+  const startups = [];
+  for (let run = 0; run < flags.runs; run++) {
     for (const [contender, lists] of samples) {
-      await withDestination(async (destination) => {
-        for (const direction of directions) {
-          const command = (path) => commandLine(contender, direction, destination, path);
-          lists[direction].push(await transfer[direction](command));
-        }
+      await withDestination(async (to) => {
+        for (const direction of directions) lists[direction].push(await transfer(contender, direction, to));
       }).catch((error) => {
         if (contender !== "mq-bridge") throw error;
-        console.error(error.message);
+        console.error(`${broker}: omitting mq-bridge: ${error.message}`);
         samples.delete(contender);
       });
     }
+    startups.push(await withDestination((to) => measure(commandLine("mqb", "write", to, single))));
   }
 
-  const result = { messages: total };
-  for (const direction of directions) {
-    const tools = [...samples].map(([tool, lists]) => ({ tool, ...medianBy("wall", lists[direction]) }));
-    result[direction] = { tools };
+  const results = directions.map((direction) => ({
+    title: `${broker} ${direction}`,
+    count: total,
+    target: { tool: "plain loop", ratio: 0.8 },
+    startup: medianBy("wall", startups).wall,
+    tools: [...samples].map(([contender, lists]) => ({
+      tool: contender === "loop" ? "plain loop" : contender,
+      ...medianBy("wall", lists[direction]),
+    })),
+  }));
+  if (Number(flags["stall-seconds"]) > 0) {
+    results.at(-1).stalledRss = await withDestination((to) => stall(to, source, pipe));
   }
-  if (flags.profile) {
-    await withDestination(async (destination) => {
-      for (const direction of directions) {
-        result[direction].profile = await profile((mqb) =>
-          transfer[direction]((path) => commandLine("mqb", direction, destination, path, mqb)),
-        );
+  if (flags.profile || (flags.json && results.some((result) => missedTargets(result).length > 0))) {
+    await withDestination(async (to) => {
+      for (const [index, direction] of directions.entries()) {
+        results[index].profile = await profile((mqb) => transfer("mqb", direction, to, mqb));
       }
     });
   }
-  if (Number(flags["stall-seconds"]) > 0) result.stalledRss = await withDestination((to) => stall(to, source, pipe));
-  if (flags.json) console.log(JSON.stringify(result));
-  else print(result, directions);
-}
-
-function print(result, directions) {
-  const mebibytes = (bytes) => Math.round(bytes / 2 ** 20);
-  for (const direction of directions) {
-    console.log(`${broker} ${direction}: ${total} messages of ${LINE_BYTES - 1} bytes, median of ${flags.runs}`);
-    const { tools, profile: entries = [] } = result[direction];
-    for (const { tool, wall, cpu, rss } of tools) {
-      console.log(`  ${tool.padEnd(10)} ${wall.toFixed(2)} s, CPU ${cpu.toFixed(2)} s, ${mebibytes(rss)} MiB`);
-    }
-    printProfile(entries);
-  }
-  if (result.stalledRss) console.log(`Peak memory with a stalled sink: ${mebibytes(result.stalledRss)} MiB`);
+  console.error(`${broker}: startup took ${results[0].startup.toFixed(2)} s`);
+  print(results, flags);
 }
 
 async function withDestination(use) {
@@ -123,21 +110,16 @@ async function withDestination(use) {
   }
 }
 
-function write(command, source) {
-  return measure(command(source));
-}
-
 /** Reads everything back and verifies it. The clock stops at the last byte: a drain would add its idle timeout. */
-async function read(command, sink) {
+async function read(argv, sink) {
   fs.writeFileSync(sink, "");
-  const argv = command(sink);
   const reader = start(argv);
   while (fs.statSync(sink).size < total * LINE_BYTES) {
     reader.assertRunning();
     await sleep(10);
   }
   const usage = reader.usage();
-  await reader.kill(argv.includes("--cpu-prof") ? "SIGTERM" : "SIGKILL");
+  await reader.stop();
   if (!hasEveryLineOnce(fs.readFileSync(sink))) throw new Error(`${argv.join(" ")} read other lines than were written`);
   return usage;
 }
@@ -162,6 +144,8 @@ async function stall(destination, source, pipe) {
   execFileSync("mkfifo", [pipe]);
   const held = fs.openSync(pipe, "r+");
   const [batch] = batchesOf(source);
+  // Some systems have no destination before the first write.
+  await adapter.write(destination.name, [batch]);
   const reader = start(commandLine("mqb", "read", destination, pipe));
   function* live() {
     while (reader.seconds() < Number(flags["stall-seconds"])) yield batch;

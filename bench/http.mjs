@@ -1,16 +1,14 @@
-// node bench/http.mjs [--runs N] [--requests N] [--only TOOL,…] [--profile]
-// Measures an HTTP listener that appends each request to a file and responds after the write.
+// node bench/http.mjs [--requests N]: an HTTP listener that appends each request to a file and responds after the write.
+// See compare.mjs for the other options.
 import { once } from "node:events";
 import * as fs from "node:fs";
 import { createServer } from "node:http";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
-import { MQ_BRIDGE, MQB, PYTHON } from "./paths.mjs";
-import { medianBy, percentile, routeCommand, start } from "./process.mjs";
-import { printProfile, profile } from "./profile.mjs";
+import { compare, parseFlags, print } from "./compare.mjs";
+import { MQ_BRIDGE, scratchFolder } from "./paths.mjs";
+import { percentile, routeCommand, start } from "./process.mjs";
 
 const HOST = "127.0.0.1";
 const PORT = 28552;
@@ -22,24 +20,23 @@ const NEWLINE = Buffer.from("\n");
 
 const bodyOf = (id) => `${`{"id":${id},"note":"`.padEnd(BODY_BYTES - 2, "x")}"}`;
 
-/** Returns the command line of each tool, given the file to write. */
-const TOOLS = {
-  mqb: (path) => listenerCommand(MQB, path),
-  "plain loop": (path) => [process.execPath, import.meta.filename, "--loop", path],
-  "mq-bridge": (path) => listenerCommand(MQ_BRIDGE, path),
-};
-const installed = Object.keys(TOOLS).filter((tool) => tool !== "mq-bridge" || fs.existsSync(PYTHON));
+const flags = parseFlags({
+  requests: { type: "string", default: `${REQUESTS}` },
+  // Internal: runs the plain loop in a child process.
+  loop: { type: "string" },
+});
+if (flags.loop) runLoop(flags.loop);
+else await main(Number(flags.requests));
 
-/**
- * Returns the run with the median wall time for each tool. `wall` and `cpu` are in seconds and exclude startup, `rss` is in
- * bytes, and the response times `p50` and `p99` are in milliseconds.
- */
-export async function measureHttp({ runs, requests = REQUESTS, tools = installed }) {
-  const samples = new Map(tools.map((tool) => [tool, []]));
-  for (let run = 0; run < runs; run++) {
-    for (const [tool, list] of samples) list.push({ tool, ...(await measureOnce(TOOLS[tool], requests)) });
-  }
-  return { requests, connections: CONNECTIONS, tools: [...samples.values()].map((list) => medianBy("wall", list)) };
+async function main(count) {
+  const path = join(scratchFolder(), "out.jsonl");
+  const tools = {
+    mqb: (mqb) => measureOnce(listenerCommand(mqb, path), path, count),
+    "plain loop": () => measureOnce([process.execPath, import.meta.filename, "--loop", path], path, count),
+    "mq-bridge": () => measureOnce(listenerCommand(MQ_BRIDGE, path), path, count),
+  };
+  const title = `HTTP, ${CONNECTIONS} connections`;
+  print([await compare({ title, count, target: { tool: "mq-bridge", ratio: 0.9 }, tools }, flags)], flags);
 }
 
 function listenerCommand(bridge, path) {
@@ -47,10 +44,8 @@ function listenerCommand(bridge, path) {
   return routeCommand(bridge, `${path}.yaml`, "listener", route);
 }
 
-async function measureOnce(commandOf, requests, signal = "SIGKILL") {
-  const folder = fs.mkdtempSync(join(tmpdir(), "mqb-bench-"));
-  const path = join(folder, "out.jsonl");
-  const server = start(commandOf(path));
+async function measureOnce(argv, path, requests) {
+  const server = start(argv);
   try {
     await untilListening(server);
     const before = server.usage();
@@ -61,8 +56,8 @@ async function measureOnce(commandOf, requests, signal = "SIGKILL") {
     const [p50, p99] = [0.5, 0.99].map((fraction) => percentile(fraction, times));
     return { wall: after.wall - before.wall, cpu: after.cpu - before.cpu, rss: after.rss, p50, p99 };
   } finally {
-    await server.kill(signal);
-    fs.rmSync(folder, { recursive: true });
+    await server.stop();
+    fs.rmSync(path, { force: true });
   }
 }
 
@@ -125,35 +120,4 @@ function runLoop(path) {
       if (responses.push(response) === 1) setImmediate(flush);
     });
   }).listen(PORT, HOST);
-}
-
-if (process.argv[1] === import.meta.filename) {
-  const { values: flags } = parseArgs({
-    options: {
-      runs: { type: "string", default: "3" },
-      requests: { type: "string", default: `${REQUESTS}` },
-      only: { type: "string" },
-      profile: { type: "boolean" },
-      // Internal: runs the plain loop in a child process.
-      loop: { type: "string" },
-    },
-  });
-  const requests = Number(flags.requests);
-  if (flags.loop) runLoop(flags.loop);
-  else if (flags.profile) {
-    printProfile(await profile((mqb) => measureOnce((path) => listenerCommand(mqb, path), requests, "SIGTERM")));
-  } else {
-    const { tools } = await measureHttp({ runs: Number(flags.runs), requests, tools: flags.only?.split(",") });
-    console.log(`${requests} requests on ${CONNECTIONS} connections, median of ${flags.runs}`);
-    console.table(
-      tools.map(({ tool, wall, cpu, rss, p50, p99 }) => ({
-        tool,
-        "requests/s": Math.round(requests / wall),
-        "CPU s": Number(cpu.toFixed(2)),
-        MiB: Math.round(rss / 2 ** 20),
-        "p50 ms": Number(p50.toFixed(1)),
-        "p99 ms": Number(p99.toFixed(1)),
-      })),
-    );
-  }
 }

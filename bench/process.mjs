@@ -45,6 +45,10 @@ export function start([program, ...args], options = {}) {
       child.kill(signal);
       await exited;
     },
+    /** A profile is written only when the process exits by itself. */
+    stop() {
+      return this.kill(args.includes("--cpu-prof") ? "SIGTERM" : "SIGKILL");
+    },
   };
 }
 

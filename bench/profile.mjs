@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { CLI } from "./paths.mjs";
+import { profileList } from "./report.mjs";
 
 /**
  * Calls `run` with a command line that starts the CLI under the profiler. The process must exit by itself or on SIGTERM.
@@ -21,10 +22,6 @@ export async function profile(run) {
   }
 }
 
-export function printProfile(entries) {
-  for (const { name, share } of entries.slice(0, 30)) console.log(`${(share * 100).toFixed(1).padStart(5)} %  ${name}`);
-}
-
 function selfTimes({ nodes, samples, timeDeltas, startTime, endTime }) {
   const names = new Map(nodes.map(({ id, callFrame }) => [id, nameOf(callFrame)]));
   const shares = new Map();
@@ -32,7 +29,10 @@ function selfTimes({ nodes, samples, timeDeltas, startTime, endTime }) {
     const name = names.get(id);
     shares.set(name, (shares.get(name) ?? 0) + timeDeltas[index] / (endTime - startTime));
   });
-  return [...shares].map(([name, share]) => ({ name, share })).sort((a, b) => b.share - a.share);
+  return [...shares]
+    .map(([name, share]) => ({ name, share }))
+    .sort((a, b) => b.share - a.share)
+    .slice(0, 50);
 }
 
 function nameOf({ functionName, url, lineNumber }) {
@@ -45,5 +45,5 @@ function nameOf({ functionName, url, lineNumber }) {
 
 if (process.argv[1] === import.meta.filename) {
   const run = ([node, ...flags]) => spawnSync(node, [...flags, ...process.argv.slice(2)], { stdio: "inherit" });
-  printProfile(await profile(run));
+  console.log(profileList([{ title: "Self time", profile: await profile(run) }], 30));
 }

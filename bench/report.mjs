@@ -1,63 +1,167 @@
-const integer = (value) => (value ? Math.round(value).toLocaleString("en") : "–");
-const ratio = (a, b) => (a && b ? (a / b).toFixed(2) : "–");
-const table = (header, rows) =>
-  [header, header.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
+// Renders the results; see `Comparison` in compare.mjs.
 
-/** Renders RESULTS.md. */
-export function page({ date, machine, rows, runs, jobs, brokers }) {
-  const jobRows = jobs.flatMap(({ title, tools }) =>
-    tools.map(({ tool, wall, user, sys, rss }, index) => [
+const MEBIBYTE = 2 ** 20;
+const MAX_MEBIBYTES = 200;
+
+const integer = (value) => Math.round(value).toLocaleString("en");
+const percent = (share) => `${Math.round(share * 100)} %`;
+const fixed = (value) => value?.toFixed(2) ?? "";
+const mebibytes = (bytes) => (bytes ? integer(bytes / MEBIBYTE) : "");
+
+/** A Markdown table without the columns that are empty. */
+function table(header, rows) {
+  const kept = header.map((_, column) => rows.some((cells) => cells[column] !== ""));
+  return [header, header.map(() => "---"), ...rows]
+    .map((cells) => `| ${cells.filter((_, column) => kept[column]).join(" | ")} |`)
+    .join("\n");
+}
+
+/** Describes each target that mqb misses in a comparison. */
+export function missedTargets({ tools, target, stalledRss = 0 }) {
+  const [mqb] = tools;
+  const misses = [];
+  const ratio = tools.find(({ tool }) => tool === target?.tool)?.wall / mqb.wall;
+  if (ratio < target?.ratio)
+    misses.push(`${fixed(Math.floor(ratio * 100) / 100)} of ${target.tool} (target ${target.ratio})`);
+  if (mqb.p99 >= target?.p99) misses.push(`${fixed(mqb.p99)} ms (target ${target.p99})`);
+  const rss = Math.max(mqb.rss, stalledRss);
+  if (rss >= MAX_MEBIBYTES * MEBIBYTE) misses.push(`${mebibytes(rss)} MiB (target ${MAX_MEBIBYTES})`);
+  return misses;
+}
+
+/** One row per tool. At a fixed rate, the CPU share replaces the times. */
+export function comparisonTable(comparisons) {
+  const rows = comparisons.flatMap(({ title, count, tools, target }) =>
+    tools.map(({ tool, wall, cpu, rss, p50, p99 }, index) => [
       index === 0 ? title : "",
       tool,
-      integer(rows / wall),
-      integer(rows / (user + sys)),
-      integer(rss / 2 ** 20),
-      ...[0, 1].map((own) => (index < 2 ? "" : ratio(wall, tools[own].wall))),
+      ...(target?.p99 ? ["", "", "", percent(cpu / wall)] : [integer(count / wall), fixed(wall), fixed(cpu), ""]),
+      fixed(p50),
+      fixed(p99),
+      mebibytes(rss),
+      index === 0 || target?.p99 ? "" : fixed(wall / tools[0].wall),
+      tool === target?.tool ? `${target.ratio}` : "",
     ]),
   );
-  const brokerRows = brokers.map(({ name, failed, write, read, stalledMiB }) =>
-    failed
-      ? [name, "failed", "", "", ""]
-      : [
-          name,
-          `${integer(write.mqb)} / ${integer(read.mqb)}`,
-          ...["loop", "mq-bridge"].map(
-            (other) => `${ratio(write.mqb, write[other])} / ${ratio(read.mqb, read[other])}`,
-          ),
-          stalledMiB,
-        ],
-  );
+  const figures = ["Per second", "Wall s", "CPU s", "Share of a core", "Median ms", "99th percentile ms", "Peak MiB"];
+  return table(["Job", "Tool", ...figures, "Its time ÷ mqb's", "Target"], rows);
+}
+
+/** One row per comparison. */
+function connectorTable(comparisons) {
+  const rows = comparisons.map(({ title, count, tools: [mqb, ...others], startup, stalledRss }) => [
+    title,
+    integer(count),
+    integer(count / mqb.wall),
+    `${fixed(mqb.wall)} / ${fixed(mqb.cpu)}`,
+    ...["plain loop", "mq-bridge"].flatMap((name) => {
+      const other = others.find(({ tool }) => tool === name);
+      return other ? [`${fixed(other.wall)} / ${fixed(other.cpu)}`, fixed(other.wall / mqb.wall)] : ["–", "–"];
+    }),
+    percent(startup / mqb.wall),
+    mebibytes(mqb.rss) + (stalledRss ? ` (${mebibytes(stalledRss)})` : ""),
+  ]);
+  const tools = ["mqb", "Plain loop", "÷ mqb", "mq-bridge", "÷ mqb"];
+  return table(["Job", "Messages", "Per second", ...tools, "Startup", "Peak MiB"], rows);
+}
+
+export function startupTable(results) {
+  const [empty] = results;
+  const rows = results.map(({ title, first, wall, cpu }) => [
+    title,
+    integer(wall * 1000),
+    (wall / empty.wall).toFixed(1),
+    integer(cpu * 1000),
+    integer(first * 1000),
+  ]);
+  return table(["Job", "Wall ms", "÷ empty Node.js", "CPU ms", "First run, ms"], rows);
+}
+
+/** The top entries of each profile, for a terminal. */
+export function profileList(comparisons, length) {
+  const line = ({ name, share }) => `${(share * 100).toFixed(1).padStart(5)} %  ${name}`;
+  return comparisons
+    .flatMap(({ title, profile }) => (profile ? [title, ...profile.slice(0, length).map(line)] : []))
+    .join("\n");
+}
+
+function missTable(comparisons) {
+  const rows = comparisons
+    .filter((comparison) => missedTargets(comparison).length > 0)
+    .map((comparison) => {
+      const { title, profile } = comparison;
+      const busy = profile.filter(({ name }) => name !== "(idle)").slice(0, 3);
+      const idle = profile.find(({ name }) => name === "(idle)")?.share ?? 0;
+      const entries = busy.map(
+        ({ name, share }) => `\`${name.replaceAll("|", "\\|").slice(0, 60)}\` ${percent(share)}`,
+      );
+      return [title, missedTargets(comparison).join("; "), percent(idle), entries.join(", ")];
+    });
+  return rows.length > 0 ? table(["Job", "Result", "Idle", "Top three entries"], rows) : "None.";
+}
+
+/** Renders RESULTS.md. */
+export function page({ date, machine, runs, jobs, mirror, brokers, http, latency, startup, failed }) {
+  const lag = mirror[0]?.lag;
   return `<!-- Generated by \`pnpm bench\`. -->
 
 # Benchmarks
 
-One run of the packed CLI on ${date}, with ${machine}. Servers share these cores. Every figure is
-for a whole process, including its startup. Compare the ratios, not the rates: above 1, mqb is faster.
-[The method](README.md) describes how to repeat it.
+One run of the packed CLI with default settings on ${date}, with ${machine}. Servers and load generators share these cores.
+Each row is the median of ${runs} runs of a whole process; CPU time excludes the servers. Compare the ratios, not the rates: above 1, mqb is faster.
+[The method](README.md) describes how to repeat it.${failed.length > 0 ? ` **These benchmarks failed: ${failed.join(", ")}.**` : ""}
 
 ## Files and tables
 
-${integer(rows)} rows of seven columns, median of ${runs} runs. mqb runs with the defaults of \`mqb copy\`, and with
-\`concurrency: 1\` and \`batch_size: 1024\`, which is also the setting of mq-bridge.
+Rows of seven columns. Typed CSV converts two of them to numbers with a schema. Table jobs have one million rows.
 
 ![Rows per second for each job and tool; the table below has the same figures](results.svg)
 
-${table(["Job", "Tool", "Rows/s", "Rows per CPU second", "Peak MiB", "mqb ÷ tool", "Concurrency 1 ÷ tool"], jobRows)}
+${comparisonTable(jobs)}
 
+## Mirror
+
+The first copy of a pgbench database.
+
+${comparisonTable(mirror)}
+${lag ? `\nWhile pgbench commits ${integer(lag.tps)} transactions/s as fast as it can, the mirror's lag is ${integer(lag.p50)} ms at the median and ${integer(lag.p99)} ms at the 99th percentile, with ${mebibytes(lag.rss)} MiB.\n` : ""}
 ## Connectors
 
-Messages of 199 bytes from a file to the system (write) and back (read), with default route settings, in a single run. The
-plain loop uses the same client library without mqb. The last column is the peak memory with a live producer and a stalled sink.
+Messages of 199 bytes from a file to the system (write) and back (read), in wall / CPU seconds. The plain loop uses the same client library without mqb.
+Startup is mqb's time to write one message, as a share of the run. In parentheses is the peak memory with a live producer and a stalled sink.
 
-${table(["Connector", "Messages/s, write / read", "mqb ÷ plain loop", "mqb ÷ mq-bridge", "Stalled MiB"], brokerRows)}
+${connectorTable(brokers)}
+
+## HTTP listener
+
+Requests into a file, each answered after its write. Startup is excluded.
+
+${comparisonTable(http)}
+
+## Latency
+
+From the producer's call until the message has left the bridge through a pipe, at 1,000 messages/s. It includes the server's share.
+
+${comparisonTable(latency)}
+
+## Startup
+
+${startup.length > 0 ? startupTable(startup) : ""}
+
+## Missed targets
+
+The targets are those in the tables, 0.8 of the plain loop for a connector, 10 ms at the 99th percentile, and ${MAX_MEBIBYTES} MiB.
+The entries are self times on the main thread in one more run. While it is idle, mqb waits for a server, a core or the disk.
+
+${missTable([...jobs, ...mirror, ...brokers, ...http, ...latency])}
 `;
 }
 
 /** Renders one group of horizontal bars per job, each scaled to its fastest tool. */
-export function chart({ rows, jobs }) {
+export function chart({ jobs }) {
   const parts = [];
   let y = 8;
-  for (const { title, tools } of jobs) {
+  for (const { title, count, tools } of jobs) {
     y += 24;
     parts.push(`<text x="16" y="${y}" font-weight="600">${title}</text>`);
     const fastest = Math.min(...tools.map(({ wall }) => wall));
@@ -66,8 +170,8 @@ export function chart({ rows, jobs }) {
       const width = Math.round((400 * fastest) / wall);
       parts.push(
         `<text x="160" y="${y}" text-anchor="end">${tool}</text>`,
-        `<rect x="170" y="${y - 12}" width="${width}" height="15" rx="2" fill="${tool.startsWith("mqb") ? "#2563eb" : "#94a3b8"}"/>`,
-        `<text x="${176 + width}" y="${y}">${integer(rows / wall)} rows/s</text>`,
+        `<rect x="170" y="${y - 12}" width="${width}" height="15" rx="2" fill="${tool === "mqb" ? "#2563eb" : "#94a3b8"}"/>`,
+        `<text x="${176 + width}" y="${y}">${integer(count / wall)} rows/s</text>`,
       );
     }
     y += 8;

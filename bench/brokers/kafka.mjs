@@ -25,7 +25,7 @@ export default {
   write: (topic, batches) =>
     withClient(kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner }), async (producer) => {
       const toRecord = (value) => ({ value, headers: { "mq_bridge.message_id": randomUUID() } });
-      for (const batch of batches) await producer.send({ topic, messages: batch.map(toRecord) });
+      for await (const batch of batches) await producer.send({ topic, messages: batch.map(toRecord) });
     }),
   async read(topic, store) {
     const consumer = kafka.consumer({ groupId: topic });

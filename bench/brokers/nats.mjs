@@ -29,7 +29,7 @@ export default {
         withId.set("mq_bridge.message_id", randomUUID());
         return jetstream.publish(name, payload, { headers: withId });
       };
-      for (const batch of batches) await Promise.all(batch.map(publish));
+      for await (const batch of batches) await Promise.all(batch.map(publish));
     }),
   read: (name, store) =>
     withClient(async (jetstream, manager) => {

@@ -1,0 +1,42 @@
+// Scratch databases on the test server.
+import { execFileSync } from "node:child_process";
+import { createRequire } from "node:module";
+import { here } from "./paths.mjs";
+
+const server = process.env.MQB_TEST_POSTGRES_URL ?? "postgres://mqb:test-password@127.0.0.1:25432/postgres";
+let created = 0;
+
+/** Creates a database, passes its URL to `use`, and drops it together with its replication slots. */
+export async function withDatabase(use) {
+  const name = `mqb_bench_${process.pid}_${created++}`;
+  psql(server, `CREATE DATABASE ${name}`);
+  try {
+    return await use(`${new URL(`/${name}`, server).href}?sslmode=disable`);
+  } finally {
+    // A slot stays active for a moment after its reader was killed, and would prevent the drop.
+    const backends = `SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE datname = '${name}'`;
+    psql(server, backends, `DROP DATABASE ${name} WITH (FORCE)`);
+  }
+}
+
+/** Like `withDatabase`, with a connected client of pg as the second argument. */
+export function withClient(use) {
+  const pg = createRequire(here("../plugins/postgres/package.json"))("pg");
+  return withDatabase(async (url) => {
+    const client = await new pg.Client(url).connect();
+    try {
+      return await use(url, client);
+    } finally {
+      await client.end();
+    }
+  });
+}
+
+export function psql(url, ...statements) {
+  const [program, ...args] = psqlCommand(url, ...statements);
+  return execFileSync(program, args, { encoding: "utf8" }).trim();
+}
+
+export function psqlCommand(url, ...statements) {
+  return ["psql", "-XqAt", "-vON_ERROR_STOP=1", url, ...statements.flatMap((sql) => ["-c", sql])];
+}
