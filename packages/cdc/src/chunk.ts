@@ -1,5 +1,6 @@
-import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { type CopyColumn, type CopyPage, type SourceTable, sourceTableName } from "@mqb/sql";
 import { Fnv128 } from "./change-id.ts";
+import type { ChangeLog } from "./log.ts";
 
 export const OPERATIONS = ["insert", "update", "delete", "truncate"] as const;
 export const INSERT = 0;
@@ -37,6 +38,16 @@ export interface RowExtras {
   oldRow?: string;
 }
 
+/** The rows of a snapshot that stay in the log as COPY text, for the pipe of `@mqb/sql`. */
+export interface PipedRows {
+  readonly table: ChangedTable;
+  readonly columns: readonly CopyColumn[];
+  /** Appends whole lines to `log` as JSON, and leaves `lines` unchanged. */
+  decode(lines: Buffer, log: ChangeLog, nextOrdinal: () => number): void;
+}
+
+type Memory = Pick<ChangeChunk, "bytes"> & Partial<ChangeChunk>;
+
 /** The assumed row size, for sizing the index arrays. */
 const ESTIMATED_ROW_BYTES = 128;
 const MAX_ROWS = 8192;
@@ -58,6 +69,8 @@ export class ChangeChunk {
   readonly lsns: BigUint64Array;
   readonly relations: ChangedTable[] = [];
   extras: Map<number, RowExtras> | undefined;
+  /** Set if the rows are COPY text instead of JSON. Such a chunk has no keys, takes no further rows and is never reused. */
+  piped: PipedRows | undefined;
   /** Transaction ids (GTIDs) by position. */
   transactionIds: Map<bigint, string> | undefined;
   /** The index of the first row in the whole log. */
@@ -74,8 +87,8 @@ export class ChangeChunk {
   detached = 0;
 
   /** @param used An unreferenced chunk of the same size, whose memory is reused. */
-  constructor(base: number, size: number, used?: ChangeChunk) {
-    const rows = Math.min(MAX_ROWS, Math.ceil(size / ESTIMATED_ROW_BYTES));
+  constructor(base: number, size: number, used?: Memory) {
+    const rows = used?.starts?.length ?? Math.min(MAX_ROWS, Math.ceil(size / ESTIMATED_ROW_BYTES));
     this.base = base;
     this.back = size;
     this.bytes = used?.bytes ?? Buffer.allocUnsafeSlow(size);
@@ -89,11 +102,23 @@ export class ChangeChunk {
     this.lsns = used?.lsns ?? new BigUint64Array(rows);
   }
 
+  /** Returns a full chunk of inserts that takes over the page. */
+  static ofPage(base: number, page: CopyPage, piped: PipedRows, nextOrdinal: () => number): ChangeChunk {
+    const chunk = new ChangeChunk(base, page.bytes.length, page);
+    chunk.piped = piped;
+    chunk.rows = page.starts.length;
+    chunk.front = chunk.back;
+    chunk.relations.push(piped.table);
+    for (let row = 0; row < chunk.rows; row++) chunk.ordinals[row] = nextOrdinal();
+    return chunk;
+  }
+
   /** Returns a chunk with a copy of one row's position, table and payload. */
   copyOf(row: number): ChangeChunk {
-    const payload = this.bytes.subarray(this.starts[row], this.ends[row]);
-    const copy = new ChangeChunk(this.base + row, payload.length + 1);
-    copy.ends[0] = payload.copy(copy.bytes);
+    const line = this.bytes.subarray(this.starts[row], this.ends[row]! + 1);
+    const copy = new ChangeChunk(this.base + row, line.length);
+    copy.ends[0] = line.copy(copy.bytes) - 1;
+    copy.piped = this.piped;
     copy.operations[0] = this.operations[row]!;
     copy.ordinals[0] = this.ordinals[row]!;
     copy.lsns[0] = this.lsns[row]!;

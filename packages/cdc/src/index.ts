@@ -1,6 +1,6 @@
 export { ChangeIds, Fnv128 } from "./change-id.ts";
 export { ChangeCheckpoint, checkpointValue } from "./checkpoint.ts";
-export { type ChangedTable, changedTable, DELETE, INSERT, UPDATE } from "./chunk.ts";
+export { type ChangedTable, changedTable, DELETE, INSERT, type PipedRows, UPDATE } from "./chunk.ts";
 export {
   CONSUME_MODES,
   captureCapabilities,
@@ -9,6 +9,7 @@ export {
   describeChangedTable,
   selectsChangedTables,
 } from "./config.ts";
+export { captureCopy } from "./copy.ts";
 export { OptionReport, type ProbeReport, probeCapture } from "./diagnostics.ts";
 export { cdcErrors, DecodeError } from "./errors.ts";
 export { ChangeFields, type ChangeNames, changeNames } from "./fields.ts";
@@ -34,4 +35,3 @@ export {
 export type { SnapshotOutput, SnapshotReader, TableScan } from "./snapshot-consumer.ts";
 export { CaptureSource, type StreamOptions } from "./source.ts";
 export { ACKED, type LogReader, StreamConsumer, type StreamHost } from "./stream-consumer.ts";
-export { captureCopy } from "./copy.ts";

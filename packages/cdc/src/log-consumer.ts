@@ -12,9 +12,10 @@ import {
   Notifier,
   type Span,
 } from "@mqb/sdk";
-import { slabBatch } from "@mqb/sdk/unstable";
+import type {} from "@mqb/sdk/unstable";
+import { batchOfRows } from "./batches.ts";
 import type { ChangeChunk, ChangedTable } from "./chunk.ts";
-import { ChangeFields, type FieldOptions } from "./fields.ts";
+import type { FieldOptions } from "./fields.ts";
 import type { ChangeLog, RowRange } from "./log.ts";
 
 /** The effect of one commit on the log. */
@@ -35,8 +36,6 @@ interface TrackedRows {
   chunk: ChangeChunk;
   from: number;
 }
-
-const LINE_BREAK = Buffer.from("\n");
 
 /**
  * Delivers the ready rows of a log without copying them, for both streams and snapshots. A subclass provides the
@@ -113,15 +112,9 @@ export abstract class LogConsumer implements Consumer {
 
   private deliver(range: RowRange): Delivery {
     const { chunk, from, to } = range;
-    const slab = {
-      bytes: chunk.bytes,
-      starts: chunk.starts.subarray(from, to),
-      ends: chunk.ends.subarray(from, to),
-      terminator: LINE_BREAK,
-    };
     const span = this.tracker.deliver({ chunk, from }, to - from);
     this.log.retain(range);
-    const batch = slabBatch(slab, new ChangeFields(chunk, from, this.fields));
+    const batch = batchOfRows(range, this.fields);
     batch.positions = this.fields.partition?.deliver(chunk, from) ?? NO_POSITIONS;
     const selected = this.selectedRows(range);
     let isRecycled = false;

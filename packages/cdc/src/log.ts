@@ -1,4 +1,5 @@
-import { ChangeChunk } from "./chunk.ts";
+import type { CopyPage } from "@mqb/sql";
+import { ChangeChunk, type PipedRows } from "./chunk.ts";
 
 /** The first `rows` rows of the transaction that commits at `lsn`. */
 export interface PartialTransaction {
@@ -108,9 +109,20 @@ export class ChangeLog {
       bytes > CHUNK_BYTES
         ? new ChangeChunk(this.next, bytes)
         : new ChangeChunk(this.next, CHUNK_BYTES, this.free.pop());
-    if (last.rows === 0 && this.chunks.length > 0) this.chunks.pop();
-    this.chunks.push(chunk);
+    this.push(chunk);
     return chunk;
+  }
+
+  /** Appends the rows of a page that is not empty, without converting them. */
+  addPage(page: CopyPage, piped: PipedRows, nextOrdinal: () => number): void {
+    this.push(ChangeChunk.ofPage(this.next, page, piped, nextOrdinal));
+    this.next += page.starts.length;
+    this.unread += page.bytes.length;
+  }
+
+  private push(chunk: ChangeChunk): void {
+    if (this.last.rows === 0) this.chunks.pop();
+    this.chunks.push(chunk);
   }
 
   /** A row was written at the end of the last chunk. */
@@ -213,8 +225,8 @@ export class ChangeLog {
   }
 
   private addToPool(chunk: ChangeChunk): void {
-    if (chunk.retained > 0 || chunk.bytes.length !== CHUNK_BYTES || this.free.length >= MAX_POOLED_CHUNKS) return;
-    this.free.push(chunk);
+    if (chunk.retained > 0 || chunk.piped || chunk.bytes.length !== CHUNK_BYTES) return;
+    if (this.free.length < MAX_POOLED_CHUNKS) this.free.push(chunk);
   }
 
   /** Acks all rows before index `to` of the chunk. */

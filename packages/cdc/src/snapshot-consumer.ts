@@ -1,5 +1,6 @@
 import { type Clock, type DeferredAcks, type EndpointStatus, once } from "@mqb/sdk";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { payloadOf } from "./batches.ts";
 import { changedTable, INSERT } from "./chunk.ts";
 import type { FieldOptions } from "./fields.ts";
 import { ChangeLog } from "./log.ts";
@@ -144,7 +145,7 @@ export class SnapshotConsumer extends LogConsumer implements SnapshotOutput {
     this.pendingSaves++;
     try {
       const { schema, table } = chunk.relations[chunk.relationOf[row]!]!;
-      const payload = chunk.bytes.subarray(chunk.starts[row], chunk.ends[row]);
+      const payload = payloadOf(chunk, row);
       const key =
         chunk.operations[row] === INSERT ? this.setup.reader.resumeKey({ schema, table }, payload) : undefined;
       await this.setup.onProgress({ schema, table, key, rows: this.acked });

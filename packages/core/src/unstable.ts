@@ -21,6 +21,8 @@ declare module "./message/batch.ts" {
   interface MessageBatch {
     /** The buffer that holds all payloads, if there is one. It may also hold other data and must not be modified. */
     readonly unsafeSlab?: Slab;
+    /** The size of a batch that creates its payloads on demand. The route counts it, because `byteLength` would create them. */
+    readonly unsafeHeldBytes?: number;
   }
 }
 

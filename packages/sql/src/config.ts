@@ -127,7 +127,12 @@ export const sqlxSchema = z
       description:
         "Create a missing table. With `columns` it gets the input's column types, or types inferred from the first batch; otherwise it is a queue table (id, payload, locked_until, created_at). Default: on in a URI and without `table`.",
     }),
-    bulk_copy: flag.meta({ ...output, default: false, description: "Write with COPY. PostgreSQL only." }),
+    bulk_copy: flag.meta({
+      ...output,
+      default: false,
+      description:
+        "Write with COPY. PostgreSQL only. Unless it is set to `false`, COPY is also used for a table that the route creates or loads, and for the rows of another PostgreSQL table with the same column types.",
+    }),
     advance_sequences: flag.meta({
       ...output,
       default: false,

@@ -120,6 +120,8 @@ export interface SqlDatabase {
   createSchema?(name: string): Promise<boolean>;
   schemaDialect(): Promise<SchemaDialect>;
   prepareInsert(insert: InsertPlan, signal?: AbortSignal): Promise<PreparedInsert>;
+  /** PostgreSQL only: inserts lines in the text format of COPY, atomically. `table` is the quoted name. */
+  copyLines?(table: string, columns: readonly string[], lines: Buffer, signal: AbortSignal): Promise<void>;
   prepareLookup(query: StatementPieces, options: ValueOptions, signal?: AbortSignal): Promise<PreparedLookup>;
   /** `key` names the columns of a unique index. */
   keyedTable(table: TableInfo, key: readonly string[]): KeyedTable;
@@ -219,6 +221,8 @@ export interface TableInfo {
   readonly ownRows?: string | undefined;
   /** A rule or a deferrable unique constraint rules out an upsert, so `TableTransaction.upsert` only inserts. */
   readonly rejectsUpserts?: boolean;
+  /** `SqlDatabase.copyLines` has the same effect as an INSERT. */
+  readonly copiesAsInserts?: boolean;
 }
 
 /** What a mirror watches on a target table. */
@@ -444,6 +448,26 @@ export interface PreparedScan {
   readonly table: TableInfo;
   /** Passes the rows to `onPage` as JSON objects, and continues only when it resolves. */
   run(onPage: (page: RowPage) => Promise<void>, signal: AbortSignal): Promise<void>;
+  /** Set if the rows can be read for the COPY pipe instead. */
+  readonly piped?: PipedScan | undefined;
+}
+
+export interface PipedScan {
+  /** Like `PreparedScan.run`. */
+  run(onPage: (page: CopyPage) => Promise<void>, signal: AbortSignal): Promise<void>;
+  /** Converts whole lines to the rows that `PreparedScan.run` passes, and leaves `lines` unchanged. */
+  convert(lines: Buffer): RowPage;
+}
+
+/** A column of the COPY pipe. Columns with equal `type` read each other's text without changing a value. */
+export interface CopyColumn {
+  readonly name: string;
+  readonly type: string;
+}
+
+/** Adjacent rows in the text format of PostgreSQL's COPY. A line feed follows each. */
+export interface CopyPage extends Slab {
+  readonly columns: readonly CopyColumn[];
 }
 
 export interface RowPage extends Slab {

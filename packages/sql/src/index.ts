@@ -2,6 +2,7 @@ export { changeCapabilities, DEFAULT_SLOT, mirrorTargets, slotEffect, slotFor } 
 export type { SqlxConfig, SqlxOptions } from "./config.ts";
 export type * from "./contract.ts";
 export { requireFilePerTable } from "./copy.ts";
+export { CopyBatch, copyColumnOf, isCopyPipeOffered, linesOf } from "./copy-pipe.ts";
 export { requiringTable, settingsOf, toDescription } from "./database.ts";
 export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors, invalidConfig, rejected, rejectedStatement } from "./errors.ts";

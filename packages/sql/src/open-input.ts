@@ -11,6 +11,7 @@ import {
 import { cursorCheckpoint } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { ScanSource, SqlDatabase, SqlDriver, TableInfo } from "./contract.ts";
+import { isCopyPipeOffered } from "./copy-pipe.ts";
 import { driverFor, settingsOf } from "./database.ts";
 import { errors, invalidConfig } from "./errors.ts";
 import { tableCursorSource } from "./source/cursor.ts";
@@ -19,7 +20,7 @@ import { openMove } from "./source/move.ts";
 import { hasNulls } from "./source/null-rows.ts";
 import { scanOrder } from "./source/order.ts";
 import { queueSource } from "./source/queue.ts";
-import { scanReader } from "./source/scan.ts";
+import { pipedScanReader, scanReader } from "./source/scan.ts";
 import { checkWhere, selectedColumns } from "./source/selection.ts";
 import { tablesReader } from "./source/tables.ts";
 import { checkedQuery, isMove, isQueue, isQueueTable } from "./statement/select.ts";
@@ -112,7 +113,8 @@ async function prepareScan(
     if (repeated !== undefined)
       throw errors.STATEMENT({ field: "query", reason: `it has two columns named ${repeated}; rename one with AS` });
     context.signal.throwIfAborted();
-    return (scan = scanReader(database, prepared, target, context.log));
+    const readerOf = isCopyPipeOffered(context) ? pipedScanReader : scanReader;
+    return (scan = readerOf(database, prepared, target, context.log));
   } finally {
     if (!scan) await database.close();
   }

@@ -17,6 +17,7 @@ import {
 import { type MirrorTarget, mirrorTargets } from "./change-capture.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { SchemaDialect } from "./contract.ts";
+import { changeMetadata, offerCopyPipe } from "./copy-pipe.ts";
 import { driverFor, openDatabase } from "./database.ts";
 import { errors, invalidConfig, rejected } from "./errors.ts";
 import { lacksRows } from "./sink/emptiness.ts";
@@ -25,6 +26,7 @@ import { MirrorSink, passiveTarget } from "./sink/mirror/mirror-sink.ts";
 import { TableRegistry } from "./sink/mirror/registry.ts";
 import { changeModeOf, isLoad, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
 import { openTable, type TableState, upsertsRows } from "./sink/open-table.ts";
+import { offersCopyPipe } from "./sink/pipe.ts";
 import { PositionStore } from "./sink/position/position-store.ts";
 import { RoutingPublisher, type RoutingSetup } from "./sink/routing-publisher.ts";
 import { nameProblem } from "./sink/schema/names.ts";
@@ -43,9 +45,10 @@ type Routing = Pick<RoutingSetup, "resolve" | "expected" | "prepare"> & {
 type TableValidator = (name: TableName) => string | undefined;
 
 export async function openOutput(config: SqlxConfig, context: OpenContext): Promise<Publisher> {
-  if (isLoad(config, context)) return openLoad(config, context);
   const driver = driverFor(config.url, context.service);
   const { dialect } = driver;
+  if (offersCopyPipe(config, context, dialect)) offerCopyPipe(context);
+  if (isLoad(config, context)) return openLoad(config, context);
   const target = driver.target(config.url);
   const states = context.session.ensure(TABLE_STATES, () => new Map());
   const shared = await openDatabase(driver, config, context);
@@ -177,7 +180,7 @@ function bySourceTable(
     tableOf,
     prepare: isForwarded && mode === "apply" && dialect !== "postgres" ? claimTables : undefined,
     resolve(batch, index) {
-      const metadata = batch.metadata(index);
+      const metadata = changeMetadata(batch, index);
       if (mode === "reject") changeToApply(metadata, mode);
       const source = metadata.get(CHANGE_METADATA.table);
       if (source !== undefined) return tableOf(source);

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { type Coercion, type ColumnInfo, quoteIdentifier, sqlErrors, type TableInfo, type TableName } from "@mqb/sql";
 import type pg from "pg";
+import { COPIES_AS_INSERTS } from "./client/copy.ts";
 import { rawRows } from "./client/query.ts";
 import { neutralType } from "./column-types.ts";
 import type { PgType } from "./convert.ts";
@@ -52,7 +53,8 @@ ORDER BY i.indisprimary DESC, i.indexrelid, k.n`;
 const FEATURES = `
 SELECT EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'), relkind = 'r' AND relhassubclass,
   relkind <> 'v' AND EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '2')
-    OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND NOT indimmediate)
+    OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND NOT indimmediate),
+  ${COPIES_AS_INSERTS}
 FROM pg_class c WHERE oid = $1::text::regclass`;
 
 /**
@@ -62,17 +64,23 @@ FROM pg_class c WHERE oid = $1::text::regclass`;
 export async function describe(client: pg.ClientBase, name: TableName): Promise<TableInfo | undefined> {
   const sql = await resolve(client, name);
   if (sql === undefined) return undefined;
-  const columns = await readColumns(client, TABLE_ATTRIBUTES, [sql]);
+  const columns = await tableColumns(client, sql);
   const keys = new Map<string, string[]>();
   const primaryKey: string[] = [];
   for (const [index, column, isPrimary] of await rawRows(client, KEYS, [sql])) {
     if (isPrimary === "t") primaryKey.push(column!);
     keys.set(index!, [...(keys.get(index!) ?? []), column ?? ""]);
   }
-  const [hasForeignKeys = false, isInherited, rejectsUpserts = false] =
+  const [hasForeignKeys = false, isInherited, rejectsUpserts = false, copiesAsInserts = false] =
     (await rawRows(client, FEATURES, [sql]))[0]?.map((value) => value === "t") ?? [];
   const ownRows = isInherited ? `ONLY ${sql}` : undefined;
-  return { sql, hasForeignKeys, ownRows, rejectsUpserts, columns, uniqueKeys: [...keys.values()], primaryKey };
+  const uniqueKeys = [...keys.values()];
+  return { sql, hasForeignKeys, ownRows, rejectsUpserts, copiesAsInserts, columns, uniqueKeys, primaryKey };
+}
+
+/** @param table The quoted name. */
+export function tableColumns(client: pg.ClientBase, table: string): Promise<ColumnInfo[]> {
+  return readColumns(client, TABLE_ATTRIBUTES, [table]);
 }
 
 /** Returns the OID of each column's type. */

@@ -10,11 +10,12 @@ import {
 } from "@mqb/sql";
 import type pg from "pg";
 import { describe as describeTable } from "./catalog.ts";
+import { copyIn } from "./client/copy.ts";
 import type { Connections } from "./client/pool.ts";
 import { execute, raw } from "./client/query.ts";
 import { reserve } from "./client/reserve.ts";
 import { postgresType } from "./column-types.ts";
-import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
+import { copyInto, prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
@@ -88,6 +89,8 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       if (plan.kind === "columns") return prepareColumns(pool, plan);
       return prepareTemplate(pool, plan, plan.copy && (await existing(plan.copy.table, signal)), signal);
     },
+    copyLines: (table, columns, lines, signal) =>
+      pool.use((client) => copyIn(client, copyInto(table, columns), lines), signal),
     prepareLookup: (query, options, signal) => prepareLookup(pool, query, options, signal),
     keyedTable: (table, key) => keyedTable(pool, table, key),
     async preparePages(source) {

@@ -1,5 +1,6 @@
 import { Message } from "@mqb/sdk";
 import { TempDir } from "@mqb/testkit";
+import pg from "pg";
 import { afterAll, describe, expect, it } from "vitest";
 import { faultsOf, Matrix } from "../src/matrix.ts";
 import { exampleLine, readPage } from "../src/pages.ts";
@@ -36,6 +37,42 @@ describe.each(SYSTEMS)("a scan of %s", (_, system) => {
 });
 
 let tables = 0;
+
+describe.each([
+  ["through the COPY pipe", true],
+  ["as JSON", false],
+])("every PostgreSQL value %s", (_, isPiped) => {
+  it.each([
+    ["scan", "created"],
+    ["scan", "prepared"],
+    ["snapshot", "created"],
+    ["snapshot", "prepared"],
+  ])("has the same text after a %s into a %s table", async (reader, kind) => {
+    const { columns, rows } = await matrix.source(postgres, ["scan"]);
+    const database = await matrix.database(postgres);
+    const [from, table] = [`example${tables++}`, `example${tables++}`];
+    // Only the pipe preserves this line break.
+    const mark = { id: 0, column: { name: "mark", type: "json" }, literal: "E'[\\n]'" };
+    const all = [...columns, mark.column];
+    await database.create(from, all);
+    await database.insert(from, [...rows, mark]);
+    if (kind === "prepared") await database.create(table, all);
+    const { sqlx } = database.output(table, kind === "prepared") as { sqlx: { url: string } };
+    const snapshot = { postgres_cdc: { url: sqlx.url, tables: from, consume: "snapshot" } };
+    const input = reader === "scan" ? database.inputs(from)["scan"] : snapshot;
+    await drain({ input, output: { sqlx: { ...sqlx, ...(!isPiped && { bulk_copy: false }) } } });
+    const texts = async (name: string) => {
+      const list = all.map((column) => `${column.name}::text`).join();
+      const client = new pg.Client(sqlx.url);
+      await client.connect();
+      const result = client.query({ text: `SELECT ${list} FROM ${name} ORDER BY id`, rowMode: "array" });
+      return (await result.finally(() => client.end())).rows;
+    };
+    const [marked, ...stored] = await texts(table);
+    expect(stored).toEqual((await texts(from)).slice(1));
+    expect(marked!.at(-1)).toBe(isPiped ? "[\n]" : "[ ]");
+  });
+});
 
 async function createTable(system: System, type: string, literals: readonly string[] = []) {
   const database = await matrix.database(system);

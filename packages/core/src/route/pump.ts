@@ -259,7 +259,7 @@ export class Pump {
   private dispatch(delivery: Delivery, receipt: Receipt, allowed: number): void {
     const { batch } = delivery;
     const { plan, accounting } = this.settings;
-    this.inFlight.bytes += batch.byteLength;
+    this.inFlight.bytes += heldBytes(batch);
     this.inFlight.messages += batch.length;
     this.inFlight.batches += 1;
     this.settings.gate?.enter();
@@ -301,7 +301,8 @@ export class Pump {
   }
 
   private settle(delivery: Delivery, receipt: Receipt, result: BatchResult | undefined): void {
-    const { length, byteLength: bytes } = delivery.batch;
+    const { length } = delivery.batch;
+    const bytes = heldBytes(delivery.batch);
     const unsettled: Unsettled = { ...receipt, delivery, length, bytes, result };
     const stored = this.settings.gate?.hold(length === 0);
     if (stored) {
@@ -493,6 +494,10 @@ export class Pump {
     this.timers.add(cancel);
     return cancel;
   }
+}
+
+function heldBytes(batch: MessageBatch): number {
+  return batch.unsafeHeldBytes ?? batch.byteLength;
 }
 
 export function isFailure(end: PumpEnd): end is Extract<PumpEnd, { reason: "connection" | "failed" }> {

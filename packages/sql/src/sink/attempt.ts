@@ -1,5 +1,5 @@
 import { bisect, DEDUPLICATED, kindOf, type MessageBatch, type Outcome } from "@mqb/sdk";
-import type { BulkGroup, RowBuilder, RowGroup, Rows } from "./rows.ts";
+import { type BulkGroup, positionsOf, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
 
 /** Writes a batch and records its failures and results in `attempt`. May throw only before it has written anything. */
 export type BatchWriter = (batch: MessageBatch, attempt: Attempt) => Promise<void>;
@@ -74,6 +74,11 @@ export class Attempt {
         for (const position of skipped) this.failures.set(position, error);
       },
     });
+  }
+
+  /** Runs an atomic operation for a whole batch. Returns `false` if it is rejected, which fails no message. */
+  async writeWhole(batch: MessageBatch, execute: () => Promise<void>): Promise<boolean> {
+    return (await this.run(positionsOf(batch), execute)) === undefined;
   }
 
   async writeRows({ groups, failed }: Rows): Promise<void> {

@@ -10,6 +10,7 @@ import {
 } from "@mqb/sdk";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
+import { changeMetadata } from "../copy-pipe.ts";
 import { errors, invalidConfig } from "../errors.ts";
 import { moveGuard } from "../move-guard.ts";
 import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
@@ -26,6 +27,7 @@ import { lookupWriter } from "./lookup.ts";
 import { hasUniqueKey } from "./mirror/definition.ts";
 import { ChangeWriter, hasChangeEvents } from "./mirror/writer.ts";
 import { changeModeOf, isOneTimeCopy, storedPositionsOf, writesColumns } from "./mode.ts";
+import { allowsCopyPipe, CopyPipe } from "./pipe.ts";
 import { SqlPublisher } from "./publisher.ts";
 import { payloadRows } from "./rows.ts";
 import { type SchemaSetup, type SchemaState, TableSchema } from "./schema/table-schema.ts";
@@ -94,7 +96,7 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
     },
     release,
     guard: moveGuard(config, context, database, table),
-    screen: mode === "reject" ? (batch, index) => changeToApply(batch.metadata(index), mode) : undefined,
+    screen: mode === "reject" ? (batch, index) => changeToApply(changeMetadata(batch, index), mode) : undefined,
     stopsAtFailure: context.stopsAtFailure,
     schema: {
       prepare: (input) => schema.prepare(input).catch(asEnvironmentFault),
@@ -258,7 +260,12 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   // An upsert can be repeated, so it does no harm if it overtakes a row that then fails.
   const keepsOrder = context.stopsAtFailure === true && key.length === 0;
   const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, keepsOrder }));
-  if (sink.mode !== "apply") return writeRows;
+  const mayPipe = key.length === 0 && info.copiesAsInserts && allowsCopyPipe(config, sink.dialect);
+  if (sink.mode !== "apply") {
+    if (!mayPipe) return writeRows;
+    const pipe = new CopyPipe(database, info, []);
+    return async (batch, attempt) => ((await pipe.write(batch, attempt)) ? undefined : writeRows(batch, attempt));
+  }
   const { route, log } = context;
   const { mirrored } = sink;
   const sourceKey = mirrored?.record.isDescribed ? mirrored.record.key : undefined;
@@ -278,6 +285,7 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     usesJournal: !isOneTimeCopy(context) && !(context.positionLink?.isIntact && storedPositionsOf(config, context)),
     route,
     log,
+    pipe: mayPipe && isOneTimeCopy(context) && !info.rejectsUpserts ? new CopyPipe(database, info, rowKey) : undefined,
   });
   return (batch, attempt) => (hasChangeEvents(batch) ? changes.write(batch, attempt) : writeRows(batch, attempt));
 }

@@ -1,6 +1,7 @@
 import { slabBatch } from "@mqb/core/unstable";
 import { JSON_NULLS, type Logger, type Metadata, type ScanPage, type ScanReader } from "@mqb/sdk";
-import type { PreparedScan, RowPage, SqlDatabase } from "../contract.ts";
+import type { CopyPage, PipedScan, PreparedScan, RowPage, SqlDatabase } from "../contract.ts";
+import { CopyBatch, linesOf } from "../copy-pipe.ts";
 import { toDescription } from "../database.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { reportAmbiguous } from "./page-reader.ts";
@@ -23,6 +24,29 @@ export function scanReader(
     run: (onPage, signal) => scan.run((page) => onPage(toScanPage(page, warnings, common)), signal),
     details: () => warnings.counts,
     close: () => database.close(),
+  };
+}
+
+/** Like `scanReader`, for a sink that offers the COPY pipe. */
+export function pipedScanReader(database: SqlDatabase, scan: PreparedScan, target: string, log: Logger): ScanReader {
+  const { piped } = scan;
+  const reader = scanReader(database, scan, target, log);
+  if (!piped) return reader;
+  const warnings = new Warnings(log, target);
+  return {
+    ...reader,
+    run: (onPage, signal) => piped.run((page) => onPage(toPipedPage(page, piped, warnings)), signal),
+  };
+}
+
+function toPipedPage(page: CopyPage, scan: PipedScan, warnings: Warnings): ScanPage {
+  return {
+    length: page.starts.length,
+    slice(start, end) {
+      const lines = linesOf(page, start, end);
+      const convert = () => toScanPage(scan.convert(lines.bytes), warnings, undefined).slice(0, end - start);
+      return new CopyBatch(lines, end - start, new Map(), convert);
+    },
   };
 }
 

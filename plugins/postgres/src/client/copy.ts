@@ -11,6 +11,9 @@ const ROW_HEAD_BYTES = 6;
 /** A field count of -1. */
 const TRAILER_BYTES = 2;
 
+/** A condition on `pg_class`. COPY bypasses rules, and fails for views and with row security. */
+export const COPIES_AS_INSERTS = "relkind IN ('r', 'p') AND NOT relhasrules AND NOT relrowsecurity";
+
 /** Runs `COPY … FROM STDIN`, which writes all rows or none. */
 export async function copyIn(client: pg.ClientBase, sql: string, data: Buffer): Promise<void> {
   const { from } = await import("pg-copy-streams");
@@ -46,12 +49,10 @@ export function binaryRows(payloads: readonly Uint8Array[]): Buffer {
   return rows;
 }
 
-/** Whether COPY is equivalent to INSERT for a table. COPY bypasses rules, and fails for views and with row security. */
+/** Whether COPY is equivalent to INSERT for a table. */
 export async function copiesAsInserts(client: pg.ClientBase, table: string): Promise<boolean> {
-  const plain = "relkind IN ('r', 'p') AND NOT relhasrules AND NOT relrowsecurity";
-  return (
-    (await rawRows(client, `SELECT 1 FROM pg_class WHERE oid = $1::text::regclass AND ${plain}`, [table])).length > 0
-  );
+  const sql = `SELECT 1 FROM pg_class WHERE oid = $1::text::regclass AND ${COPIES_AS_INSERTS}`;
+  return (await rawRows(client, sql, [table])).length > 0;
 }
 
 /** Runs `COPY … TO STDOUT` and passes its output to `onChunk`, with backpressure. Chunks do not end at row boundaries. */

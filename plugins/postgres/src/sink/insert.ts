@@ -238,7 +238,7 @@ function intervalOf(text: string, table: string, column: string): string {
   return `interval_in(textout(${text}), 0, (${modifier}))`;
 }
 
-function copyInto(table: string, columns: readonly string[]): string {
+export function copyInto(table: string, columns: readonly string[]): string {
   return `COPY ${table} (${list(columns)}) FROM STDIN`;
 }
 

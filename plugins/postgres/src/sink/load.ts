@@ -53,11 +53,7 @@ async function intoExistingTable(job: LoadJob, info: TableInfo): Promise<LoadPla
     if (keys.length > 0) return mergingRows(job, info, staging, keys);
     await job.run(`DELETE FROM ${await ownRows(job, info)}`);
   }
-  // COPY bypasses rules, and fails for views and with row security.
-  const plain = await job.run(
-    `SELECT 1 FROM pg_class WHERE oid = ${oidOf(info)} AND relkind IN ('r', 'p') AND NOT relhasrules AND NOT relrowsecurity`,
-  );
-  return { into: table, canCopy: plain.length > 0, commit: () => job.commit() };
+  return { into: table, canCopy: info.copiesAsInserts === true, commit: () => job.commit() };
 }
 
 /** Building the primary key after the rows is faster than maintaining it. */

@@ -22,6 +22,7 @@ import { copyOut } from "../client/copy.ts";
 import type { Connections } from "../client/pool.ts";
 import { rawRows } from "../client/query.ts";
 import { withoutQuotes } from "../convert.ts";
+import { CopyPages, copyColumns } from "../values/copy-pages.ts";
 import { ValueForms } from "../values/forms.ts";
 import { JsonRows, type ResultColumn } from "../values/json-rows.ts";
 import { prepareFences } from "./fences.ts";
@@ -88,18 +89,39 @@ export async function prepareScan(pool: Connections, source: ScanSource): Promis
     typeof from === "string" ? describeQuery(client, from) : { table: from, types: await columnTypes(client, from) },
   );
   const columns = await resultColumns(pool, table, types, source);
+  const read = (onChunk: (chunk: Buffer) => Promise<void>, signal: AbortSignal): Promise<void> =>
+    pool[readOnly ? "transaction" : "use"](async (client) => {
+      if (readOnly) await client.query("SET TRANSACTION READ ONLY");
+      await copyOut(client, copyOf(columns, scanClause(table, source, quoteIdentifier)), target, onChunk);
+    }, signal);
+  const piped = copyColumns(
+    table.columns,
+    columns.map(({ form }) => form),
+  );
   return {
     table,
+    piped: piped && {
+      async run(onPage, signal) {
+        const pages = new CopyPages(piped);
+        await read(async (chunk) => {
+          for (const page of pages.add(chunk)) await onPage(page);
+        }, signal);
+        await onPage(pages.take());
+      },
+      convert(lines) {
+        const rows = new JsonRows(columns, new GrowingBuffer(2 * lines.length));
+        // The parser removes escapes in place.
+        rows.addChunk(Buffer.from(lines));
+        return rows.take();
+      },
+    },
     async run(onPage, signal) {
       const rows = new JsonRows(columns);
       const onChunk = async (chunk: Buffer): Promise<void> => {
         rows.addChunk(chunk);
         if (rows.size >= SCAN_PAGE_BYTES) await onPage(rows.take(Math.ceil(1.5 * SCAN_PAGE_BYTES)));
       };
-      await pool[readOnly ? "transaction" : "use"](async (client) => {
-        if (readOnly) await client.query("SET TRANSACTION READ ONLY");
-        await copyOut(client, copyOf(columns, scanClause(table, source, quoteIdentifier)), target, onChunk);
-      }, signal);
+      await read(onChunk, signal);
       await onPage(rows.take());
     },
   };

@@ -93,7 +93,8 @@ export class ChangeReader {
     return { ...change, digest: digest.toString("base64", 0, 12) };
   }
 
-  private checkSourceTable({ table, operation }: ChangeEvent): void {
+  /** Warns if several source tables share the target, and then rejects a truncate. */
+  checkSourceTable({ table, operation }: ChangeEvent): void {
     const { sourceTables, warnings } = this.setup;
     if (table !== undefined && sourceTables.size < 2) sourceTables.add(table);
     if (sourceTables.size < 2) return;

@@ -11,6 +11,7 @@ import {
 } from "@mqb/sdk";
 import { Coverage } from "@mqb/sdk/unstable";
 import type { SqlConnection } from "../../contract.ts";
+import { changeMetadata } from "../../copy-pipe.ts";
 import { errors } from "../../errors.ts";
 import type { TableLoad } from "../load/contract.ts";
 import { beginLoad } from "../load/table-load.ts";
@@ -49,7 +50,7 @@ export class TableCopy {
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const { context, table } = this.setup;
     // The truncate event comes first, and the load replaces the rows even if a filter has removed it.
-    const skipped = batch.metadata(0).get(CHANGE_METADATA.operation) === "truncate" ? 1 : 0;
+    const skipped = changeMetadata(batch, 0).get(CHANGE_METADATA.operation) === "truncate" ? 1 : 0;
     if (skipped === batch.length) return undefined;
     const rows = skipped ? batch.select(Uint32Array.from({ length: batch.length - 1 }, (_, i) => i + 1)) : batch;
     let outcomes: readonly Outcome[] | undefined;

@@ -1,28 +1,39 @@
-import { CHANGE_METADATA, type MessageBatch } from "@mqb/sdk";
+import { CHANGE_METADATA, type MessageBatch, readChangeEvent } from "@mqb/sdk";
+import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
 import type { Attempt } from "../attempt.ts";
+import type { CopyPipe } from "../pipe.ts";
 import { type Change, ChangeReader, type ChangeSetup, type Write } from "./change-reader.ts";
 import { Journal, type JournalSetup } from "./journal.ts";
 import { ChangeStatements } from "./statements.ts";
 
+interface WriterSetup extends ChangeSetup, JournalSetup {
+  /** Inserts the rows of a snapshot, as long as the table has none of them. */
+  readonly pipe: CopyPipe | undefined;
+}
+
 export function hasChangeEvents(batch: MessageBatch): boolean {
-  for (let i = 0; i < batch.length; i++) if (batch.metadata(i).has(CHANGE_METADATA.operation)) return true;
+  for (let i = 0; i < batch.length; i++) if (changeMetadata(batch, i).has(CHANGE_METADATA.operation)) return true;
   return false;
 }
 
 /** Applies each batch of change events to a keyed table, in order and in one transaction. */
 export class ChangeWriter {
-  private readonly setup: ChangeSetup & JournalSetup;
+  private readonly setup: WriterSetup;
   private readonly reader: ChangeReader;
   private journal: Journal | undefined;
 
-  constructor(setup: ChangeSetup & JournalSetup) {
+  constructor(setup: WriterSetup) {
     this.setup = setup;
     this.reader = new ChangeReader(setup);
   }
 
   async write(batch: MessageBatch, attempt: Attempt): Promise<void> {
     const { signal } = attempt;
-    const { table, warnings } = this.setup;
+    const { table, warnings, pipe } = this.setup;
+    if (pipe && copyLinesOf(batch)) {
+      this.reader.checkSourceTable(readChangeEvent(batch.shared!)!);
+      if (await pipe.write(batch, attempt)) return;
+    }
     const journal = this.setup.usesJournal ? (this.journal ??= await Journal.open(this.setup, signal)) : undefined;
     const valid = new Map<number, Change>();
     for (let i = 0; i < batch.length; i++) {

@@ -17,6 +17,7 @@ import {
 } from "@mqb/sdk";
 import { keyNames, type SqlxConfig } from "../../config.ts";
 import type { ColumnInfo, Dialect, SqlDatabase, TableInfo } from "../../contract.ts";
+import { changeMetadata } from "../../copy-pipe.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
 import { ColumnMap, UNNAMED_COLUMN } from "../column-map.ts";
@@ -270,7 +271,7 @@ export class TableSchema {
   }
 
   private async describe(batch: MessageBatch): Promise<TableDescription | undefined> {
-    const tables = await this.setup.context.describeInput(batch.metadata(0).get(CHANGE_METADATA.table));
+    const tables = await this.setup.context.describeInput(changeMetadata(batch, 0).get(CHANGE_METADATA.table));
     return tables.length === 1 ? tables[0] : undefined;
   }
 

@@ -1,14 +1,16 @@
-import type { SnapshotReader } from "@mqb/cdc";
+import type { ChangeLog, PipedRows, SnapshotOutput, SnapshotReader } from "@mqb/cdc";
 import { isJsonArray, isJsonObject, JsonNumber, parseJson, writeJson } from "@mqb/json";
-import { quoteIdentifier, quoteString, sourceTableName } from "@mqb/sql";
+import { type CopyPage, isCopyPipeOffered, quoteIdentifier, quoteString, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
+import { tableColumns } from "../../catalog.ts";
 import { destroyConnection, setStatements } from "../../client/connect.ts";
 import { arrayText } from "../../convert.ts";
+import { CopyPages, copyColumns } from "../../values/copy-pages.ts";
 import { CopyText } from "../../values/copy-text.ts";
 import type { ValueForms } from "../../values/forms.ts";
 import { KIND } from "../../values/write.ts";
 import { publicationsOf } from "../config.ts";
-import { relationOf } from "../decode/relation.ts";
+import { type Relation, relationOf } from "../decode/relation.ts";
 import { RowDecoder } from "../decode/rows.ts";
 import type { ExportedSnapshot } from "../open/open-slot.ts";
 import type { Resources } from "../open/resources.ts";
@@ -57,17 +59,10 @@ export function snapshotReader(
       if (!table) return;
       const { to: copyTo } = await import("pg-copy-streams");
       const relation = relationOf(table, types, isMirror);
-      const rows = new RowDecoder(output.log, false);
-      const text = new CopyText(table.columns.length);
       isCopying = true;
+      const piped = isCopyPipeOffered(resources.context) ? await pipedRows(client, table, relation) : undefined;
       const chunks = client.query(copyTo(copyStatement(table, cursorOf(table), scan.after)));
-      for await (const chunk of chunks as AsyncIterable<Buffer>) {
-        text.push(chunk);
-        output.append((nextOrdinal) => {
-          while (text.next()) rows.row(relation, text.bytes, text.tuple, text.end, nextOrdinal());
-        });
-        await output.drained();
-      }
+      await (piped ? appendPages(chunks, piped, output) : appendRows(chunks, relation, output));
       isCopying = false;
     },
     resumeKey(name, payload) {
@@ -80,6 +75,49 @@ export function snapshotReader(
       if (isCopying) destroyConnection(client);
       await disconnect(client);
     },
+  };
+}
+
+async function appendRows(chunks: AsyncIterable<Buffer>, relation: Relation, output: SnapshotOutput): Promise<void> {
+  const decode = decoderOf(relation, output.log);
+  for await (const chunk of chunks) {
+    output.append((nextOrdinal) => decode(chunk, nextOrdinal));
+    await output.drained();
+  }
+}
+
+async function appendPages(chunks: AsyncIterable<Buffer>, piped: PipedRows, output: SnapshotOutput): Promise<void> {
+  const pages = new CopyPages(piped.columns);
+  const append = (page: CopyPage): void => output.append((nextOrdinal) => output.log.addPage(page, piped, nextOrdinal));
+  for await (const chunk of chunks) {
+    for (const page of pages.add(chunk)) append(page);
+    await output.drained();
+  }
+  const last = pages.take();
+  if (last.starts.length > 0) append(last);
+}
+
+/** Returns a function that appends the rows that a chunk of a COPY completes. It modifies the chunk. */
+function decoderOf(relation: Relation, log: ChangeLog): (chunk: Buffer, nextOrdinal: () => number) => void {
+  const rows = new RowDecoder(log, false);
+  const text = new CopyText(relation.columns.length);
+  return (chunk, nextOrdinal) => {
+    text.push(chunk);
+    while (text.next()) rows.row(relation, text.bytes, text.tuple, text.end, nextOrdinal());
+  };
+}
+
+/** Reads the column types as of the snapshot. Returns `undefined` if the table cannot be piped. */
+async function pipedRows(client: pg.Client, table: PublishedTable, relation: Relation): Promise<PipedRows | undefined> {
+  const byName = new Map((await tableColumns(client, tableSql(table))).map((column) => [column.name, column]));
+  const found = table.columns.flatMap(({ name }) => byName.get(name) ?? []);
+  const columns = found.length === table.columns.length ? copyColumns(found, relation.columns) : undefined;
+  // A change finds a row without a key by its text, and has other whitespace in a `json` value than the source.
+  if (!columns || (relation.hasRowKey && columns.some(({ type }) => /^json\b/.test(type)))) return undefined;
+  return {
+    table: relation,
+    columns,
+    decode: (lines, log, nextOrdinal) => decoderOf(relation, log)(Buffer.from(lines), nextOrdinal),
   };
 }
 

@@ -1,0 +1,58 @@
+import { batchOf, type MessageBatch, type Metadata, writeChangeEvent } from "@mqb/sdk";
+import { slabBatch } from "@mqb/sdk/unstable";
+import { CopyBatch, linesOf } from "@mqb/sql";
+import type { ChangeChunk, ChangedTable } from "./chunk.ts";
+import { ChangeFields, type FieldOptions } from "./fields.ts";
+import { ChangeLog, type RowRange } from "./log.ts";
+
+const LINE_BREAK = Buffer.from("\n");
+
+/** Returns the rows as a batch, without copying them. */
+export function batchOfRows(range: RowRange, fields: FieldOptions): MessageBatch {
+  const { chunk, from, to } = range;
+  if (chunk.piped) return pipedBatch(range, fields);
+  const slab = {
+    bytes: chunk.bytes,
+    starts: chunk.starts.subarray(from, to),
+    ends: chunk.ends.subarray(from, to),
+    terminator: LINE_BREAK,
+  };
+  return slabBatch(slab, new ChangeFields(chunk, from, fields));
+}
+
+/** Returns the JSON of one row. */
+export function payloadOf(chunk: ChangeChunk, row: number): Buffer {
+  if (!chunk.piped) return chunk.bytes.subarray(chunk.starts[row], chunk.ends[row]);
+  const [decoded] = decode({ chunk, from: row, to: row + 1 });
+  return payloadOf(decoded!.chunk, decoded!.from);
+}
+
+function pipedBatch(range: RowRange, fields: FieldOptions): MessageBatch {
+  const { chunk, from, to } = range;
+  const lines = linesOf({ ...chunk, columns: chunk.piped!.columns }, from, to);
+  const locate = (index: number): string => {
+    const [row] = decode({ chunk, from: from + index, to: from + index + 1 });
+    return batchOfRows(row!, fields).locate!(0);
+  };
+  const convert = (): MessageBatch =>
+    Object.assign(batchOf(decode(range).flatMap((part) => [...batchOfRows(part, fields)])), { locate });
+  return Object.assign(new CopyBatch(lines, to - from, insertInto(chunk.relations[0]!), convert), { locate });
+}
+
+function insertInto({ schema, table }: ChangedTable): Metadata {
+  const metadata = new Map<string, string>();
+  writeChangeEvent(metadata, { operation: "insert", table: `${schema}.${table}` });
+  return metadata;
+}
+
+/** Converts piped rows to the changes that the reader would have appended without the pipe. */
+function decode({ chunk, from, to }: RowRange): RowRange[] {
+  const log = new ChangeLog(0n);
+  let ordinal = chunk.ordinals[from]!;
+  log.begin();
+  chunk.piped!.decode(chunk.bytes.subarray(chunk.starts[from], chunk.ends[to - 1]! + 1), log, () => ordinal++);
+  log.commit(chunk.lsns[from]!);
+  const ranges: RowRange[] = [];
+  while (log.hasReady) ranges.push(log.take(to - from)!);
+  return ranges;
+}
