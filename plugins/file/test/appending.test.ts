@@ -55,14 +55,14 @@ describe("a sink that appends", () => {
     expect((await workspace.dir.read("real/out.csv")).trimEnd().split("\n")).toHaveLength(4);
   });
 
-  it("rolls back a partial write and accepts the retry", async () => {
+  it.each([1, 20_000])("rolls back a partial write of %i words and accepts the retry", async (words) => {
     await using workspace = await Workspace.create();
     const sink = await workspace.sink(raw);
     await sink.send(message("first"));
     {
       using faults = new FsFaults();
       faults.write("ENOSPC", 4);
-      await expect(sink.send(message("second"))).rejects.toMatchObject({
+      await expect(sink.send(message("second".repeat(words)))).rejects.toMatchObject({
         code: "MQB_FILE_WRITE_FAILED",
         kind: "connection",
       });

@@ -29,10 +29,16 @@ export class FsFaults implements Disposable {
     return this.replace(fs, "read", (...args: unknown[]) => (args.at(-1) as Callback)(systemError(code)));
   }
 
-  /** `write` writes `bytes` bytes, then fails. */
+  /** `write` and `writevSync` write `bytes` bytes, then fail. */
   write(code: string, bytes: number): this {
     const real = fs.write as (...args: unknown[]) => void;
     let remaining = bytes;
+    this.replace(fs, "writevSync", (fd: number, chunks: Buffer[]) => {
+      if (remaining === 0) throw systemError(code);
+      const count = fs.writeSync(fd, Buffer.concat(chunks).subarray(0, remaining));
+      remaining -= count;
+      return count;
+    });
     return this.replace(
       fs,
       "write",
@@ -47,13 +53,13 @@ export class FsFaults implements Disposable {
     );
   }
 
-  /** Runs a callback before the next `write`. */
+  /** Runs a callback before the next `writevSync`. */
   beforeWrite(callback: () => void): this {
-    const real = fs.write as (...args: unknown[]) => void;
+    const real = fs.writevSync;
     let remaining = 1;
-    return this.replace(fs, "write", (...args: unknown[]) => {
+    return this.replace(fs, "writevSync", (...args: Parameters<typeof real>) => {
       if (remaining-- === 1) callback();
-      real(...args);
+      return real(...args);
     });
   }
 

@@ -6,7 +6,7 @@ import { Workspace } from "./support.ts";
 
 const spies: ReturnType<typeof vi.spyOn>[] = [];
 beforeEach(() => {
-  spies.push(vi.spyOn(fs, "write"), vi.spyOn(fs, "writev"));
+  spies.push(vi.spyOn(fs, "write"), vi.spyOn(fs, "writev"), vi.spyOn(fs, "writevSync"));
   syncBuiltinESMExports();
 });
 afterEach(() => {
@@ -20,10 +20,10 @@ it.each(["normal", "raw", "csv"] as const)(
     await using workspace = await Workspace.create();
     const sink = await workspace.sink({ path: "out.dat", format });
     const batch = (count: number) => Array.from({ length: count }, (_, n) => new Message(`{"n":${n}}`));
-    for (const [calls, size] of [100, 1, 30].entries()) {
+    for (const [calls, size] of [100, 1, 30_000].entries()) {
       await sink.send(...batch(size));
       expect(spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0)).toBe(calls + 1);
     }
-    expect((await workspace.dir.read("out.dat")).split("\n")).toHaveLength(131 + (format === "csv" ? 1 : 0) + 1);
+    expect((await workspace.dir.read("out.dat")).split("\n")).toHaveLength(30_101 + (format === "csv" ? 1 : 0) + 1);
   },
 );

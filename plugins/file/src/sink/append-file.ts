@@ -1,4 +1,4 @@
-import { type BigIntStats, constants, fstatSync, statSync } from "node:fs";
+import { type BigIntStats, constants, fstatSync, statSync, writevSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { OpenContext, Shared } from "@mqb/sdk";
@@ -7,6 +7,9 @@ import { fileErrors, isDirectoryError, reasonOf, settingsConflictError, systemCo
 import { close, fstat, open, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
 import { type PathLock, pathLock } from "../paths.ts";
 import { TailMark, truncateTornTail } from "./torn-tail.ts";
+
+/** Up to this size, a synchronous write to the page cache is cheaper than a round trip through the thread pool. */
+const MAX_SYNC_WRITE_BYTES = 64 * 1024;
 
 /** The state of a file when its next records are encoded. */
 export interface FileState {
@@ -185,10 +188,11 @@ export class AppendFile {
     const fd = this.fd!;
     let written = 0;
     let remaining = chunks;
-    this.mark.begin(this.ino, this.size, lengthOf(chunks));
+    const length = lengthOf(chunks);
+    this.mark.begin(this.ino, this.size, length);
     try {
       while (remaining.length > 0) {
-        const count = await write(fd, remaining, null);
+        const count = length <= MAX_SYNC_WRITE_BYTES ? writevSync(fd, remaining) : await write(fd, remaining, null);
         written += count;
         remaining = skipBytes(remaining, count);
       }
