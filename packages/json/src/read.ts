@@ -1,6 +1,5 @@
 import { asBuffer } from "@mqb/core/plugin";
 
-const BACKSLASH = 0x5c;
 const MINUS = 45;
 const POINT = 46;
 const MAX_PLAIN_LENGTH = 15;
@@ -11,14 +10,8 @@ const INITIAL_WINDOW = 64;
 
 /** Decodes a string value. The range includes both quotes. An escaped lone surrogate is preserved. */
 export function readString(bytes: Uint8Array, start: number, end: number): string {
-  const buffer = asBuffer(bytes);
-  let ascii = true;
-  for (let at = start + 1; at < end - 1; at++) {
-    const byte = bytes[at]!;
-    if (byte === BACKSLASH) return JSON.parse(buffer.toString("utf8", start, end)) as string;
-    if (byte > 0x7f) ascii = false;
-  }
-  return buffer.toString(ascii ? "latin1" : "utf8", start + 1, end - 1);
+  const text = asBuffer(bytes).toString("utf8", start + 1, end - 1);
+  return text.includes("\\") ? (JSON.parse(`"${text}"`) as string) : text;
 }
 
 /**
