@@ -38,9 +38,7 @@ const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
 const RESERVED =
   /^(?:pg_|information_schema$|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|rebuilt|switchovers))/i;
 
-type Routing = Pick<RoutingSetup, "resolve" | "expected" | "prepare"> & {
-  readonly tableOf?: (source: string) => TableName;
-};
+type Routing = Pick<RoutingSetup, "resolve" | "expected" | "prepare" | "tableOf">;
 /** Returns why a message must not address a table. */
 type TableValidator = (name: TableName) => string | undefined;
 

@@ -63,6 +63,11 @@ export class Coverage {
     return offset <= (this.last.get(sequence) ?? offset - 1n);
   }
 
+  /** Whether any whole message of a non-empty range of offsets is settled or written. */
+  hasAny(from: bigint, to: bigint): boolean {
+    return this.settled.intersects(from, to) || (this.written.get(WHOLE)?.intersects(from, to) ?? false);
+  }
+
   /** Whether a message has an offset that was passed, but is newer than all that had been read by then. */
   contradicts({ offset, time }: SourcePosition): boolean {
     if (time === undefined || this.latestTime === undefined || time <= this.latestTime) return false;

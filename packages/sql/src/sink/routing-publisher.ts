@@ -9,6 +9,7 @@ import {
   type Publisher,
   type TableDescription,
 } from "@mqb/sdk";
+import { copyLinesOf } from "../copy-pipe.ts";
 import type { TableName } from "../table-name.ts";
 import type { SqlPublisher } from "./publisher.ts";
 
@@ -19,6 +20,8 @@ export interface RoutingSetup {
   readonly target: string;
   /** Returns the table of a message. Throws a permanent error if the message names none. */
   readonly resolve: (batch: MessageBatch, index: number) => TableName;
+  /** Set if `resolve` depends only on the source table. */
+  readonly tableOf?: (source: string) => TableName;
   /** Runs before `resolve` is called for the messages of a batch. */
   readonly prepare?: ((batch: MessageBatch) => Promise<void>) | undefined;
   /** Lists the tables that must exist even if they receive no message. */
@@ -46,7 +49,8 @@ export class RoutingPublisher implements Publisher {
     if (this.closing) throw commonErrors.CLOSED({ target: this.setup.target });
     await this.flush();
     await this.setup.prepare?.(batch);
-    const { target, stopsAtFailure, isRepeatable } = this.setup;
+    const { target, stopsAtFailure, isRepeatable, resolve, tableOf } = this.setup;
+    if (tableOf && copyLinesOf(batch)) return await this.publisherOf(resolve(batch, 0)).send(batch, signal);
     const outcomes = new Array<Outcome | undefined>(batch.length).fill(undefined);
     const routed = this.route(batch, outcomes);
     /** No message from this index on is written. */

@@ -104,7 +104,7 @@ export async function prepareScan(pool: Connections, source: ScanSource): Promis
       async run(onPage, signal) {
         const pages = new CopyPages(piped);
         await read(async (chunk) => {
-          for (const page of pages.add(chunk)) await onPage(page);
+          for (const page of await pages.add(chunk)) await onPage(page);
         }, signal);
         await onPage(pages.take());
       },

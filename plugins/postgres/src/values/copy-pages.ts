@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { type ColumnInfo, type CopyColumn, type CopyPage, copyColumnOf } from "@mqb/sql";
 import { KIND, type ValueForm } from "./write.ts";
 
@@ -27,7 +28,9 @@ export class CopyPages {
   }
 
   /** Returns the pages that this chunk fills. */
-  add(chunk: Buffer): CopyPage[] {
+  async add(chunk: Buffer): Promise<CopyPage[]> {
+    // Otherwise a whole page is read at once, while the target's server waits for its next COPY.
+    await setImmediate();
     const pages: CopyPage[] = [];
     let from = 0;
     for (let at = chunk.indexOf(LINE_FEED); at >= 0; at = chunk.indexOf(LINE_FEED, at + 1)) {

@@ -11,7 +11,7 @@ import {
 } from "@mqb/sdk";
 import { Coverage } from "@mqb/sdk/unstable";
 import type { SqlConnection } from "../../contract.ts";
-import { changeMetadata } from "../../copy-pipe.ts";
+import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
 import { errors } from "../../errors.ts";
 import type { TableLoad } from "../load/contract.ts";
 import { beginLoad } from "../load/table-load.ts";
@@ -96,11 +96,19 @@ export class TableCopy {
   /** A row arrives again if another output of the route has failed, or an earlier row of its batch. */
   private async writeOnce(rows: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const { context, stream, table } = this.setup;
-    const send = (part: MessageBatch) => (this.load ?? stream).send(part, signal);
+    let send = (part: MessageBatch) => (this.load ?? stream).send(part, signal);
     const partition = context.positionLink?.isIntact ? rows.positions?.(0)?.partition : undefined;
     if (!partition) return await send(rows);
     const coverage = (this.coverage ??= new Coverage(partition, undefined));
     coverage.advance();
+    // Piped rows are adjacent, so those that arrive for the first time are covered as one range.
+    const first = rows.positions!(0)!;
+    const last = copyLinesOf(rows) && rows.positions!(rows.length - 1);
+    if (last && !coverage.hasAny(first.offset, last.offset + 1n)) {
+      const outcomes = await send(rows);
+      if (!outcomes) return void coverage.add({ ...last, previous: first.offset - 1n }, undefined);
+      send = async () => outcomes;
+    }
     const positions = Array.from({ length: rows.length }, (_, index) => rows.positions!(index));
     return await writeUncovered(rows, positions, new Map([[partition, coverage]]), {
       target: table.target,

@@ -3,6 +3,7 @@ import {
   kindOf,
   type MessageBatch,
   Mutex,
+  NO_POSITIONS,
   type OpenContext,
   type Outcome,
   once,
@@ -145,7 +146,7 @@ export class PositionStore {
   }
 
   private positionsOf({ length, positions }: MessageBatch): (SourcePosition | undefined)[] {
-    if (!this.skipsReplays) return new Array(length).fill(undefined);
+    if (!this.skipsReplays || positions === NO_POSITIONS) return new Array(length).fill(undefined);
     if (positions)
       return Array.from({ length }, (_, index) => positions(index)).map((one) =>
         one?.partition.isTransient ? undefined : one,

@@ -31,6 +31,7 @@ export async function writeUncovered(
   coverages: ReadonlyMap<SourcePartition, Coverage>,
   setup: WriteSetup,
 ): Promise<readonly Outcome[] | undefined> {
+  if (!positions.some(Boolean)) return await setup.send(batch);
   const { sequenceOf, stopsAtFailure, target } = setup;
   const outcomes = new Array<Outcome>(batch.length).fill(DEDUPLICATED);
   for (let next = 0; next < batch.length; ) {

@@ -17,7 +17,7 @@ import {
 } from "@mqb/sdk";
 import { keyNames, type SqlxConfig } from "../../config.ts";
 import type { ColumnInfo, Dialect, SqlDatabase, TableInfo } from "../../contract.ts";
-import { changeMetadata } from "../../copy-pipe.ts";
+import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
 import { ColumnMap, UNNAMED_COLUMN } from "../column-map.ts";
@@ -127,8 +127,11 @@ export class TableSchema {
     return await this.mutex.run(async () => {
       if (this.isPrepared) return "unchanged";
       const { database, table, target } = this.setup;
-      const batch = "primaryKey" in input ? undefined : input;
       this.source = "primaryKey" in input ? input : await this.describe(input);
+      // Piped rows have exactly the described columns, so they need not be converted for a sample.
+      const isDescribed =
+        "primaryKey" in input || (this.source && copyLinesOf(input) && this.setup.dialect === "postgres");
+      const batch = isDescribed ? undefined : input;
       this.hasChanges = this.source?.name !== undefined || (batch !== undefined && hasChangeEvents(batch));
       const info = await database.describe(table);
       if (info) this.state.writes ??= this.writesPayloads(info, batch) ? "payload" : "columns";

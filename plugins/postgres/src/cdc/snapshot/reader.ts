@@ -90,7 +90,7 @@ async function appendPages(chunks: AsyncIterable<Buffer>, piped: PipedRows, outp
   const pages = new CopyPages(piped.columns);
   const append = (page: CopyPage): void => output.append((nextOrdinal) => output.log.addPage(page, piped, nextOrdinal));
   for await (const chunk of chunks) {
-    for (const page of pages.add(chunk)) append(page);
+    for (const page of await pages.add(chunk)) append(page);
     await output.drained();
   }
   const last = pages.take();
