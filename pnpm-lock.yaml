@@ -178,8 +178,8 @@ catalogs:
       specifier: 0.17.0
       version: 0.17.0
     ioredis:
-      specifier: 6.0.0
-      version: 6.0.0
+      specifier: 6.2.0
+      version: 6.2.0
     jiti:
       specifier: 2.7.0
       version: 2.7.0
@@ -1973,7 +1973,7 @@ importers:
         version: link:../../packages/sdk
       ioredis:
         specifier: 'catalog:'
-        version: 6.0.0
+        version: 6.2.0
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -2365,7 +2365,7 @@ importers:
         version: link:../../plugins/zeromq
       ioredis:
         specifier: 'catalog:'
-        version: 6.0.0
+        version: 6.2.0
       kafkajs:
         specifier: 'catalog:'
         version: 2.2.4
@@ -2398,7 +2398,7 @@ importers:
         version: link:../../packages/testkit
       ioredis:
         specifier: 'catalog:'
-        version: 6.0.0
+        version: 6.2.0
       kafkajs:
         specifier: 'catalog:'
         version: 2.2.4
@@ -2465,7 +2465,7 @@ importers:
         version: 8.23.1
       ioredis:
         specifier: 'catalog:'
-        version: 6.0.0
+        version: 6.2.0
       kafkajs:
         specifier: 'catalog:'
         version: 2.2.4
@@ -2579,7 +2579,7 @@ importers:
         version: 8.18.2
       ioredis:
         specifier: 'catalog:'
-        version: 6.0.0
+        version: 6.2.0
       kafkajs:
         specifier: 'catalog:'
         version: 2.2.4
@@ -4024,8 +4024,8 @@ packages:
       '@types/node':
         optional: true
 
-  '@ioredis/commands@2.0.0':
-    resolution: {integrity: sha512-vrx0AE/T0h7cRZwfo1M39Cr+ZhZrkf0V8mQN75wucKCxCLD9l/VX6no3gFvrLqD1IlG/1LtzWovqEw3t0Vr9zg==}
+  '@ioredis/commands@2.4.0':
+    resolution: {integrity: sha512-fyu7ZM5RvtsYZ3pz4DFlPqSGB3aoVD9ir0vL6/TLtRo8EMuC7f0Z+qGBskDkUL/gJs5fzelxityZAfNNUCrVrQ==}
 
   '@jridgewell/resolve-uri@3.1.3':
     resolution: {integrity: sha512-lhTtjtoEArWBjismtfS761S9Hlyn+nIZqOZVYoZ1Xn82PMNMVnk+jj/NhC4fAXGTs7ydONcJiR5vyQBTMDu27g==}
@@ -5716,10 +5716,6 @@ packages:
     resolution: {integrity: sha512-BSeNnyus75C4//NQ9gQt1/csTXyo/8Sb+afLAkzAptFuMsod9HFokGNudZpi/oQV73hnVK+sR+5PVRMd+Dr7YQ==}
     engines: {node: '>=12'}
 
-  cluster-key-slot@1.1.1:
-    resolution: {integrity: sha512-rwHwUfXL40Chm1r08yrhU3qpUvdVlgkKNeyeGPOxnW8/SyVDvgRaed/Uz54AqWNaTCAThlj6QAs3TZcKI0xDEw==}
-    engines: {node: '>=0.10.0'}
-
   cmake-ts@1.0.2:
     resolution: {integrity: sha512-5l++JHE7MxFuyV/OwJf3ek7ZZN1aGPFPM5oUz6AnK5inQAPe4TFXRMz5sA2qg2FRgByPWdqO+gSfIPo8GzoKNQ==}
     hasBin: true
@@ -6283,8 +6279,8 @@ packages:
     resolution: {integrity: sha512-6xwYfHbajpoF0xLW+iwLkhwgvLoZDfjYfoFNu8ftMoXINzwuymNLd9u/KmwtdT2GbR+/Cz66otEGEVVUHX9QLQ==}
     engines: {node: '>=10.13.0'}
 
-  ioredis@6.0.0:
-    resolution: {integrity: sha512-f+Dtubxfpf6KYFq7WVXJoOLn0bk4TJrMrN9SzeE+jrWrCWj7XX3fA6vkryafhADX+GMymRxgDJDOI33COkJc0w==}
+  ioredis@6.2.0:
+    resolution: {integrity: sha512-83CkI1bvtxX/Cw02kXUpLe4vrc5UX1N4q3iQawwXTiM2/+G0zSzkvUrTxn8fW4dCuWe5yDOd/HoYfmGLtk4Nfg==}
     engines: {node: '>=20.0.0'}
 
   ip-address@10.7.8:
@@ -8924,7 +8920,7 @@ snapshots:
     optionalDependencies:
       '@types/node': 20.19.43
 
-  '@ioredis/commands@2.0.0': {}
+  '@ioredis/commands@2.4.0': {}
 
   '@jridgewell/resolve-uri@3.1.3': {}
 
@@ -10266,8 +10262,6 @@ snapshots:
       strip-ansi: 6.0.1
       wrap-ansi: 7.0.0
 
-  cluster-key-slot@1.1.1: {}
-
   cmake-ts@1.0.2: {}
 
   color-convert@2.0.1:
@@ -10928,10 +10922,9 @@ snapshots:
 
   interpret@3.1.1: {}
 
-  ioredis@6.0.0:
+  ioredis@6.2.0:
     dependencies:
-      '@ioredis/commands': 2.0.0
-      cluster-key-slot: 1.1.1
+      '@ioredis/commands': 2.4.0
       debug: 4.4.3
       denque: 2.1.0
       redis-errors: 1.2.0

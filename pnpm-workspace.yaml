@@ -80,7 +80,7 @@ catalog:
   hyparquet: 1.33.0
   hyparquet-compressors: 1.1.2
   hyparquet-writer: 0.17.0
-  ioredis: 6.0.0
+  ioredis: 6.2.0
   jiti: 2.7.0
   kafkajs: 2.2.4
   knip: 6.44.2
