@@ -14,17 +14,12 @@ import {
   type ValueFormat,
 } from "@mqb/sdk";
 import type { Redis } from "ioredis";
+import { type Addition, addWithScript } from "./add-script.ts";
 import { type Config, streamOf } from "./config.ts";
 import { ENTRY_ID, FIELDS_AS_PAYLOAD, toFields, type Value } from "./convert.ts";
 import { isTooLarge } from "./errors.ts";
 import { toPlainFields } from "./plain.ts";
 import { streamExists } from "./stream-key.ts";
-
-interface Addition {
-  readonly stream: string;
-  readonly id: string;
-  readonly fields: readonly Value[];
-}
 
 const ID_TOO_SMALL = "ERR The ID specified in XADD is equal or smaller";
 const ID_FORMAT: ValueFormat = {
@@ -67,6 +62,7 @@ export const sink = batchSink<Config, Redis, Addition>({
       const hint = "read a Redis stream with source_metadata: true, or remove keep_entry_ids";
       throw errors.INVALID_CONFIG({ target, reason: "the message has no entry id to keep" }, { hint });
     };
+    const addLeading = addWithScript(client, options, context);
     return {
       edit: messageEditor(context),
       limits: { bytes: 16 * MIB, messageBytes: MAX_VALUE_BYTES },
@@ -75,7 +71,12 @@ export const sink = batchSink<Config, Redis, Addition>({
         id: idOf(batch, index),
         fields: fieldsOf(batch, index),
       }),
-      async write(records) {
+      async write(all, signal) {
+        const added = await addLeading(all);
+        if (added === all.length) return undefined;
+        // After an abort the payloads may have been recycled.
+        signal.throwIfAborted();
+        const records = all.slice(added);
         // A transaction, because an entry that overtook a failed one would make its id unusable.
         const pipeline = config.keep_entry_ids || ids ? client.multi() : client.pipeline();
         for (const { stream, id, fields } of records) pipeline.call("xadd", [stream, ...options, id, ...fields]);
@@ -90,7 +91,7 @@ export const sink = batchSink<Config, Redis, Addition>({
           if (error && !isTooLarge(error)) failures.set(stream, error);
           return error ? failed(error) : ACCEPTED;
         });
-        return Promise.all(outcomes);
+        return [...new Array<Outcome>(added).fill(ACCEPTED), ...(await Promise.all(outcomes))];
       },
     };
   },
