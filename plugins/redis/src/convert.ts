@@ -26,6 +26,7 @@ export interface Entry {
 export type Value = string | Buffer;
 export type Pair = readonly [name: Value, value: Value];
 
+const MAX_ASCII = 0x7f;
 const MAX_STRING_BYTES = 4096;
 const MAX_REPEATED_FIELD_LENGTH = 1024;
 export const PAYLOAD = "payload";
@@ -48,6 +49,30 @@ const NEEDS_ESCAPE = /^(?:mqb\.redis\.metadata\.)*(?:payload|mqb_message_id)$/;
 
 export const textOrBytes = (bytes: Buffer): Value => (isUtf8(bytes) ? bytes.toString() : bytes);
 
+/** The field names of an entry, and the index of the last field with each name. */
+interface Layout {
+  readonly names: readonly Value[];
+  readonly last: ReadonlyMap<Value, number>;
+}
+
+/** Consecutive entries usually have the same names. */
+let recentLayout: Layout = { names: [], last: new Map() };
+
+function layoutOf(fields: readonly Buffer[]): Layout {
+  const recent = recentLayout.names;
+  if (fields.length === 2 * recent.length && recent.every((name, i) => equalsAscii(fields[2 * i]!, name)))
+    return recentLayout;
+  const names = fields.filter((_, i) => i % 2 === 0).map(textOrBytes);
+  recentLayout = { names, last: new Map(names.map((name, i) => [name, 2 * i])) };
+  return recentLayout;
+}
+
+function equalsAscii(bytes: Buffer, text: Value): boolean {
+  if (typeof text !== "string" || bytes.length !== text.length) return false;
+  for (let i = 0; i < bytes.length; i++) if (bytes[i]! > MAX_ASCII || bytes[i] !== text.charCodeAt(i)) return false;
+  return true;
+}
+
 /**
  * Converts an entry without losing a field. Of repeated names, the last is the regular one.
  * @param origin Identifies the stream, for the id of an entry that has none.
@@ -59,9 +84,7 @@ export function toMessage(
   format: Config["format"] = "normal",
 ): Message {
   const { fields } = entry;
-  const names: Value[] = [];
-  const last = new Map<Value, number>();
-  for (let i = 0; i < fields.length; i += 2) last.set((names[i] = textOrBytes(fields[i]!)), i);
+  const { names, last } = layoutOf(fields);
   const { payload, hexId, typed, packed, isEnvelope } = readEnvelope(
     (name) => (last.has(name) ? fields[last.get(name)! + 1] : undefined),
     format,
@@ -72,7 +95,7 @@ export function toMessage(
   const metadata = packed ?? new Map<string, string>();
   const preserved: Pair[] = [];
   for (let i = 0; i < fields.length; i += 2) {
-    const name = names[i]!;
+    const name = names[i / 2]!;
     const isRegular = typeof name === "string" && last.get(name) === i;
     if (typeof name === "string" && name.startsWith(SOURCE_PREFIX)) continue;
     if (isRegular && isEnvelope(name)) continue;
@@ -90,9 +113,8 @@ export function toMessage(
 
 /** Reads the fields that describe the message. `isEnvelope` tells whether a field is one of them. */
 function readEnvelope(lastValue: (name: string) => Buffer | undefined, format: Config["format"]) {
-  const ownId = lastValue(ID)
-    ?.toString("latin1")
-    .match(/^[0-9a-f]{1,32}$/i)?.[0];
+  const idField = lastValue(ID)?.toString("latin1");
+  const ownId = idField && idField.length <= 32 && !/[^0-9a-f]/i.test(idField) ? idField : undefined;
   const documentedId = lastValue(DOCUMENTED_ID)?.toString("latin1");
   const hexId = ownId ?? documentedId?.match(/^[0-9a-f]{32}$/i)?.[0];
   const typed = hexId ? undefined : parseNames(lastValue(JSON_FIELDS));

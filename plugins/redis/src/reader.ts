@@ -15,7 +15,8 @@ const READ_BYTES = 16 * 1024 * 1024;
 /** Runs XREAD or XREADGROUP for one stream. */
 export async function read(client: Redis, command: string, args: (string | number)[]): Promise<readonly RawEntry[]> {
   const reply = (await client.callBuffer(command, args)) as [Buffer, RawEntry[]][] | null;
-  return reply?.[0]?.[1] ?? [];
+  // Removed from the reply, which ioredis keeps reachable until the next full garbage collection.
+  return reply?.[0]?.[1].splice(0) ?? [];
 }
 
 /** The connections for blocking reads, which would otherwise delay acks, and the size of each read. */

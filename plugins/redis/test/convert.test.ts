@@ -107,3 +107,22 @@ describe("an entry without a payload field", () => {
     expect(write(message).slice(0, 6).map(String)).toEqual(Object.entries(fields).flat());
   });
 });
+
+it("does not mistake the field names of an entry for those of the previous one", () => {
+  const entries = [
+    ["é", "1"],
+    [Buffer.from([0xe9]), "1"],
+    ["a", "1"],
+    ["b", "1"],
+    ["b", "1", "c", "2"],
+    ["b", "1"],
+  ];
+  expect(entries.map((fields) => read(fields).text())).toEqual([
+    '{"é":"1"}',
+    '[[{"base64":"6Q=="},"1"]]',
+    '{"a":"1"}',
+    '{"b":"1"}',
+    '{"b":"1","c":"2"}',
+    '{"b":"1"}',
+  ]);
+});
