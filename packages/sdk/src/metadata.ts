@@ -11,7 +11,9 @@ import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 
 /** Returns the metadata that a sink writes: everything except the `mqb.src.*` keys. */
 export function outgoingMetadata(metadata: Metadata): [name: string, value: string][] {
-  return [...metadata].filter(([name]) => !name.startsWith(SOURCE_PREFIX));
+  const entries: [string, string][] = [];
+  for (const entry of metadata) if (!entry[0].startsWith(SOURCE_PREFIX)) entries.push(entry);
+  return entries;
 }
 
 /** Like `outgoingMetadata`, for a sink that declares `savesMetadata`. */

@@ -349,10 +349,14 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     this.taken();
     const { handlers } = this;
     const batch = batchOf(entries.map(({ message }) => message));
-    if (handlers.locate) batch.locate = (index) => handlers.locate!(entries[index]!.item);
+    // V8 allocates a function literal that is assigned to a property in the old generation, where it would keep the
+    // batch alive until the next full garbage collection.
+    const locate = (index: number) => handlers.locate!(entries[index]!.item);
+    if (handlers.locate) batch.locate = locate;
     if (handlers.positionOf) {
       const positions = entries.map(({ item }) => handlers.positionOf!(item));
-      batch.positions = (index) => positions[index];
+      const positionAt = (index: number) => positions[index];
+      batch.positions = positionAt;
     }
     return { batch, commit: (dispositions) => this.commit(entries, dispositions) };
   }
