@@ -65,6 +65,22 @@ export function freshId(): MessageId {
 
 const DIGITS = Buffer.from("0123456789abcdef");
 const HYPHEN = 45;
+const scratch = Buffer.alloc(36);
+
+/** Writes the 36 characters of the id that starts at `from` as ASCII. */
+function writeId(bytes: Uint8Array, from: number, into: Uint8Array, at: number): void {
+  for (let i = 0; i < 16; i++) {
+    if (i === 4 || i === 6 || i === 8 || i === 10) into[at++] = HYPHEN;
+    const byte = bytes[from + i]!;
+    into[at++] = DIGITS[byte >> 4]!;
+    into[at++] = DIGITS[byte & 15]!;
+  }
+}
+
+function formatId(bytes: Uint8Array, from: number): MessageId {
+  writeId(bytes, from, scratch, 0);
+  return scratch.toString("latin1");
+}
 
 /** Ids generated in bulk and formatted on demand. */
 export class FreshIds {
@@ -75,19 +91,12 @@ export class FreshIds {
   }
 
   at(index: number): MessageId {
-    return idFromBytes(this.bytes.subarray(16 * index, 16 * index + 16));
+    return formatId(this.bytes, 16 * index);
   }
 
   /** Writes the 36 characters of an id as ASCII. */
   write(index: number, into: Uint8Array, at: number): void {
-    const { bytes } = this;
-    let from = 16 * index;
-    for (let i = 0; i < 16; i++) {
-      if (i === 4 || i === 6 || i === 8 || i === 10) into[at++] = HYPHEN;
-      const byte = bytes[from++]!;
-      into[at++] = DIGITS[byte >> 4]!;
-      into[at++] = DIGITS[byte & 15]!;
-    }
+    writeId(this.bytes, 16 * index, into, at);
   }
 }
 
@@ -97,9 +106,7 @@ export class FreshIds {
  */
 export function idFromBytes(bytes: Uint8Array): MessageId {
   if (bytes.length !== 16) throw new TypeError(`a message id has 16 bytes, not ${bytes.length}`);
-  let hex = "";
-  for (const byte of bytes) hex += HEX[byte];
-  return idFromHex(hex);
+  return formatId(bytes, 0);
 }
 
 /** The 16 big-endian bytes of an id. */
@@ -121,9 +128,9 @@ export function idFromBigInt(value: bigint): MessageId {
  * at most 128 bits. Any other string is mapped deterministically by `hashId`.
  */
 export function idFromText(text: string): MessageId {
+  if (text.length === 32 && !/[^0-9a-f]/i.test(text)) return idFromHex(text.toLowerCase());
   const uuid = UUID.exec(text);
   if (uuid && (uuid[1] === "{") === (uuid[3] === "}")) return uuid[2]!.toLowerCase();
-  if (/^[0-9a-f]{32}$/i.test(text)) return idFromHex(text.toLowerCase());
   if (/^0x[0-9a-f]{1,32}$/i.test(text)) return idFromHex(text.slice(2).toLowerCase().padStart(32, "0"));
   const decimal = /^0*([0-9]{1,39})$/.exec(text);
   const value = decimal ? BigInt(decimal[1]!) : MAX + 1n;
