@@ -157,6 +157,9 @@ export interface Publication {
   readonly binary?: BinaryStrings | undefined;
 }
 
+type Header = readonly [key: string, text: string];
+type Defaults = Required<Pick<Options.Publish, "mandatory" | "persistent">>;
+
 interface EncoderContext extends Pick<OpenContext, "log" | "route" | "routeInput"> {
   readonly config: Pick<Config, "preserve_expiration" | "expiration" | "message_id">;
   readonly client: { readonly username: string | undefined };
@@ -164,14 +167,16 @@ interface EncoderContext extends Pick<OpenContext, "log" | "route" | "routeInput
 
 /** Converts messages for publishing. Metadata that is not a valid property becomes a header. */
 export class Encoder {
-  private readonly defaults: Options.Publish;
+  private readonly defaults: Defaults;
   private readonly context: EncoderContext;
   private readonly headers: HeaderEncoder;
   private readonly readsAmqp: boolean;
   /** The last message whose `message_id` was restored. */
   private restored: { readonly id: string; readonly messageId: string } | undefined;
+  /** The last header table that had only strings. */
+  private recent: { readonly entries: readonly Header[]; readonly table: object } | undefined;
 
-  constructor(defaults: Options.Publish, context: EncoderContext) {
+  constructor(defaults: Defaults, context: EncoderContext) {
     this.defaults = defaults;
     this.context = context;
     this.headers = new HeaderEncoder(context);
@@ -180,11 +185,11 @@ export class Encoder {
 
   encode(message: Message, routingKey: string): Publication {
     const { id, metadata } = message;
-    const headers: Record<string, unknown> = Object.create(null);
-    const options: Record<string, unknown> = { ...this.defaults, messageId: id, headers };
+    const { mandatory, persistent } = this.defaults;
+    const options: Record<string, unknown> = { mandatory, persistent, messageId: id, headers: undefined };
     const types = parseObject(metadata.get(HEADER_TYPES));
     const binary = parseBinary(metadata);
-    const entries: [key: string, text: string][] = [];
+    const entries: Header[] = [];
     for (const [key, text] of outgoingMetadata(metadata)) {
       if ((key === HEADER_TYPES && types) || (key === BINARY && binary) || key === ROUTING_KEY) continue;
       const property = PROPERTIES.get(key);
@@ -195,11 +200,22 @@ export class Encoder {
       if (property && value !== undefined) options[property.name] = value;
       else entries.push([key, text]);
     }
+    options["headers"] = this.tableOf(entries, types);
+    return { routingKey, content: asBuffer(message.payload), options, binary };
+  }
+
+  /** amqplib makes each table the prototype of another object, which is slow, so consecutive equal ones are shared. */
+  private tableOf(entries: readonly Header[], types: ReadonlyMap<string, unknown> | undefined): object {
+    const { recent } = this;
+    const isRepeated = ([key, text]: Header, i: number): boolean => key === entries[i]![0] && text === entries[i]![1];
+    if (!types && recent?.entries.length === entries.length && recent.entries.every(isRepeated)) return recent.table;
+    const table: Record<string, unknown> = Object.create(null);
     for (const [key, text] of this.headers.encode(entries, HEADER_RULES)) {
       const type = key === PACKED_METADATA ? undefined : types?.get(key);
-      headers[headerName(key)] = typeof type === "string" ? textToHeader(type, text) : text;
+      table[headerName(key)] = typeof type === "string" ? textToHeader(type, text) : text;
     }
-    return { routingKey, content: asBuffer(message.payload), options, binary };
+    if (!types) this.recent = { entries, table };
+    return table;
   }
 
   /**

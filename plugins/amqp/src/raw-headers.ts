@@ -14,6 +14,7 @@ const SIZE_OFFSET = 3;
 const FLAGS_OFFSET = 19;
 const FIRST_FLAG = 0x8000;
 const RAW_FRAME = Symbol("raw frame");
+const PREFIX_BYTES = { string: 1, table: 4 };
 const EMPTY = Buffer.alloc(0);
 
 /** The properties in the order of their flags, with their encoding or their size in bytes. */
@@ -67,8 +68,7 @@ export function retainRawHeaders(model: ChannelModel): void {
 
 /** Returns the entries of a received message's header table as they were on the wire. */
 export function rawHeaders(properties: MessageProperties): Buffer {
-  for (const { name, bytes } of splitProperties(frameOf(properties))) if (name === "headers") return bytes;
-  return EMPTY;
+  return splitProperties(frameOf(properties), "headers").find(({ name }) => name === "headers")?.bytes ?? EMPTY;
 }
 
 /** Returns the properties and header names of a received message that are not UTF-8. */
@@ -141,15 +141,19 @@ function frameOf(properties: MessageProperties): Buffer {
   return frame;
 }
 
-/** The properties of a content header frame, without their length prefixes. */
-function splitProperties(frame: Buffer) {
+/** The properties of a content header frame up to `last`, without their length prefixes. */
+function splitProperties(frame: Buffer, last?: string) {
   const flags = frame.readUInt16BE(FLAGS_OFFSET);
+  const properties = [];
   let offset = FLAGS_OFFSET + 2;
-  const take = (size: number): Buffer => frame.subarray(offset, (offset += size));
-  const sizeOf = (encoding: string | number): number => {
-    if (typeof encoding === "number") return encoding;
-    return encoding === "table" ? take(4).readUInt32BE() : take(1).readUInt8();
-  };
-  const present = LAYOUT.filter((_, position) => flags & (FIRST_FLAG >> position));
-  return present.map(([name, encoding]) => ({ name, encoding, bytes: take(sizeOf(encoding)) }));
+  for (let position = 0; position < LAYOUT.length; position++) {
+    if (!(flags & (FIRST_FLAG >> position))) continue;
+    const [name, encoding] = LAYOUT[position]!;
+    const prefixBytes = typeof encoding === "number" ? 0 : PREFIX_BYTES[encoding];
+    const start = offset + prefixBytes;
+    offset = start + (typeof encoding === "number" ? encoding : frame.readUIntBE(offset, prefixBytes));
+    properties.push({ name, encoding, bytes: frame.subarray(start, offset) });
+    if (name === last) break;
+  }
+  return properties;
 }

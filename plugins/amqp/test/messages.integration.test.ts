@@ -150,3 +150,13 @@ describe("the output", () => {
     expect((await takeBodies(queue)).sort()).toEqual(["a", "b", "c", "d"]);
   });
 });
+
+it("gives consecutive messages their own headers and header types", async () => {
+  const queue = await createQueue();
+  const { send } = await openOutput({ queue });
+  const asInteger = { n: "2", amqp_header_types: '{"n":"int32"}' };
+  const metadata = [{ n: "1" }, { n: "1" }, { n: "2" }, asInteger, { n: "2" }, { m: "2" }, {}];
+  await send(...metadata.map((pairs) => withMetadata("x", pairs)));
+  const headers = (await takeAll(queue)).map(({ properties }) => properties.headers ?? {});
+  expect(headers).toEqual([{ n: "1" }, { n: "1" }, { n: "2" }, { n: 2 }, { n: "2" }, { m: "2" }, {}]);
+});
