@@ -30,13 +30,14 @@ export const INFERRED_TYPES = {
 const PRECISIONS = [15, 38, 65];
 const MAX_SCALE = 30;
 const SAFE_INTEGER_DIGITS = 18;
+const DATE_LENGTH = "YYYY-MM-DD".length;
 const MINUS = 0x2d;
 const POINT = 0x2e;
 const ZERO = 0x30;
 const NINE = 0x39;
 /** An offset other than UTC would be lost, so such values stay strings. */
 const DATE_TIME =
-  /^[1-9]\d{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])([T ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d{1,6})?(Z|\+00(?::00)?)?)?$/;
+  /^[1-9]\d{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])(?:[T ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d{1,6})?(?:Z|\+00(?::00)?)?)?$/;
 
 /** Infers the narrowest type that stores every value of one field exactly. */
 export class InferredType {
@@ -198,15 +199,14 @@ function classifyCell(bytes: Buffer, start: number, end: number): ColumnType | D
   if (digits || end - start > 32) return digits ?? STRING;
   const text = bytes.toString("latin1", start, end);
   if (text === "true" || text === "false") return BOOLEAN;
-  const match = DATE_TIME.exec(text);
-  if (!match || !isCalendarDay(text)) return STRING;
-  if (match[1] === undefined) return DATE;
-  return match[2] === undefined ? LOCAL_TIME : INSTANT;
+  if (!DATE_TIME.test(text) || !isCalendarDay(text)) return STRING;
+  if (text.length === DATE_LENGTH) return DATE;
+  return text.endsWith("Z") || text.includes("+") ? INSTANT : LOCAL_TIME;
 }
 
 function isCalendarDay(text: string): boolean {
-  const day = Number(text.slice(8, 10));
-  return day <= 28 || new Date(text.slice(0, 10)).getUTCDate() === day;
+  const day = 10 * (text.charCodeAt(8) - ZERO) + text.charCodeAt(9) - ZERO;
+  return day <= 28 || new Date(text.slice(0, DATE_LENGTH)).getUTCDate() === day;
 }
 
 /** Accepts only the form in which a database prints a number: no leading zero, plus sign, exponent or negative zero. */

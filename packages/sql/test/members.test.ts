@@ -1,4 +1,5 @@
-import { expect, it } from "vitest";
+import { slabBatch } from "@mqb/sdk/unstable";
+import { expect, it, vi } from "vitest";
 import { Members } from "../src/sink/members.ts";
 
 const TEXTS = [
@@ -30,3 +31,49 @@ it.each(TEXTS)("the members of an object do not depend on the previous input %s"
     expect(read(members, text), text).toEqual(read(new Members(), text));
   }
 });
+
+/** Objects that contain the members of `{"a":1,"b":"x"}`, but have another shape or spelling. */
+const LOOKALIKES = [
+  '{"":0,"a":1,"b":2}',
+  '{"a":1,"":0,"b":2}',
+  '{"a":1,"b":2,"":0}',
+  '{"b":1,"a":2}',
+  '{"a":1,"a":2,"b":3}',
+  '{"a":1,"b":2,"a":3}',
+  '{"a":1,"b":2,"b":3}',
+  '{"\\u0061":1,"b":2}',
+  '{"a":     1,     "b":2     }',
+  '{"a":{"b":1},"b":{"a":2}}',
+  '{"a":1,"a":2}',
+];
+
+function batchOf(texts: readonly string[]) {
+  let end = 0;
+  const ends = Uint32Array.from(texts, (text) => (end += text.length));
+  const starts = ends.map((offset, i) => offset - texts[i]!.length);
+  return slabBatch({ bytes: Buffer.from(texts.join("")), starts, ends });
+}
+
+it.each([...TEXTS, ...LOOKALIKES])("the members in a batch do not depend on the common shape %s", (common) => {
+  const texts = [...TEXTS, ...LOOKALIKES].flatMap((text) => [common, common, text]);
+  const [batch, joined] = [batchOf(texts), texts.join("")];
+  const members = new Members();
+  for (const [index, text] of texts.entries()) {
+    const found =
+      members.readMessage(batch, index) &&
+      members.shape.names.map((name, i) => [name, joined.slice(members.starts[i], members.ends[i])]);
+    expect(found, text).toEqual(read(new Members(), text));
+  }
+});
+
+it.each(['{"a":1,"b":"x"}', '{ "a": 1, "b": "x" }'])(
+  "only the first two of many messages like %s are walked",
+  (text) => {
+    const members = new Members();
+    const walk = vi.spyOn(members, "read");
+    for (const batch of [0, 1].map(() => batchOf(new Array<string>(100).fill(text)))) {
+      for (let index = 0; index < batch.length; index++) expect(members.readMessage(batch, index)).toBe(true);
+    }
+    expect(walk).toHaveBeenCalledTimes(2);
+  },
+);

@@ -3,6 +3,7 @@ import { type ColumnType, conventionHint, fitsInferred } from "@mqb/sdk";
 import type { Coercion, ColumnInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { BOOLEANS, type Converter, castByKind, castFor, type SourceType, storageOf } from "./cast.ts";
+import { isInteger } from "./row-text.ts";
 import { type Field, textOf, trailingSpaces } from "./values.ts";
 
 /** What is known about the types of the input's fields. */
@@ -154,7 +155,9 @@ function stringCheck(info: ColumnInfo): ((bytes: Buffer, start: number, end: num
     case "date":
     case "timestamp":
       return (bytes, start, end) => {
-        if (AMBIGUOUS_DATE.test(readString(bytes, start, end))) throw ambiguousDate(column);
+        // Most dates start with their year, and need no decoding.
+        const hasYear = end - start > 5 && isInteger(bytes, start + 1, start + 5) && bytes[start + 1] !== MINUS;
+        if (!hasYear && AMBIGUOUS_DATE.test(readString(bytes, start, end))) throw ambiguousDate(column);
       };
     default:
       return undefined;

@@ -151,9 +151,8 @@ export class RecordReader {
 
   private parse(batch: MessageBatch, index: number, isText: boolean, json?: Buffer): Mapping {
     const { bytes, start, end } = json ? { bytes: json, start: 0, end: json.length } : payloadAt(batch, index);
-    if (!this.members.read(bytes, start, end)) {
-      throw notAnObject(bytes.subarray(start, end));
-    }
+    const isObject = json ? this.members.read(json, start, end) : this.members.readMessage(batch, index);
+    if (!isObject) throw notAnObject(bytes.subarray(start, end));
     if (!isText && !isUtf8(bytes.subarray(start, end))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
     this.bytes = bytes;
     return this.map.of(this.members.shape);

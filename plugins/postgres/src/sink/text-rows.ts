@@ -13,9 +13,13 @@ import { type Conversion, quoteElement } from "../convert.ts";
 
 const TAB = 0x09;
 const LINE_FEED = 0x0a;
+const QUOTE = 0x22;
 const COMMA = 0x2c;
 const OPEN_ARRAY = 0x5b;
+const BACKSLASH = 0x5c;
 const CLOSE_ARRAY = 0x5d;
+/** The escape letters that have the same meaning in JSON and in COPY. */
+const SHARED_ESCAPES = [...Buffer.from("\\tnr")];
 const COPY_ESCAPES: Readonly<Record<string, string>> = { "\\": "\\\\", "\t": "\\t", "\n": "\\n", "\r": "\\r" };
 
 /** One statement that takes rows as text. */
@@ -47,7 +51,7 @@ export class TextRows implements BulkWriter {
       // An element keeps its quotes.
       const quote = isLines && kind === FieldKind.string ? 1 : 0;
       const text = this.textOf(value);
-      if (copyVerbatim(text, bytes, start + quote, end - quote)) {
+      if ((isLines ? copyEscaped : copyVerbatim)(text, bytes, start + quote, end - quote)) {
         text.byte(this.delimiterAfter(value));
         if (value === 0) this.rows++;
         return;
@@ -107,6 +111,23 @@ export class RecordRows extends TextRows {
     this.records.byte(CLOSE_ARRAY);
     await this.runRecords(this.records.written(), signal);
   }
+}
+
+/** Like `copyVerbatim` for a COPY field, but also accepts the common escapes: COPY has them too, or needs none. */
+function copyEscaped(out: GrowingBuffer, from: Buffer, start: number, end: number): boolean {
+  const bytes = out.reserve(end - start);
+  let { length } = out;
+  for (let at = start; at < end; at++) {
+    let byte = from[at]!;
+    if (byte === BACKSLASH) {
+      byte = from[++at]!;
+      if (SHARED_ESCAPES.includes(byte)) bytes[length++] = BACKSLASH;
+      else if (byte !== QUOTE) return false;
+    }
+    bytes[length++] = byte;
+  }
+  out.length = length;
+  return true;
 }
 
 function isVerbatim(reading: Conversion, kind: Kind, bytes: Buffer, start: number, end: number): boolean {
