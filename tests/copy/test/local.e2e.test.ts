@@ -64,3 +64,17 @@ it.each([
   expect(readFileSync(dir.file("taken.jsonl"), "utf8").trimEnd().split("\n")).toEqual(ORDERS);
   expect((await succeed(queues(inspect))).lines).toEqual([]);
 });
+
+it("loads a client through symbolic links after it has inspected a named pipe", async () => {
+  const { dir, start, succeed } = await shellWithOrders();
+  await succeed("mkfifo pipe && mqb copy orders.jsonl sled:queue");
+  const route = {
+    input: { sled: { path: "queue", read_from_start: true } },
+    output: { file: { path: "pipe", format: "raw" } },
+  };
+  writeFileSync(dir.file("mqb.json"), JSON.stringify({ routes: { queue: { ...route, exit_on_empty: true } } }));
+  const reader = start("cat pipe");
+  await succeed("mqb --config mqb.json --no-ui --no-metrics");
+  await reader.ended;
+  expect(reader.stdout.trimEnd().split("\n")).toEqual(ORDERS);
+});

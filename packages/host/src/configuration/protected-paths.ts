@@ -1,4 +1,4 @@
-import { readlinkSync, realpathSync, type Stats, statSync } from "node:fs";
+import { type BigIntStats, readlinkSync, realpathSync, statSync } from "node:fs";
 import { basename, delimiter, dirname, join, resolve, sep } from "node:path";
 import { hostErrors } from "../errors.ts";
 
@@ -112,9 +112,13 @@ function withoutLinks(path: string, links: number): string {
   }
 }
 
-function statOf(path: string): Stats | undefined {
+/**
+ * Returns `undefined` for an inaccessible path. Use it for any path that may be a pipe or a socket: after a `statSync`
+ * of one without `bigint`, Node.js stops following symbolic links when it resolves modules, and a client fails to load.
+ */
+export function statOf(path: string): BigIntStats | undefined {
   try {
-    return statSync(path);
+    return statSync(path, { bigint: true });
   } catch {
     return undefined;
   }

@@ -1,8 +1,9 @@
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Configuration } from "@mqb/config";
 import { isMap } from "@mqb/core";
 import type { HostContext } from "../context.ts";
+import { statOf } from "./protected-paths.ts";
 
 /** Options that name a file which a plugin reads when it opens. The `file` endpoint is a map, so it does not match. */
 const FILE_OPTION = /(?:^|_)file$|^(?:handler|proto_path|descriptor_set_path)$/;
@@ -36,8 +37,8 @@ export function registerReferences({ document }: Configuration, context: HostCon
 /** The plugin reports a file that cannot be read. A pipe is skipped, because it can be read only once. */
 function readSecret(path: string): string {
   try {
-    const stats = statSync(path);
-    return stats.isFile() && stats.size <= MAX_SECRET_FILE_BYTES ? readFileSync(path, "utf8").trim() : "";
+    const stats = statOf(path);
+    return stats?.isFile() && stats.size <= MAX_SECRET_FILE_BYTES ? readFileSync(path, "utf8").trim() : "";
   } catch {
     return "";
   }

@@ -14,6 +14,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import type { ParsedUri } from "@mqb/config";
 import type { ResolvedEndpoint, Route, RoutePlan } from "@mqb/core";
 import { type Clock, sleep } from "@mqb/core/plugin";
+import { statOf } from "../../configuration/protected-paths.ts";
 import { hostErrors, systemReason } from "../../errors.ts";
 import type { Notice } from "../../operation.ts";
 import type { CopyInput } from "./input.ts";
@@ -133,13 +134,9 @@ function pathOf({ type, config }: ResolvedEndpoint): string | undefined {
 }
 
 function hasContent(path: string): boolean {
-  try {
-    const stats = statSync(path);
-    return stats.isFile() && stats.size > 0;
-  } catch {
-    // The file endpoint reports why a path cannot be opened.
-    return false;
-  }
+  // The file endpoint reports why a path cannot be opened.
+  const stats = statOf(path);
+  return stats?.isFile() === true && stats.size > 0;
 }
 
 function startsWithEnvelope(path: string): boolean {
