@@ -21,7 +21,7 @@ const results = [];
 
 await fileJobs(rows, 1.1);
 await fileJobs(5 * rows, 1.3);
-await withDatabase((source) => withDatabase((target) => tableJobs(source, target)));
+await withDatabase((source) => withDatabase((target) => tableJobs(2 * rows, source, target)));
 print(results, flags);
 
 async function fileJobs(count, ratio) {
@@ -61,15 +61,15 @@ async function fileJobs(count, ratio) {
   );
 }
 
-async function tableJobs(source, target) {
-  const csv = inputPath(rows, "csv");
+async function tableJobs(count, source, target) {
+  const csv = inputPath(count, "csv");
   const create = `CREATE TABLE t (${COLUMNS})`;
   const load = `\\copy t FROM '${csv}' CSV HEADER`;
   const checksum = (url) =>
     psql(url, "SELECT count(*), sum(hashtext(concat(id, amount, created_at, customer, note, status, email))) FROM t");
   let expected;
   const common = {
-    count: rows,
+    count,
     formats: ["csv"],
     prepare() {
       if (expected) return;
@@ -81,7 +81,7 @@ async function tableJobs(source, target) {
     ...common,
     reset: () => psql(target, "SET client_min_messages = warning", "DROP TABLE IF EXISTS t", "CHECKPOINT"),
     // Sling chooses other column types.
-    isCorrect: (tool) => (tool === "Sling" ? checksum(target).startsWith(`${rows}|`) : checksum(target) === expected),
+    isCorrect: (tool) => (tool === "Sling" ? checksum(target).startsWith(`${count}|`) : checksum(target) === expected),
   };
   await run(
     { ...toTable, title: "CSV → new PostgreSQL table", target: { tool: "psql", ratio: 0.7 } },
@@ -100,7 +100,7 @@ async function tableJobs(source, target) {
       ),
     },
   );
-  const hasCsvRows = () => JSON.parse(exec("python3", here("reference.py"), "csv", out)).rows === rows;
+  const hasCsvRows = () => JSON.parse(exec("python3", here("reference.py"), "csv", out)).rows === count;
   await run(
     { ...common, title: "PostgreSQL → CSV", target: { tool: "psql", ratio: 0.5 }, isCorrect: hasCsvRows },
     {
@@ -118,11 +118,11 @@ async function tableJobs(source, target) {
       ),
     },
   );
-  const hasLines = () => exec("grep", "-c", "", out) === `${rows}`;
+  const hasLines = () => exec("grep", "-c", "", out) === `${count}`;
   await run(
     { ...common, title: "PostgreSQL → JSON Lines, by cursor", isCorrect: hasLines },
     {
-      mqb: ["copy", `${source}&table=t&cursor_column=id`, raw, "--drain"],
+      mqb: ["copy", `${source}&table=t&cursor_column=id`, raw],
       "mq-bridge": () => bridge({ sqlx: { url: source, table: "t", cursor_column: "id" } }),
     },
   );
@@ -145,7 +145,7 @@ async function run({ formats, prepare, reset = () => rmSync(out, { force: true }
   const verified = new Set();
   const runner = (tool, command) => async (mqb) => {
     reset();
-    const sample = await measure(tool === "mqb" ? [...mqb, ...command] : command(), { env, cwd: scratch });
+    const sample = await measure(tool === "mqb" ? [...mqb, ...command, "--drain"] : command(), { env, cwd: scratch });
     if (!verified.has(tool) && !isCorrect(tool)) throw new Error(`${job.title}: the output of ${tool} is wrong`);
     verified.add(tool);
     return sample;

@@ -10,13 +10,19 @@ import os
 import subprocess
 import sys
 import tempfile
+import threading
 import time
+
+TIMEOUT_SECONDS = 120
 
 with tempfile.TemporaryFile() as output:
     began = time.perf_counter()
     child = subprocess.Popen(sys.argv[1:], stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
+    timeout = threading.Timer(TIMEOUT_SECONDS, child.kill)
+    timeout.start()
     _, status, usage = os.wait4(child.pid, 0)
     wall = time.perf_counter() - began
+    timeout.cancel()
     output.seek(0)
     text = output.read().decode(errors="replace")
 

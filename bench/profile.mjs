@@ -6,6 +6,9 @@ import { basename, join } from "node:path";
 import { CLI } from "./paths.mjs";
 import { profileList } from "./report.mjs";
 
+/** The code cache has no entry for the profiler's flags, so only a profiled run has these. */
+const COLD_START = ["Script (Node.js)", "createCachedData"];
+
 /**
  * Calls `run` with a command line that starts the CLI under the profiler. The process must exit by itself or on SIGTERM.
  * Returns the main thread's functions by descending self time, as `{ name, share }`. `(idle)` is time spent waiting.
@@ -29,6 +32,7 @@ function selfTimes({ nodes, samples, timeDeltas, startTime, endTime }) {
     const name = names.get(id);
     shares.set(name, (shares.get(name) ?? 0) + timeDeltas[index] / (endTime - startTime));
   });
+  for (const name of COLD_START) shares.delete(name);
   return [...shares]
     .map(([name, share]) => ({ name, share }))
     .sort((a, b) => b.share - a.share)

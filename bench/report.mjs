@@ -113,7 +113,8 @@ Each row is the median of ${runs} runs of a whole process; CPU time excludes the
 
 ## Files and tables
 
-Rows of seven columns. Typed CSV converts two of them to numbers with a schema. Table jobs have one million rows.
+Rows of seven columns. Typed CSV converts two of them to numbers with a schema. Table jobs have twice as many rows as the smaller file jobs,
+which are too short for [startup](#startup) to be negligible.
 
 ![Rows per second for each job and tool; the table below has the same figures](results.svg)
 
