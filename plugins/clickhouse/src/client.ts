@@ -6,7 +6,7 @@ import type { ClickHouseClient, ExecParams } from "@clickhouse/client";
 import { type Compressor, openCompressor } from "@mqb/codecs";
 import { createAgent } from "@mqb/net/http-client";
 import { type ConnectContext, errors, withTimeout } from "@mqb/sdk";
-import type { Slab } from "@mqb/sdk/unstable";
+import { GrowingBuffer, type Slab } from "@mqb/sdk/unstable";
 import { type Config, parseUrl } from "./config.ts";
 import { exceptionIn, ServerError } from "./errors.ts";
 import { splitPages } from "./row-stream.ts";
@@ -149,7 +149,7 @@ export class Client {
 
   /** Inserts JSON objects with one request. */
   async insert(table: string, rows: readonly Uint8Array[], settings: Settings, signal: AbortSignal): Promise<void> {
-    const body = Buffer.concat(rows.flatMap((row) => [row, NEWLINE]));
+    const body = joinRows(rows);
     const chunks = (await this.encoding?.compressor.compress(body)) ?? [body];
     const request = {
       query: `INSERT INTO ${quoteTable(table)} FORMAT JSONEachRow`,
@@ -196,14 +196,23 @@ export class Client {
   }
 }
 
-const NEWLINE = Buffer.from("\n");
+const NEWLINE = 0x0a;
+
+function joinRows(rows: readonly Uint8Array[]): Buffer {
+  const body = new GrowingBuffer(rows.reduce((size, row) => size + row.length + 1, 0));
+  for (const row of rows) {
+    body.put(row);
+    body.byte(NEWLINE);
+  }
+  return body.written();
+}
 
 /** Returns the leading lines that are JSON objects. ClickHouse appends an exception as text to a 200 response. */
 function splitRows(body: Buffer): { rows: Buffer[]; rest: Buffer } {
   const rows: Buffer[] = [];
   let start = 0;
   while (body[start] === 0x7b) {
-    const end = body.indexOf(0x0a, start);
+    const end = body.indexOf(NEWLINE, start);
     if (body[end - 1] !== 0x7d) break;
     rows.push(body.subarray(start, end));
     start = end + 1;

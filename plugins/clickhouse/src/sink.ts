@@ -42,6 +42,7 @@ import { rowConverter, UNNAMED_COLUMN } from "./write-values.ts";
 /** Some migrations cause no error, such as a narrowed type, so a cached schema also expires. */
 const SCHEMA_MAX_AGE_MS = 1000;
 const MAX_CACHED_TABLES = 1000;
+const BACKSLASH = 0x5c;
 
 interface Row {
   readonly table: string;
@@ -69,7 +70,7 @@ export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
     load: config.load_mode ? { setting: "load_mode: replace", replaces: true } : undefined,
   }),
   // Each batch creates a part.
-  hints: (config) => (config.auto_create_table ? { defaultBatchSize: 8192 } : {}),
+  hints: () => ({ defaultBatchSize: 8192 }),
   open: (context) => (context.config.load_mode ? openLoad(context, openWriter) : openWriter(context)),
 });
 
@@ -149,13 +150,8 @@ class RowWriter implements Writer<Row> {
       const source = this.inputs.of(metadata);
       const event = withoutRowKey(changeToApply(metadata, this.mode), source);
       const change = event && { event, version: changeVersion(event, metadata) };
-      const row = {
-        table,
-        change,
-        metadata,
-        source,
-        ...readPayload(batch.payload(index), event, target),
-      };
+      const { fields, bytes } = readPayload(batch.payload(index), event, target);
+      const row = { table, change, metadata, source, fields, bytes };
       return this.schema ? withNamedFields(row) : row;
     }
     const read = tokenReader(batch, index, target);
@@ -286,11 +282,14 @@ function readPayload(bytes: Uint8Array, event: ChangeEvent | undefined, target: 
   // The payload of a delete has null in the other columns.
   if (event?.operation === "delete") return { fields: parseRowObject(event.key) ?? new Map() };
   const fields = parseRow(bytes, target);
-  const buffer = asBuffer(bytes);
   // The server would store bytes that are not UTF-8.
-  if ((buffer.includes("\\ud") || buffer.includes("\\uD")) && isUtf8(bytes) && !isText(fields))
+  if (mayEscapeSurrogate(asBuffer(bytes)) && isUtf8(bytes) && !isText(fields))
     throw errors.REJECTED({ target, reason: "a string has an unpaired surrogate" });
   return { fields, bytes };
+}
+
+function mayEscapeSurrogate(json: Buffer): boolean {
+  return json.includes(BACKSLASH) && (json.includes("\\ud") || json.includes("\\uD"));
 }
 
 function withNamedFields(row: Row): Row {

@@ -95,13 +95,19 @@ function scalarText(value: JsonValue): string {
 
 function integer(min: bigint, max: bigint): Validator {
   const problem = `expected an integer from ${min} to ${max}`;
+  // Comparing a number with a bigint is slow.
+  const [low, high] = [Number(min), Number(max)];
   return (value) => {
     if (typeof value === "boolean") return undefined;
     const text = scalarText(value);
     if (!/^[+-]?\d{1,78}$/.test(text)) return problem;
-    const number = text.length < 16 ? Number(text) : BigInt(text);
-    return number >= min && number <= max ? undefined : problem;
+    const fits = text.length < 16 ? isBetween(Number(text), low, high) : isBetween(BigInt(text), min, max);
+    return fits ? undefined : problem;
   };
+}
+
+function isBetween<T extends number | bigint>(value: T, min: T, max: T): boolean {
+  return value >= min && value <= max;
 }
 
 function signedInteger(bits: string): Validator {

@@ -1,3 +1,4 @@
+import { writeFile } from "node:fs/promises";
 import { describeError, Message } from "@mqb/sdk";
 import { fakeContext, TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
@@ -33,6 +34,16 @@ describe("sink", () => {
     expect(await send(...cases.map(([payload]) => payload))).toEqual(cases.map(([, expected]) => expected));
     expect(await sql(`SELECT id FROM ${table} ORDER BY id`)).toEqual(["1", "4", "5"]);
     expect(await sql(`SELECT max(t) FROM ${table}`)).toEqual(["9999-12-31 22:00:00.000"]);
+  });
+
+  it("creates one part for thousands of rows by default", async () => {
+    await using dir = await TempDir.create();
+    const table = await createTable("id UInt8");
+    await sql(`SYSTEM STOP MERGES ${table}`);
+    await writeFile(dir.file("in.jsonl"), '{"id":1}\n'.repeat(3000));
+    const input = { file: { path: dir.file("in.jsonl"), format: "raw" } };
+    await testBridge().drain({ input, output: { clickhouse: { url, table } } });
+    expect(await sql(`SELECT count() FROM ${table} GROUP BY _part`)).toEqual(["3000"]);
   });
 
   it("follows an added and a widened column", async () => {
