@@ -1,7 +1,16 @@
 import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
 import { type JsonValue, parseJson } from "@mqb/json";
-import { acceptMetadata, asBuffer, freshId, idFromBytes, Message, type MessageId, savedMetadata } from "@mqb/sdk";
+import {
+  acceptMetadata,
+  asBuffer,
+  freshId,
+  idFromBytes,
+  idToBytes,
+  Message,
+  type MessageId,
+  savedMetadata,
+} from "@mqb/sdk";
 import { BSON, BSONType } from "mongodb";
 import type { Format, Unwrap } from "./config.ts";
 import { ConversionError, type Fields, toBson } from "./to-bson.ts";
@@ -23,6 +32,11 @@ export function parsePayload(payload: Uint8Array): JsonValue | undefined {
   }
 }
 
+/** The library parses the string form of a UUID several times slower. */
+export function uuidOf(id: MessageId): BSON.UUID {
+  return new BSON.UUID(idToBytes(id));
+}
+
 /** Creates mq-bridge's envelope. A payload that the format cannot hold exactly is stored as binary data. */
 export function wrap(message: Message, id: unknown, format: Format, now: number): Fields {
   const metadata = new Map(savedMetadata(message.metadata));
@@ -38,7 +52,7 @@ export function wrap(message: Message, id: unknown, format: Format, now: number)
     ["_id", id],
     ["payload", payload === undefined ? Buffer.from(message.payload) : payload],
     ["metadata", metadata],
-    ["insert_order", new BSON.UUID(freshId())],
+    ["insert_order", uuidOf(freshId())],
     ["locked_until", null],
     ["created_at", new Date(now)],
   ]);

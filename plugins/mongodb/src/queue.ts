@@ -1,8 +1,8 @@
 import { type ConnectorContext, freshId, type Message, type Poller, sessionKey } from "@mqb/sdk";
-import { BSON, type Collection, type Document, type MongoClient } from "mongodb";
+import type { Collection, Document, MongoClient } from "mongodb";
 import { provisionCollection } from "./collection.ts";
 import { type Config, collectionOf, unwrapOf } from "./config.ts";
-import { toMessage, withoutCounter, wrap } from "./convert.ts";
+import { toMessage, uuidOf, withoutCounter, wrap } from "./convert.ts";
 import { ignore, UNAUTHORIZED } from "./errors.ts";
 import { parseFilter } from "./query.ts";
 import { copyValue, toFields } from "./to-bson.ts";
@@ -11,10 +11,14 @@ import { destinationProblem } from "./url.ts";
 
 export interface Claimed {
   readonly id: unknown;
+  /** The `BsonValue.key` of the id. */
+  readonly key: string;
   readonly message: Message;
 }
 
 const CLAIM_TOKEN = sessionKey<string>("claim token");
+/** Larger polls are no faster, and their documents outlive the young generation of the heap. */
+const MAX_POLL_DOCUMENTS = 1024;
 const MAX_POLL_BYTES = 16 << 20;
 const ORDER = { insert_order: 1, _id: 1 } as const;
 /** Locks are epoch seconds by the server's clock, so that the clocks of the consumers do not matter. */
@@ -70,16 +74,17 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
   const backlog = context.endsAtBacklog ? [await backlogFilter(collection)] : [];
   const drainDeadline = clock.monotonic() + config.lock_timeout_ms + 2000;
 
-  async function candidates(max: number): Promise<Pick<Claimed, "id">[]> {
+  async function candidates(max: number): Promise<Omit<Claimed, "message">[]> {
     const projection = { size: { $bsonSize: "$$ROOT" } };
     const found = await collection
       .find(where(AVAILABLE, ...backlog), { projection, sort: ORDER, limit: max, raw: true })
       .toArray();
-    const items: Pick<Claimed, "id">[] = [];
+    const items: Omit<Claimed, "message">[] = [];
     let bytes = 0;
     for (const raw of found) {
       const members = BsonValue.document(raw).members();
-      items.push({ id: copyValue(members.get("_id")!) });
+      const id = members.get("_id")!;
+      items.push({ id: copyValue(id), key: id.key });
       bytes += Number(members.get("size")!.json("plain"));
       if (bytes >= MAX_POLL_BYTES) break;
     }
@@ -91,7 +96,8 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
     members.delete("locked_until");
     members.delete("claim_token");
     const message = toMessage(members, collection.namespace, config.json_mode ?? "compatible", unwrapOf(config));
-    return { id: copyValue(members.get("_id")!), message };
+    const id = members.get("_id")!;
+    return { id: copyValue(id), key: id.key, message };
   }
 
   return {
@@ -99,14 +105,12 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
     async poll(max, signal) {
       // Repeats if other consumers locked all candidates first.
       while (!signal.aborted) {
-        const items = await candidates(max);
+        const items = await candidates(Math.min(max, MAX_POLL_DOCUMENTS));
         if (items.length === 0) break;
         if ((await lock(where(withIds(items), AVAILABLE))).matchedCount === 0) continue;
         const own = collection.find({ ...withIds(items), claim_token: token }, { raw: true, batchSize: max + 1 });
-        const order = new Map(items.map(({ id }, i) => [identity(id), i]));
-        const claimed = (await own.toArray())
-          .map(toClaimed)
-          .map((item) => ({ item, i: order.get(identity(item.id))! }));
+        const order = new Map(items.map(({ key }, i) => [key, i]));
+        const claimed = (await own.toArray()).map(toClaimed).map((item) => ({ item, i: order.get(item.key)! }));
         return claimed.sort((a, b) => a.i - b.i).map(({ item }) => item);
       }
       return [];
@@ -123,7 +127,7 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
       if (problem)
         return context.log.warn(`cannot reply to message ${request.id}, its reply_to is invalid: ${problem}`);
       const metadata = { correlation_id: request.metadata.get("correlation_id"), reply_to: undefined };
-      const id = new BSON.UUID(freshId());
+      const id = uuidOf(freshId());
       await db.collection(name).insertOne(wrap(reply.with({ metadata }), id, "normal", clock.now()));
     },
     async isDrained() {
@@ -149,8 +153,4 @@ async function backlogFilter(collection: Collection): Promise<Document> {
   const order = members.get("insert_order");
   const last = [order ? copyValue(order) : null, copyValue(members.get("_id")!)];
   return { $expr: { $lte: [[{ $ifNull: ["$insert_order", null] }, "$_id"], { $literal: last }] } };
-}
-
-function identity(id: unknown): string {
-  return Buffer.from(BSON.serialize({ id })).toString("latin1");
 }

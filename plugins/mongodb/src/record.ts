@@ -20,7 +20,7 @@ import {
 import { BSON, type MongoClient } from "mongodb";
 import { ColumnConverter } from "./columns.ts";
 import { type Config, collectionOf, type Format, formatOf, upsertsRows } from "./config.ts";
-import { parsePayload, wrap } from "./convert.ts";
+import { parsePayload, uuidOf, wrap } from "./convert.ts";
 import { nest } from "./nest.ts";
 import { ConversionError, type Fields, toBson } from "./to-bson.ts";
 import { collectionProblem, destinationProblem } from "./url.ts";
@@ -139,7 +139,7 @@ export class WriteBuilder {
   private defaultId(message: Message, raw: JsonObject | undefined): unknown {
     const { config, routeInput } = this.context;
     const isNew = raw && config.default_id === "object_id" && !routeInput?.stableIds;
-    return isNew ? new BSON.ObjectId() : new BSON.UUID(message.id);
+    return isNew ? new BSON.ObjectId() : uuidOf(message.id);
   }
 
   /** A log of changes has several messages per key, and so can a queue, whose keys may be used again. */

@@ -29,7 +29,11 @@ export const sink = batchSink<Config, MongoClient, unknown>({
     readOnly: isLookup(config),
     replies: isLookup(config) || config.request_reply || config.report_outcome,
   }),
-  hints: (config) => ({ batchedReplies: isBatchedLookup(config) }),
+  hints: (config) => ({
+    batchedReplies: isBatchedLookup(config),
+    // Each write waits for the journal and for replication.
+    defaultBatchSize: isLookup(config) || config.request_reply ? undefined : 1024,
+  }),
   // The modules that import the driver are loaded when an endpoint opens.
   async open(context): Promise<Writer<unknown>> {
     if (isLookup(context.config)) return (await import("./lookup.ts")).openLookup(context);

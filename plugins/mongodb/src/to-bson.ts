@@ -92,6 +92,8 @@ export function copyValue(value: BsonValue): unknown {
   if (value.type === BSONType.object)
     return new Map(Array.from(value.members(), ([name, member]) => [name, copyValue(member)]));
   if (value.type === BSONType.array) return Array.from(value.members().values(), copyValue);
+  if (value.isUuid) return new BSON.UUID(Buffer.from(value.binary!));
+  if (value.type === BSONType.objectId) return value.decode();
   return toBson(parseJson(Buffer.from(value.json("canonical"))));
 }
 

@@ -7,6 +7,8 @@ import { BSON, BSONType } from "mongodb";
 export type JsonMode = "compatible" | "relaxed" | "canonical" | "plain";
 
 const UUID_SUBTYPE = 4;
+/** The length, the subtype and 16 bytes. */
+const UUID_VALUE_BYTES = 21;
 const YEAR_10000 = 253_402_300_800_000;
 const YEAR_0 = -62_167_219_200_000;
 
@@ -51,7 +53,16 @@ export class BsonValue {
   }
 
   get isUuid(): boolean {
-    return this.binary?.length === 16 && this.buffer[this.offset + 4] === UUID_SUBTYPE;
+    return (
+      this.type === BSONType.binData &&
+      this.end - this.offset === UUID_VALUE_BYTES &&
+      this.buffer[this.offset + 4] === UUID_SUBTYPE
+    );
+  }
+
+  /** Equal for values with the same type and encoding. */
+  get key(): string {
+    return `${this.type} ${this.buffer.toString("latin1", this.offset, this.end)}`;
   }
 
   json(mode: JsonMode): string {
@@ -104,7 +115,7 @@ export class BsonValue {
   }
 
   /** Decodes the value as the only, unnamed field of a document. */
-  private decode(): unknown {
+  decode(): unknown {
     const bytes = Buffer.alloc(this.end - this.offset + 7);
     bytes.writeInt32LE(bytes.length);
     bytes[4] = this.type;

@@ -25,7 +25,7 @@ import {
 import { BSON, type Collection, type Db, type Document, type MongoClient } from "mongodb";
 import { type Operation, provisionCollection, writeOrdered, writeUnordered } from "./collection.ts";
 import { type Config, changeModeOf, formatOf } from "./config.ts";
-import { toMessage } from "./convert.ts";
+import { toMessage, uuidOf } from "./convert.ts";
 import { classify, codeOf, DUPLICATE_KEY, ignore } from "./errors.ts";
 import { isMove, Mover } from "./move.ts";
 import { operationsOf } from "./operations.ts";
@@ -291,7 +291,7 @@ export class CollectionWriter implements Writer<Entry> {
       const error = failures.get(i);
       // An earlier request with this id is still queued, and its reply will have another correlation id.
       if (isDuplicateId(error) && write.type === "insert")
-        await collection.insertOne(write.document.set("_id", new BSON.UUID(freshId())));
+        await collection.insertOne(write.document.set("_id", uuidOf(freshId())));
       if (error && !isDuplicateId(error)) outcomes[i] = failed(error);
       else waiting.set(correlationId, i);
     }

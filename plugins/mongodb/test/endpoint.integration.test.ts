@@ -389,6 +389,18 @@ describe("work queue", () => {
     expect(await documents()).toEqual([later, { _id: "other" }]);
   });
 
+  it("delivers in order and deletes documents with any type of _id, over several polls", async () => {
+    const { collection, endpoint, documents } = testCollection(db);
+    const { drain, texts } = testBridge();
+    const bytes = Buffer.alloc(16, 1);
+    const others = Array.from({ length: 1100 }, () => new ObjectId());
+    const ids = [new UUID(bytes), new BSON.Binary(bytes), { a: new UUID() }, "a", 1.5, new Date(0), ...others];
+    await collection.insertMany(ids.map((_id, n) => ({ _id, n, insert_order: n })).reverse());
+    await drain({ input: endpoint({ consume: "delete" }), batch_size: 4096 });
+    expect(texts().map((text) => (JSON.parse(text) as { n: number }).n)).toEqual([...ids.keys()]);
+    expect(await documents()).toEqual([]);
+  });
+
   it("replies to requests", async () => {
     const { collection, endpoint } = testCollection(db);
     const { start, send } = testBridge(standard);
