@@ -42,7 +42,7 @@ export interface Write extends Location {
   readonly document: Uint8Array;
   readonly after: string;
   /** Complete the document with these fields of the stored one, or with all that it lacks. `position` is the event's. */
-  readonly keep?: { readonly fields: readonly string[] | "all"; readonly position: string | undefined };
+  readonly keep?: { readonly fields: readonly string[] | "all"; readonly position: string | undefined } | undefined;
   /** The delete of the row's old document, if its location changed. */
   readonly remove?: Write;
   /** For such a delete: it applies only to a document with these values, because another row may have taken the id. */
@@ -194,7 +194,7 @@ export class Converter {
     const rule = this.identity.ruleFor(change, place.index);
     if (isTracked) rule.source?.placement.check(event, key, row);
     if (this.isBson && (!rule.source || rule.source.text === "_id")) this.collisions.checkDocumentId(change.documentId);
-    const current = { ...place, id: this.identity.idOf(rule, change.at, row, key) };
+    const current = { at: place.at, index: place.index, id: this.identity.idOf(rule, change.at, row, key) };
     if (kind === "upsert" && rule.source && current.id !== undefined && this.guessesId(change))
       this.collisions.checkGuessedId(place.index, rule.source.text, textOf(current.id), change.at);
     const old = event && isTracked ? this.oldPlace(change, event, rule, current) : current;
@@ -241,14 +241,16 @@ export class Converter {
     if (wrapper.after && !change.isObject) throw this.rejected("it is not a JSON object");
     const fields = this.identity.document(row, this.validId(current.id, rule, row), rule);
     if (table || event || this.isBson) this.mappings?.note(current.index, fields, change, this.isBson);
+    const { index, id } = locate(current);
     const write: Write = {
       kind,
       path,
-      ...locate(current),
+      index,
+      id,
       before: wrapper.before(...at),
       document: wrapper.after ? toLine(fields === row ? at[0].payload(at[1]) : writeJson(fields)) : EMPTY,
       after: wrapper.after?.(...at) ?? "",
-      ...(kept && { keep: { fields: kept, position: event?.position } }),
+      keep: kept && { fields: kept, position: event?.position },
       isMutable: at[0].metadata(at[1]).has(CHANGE_METADATA.operation) || this.context.routeInput?.rereadsRows === true,
       isUpdate: event?.operation === "update",
     };

@@ -87,7 +87,8 @@ export class ResultReader {
     if (id == null) throw this.unexpected(`no job id at ${job.id}`);
     const name = `job ${textOf(id)}`;
     const path = job.poll.replaceAll("{id}", encodeURIComponent(textOf(id)));
-    const backoff = new Backoff({ initialMs: 10, maxMs: 250 });
+    // The next batch waits for this job, so a steeper schedule would leave the server idle.
+    const backoff = new Backoff({ initialMs: 10, maxMs: 250, multiplier: 1.2 });
     const start = clock.monotonic();
     for (let minutes = 1; clock.monotonic() - start < job.timeout_ms; ) {
       await sleep(clock, backoff.next(), signal);

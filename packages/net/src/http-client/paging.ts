@@ -41,6 +41,7 @@ export function valueAt(root: JsonValue | undefined, pointer: string | null | un
 
 /** A string without its quotes, or any other value as JSON. */
 export function textOf(value: JsonValue): string {
+  if (value instanceof JsonNumber) return value.text;
   return typeof value === "string" ? value : writeJson(value).toString();
 }
 
