@@ -3,6 +3,7 @@ import { createRequire } from "node:module";
 process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = "true";
 const { SQS } = createRequire(new URL("../../plugins/aws/package.json", import.meta.url))("@aws-sdk/client-sqs");
 const endpoint = process.env.MQB_TEST_ELASTICMQ_URL ?? "http://127.0.0.1:29324";
+const PARALLEL_RECEIVES = 8;
 const region = "us-east-1";
 const credentials = { accessKeyId: "test-access-key", secretAccessKey: "test-secret-key" };
 const sqs = new SQS({ endpoint, region, credentials });
@@ -10,7 +11,7 @@ const queueUrl = (name) => `${endpoint}/000000000000/${name}`;
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 20_000,
+  messages: 10_000,
   async create(name) {
     await sqs.createQueue({ QueueName: name });
     const login = { access_key: credentials.accessKeyId, secret_key: credentials.secretAccessKey };
@@ -31,12 +32,15 @@ export default {
   },
   async read(name, store) {
     const QueueUrl = queueUrl(name);
-    for (;;) {
-      const { Messages = [] } = await sqs.receiveMessage({ QueueUrl, MaxNumberOfMessages: 10, WaitTimeSeconds: 20 });
-      if (Messages.length === 0) continue;
-      store(Messages.map(({ Body }) => Buffer.from(Body)));
-      const Entries = Messages.map(({ ReceiptHandle }, n) => ({ Id: `${n}`, ReceiptHandle }));
-      await sqs.deleteMessageBatch({ QueueUrl, Entries });
-    }
+    const receive = async () => {
+      for (;;) {
+        const { Messages = [] } = await sqs.receiveMessage({ QueueUrl, MaxNumberOfMessages: 10, WaitTimeSeconds: 20 });
+        if (Messages.length === 0) continue;
+        store(Messages.map(({ Body }) => Buffer.from(Body)));
+        const Entries = Messages.map(({ ReceiptHandle }, n) => ({ Id: `${n}`, ReceiptHandle }));
+        await sqs.deleteMessageBatch({ QueueUrl, Entries });
+      }
+    };
+    await Promise.all(Array.from({ length: PARALLEL_RECEIVES }, receive));
   },
 };

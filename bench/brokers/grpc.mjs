@@ -39,7 +39,7 @@ let server;
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 20_000,
+  messages: 60_000,
   async create(topic) {
     const queue = new Readable({ objectMode: true, read() {} });
     server = new grpc.Server();

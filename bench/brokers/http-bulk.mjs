@@ -1,7 +1,9 @@
 import { setTimeout } from "node:timers/promises";
+import { regroup } from "../regroup.mjs";
 
 const url = process.env.MQB_TEST_MEILISEARCH_URL ?? "http://127.0.0.1:27700";
 const key = process.env.MQB_TEST_MEILISEARCH_KEY ?? "test-password-0123456";
+const BATCH_SIZE = 50_000;
 const NEWLINE = Buffer.from("\n");
 
 async function call(method, path, body, type = "application/json") {
@@ -23,7 +25,7 @@ async function task(...request) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 20_000,
+  messages: 150_000,
   async create(index) {
     await task("POST", "/indexes", JSON.stringify({ uid: index, primaryKey: "id" }));
     const meilisearch = { url, api_key: key, index, primary_key: "id" };
@@ -31,14 +33,14 @@ export default {
   },
   remove: (index) => task("DELETE", `/indexes/${index}`),
   async write(index, batches) {
-    for (const batch of batches) {
+    for (const batch of regroup(batches, BATCH_SIZE)) {
       const body = Buffer.concat(batch.flatMap((payload) => [payload, NEWLINE]));
       await task("POST", `/indexes/${index}/documents`, body, "application/x-ndjson");
     }
   },
   async read(index, store) {
     for (let offset = 0; ; ) {
-      const { results } = await call("GET", `/indexes/${index}/documents?offset=${offset}&limit=1024`);
+      const { results } = await call("GET", `/indexes/${index}/documents?offset=${offset}&limit=4096`);
       if (results.length === 0) await setTimeout(100);
       else store(results.map((document) => Buffer.from(JSON.stringify(document))));
       offset += results.length;

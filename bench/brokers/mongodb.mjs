@@ -2,6 +2,7 @@ import { createRequire } from "node:module";
 
 const { MongoClient, UUID } = createRequire(new URL("../../plugins/mongodb/package.json", import.meta.url))("mongodb");
 const url = process.env.MQB_TEST_MONGODB_SPARE_URL ?? "mongodb://127.0.0.1:27118";
+const ORDER = { insert_order: 1, _id: 1 };
 const database = "bench";
 
 async function withCollection(name, use) {
@@ -12,9 +13,9 @@ async function withCollection(name, use) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 100_000,
+  messages: 80_000,
   async create(collection) {
-    const indexes = [{ key: { locked_until: 1 } }, { key: { insert_order: 1, _id: 1 } }];
+    const indexes = [{ key: { locked_until: 1 } }, { key: ORDER }];
     await withCollection(collection, (queue) => queue.createIndexes(indexes));
     const output = { url, database, collection };
     return { input: { mongodb: { ...output, consume: "consumer" } }, output: { mongodb: output } };
@@ -37,7 +38,7 @@ export default {
     withCollection(name, async (queue) => {
       const lock = { $set: { locked_until: Math.ceil(Date.now() / 1000) + 3600, claim_token: "loop" } };
       for (;;) {
-        const options = { projection: { _id: 1 }, sort: { insert_order: 1, _id: 1 }, limit: 1024 };
+        const options = { projection: { _id: 1 }, sort: ORDER, hint: ORDER, limit: 1024 };
         const found = await queue.find({ locked_until: null }, options).toArray();
         const ids = { _id: { $in: found.map(({ _id }) => _id) } };
         await queue.updateMany({ ...ids, locked_until: null }, lock, { writeConcern: { w: 1 } });
