@@ -12,7 +12,7 @@ import { percentile, routeCommand, start } from "./process.mjs";
 
 const HOST = "127.0.0.1";
 const PORT = 28552;
-const REQUESTS = 60_000;
+const REQUESTS = 100_000;
 const CONNECTIONS = 50;
 const BODY_BYTES = 199;
 const HEAD = `POST / HTTP/1.1\r\nhost: ${HOST}:${PORT}\r\ncontent-type: application/json\r\ncontent-length: ${BODY_BYTES}\r\n\r\n`;
