@@ -3,6 +3,7 @@ import {
   HeaderEncoder,
   type HeaderRules,
   idFromBigInt,
+  idFromHex,
   idFromText,
   Message,
   type MessageId,
@@ -34,7 +35,8 @@ const COMMAND = /^(?:Nats-|KV-Operation$)/;
 const MAX_HEADER_BYTES = 0xffff;
 const HEADER_MARGIN_BYTES = 256;
 const NON_ASCII = /[\u0080-\uffff]/;
-const HEX_ID = /^[0-9a-f]{32}$/i;
+/** Of repeated values, the first counts. */
+const HEX_ID = /^[0-9a-f]{32}(?:,|$)/i;
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 const MAX_WARNINGS = 16;
 const exactSchema = z.array(z.tuple([z.string(), z.array(z.string())]));
@@ -83,8 +85,20 @@ export class HeaderCodec {
 
   /** Like mq-bridge, omits empty values and joins repeated ones with commas. `EXACT_HEADERS` keeps the originals. */
   decode(msg: Msg): Map<string, string> {
+    const headers = readRawHeaders(msg);
+    const metadata = new Map<string, string>();
+    // Distinct names and non-empty ASCII values need no conversion.
+    for (const [name, value] of headers)
+      if (value !== "" && !NON_ASCII.test(name) && !NON_ASCII.test(value) && !isReserved(name))
+        metadata.set(name, value);
+    if (metadata.size < headers.length) return this.decodeExact(headers);
+    unpackMetadata(metadata, isReserved);
+    return metadata;
+  }
+
+  private decodeExact(raw: readonly (readonly [name: string, value: string])[]): Map<string, string> {
     const headers = new Map<string, string[]>();
-    for (const [bytes, value] of readRawHeaders(msg)) {
+    for (const [bytes, value] of raw) {
       const name = toText(bytes);
       if (toBytes(name) !== bytes) this.report(`invalid UTF-8 in the NATS header name ${quote(name)} is replaced`);
       if (!headers.get(name)?.push(value) && !isReserved(name)) headers.set(name, [value]);
@@ -184,12 +198,12 @@ export interface DeliveryInfo {
 /** Parses `$JS.ACK.[<domain>.<account>.]<stream>.<consumer>.<deliveries>.<sequence>.<consumer sequence>.<time>.<pending>`. */
 export function deliveryInfo(ackSubject: string): DeliveryInfo {
   const tokens = ackSubject.split(".");
-  const [deliveries, sequence, , time, pending] = tokens.slice(tokens.length === 9 ? 4 : 6);
+  const first = tokens.length === 9 ? 4 : 6;
   return {
-    deliveries: Number(deliveries),
-    sequence: Number(sequence),
-    storedAt: BigInt(time!),
-    pending: Number(pending),
+    deliveries: Number(tokens[first]),
+    sequence: Number(tokens[first + 1]),
+    storedAt: BigInt(tokens[first + 3]!),
+    pending: Number(tokens[first + 4]),
   };
 }
 
@@ -214,8 +228,8 @@ export function toMessage(msg: Msg, options: ReadOptions, info?: DeliveryInfo): 
 }
 
 function messageId(metadata: Metadata, info: DeliveryInfo | undefined): MessageId {
-  const own = metadata.get(ID_HEADER)?.split(",", 1)[0];
-  if (own && HEX_ID.test(own)) return idFromText(own);
+  const own = metadata.get(ID_HEADER);
+  if (own && HEX_ID.test(own)) return idFromHex(own.slice(0, 32).toLowerCase());
   // Sequences repeat in other streams and in a recreated stream, so the id includes the storage time.
   if (info) return idFromBigInt((info.storedAt << 64n) | BigInt(info.sequence));
   const dedup = metadata.get(DEDUP_HEADER);

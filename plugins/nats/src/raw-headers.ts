@@ -11,7 +11,12 @@ export function readRawHeaders(msg: Msg): [name: string, value: string][] {
   const { _msg, _rdata } = msg as unknown as { _msg: { hdr: number }; _rdata: Uint8Array };
   if (_msg.hdr <= 0) return [];
   const headers: [string, string][] = [];
-  for (const line of asBuffer(_rdata).toString("latin1", 0, _msg.hdr).split("\r\n").slice(1)) {
+  const block = asBuffer(_rdata).toString("latin1", 0, _msg.hdr);
+  // The first line has the version and the status.
+  for (let end = block.indexOf("\r\n"); end >= 0; ) {
+    const start = end + 2;
+    end = block.indexOf("\r\n", start);
+    const line = block.slice(start, end < 0 ? block.length : end);
     const colon = line.indexOf(":");
     if (colon > 0) headers.push([line.slice(0, colon), trimBlanks(line.slice(colon + 1))]);
   }
@@ -32,7 +37,8 @@ export function toRawHeaders(headers: HeaderRecord): MsgHdrs {
 
 /** `trim` would also remove the byte 0xA0, which ends some UTF-8 sequences. */
 function trimBlanks(bytes: string): string {
-  let [start, end] = [0, bytes.length];
+  let start = 0;
+  let end = bytes.length;
   while (bytes[start] === " " || bytes[start] === "\t") start++;
   while (end > start && (bytes[end - 1] === " " || bytes[end - 1] === "\t")) end--;
   return bytes.slice(start, end);

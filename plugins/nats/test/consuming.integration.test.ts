@@ -1,5 +1,5 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { type Disposition, Message, nack, reply } from "@mqb/core/plugin";
+import { type Disposition, Message, nack, reply, systemClock } from "@mqb/core/plugin";
 import { Session } from "@mqb/sdk";
 import standard from "@mqb/standard";
 import { CollectingPublisher, eventually, FaultProxy, fakePlugin, within } from "@mqb/testkit";
@@ -40,6 +40,20 @@ await withServer("nats", url, () => {
       const { texts } = await receive(consumer, 50, ack, 100);
       expect(texts).toEqual(range(50));
       expect((await fixture.consumer()).config["max_ack_pending"]).toBe(5);
+    });
+
+    it("does not wait for a few pending messages that it may not receive", async () => {
+      await using fixture = await TestStream.with(0);
+      // The timers of this clock never fire.
+      await using endpoints = new Endpoints({ clock: { ...systemClock, timer: () => () => {} } });
+      await fixture.publish(["held"]);
+      const consumer = await endpoints.input({ ...fixture.config, prefetch_count: 2 });
+      const next = `$JS.API.CONSUMER.MSG.NEXT.${fixture.stream}.${durableName(fixture.stream, fixture.subject)}`;
+      await fixture.client.request({ subject: next, payload: "1" });
+      await fixture.publish(range(5));
+      const signal = AbortSignal.timeout(10_000);
+      expect((await consumer.receive(10, signal)).batch.length).toBe(1);
+      expect(signal.aborted).toBe(false);
     });
 
     it("keeps the settings of an existing consumer", async () => {

@@ -22,6 +22,8 @@ import { Replier } from "./replier.ts";
 
 const STATE_KEY = sessionKey<SourceState>("nats source");
 const DRAIN_POLL_MS = 50;
+/** A live route does not delay a batch for fewer pending messages, which other readers may receive. */
+const MIN_LIVE_BACKLOG = 32;
 const ACK_TIMEOUT_MS = 30_000;
 const FIRST_NAK_DELAY_MS = 100;
 const MAX_NAK_DELAY_MS = 30_000;
@@ -144,8 +146,10 @@ class StreamPoller implements Poller<Received> {
   }
 
   async poll(max: number, signal: AbortSignal): Promise<Received[]> {
-    const expectsMore = (): boolean => this.pending > 0 && this.unsettled.size < this.capacity;
-    const items = await this.puller.next(max, signal, expectsMore, this.context.draining ? DRAIN_POLL_MS : undefined);
+    const { draining } = this.context;
+    const minBacklog = draining ? 1 : MIN_LIVE_BACKLOG;
+    const expectsMore = (): boolean => this.pending >= minBacklog && this.unsettled.size < this.capacity;
+    const items = await this.puller.next(max, signal, expectsMore, draining ? DRAIN_POLL_MS : undefined);
     if (!this.reachedEnd || !this.context.config.subscriber_mode) return items;
     // No other reader needs the newer messages of an ephemeral consumer.
     return items.filter(({ sequence }) => sequence <= this.end);
@@ -260,12 +264,14 @@ class StreamPoller implements Poller<Received> {
   private accept(msg: Msg): Received {
     const ackSubject = msg.reply!;
     const info = deliveryInfo(ackSubject);
-    const item = { ...info, ackSubject, message: toMessage(msg, this.readOptions, info) };
-    this.pending = info.pending;
-    this.reachedEnd ||= info.sequence >= this.end;
-    this.limitRequests(this.puller.limit - 1, info.sequence);
-    this.unsettled.set(info.sequence, item);
-    this.position?.received(info.sequence);
+    const { deliveries, sequence, storedAt, pending } = info;
+    const message = toMessage(msg, this.readOptions, info);
+    const item = { deliveries, sequence, storedAt, pending, ackSubject, message };
+    this.pending = pending;
+    this.reachedEnd ||= sequence >= this.end;
+    this.limitRequests(this.puller.limit - 1, sequence);
+    this.unsettled.set(sequence, item);
+    this.position?.received(sequence);
     return item;
   }
 
