@@ -221,7 +221,7 @@ export class Client {
     const outcomes = new Array<Outcome>(publications.length);
     let failure: MqbError | undefined;
     let unconfirmed = 0;
-    for (const [index, { topic, payload, dynamicTopic, ...options }] of publications.entries()) {
+    for (const [index, { topic, payload, dynamicTopic, qos, retain, properties }] of publications.entries()) {
       while (this.inFlight >= this.window) await this.nextConfirmation(signal);
       if (failure) {
         outcomes[index] = failed(failure);
@@ -229,7 +229,7 @@ export class Client {
       }
       this.inFlight++;
       unconfirmed++;
-      this.mqtt.publish(topic, payload, options, (cause) => {
+      this.mqtt.publish(topic, payload, properties ? { qos, retain, properties } : { qos, retain }, (cause) => {
         const error = cause ? classifyPublish(cause, this.context.target, dynamicTopic) : undefined;
         if (error?.kind !== "permanent") failure ??= error;
         outcomes[index] = error ? failed(error) : ACCEPTED;
@@ -305,5 +305,7 @@ function sessionOptions(config: Config, context: ConnectContext): IClientOptions
     manualConnect: true,
     reconnectPeriod: 0,
     queueQoSZero: false,
+    // The cache holds a Buffer for each of the 65,536 packet ids.
+    writeCache: false,
   };
 }

@@ -54,6 +54,9 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   HOPS_PROPERTY,
 ]);
 
+/** The prototype of objects with arbitrary keys. V8 stores an object without a prototype as a slower dictionary. */
+const NO_MEMBERS: object = Object.create(null);
+
 const MAX_EXPIRY_SECONDS = 0xffff_ffff;
 /** The space that is reserved in a packet for its topic, id and other properties. */
 const PACKET_MARGIN_BYTES = 512;
@@ -65,7 +68,7 @@ const repeatedProperties = z.array(
 /** The variable parts of a PUBLISH packet. */
 export interface Content {
   readonly payload: Buffer;
-  readonly properties?: Properties;
+  readonly properties?: Properties | undefined;
 }
 
 export interface Received extends IPublishPacket {
@@ -186,11 +189,12 @@ export class Encoder {
       fit: (name, value) => (DISALLOWED.test(name) || DISALLOWED.test(value) ? "invalid" : "exact"),
       maxBytes: Math.min(MAX_FIELD_BYTES, client.maxPacketBytes - message.payload.length - PACKET_MARGIN_BYTES),
     };
-    const user: UserProperties = Object.create(null);
+    const user: UserProperties = Object.create(NO_MEMBERS);
     for (const [name, value] of this.headers.encode(entries, rules)) user[name] = value;
     restoreRepeated(user, message.metadata);
     const id = message.id.replaceAll("-", "");
-    user[ID] = [id, ...asList(user[ID] ?? []).filter((value) => value !== id)];
+    const inherited = asList(user[ID] ?? []).filter((value) => value !== id);
+    user[ID] = inherited.length === 0 ? id : [id, ...inherited];
     for (const [name, values] of Object.entries(user)) {
       const problem = stringProblem(name) ?? asList(values).map(stringProblem).find(Boolean);
       if (!problem) continue;

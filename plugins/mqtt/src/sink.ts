@@ -55,12 +55,10 @@ export const sink = batchSink<Config, Client, Outgoing>({
         if (!retain && !warnsIfUnrouted) client.mqtt.on("packetreceive", warnIfUnrouted);
         warnsIfUnrouted ||= !retain;
         const dynamicTopic = destination.constant === undefined;
-        const publication = { ...encoder.encode(message), topic, qos: qosOf(config), retain, dynamicTopic };
-        if (trail !== undefined && config.protocol === "v5") {
-          const userProperties = { ...publication.properties?.userProperties, [HOPS_PROPERTY]: trail };
-          publication.properties = { ...publication.properties, userProperties };
-        }
-        return { publication, trail };
+        let { payload, properties } = encoder.encode(message);
+        if (trail !== undefined && config.protocol === "v5")
+          properties = { ...properties, userProperties: { ...properties?.userProperties, [HOPS_PROPERTY]: trail } };
+        return { publication: { payload, properties, topic, qos: qosOf(config), retain, dynamicTopic }, trail };
       },
       write: (records, signal) => publish(records, client, trails, signal),
       capacity: client.window,
