@@ -158,7 +158,7 @@ export interface Publication {
 }
 
 type Header = readonly [key: string, text: string];
-type Defaults = Required<Pick<Options.Publish, "mandatory" | "persistent">>;
+type Defaults = Pick<Options.Publish, "mandatory" | "persistent">;
 
 interface EncoderContext extends Pick<OpenContext, "log" | "route" | "routeInput"> {
   readonly config: Pick<Config, "preserve_expiration" | "expiration" | "message_id">;
