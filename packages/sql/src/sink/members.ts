@@ -26,6 +26,9 @@ const MAX_SHAPES = 1000;
 /** The ordered member names of an object. Objects with the same keys share one instance. */
 export interface Shape {
   readonly names: readonly string[];
+}
+
+interface KeyedShape extends Shape {
   /** The names as JSON, including their quotes. */
   readonly keys: readonly Buffer[];
 }
@@ -37,15 +40,15 @@ export interface Shape {
  * those members in whole batches with `compileBatchFields`, and walks only the messages that have another shape.
  */
 export class Members {
-  shape: Shape = { names: [], keys: [] };
+  shape: KeyedShape = { names: [], keys: [] };
   /** The offsets of each value, including the quotes of a string. Entries beyond the shape's members are stale. */
   readonly starts: number[] = [];
   readonly ends: number[] = [];
   /** Start and end offsets of each key, including its quotes. */
   private readonly spans: number[] = [];
   private readonly stack = new Uint8Array(MAX_JSON_DEPTH);
-  private readonly shapes = new Map<string, Shape>();
-  private search: { readonly shape: Shape; readonly fields: BatchFields } | undefined;
+  private readonly shapes = new Map<string, KeyedShape>();
+  private search: { readonly shape: KeyedShape; readonly fields: BatchFields } | undefined;
   private batch: MessageBatch | undefined;
   private searchesInBatch = 0;
 
@@ -123,7 +126,7 @@ export class Members {
     return true;
   }
 
-  private searchFor(shape: Shape): void {
+  private searchFor(shape: KeyedShape): void {
     const { names, keys } = shape;
     if (shape === this.search?.shape || this.searchesInBatch >= MAX_SEARCHES_PER_BATCH) return;
     // A key with an escape is not the shortest spelling of its name, which `readFound` assumes.
@@ -132,7 +135,7 @@ export class Members {
     this.search = { shape, fields: compileBatchFields(names.map((name) => [name])) };
   }
 
-  private shapeOf(bytes: Buffer, count: number): Shape {
+  private shapeOf(bytes: Buffer, count: number): KeyedShape {
     const { spans } = this;
     const texts = Array.from({ length: count }, (_, i) => bytes.toString("latin1", spans[2 * i], spans[2 * i + 1]));
     const id = texts.join();
