@@ -73,7 +73,7 @@ export class ProtectedPaths {
 
   private isHardLink(path: string): boolean {
     const stats = statOf(path);
-    if (!stats?.isFile() || stats.nlink === 1) return false;
+    if (!stats?.isFile() || stats.nlink === 1n) return false;
     return Array.from(this.files, statOf).some((other) => other?.ino === stats.ino && other.dev === stats.dev);
   }
 }
