@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { createRequire } from "node:module";
 import { here } from "./paths.mjs";
 
+const pg = createRequire(here("../plugins/postgres/package.json"))("pg");
 const server = process.env.MQB_TEST_POSTGRES_URL ?? "postgres://mqb:test-password@127.0.0.1:25432/postgres";
 let created = 0;
 
@@ -21,7 +22,6 @@ export async function withDatabase(use) {
 
 /** Like `withDatabase`, with a connected client of pg as the second argument. */
 export function withClient(use) {
-  const pg = createRequire(here("../plugins/postgres/package.json"))("pg");
   return withDatabase(async (url) => {
     const client = await new pg.Client(url).connect();
     try {

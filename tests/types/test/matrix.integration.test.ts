@@ -65,8 +65,11 @@ describe.each([
       const list = all.map((column) => `${column.name}::text`).join();
       const client = new pg.Client(sqlx.url);
       await client.connect();
-      const result = client.query({ text: `SELECT ${list} FROM ${name} ORDER BY id`, rowMode: "array" });
-      return (await result.finally(() => client.end())).rows;
+      try {
+        return (await client.query({ text: `SELECT ${list} FROM ${name} ORDER BY id`, rowMode: "array" })).rows;
+      } finally {
+        await client.end();
+      }
     };
     const [marked, ...stored] = await texts(table);
     expect(stored).toEqual((await texts(from)).slice(1));
