@@ -1,5 +1,4 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { linkFiles, parseProto } from "@mqb/protobuf";
 import { acceptMetadata, asBuffer, idFromText, Message, outgoingMetadata } from "@mqb/sdk";
 import { TOPIC_KEY } from "./config.ts";
@@ -99,32 +98,9 @@ export interface ReflectionResponse {
   }>;
 }
 
-/** A writer keeps its buffer, so it is discarded after a larger message. */
-const MAX_REUSED_BYTES = 64 * 1024;
-let idleWriter: BinaryWriter | undefined;
-
-/** `toBinary` would allocate and grow a new buffer for each message. */
-function encodeMessage({ payload, id, metadata }: BridgeMessage): Buffer {
-  const writer = idleWriter ?? new BinaryWriter();
-  idleWriter = undefined;
-  const field = (number: number) => writer.tag(number, WireType.LengthDelimited);
-  // Empty fields are omitted.
-  if (payload.length > 0) field(1).bytes(payload);
-  if (id) field(2).string(id);
-  for (const { key, value } of metadata) {
-    field(3).fork();
-    if (key) field(1).string(key);
-    if (value) field(2).string(value);
-    writer.join();
-  }
-  const bytes = asBuffer(writer.finish());
-  if (bytes.length <= MAX_REUSED_BYTES) idleWriter = writer;
-  return bytes;
-}
-
 export const wire = {
   raw: { encode: asBuffer, decode: (bytes) => bytes } satisfies Codec<Uint8Array>,
-  message: { ...codec<BridgeMessage>("BridgeMessage"), encode: encodeMessage },
+  message: codec<BridgeMessage>("BridgeMessage"),
   response: codec<PublishResponse>("PublishResponse"),
   ack: codec<Ack>("Ack"),
   ackResponse: codec<{ success: boolean; error?: string }>("AckResponse"),
