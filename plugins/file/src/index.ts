@@ -71,7 +71,11 @@ export const file = defineEndpoint<FileConfig>({
       return { ...own, ordered: true, savesMetadata: hasEnvelopes(config) };
     },
     // Each batch is one write, so large batches are faster and compress better. For parts, the batch size sets the file size.
-    hints: (config) => (folderModeOf(config) || isStdout(config.path) ? {} : { defaultBatchSize: 4096 }),
+    // A source that acks individual messages has objects for each, which would outlive the heap's young generation in a larger batch.
+    hints: (config, { routeInput }) =>
+      folderModeOf(config) || isStdout(config.path)
+        ? {}
+        : { defaultBatchSize: routeInput?.orderedCommit === false ? 1024 : 4096 },
     open: openSink,
   },
 });

@@ -258,10 +258,12 @@ export class FileConsumer implements Consumer {
     const { records, countsFromStart } = this;
     const { path } = this.options;
     const name = path === "/dev/stdin" ? "standard input" : path;
-    batch.locate = (index) =>
+    // Assigned directly, the function would be allocated in the old generation and keep the batch's buffers alive.
+    const locate = (index: number): string =>
       countsFromStart
         ? `record ${records + index + 1} of ${name}`
         : `the record before byte ${offsetAfter(index)} of ${name}`;
+    batch.locate = locate;
   }
 
   /** Feeds the decoder. Returns false if no data is available. */
