@@ -1,10 +1,7 @@
-import { setImmediate } from "node:timers/promises";
 import { createBridge, createRegistry } from "@mqb/core";
-import { batchOf, type Consumer, endOfInput, Message } from "@mqb/core/plugin";
+import { batchOf, Message } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
-import { fakePlugin, recordingLogger } from "@mqb/testkit";
-import pg from "pg";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { freshDatabase, sql } from "./server.ts";
 
@@ -70,38 +67,4 @@ describe.each(["columns", "insert_query"])("a COPY with %s", (mode) => {
     expect(await sink.failedOf(RECORDS)).toEqual([]);
     expect((await sink.execute("SELECT id FROM @")).map(Number)).toEqual(IDS);
   });
-});
-
-it("encodes a queued batch early, unless that would have a visible effect", async () => {
-  await sql("CREATE TABLE early (id int PRIMARY KEY, ratio real)", database.url);
-  const blocker = new pg.Client(database.url);
-  await blocker.connect();
-  onTestFinished(() => blocker.end());
-  await blocker.query("BEGIN; LOCK early IN SHARE MODE");
-  const waiting = "SELECT 1 FROM pg_locks WHERE relation = 'early'::regclass AND NOT granted";
-  const last = Buffer.from('{"id":4}');
-  const payloads = ['{"id":0}', '{"id":1,"ratio":0.123456789012}', '{"id":2,"unknown":1}', "[3]", last];
-  const consumer: Consumer = {
-    async receive() {
-      if (payloads.length === 4) await vi.waitUntil(async () => (await sql(waiting, database.url)).length > 0, 30_000);
-      if (payloads.length === 0) throw endOfInput();
-      return { batch: batchOf([new Message(payloads.shift()!)]), commit: async () => {} };
-    },
-    close: async () => {},
-  };
-  const log = recordingLogger();
-  const warnings = () => log.entries.filter(({ message }) => /fewer digits|no column for/.test(message)).length;
-  const bridge = createBridge({ registry: createRegistry([plugin, fakePlugin({ rows: { consumer } })]), log });
-  const output = { sqlx: { url: database.url, table: "early", columns: "auto", key: "id" } };
-  const route = bridge.route("early", { input: { rows: {} }, output, concurrency: 8, exit_on_empty: true });
-  await route.start();
-  await vi.waitUntil(() => payloads.length === 0, 30_000);
-  for (let turn = 0; turn < 20; turn++) await setImmediate();
-  expect(warnings()).toBe(0);
-  // Shows that the payload is not read again.
-  last.write("9", 6);
-  await blocker.query("COMMIT");
-  expect((await route.done).accounting).toMatchObject({ delivered: 4, dropped: 1 });
-  expect(warnings()).toBe(2);
-  expect((await sql("SELECT id FROM early ORDER BY id", database.url)).flat()).toEqual(["0", "1", "2", "4"]);
 });

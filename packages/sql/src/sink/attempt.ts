@@ -2,11 +2,7 @@ import { bisect, DEDUPLICATED, kindOf, type MessageBatch, type Outcome } from "@
 import { type BulkGroup, positionsOf, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
 
 /** Writes a batch and records its failures and results in `attempt`. May throw only before it has written anything. */
-export interface BatchWriter {
-  (batch: MessageBatch, attempt: Attempt): Promise<void>;
-  /** See `Publisher.unsafePrepareSend`. */
-  readonly prepare?: ((batch: MessageBatch) => void) | undefined;
-}
+export type BatchWriter = (batch: MessageBatch, attempt: Attempt) => Promise<void>;
 
 export function rowWriter(rows: RowBuilder): BatchWriter {
   return async (batch, attempt) => attempt.writeRows(await rows.build(batch, attempt.verifySchema));

@@ -83,7 +83,6 @@ const CANONICAL_VALUES: ReadonlyMap<unknown, string> = new Map([
 
 /** The maximum number of cached prepared statements. */
 const MAX_PREPARED = 200;
-const SLICE_ROWS = 256;
 
 /** Writes each top-level field of a JSON object to the column of the same name. */
 export class ColumnRows implements RowBuilder {
@@ -102,17 +101,11 @@ export class ColumnRows implements RowBuilder {
     this.canonicalKey = new RegExp(`^${kinds.map((kind) => CANONICAL_VALUES.get(kind) ?? "(?!)").join()}$`);
   }
 
-  /** @param pause Awaited before each slice of rows, with the number of failures so far. */
-  async build(
-    batch: MessageBatch,
-    verifySchema: () => Promise<void>,
-    pause?: (failures: number) => Promise<void>,
-  ): Promise<Rows> {
+  async build(batch: MessageBatch, verifySchema: () => Promise<void>): Promise<Rows> {
     const isText = isSlabUtf8(batch.unsafeSlab);
     const failed = new Map<number, unknown>();
     const groups = new Groups(this.setup.keepsOrder === true, this.canonicalKey);
     for (let i = 0; i < batch.length; i++) {
-      if (pause && i % SLICE_ROWS === 0) await pause(failed.size);
       try {
         let mapping = this.read(batch, i, isText);
         let insert = this.cachedInsert(mapping);

@@ -22,7 +22,6 @@ import { type BatchWriter, rowWriter } from "./attempt.ts";
 import { ColumnMap } from "./column-map.ts";
 import { ColumnRows } from "./column-rows.ts";
 import type { FieldTypes } from "./convert.ts";
-import { EarlyRows } from "./early-rows.ts";
 import { keyTokens } from "./idempotence.ts";
 import { lookupWriter } from "./lookup.ts";
 import { hasUniqueKey } from "./mirror/definition.ts";
@@ -260,16 +259,12 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   const setup = { columns, key, extra, warnings, types, conversions, jsonStrings: config.json_strings ?? undefined };
   // An upsert can be repeated, so it does no harm if it overtakes a row that then fails.
   const keepsOrder = context.stopsAtFailure === true && key.length === 0;
-  const rowSetup = { ...setup, prepare, target, keepsOrder };
-  const early = sink.dialect === "postgres" ? new EarlyRows(rowSetup) : undefined;
-  const writeRows = rowWriter(early ?? new ColumnRows(rowSetup));
+  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, keepsOrder }));
   const mayPipe = key.length === 0 && info.copiesAsInserts && allowsCopyPipe(config, sink.dialect);
   if (sink.mode !== "apply") {
-    const pipe = mayPipe ? new CopyPipe(database, info, []) : undefined;
-    const write: BatchWriter = async (batch, attempt) => {
-      if (!(await pipe?.write(batch, attempt))) await writeRows(batch, attempt);
-    };
-    return Object.assign(write, { prepare: (batch: MessageBatch) => early?.prepare(batch) });
+    if (!mayPipe) return writeRows;
+    const pipe = new CopyPipe(database, info, []);
+    return async (batch, attempt) => ((await pipe.write(batch, attempt)) ? undefined : writeRows(batch, attempt));
   }
   const { route, log } = context;
   const { mirrored } = sink;

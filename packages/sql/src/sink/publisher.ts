@@ -70,10 +70,6 @@ export class SqlPublisher implements Publisher {
     return outcomes;
   }
 
-  unsafePrepareSend(batch: MessageBatch): void {
-    this.setup.writers.current?.prepare?.(batch);
-  }
-
   /** Reports a missing table or an invalid statement at startup. */
   async validate(signal: AbortSignal, createsTable: boolean): Promise<void> {
     try {

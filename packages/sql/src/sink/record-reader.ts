@@ -25,7 +25,7 @@ export interface RecordSetup {
   readonly key?: readonly string[];
   readonly types?: FieldTypes;
   readonly conversions?: Conversions | undefined;
-  readonly warnings: Pick<Warnings, "warn" | "count" | "report" | "rounded">;
+  readonly warnings: Warnings;
 }
 
 /** A column whose values are converted or checked. */

@@ -28,11 +28,6 @@ export class SchemaCache<T> {
     this.target = target;
   }
 
-  /** The cached value, which may be outdated. */
-  get current(): T | undefined {
-    return this.loaded?.value;
-  }
-
   /** Returns the cached value, reloading it if it has expired. */
   async get(signal: AbortSignal): Promise<T> {
     return this.loaded && this.clock.monotonic() - this.loadedAt < MAX_AGE_MS ? this.loaded.value : this.reload(signal);

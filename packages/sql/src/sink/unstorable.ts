@@ -88,14 +88,13 @@ interface ExplainSetup {
 
 /** Makes the error of a rejected record name the option that would convert it. Accepted records are not inspected. */
 export function explainingRejections(write: BatchWriter, setup: ExplainSetup): BatchWriter {
-  const explaining: BatchWriter = async (batch, attempt) => {
+  return async (batch, attempt) => {
     await write(batch, attempt);
     for (const [index, error] of attempt.failures) {
       if (kindOf(error, "retryable") !== "permanent") continue;
       attempt.failures.set(index, explain(error, batch.payload(index), setup) ?? error);
     }
   };
-  return Object.assign(explaining, { prepare: write.prepare });
 }
 
 function explain(

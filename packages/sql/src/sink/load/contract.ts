@@ -28,8 +28,6 @@ export interface LoadOptions {
 export interface TableLoad {
   /** Writes rows as `Publisher.send` does, and reads no change event from their metadata. The load survives a rejected row. */
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
-  /** See `Publisher.unsafePrepareSend`. */
-  prepareSend(batch: MessageBatch): void;
   /** @throws If the table is unchanged, or the outcome is unknown. */
   commit(signal: AbortSignal): Promise<void>;
   /** Discards the rows unless they are committed, and releases the connection. Idempotent, and never rejects. */

@@ -80,7 +80,6 @@ async function loadPublisher(setup: TableSetup, link: LoadLink): Promise<Publish
       if (first?.type === "failed") throw fail(first.error);
       return outcomes;
     },
-    unsafePrepareSend: (batch) => load.prepareSend(batch),
     async close() {
       await load.close();
       if (!failure) await reconcileSequences(setup.database, setup.table, config, context);

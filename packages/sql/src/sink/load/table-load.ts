@@ -34,7 +34,6 @@ class Load implements TableLoad {
   /** Aborts when the signal of a call does, or on `close`. */
   private readonly aborter = new AbortController();
   private job: LoadJob | undefined;
-  private publisher: SqlPublisher | undefined;
   private starting: Promise<Started> | undefined;
   private closing: Promise<void> | undefined;
 
@@ -50,10 +49,6 @@ class Load implements TableLoad {
       this.job!.hasContent ||= batch.length > 0 && (outcomes?.some(({ type }) => type === "accepted") ?? true);
       return outcomes;
     });
-  }
-
-  prepareSend(batch: MessageBatch): void {
-    this.publisher?.unsafePrepareSend(batch);
   }
 
   commit(signal: AbortSignal): Promise<void> {
@@ -97,7 +92,6 @@ class Load implements TableLoad {
       states,
     );
     if (options.guard || options.definition) states.get(plan.into.written)!.schemaState.writes = "columns";
-    this.publisher = publisher;
     return { plan, publisher };
   }
 
