@@ -13,7 +13,7 @@ function* inGroups(items) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 5000,
+  messages: 8000,
   async create(name) {
     const path = directoryOf(name);
     await mkdir(path);
