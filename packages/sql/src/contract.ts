@@ -262,7 +262,12 @@ export interface ColumnInfo {
 
 /** How a column changes values without raising an error. `scale` is the number of fractional digits that it stores. */
 export type Coercion =
-  | { readonly type: "decimal"; readonly scale: number }
+  | {
+      readonly type: "decimal";
+      readonly scale: number;
+      /** The decimal separator of PostgreSQL's `money`, which depends on the database's locale. */
+      readonly moneyPoint?: string;
+    }
   | { readonly type: "time"; readonly scale: number; readonly dropsZone: boolean; readonly dropsDate: boolean }
   | { readonly type: "date" }
   | { readonly type: "interval"; readonly scale: number }

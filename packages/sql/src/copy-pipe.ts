@@ -36,8 +36,11 @@ function offerOf({ local, route }: Context): { signal?: AbortSignal } {
 }
 
 /** A user-defined type counts as `text`, because the ordinary path also passes its values on unchanged. */
-export function copyColumnOf({ name, portableType = "text" }: ColumnInfo): CopyColumn {
-  return { name, type: portableType };
+export function copyColumnOf({ name, portableType = "text", coercion }: ColumnInfo): CopyColumn {
+  const scalar = coercion?.type === "array" ? coercion.element : coercion;
+  // The text of `money` depends on the database's locale.
+  const format = scalar?.type === "decimal" && scalar.moneyPoint ? ` ${scalar.moneyPoint}${scalar.scale}` : "";
+  return { name, type: portableType + format };
 }
 
 /** Returns the rows of a page from `start` up to, but not including, `end`. */

@@ -25,7 +25,7 @@ const baseType = (alias: string): string => `(
 const columnsOf = (attributes: string): string => `
 SELECT a.attname, ${quotedTypeName("t", "tn")}, ${plainTypeName("b", "bn")},
   a.attgenerated <> '', a.attidentity = 'a', format_type(coalesce(e.typarray, b.oid), greatest(a.atttypmod, b.modifier, e.modifier)),
-  scale(0::money::numeric), a.attnotnull, coalesce(e.typarray, b.oid) < 10000, b.typcategory = 'A'
+  0::money::text, a.attnotnull, coalesce(e.typarray, b.oid) < 10000, b.typcategory = 'A'
 FROM (${attributes}) a
 JOIN pg_type t ON t.oid = a.atttypid
 JOIN pg_namespace tn ON tn.oid = t.typnamespace
@@ -116,7 +116,7 @@ async function readColumns(
   values: readonly unknown[],
 ): Promise<ColumnInfo[]> {
   return (await rawRows(client, columnsOf(attributes), values)).map(
-    ([column, type, base, generated, identity, declared, moneyScale, notNull, builtIn, isArray]): ColumnInfo => ({
+    ([column, type, base, generated, identity, declared, noMoney, notNull, builtIn, isArray]): ColumnInfo => ({
       name: column!,
       type: type!,
       base: base!,
@@ -125,17 +125,21 @@ async function readColumns(
       notNull: notNull === "t",
       generated: generated === "t",
       identity: identity === "t",
-      coercion: coercionOf(declared!, Number(moneyScale)),
+      coercion: coercionOf(declared!, noMoney!),
     }),
   );
 }
 
-function coercionOf(declared: string, moneyScale: number): Coercion | undefined {
+/** @param noMoney Zero in the format of `lc_monetary`, such as `$0.00`. */
+function coercionOf(declared: string, noMoney: string): Coercion | undefined {
   if (declared.endsWith("[]")) {
-    const element = coercionOf(declared.slice(0, -2), moneyScale);
+    const element = coercionOf(declared.slice(0, -2), noMoney);
     return element && element.type !== "json" ? { type: "array", element } : undefined;
   }
-  if (declared === "money") return { type: "decimal", scale: moneyScale };
+  if (declared === "money") {
+    const [, moneyPoint = ".", fraction = ""] = /0([^0])(0+)/.exec(noMoney) ?? [];
+    return { type: "decimal", scale: fraction.length, moneyPoint };
+  }
   const scale = /(-?\d+)\)/.exec(declared)?.[1];
   if (/^numeric\(.*\)$/.test(declared)) return { type: "decimal", scale: Number(scale) };
   if (declared.endsWith(" time zone"))

@@ -78,3 +78,25 @@ it.each(["text", "varchar", "json", "jsonb"])("a payload in a column of %s is it
   expect([...failed]).toEqual([[0, expect.stringContaining("MQB_REJECTED")]]);
   expect(await values(`SELECT payload::text FROM ${table}`)).toEqual([text]);
 });
+
+it("money in the format of another locale is rejected", async () => {
+  await values("CREATE TABLE prices (n serial, m money)");
+  const amounts = ["$ 12,50", "$ 1.234,50", "1.234,500", "12,5", "$1,234.50", "1,234", "12.5", 7];
+  const records = amounts.map((m) => JSON.stringify({ m }));
+  const failed = await send({ url: database.url, table: "prices", columns: "auto" }, records);
+  expect([...failed.keys()]).toEqual([0, 1, 2, 3]);
+  expect(failed.get(0)).toContain("INEXACT");
+  expect(await values("SELECT m::numeric::text FROM prices ORDER BY n")).toEqual([
+    "1234.50",
+    "1234.00",
+    "12.50",
+    "7.00",
+  ]);
+});
+
+it("an XML fragment is written whatever the database's xmloption is", async () => {
+  await using other = await freshDatabase().then((created) => ({ ...created, [Symbol.asyncDispose]: created.drop }));
+  const name = new URL(other.url).pathname.slice(1);
+  await sql(`CREATE TABLE fragments (x xml); ALTER DATABASE ${name} SET xmloption = document`, other.url);
+  expect(await send({ url: other.url, table: "fragments", columns: "auto" }, ['{"x":"a<b/>"}'])).toEqual(new Map());
+});

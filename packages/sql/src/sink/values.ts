@@ -81,11 +81,23 @@ function checkScalar({ name, coercion }: ColumnInfo): undefined {
   throw errors.INEXACT({ column: name, reason: "it is a boolean, an array or an object" }, { hint: TEMPORAL_HINT });
 }
 
+/** PostgreSQL ignores its thousands separator wherever it is, so it would read another locale's 12,50 as 1250. */
+function checkMoney(column: string, point: string, text: string): void {
+  const [, separator, digits] = /^.*\d([.,])(\d+)/s.exec(text) ?? [];
+  if (separator === undefined || separator === point) return;
+  // It groups thousands if three digits follow, and the decimal separator does not precede it.
+  if (digits!.length === 3 && !text.includes(point, text.search(/\d/))) return;
+  const reason = `its decimal separator is "${separator}", and that of the database's lc_monetary is "${point}"`;
+  const hint = "give both databases the same lc_monetary, or change the column to numeric";
+  throw errors.INEXACT({ column, reason }, { hint });
+}
+
 /** The part of `adaptValue` that needs the text of a string or number. */
 function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueContext): Field | undefined {
   const { coercion, name } = column;
   switch (coercion?.type) {
     case "decimal":
+      if (coercion.moneyPoint) checkMoney(name, coercion.moneyPoint, text);
       if (digitsOf(text).scale <= coercion.scale) return undefined;
       throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} decimal places` });
     case "float32":

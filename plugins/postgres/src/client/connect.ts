@@ -19,6 +19,7 @@ export const SESSION_SETTINGS: Readonly<Record<string, string>> = {
   extra_float_digits: "1",
   standard_conforming_strings: "on",
   array_nulls: "on",
+  xmloption: "content",
 };
 
 /** A `LOCAL` setting ends with its transaction, so it is safe on a server connection that a pooler shares. */
