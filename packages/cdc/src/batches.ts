@@ -1,9 +1,9 @@
 import { batchOf, type MessageBatch, type Metadata, writeChangeEvent } from "@mqb/sdk";
 import { slabBatch } from "@mqb/sdk/unstable";
 import { CopyBatch, linesOf } from "@mqb/sql";
-import type { ChangeChunk, ChangedTable } from "./chunk.ts";
+import type { ChangeChunk, ChangedTable, RowRange } from "./chunk.ts";
 import { ChangeFields, type FieldOptions } from "./fields.ts";
-import { ChangeLog, type RowRange } from "./log.ts";
+import { ChangeLog } from "./log.ts";
 
 const LINE_BREAK = Buffer.from("\n");
 
@@ -47,12 +47,17 @@ function insertInto({ schema, table }: ChangedTable): Metadata {
 
 /** Converts piped rows to the changes that the reader would have appended without the pipe. */
 function decode({ chunk, from, to }: RowRange): RowRange[] {
+  const lines = chunk.bytes.subarray(chunk.starts[from], chunk.ends[to - 1]! + 1);
+  return chunk.piped!.decode(lines, chunk.ordinals[from]!, chunk.lsns[from]!);
+}
+
+/** Returns the rows that `append` adds to a new log, as one transaction that commits at `lsn`. */
+export function collectRows(lsn: bigint, append: (log: ChangeLog) => void): RowRange[] {
   const log = new ChangeLog(0n);
-  let ordinal = chunk.ordinals[from]!;
   log.begin();
-  chunk.piped!.decode(chunk.bytes.subarray(chunk.starts[from], chunk.ends[to - 1]! + 1), log, () => ordinal++);
-  log.commit(chunk.lsns[from]!);
+  append(log);
+  log.commit(lsn);
   const ranges: RowRange[] = [];
-  while (log.hasReady) ranges.push(log.take(to - from)!);
+  while (log.hasReady) ranges.push(log.take(Number.POSITIVE_INFINITY)!);
   return ranges;
 }

@@ -1,6 +1,5 @@
 import { type CopyColumn, type CopyPage, type SourceTable, sourceTableName } from "@mqb/sql";
 import { Fnv128 } from "./change-id.ts";
-import type { ChangeLog } from "./log.ts";
 
 export const OPERATIONS = ["insert", "update", "delete", "truncate"] as const;
 export const INSERT = 0;
@@ -38,12 +37,19 @@ export interface RowExtras {
   oldRow?: string;
 }
 
+/** Rows of one chunk that were taken together. */
+export interface RowRange {
+  readonly chunk: ChangeChunk;
+  readonly from: number;
+  readonly to: number;
+}
+
 /** The rows of a snapshot that stay in the log as COPY text, for the pipe of `@mqb/sql`. */
 export interface PipedRows {
   readonly table: ChangedTable;
   readonly columns: readonly CopyColumn[];
-  /** Appends whole lines to `log` as JSON, and leaves `lines` unchanged. */
-  decode(lines: Buffer, log: ChangeLog, nextOrdinal: () => number): void;
+  /** Returns whole lines as JSON rows of a new log, with ordinals from `ordinal` and the position `lsn`. Leaves `lines` unchanged. */
+  decode(lines: Buffer, ordinal: number, lsn: bigint): RowRange[];
 }
 
 type Memory = Pick<ChangeChunk, "bytes"> & Partial<ChangeChunk>;

@@ -1,3 +1,4 @@
+export { collectRows } from "./batches.ts";
 export { ChangeIds, Fnv128 } from "./change-id.ts";
 export { ChangeCheckpoint, checkpointValue } from "./checkpoint.ts";
 export { type ChangedTable, changedTable, DELETE, INSERT, type PipedRows, UPDATE } from "./chunk.ts";

@@ -14,9 +14,9 @@ import {
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import { batchOfRows } from "./batches.ts";
-import type { ChangeChunk, ChangedTable } from "./chunk.ts";
+import type { ChangeChunk, ChangedTable, RowRange } from "./chunk.ts";
 import type { FieldOptions } from "./fields.ts";
-import type { ChangeLog, RowRange } from "./log.ts";
+import type { ChangeLog } from "./log.ts";
 
 /** The effect of one commit on the log. */
 export interface CommitResult {

@@ -1,5 +1,5 @@
 import type { CopyPage } from "@mqb/sql";
-import { ChangeChunk, type PipedRows } from "./chunk.ts";
+import { ChangeChunk, type PipedRows, type RowRange } from "./chunk.ts";
 
 /** The first `rows` rows of the transaction that commits at `lsn`. */
 export interface PartialTransaction {
@@ -14,13 +14,6 @@ const CHUNK_BYTES = 1 << 20;
 const MAX_POOLED_CHUNKS = 4;
 /** Reading pauses when this many bytes are undelivered. */
 const MAX_UNREAD_BYTES = 4 * 1024 * 1024;
-
-/** Rows of one chunk that were taken together. */
-export interface RowRange {
-  readonly chunk: ChangeChunk;
-  readonly from: number;
-  readonly to: number;
-}
 
 /**
  * The unacked changes in commit order. A decoder appends rows, and a `LogConsumer` takes and acks them.

@@ -1,4 +1,4 @@
-import type { ChangeLog, PipedRows, SnapshotOutput, SnapshotReader } from "@mqb/cdc";
+import { type ChangeLog, collectRows, type PipedRows, type SnapshotOutput, type SnapshotReader } from "@mqb/cdc";
 import { isJsonArray, isJsonObject, JsonNumber, parseJson, writeJson } from "@mqb/json";
 import { type CopyPage, isCopyPipeOffered, quoteIdentifier, quoteString, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
@@ -117,7 +117,10 @@ async function pipedRows(client: pg.Client, table: PublishedTable, relation: Rel
   return {
     table: relation,
     columns,
-    decode: (lines, log, nextOrdinal) => decoderOf(relation, log)(Buffer.from(lines), nextOrdinal),
+    decode(lines, firstOrdinal, lsn) {
+      let ordinal = firstOrdinal;
+      return collectRows(lsn, (log) => decoderOf(relation, log)(Buffer.from(lines), () => ordinal++));
+    },
   };
 }
 
