@@ -39,7 +39,7 @@ export function parseFlags(options = {}) {
 
 /**
  * Runs the tools in turn, so that changes in load affect them alike. Each is a function that measures one run; that of
- * mqb receives the command line that starts the CLI.
+ * mqb receives the command line that starts the CLI. Of the variants `NAME 1`, `NAME 2`, …, only the best is reported.
  * @returns {Promise<Comparison>}
  */
 export async function compare({ tools, rankBy = "wall", ...comparison }, flags) {
@@ -50,7 +50,12 @@ export async function compare({ tools, rankBy = "wall", ...comparison }, flags) 
       console.error(`${comparison.title}: ${tool} took ${list.at(-1).wall.toFixed(2)} s`);
     }
   }
-  const result = { ...comparison, tools: samples.map(({ tool, list }) => ({ tool, ...medianBy(rankBy, list) })) };
+  const best = new Map();
+  for (const { tool: variant, list } of samples) {
+    const sample = { tool: variant.replace(/ \d+$/, ""), ...medianBy(rankBy, list) };
+    if (!(best.get(sample.tool)?.[rankBy] < sample[rankBy])) best.set(sample.tool, sample);
+  }
+  const result = { ...comparison, tools: [...best.values()] };
   if (flags.profile || missedTargets(result).length > 0) result.profile = await profile(tools.mqb);
   return result;
 }

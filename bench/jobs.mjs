@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { compare, parseFlags, print } from "./compare.mjs";
-import { CACHE, here, MQ_BRIDGE, PYTHON, scratchFolder } from "./paths.mjs";
+import { here, MQ_BRIDGE, PYTHON, scratchFolder } from "./paths.mjs";
 import { psql, psqlCommand, withDatabase } from "./postgres.mjs";
 import { measure, routeCommand } from "./process.mjs";
 
@@ -15,7 +15,6 @@ const rows = Number(flags.rows);
 const scratch = scratchFolder();
 const out = join(scratch, "out");
 const raw = `file:${out}?format=raw`;
-const env = { ...process.env, SLING_DISABLE_TELEMETRY: "true", SLING_HOME_DIR: scratch };
 const exec = (command, ...args) => execFileSync(command, args, { encoding: "utf8" }).trim();
 const results = [];
 
@@ -34,7 +33,7 @@ async function fileJobs(count, ratio) {
     { ...common, title: `CSV → JSON Lines, ${size}`, isCorrect: isIdentical },
     {
       mqb: ["copy", `file:${csv}?format=csv`, raw],
-      "mq-bridge": () => bridge({ file: { path: csv, format: "csv" } }),
+      ...bridge({ file: { path: csv, format: "csv" } }),
       DuckDB: () => [PYTHON, here("peers/duck.py"), `COPY (${select}) TO '${out}' (FORMAT json)`],
     },
   );
@@ -42,7 +41,7 @@ async function fileJobs(count, ratio) {
     { ...common, title: `Lines → lines, ${size}`, isCorrect: isIdentical },
     {
       mqb: ["copy", `file:${jsonl}?format=raw`, raw],
-      "mq-bridge": () => bridge({ file: { path: jsonl, format: "raw" } }),
+      ...bridge({ file: { path: jsonl, format: "raw" } }),
     },
   );
   const hasNumbers = () =>
@@ -55,8 +54,7 @@ async function fileJobs(count, ratio) {
         `file:${csv}?format=csv`,
         `${raw}|transform?coerce=true&schema=${encodeURIComponent(JSON.stringify(SCHEMA))}`,
       ],
-      "mq-bridge": () =>
-        bridge({ file: { path: csv, format: "csv" } }, [{ transform: { schema: SCHEMA, coerce: true } }]),
+      ...bridge({ file: { path: csv, format: "csv" } }, [{ transform: { schema: SCHEMA, coerce: true } }]),
     },
   );
 }
@@ -80,24 +78,13 @@ async function tableJobs(count, source, target) {
   const toTable = {
     ...common,
     reset: () => psql(target, "SET client_min_messages = warning", "DROP TABLE IF EXISTS t", "CHECKPOINT"),
-    // Sling chooses other column types.
-    isCorrect: (tool) => (tool === "Sling" ? checksum(target).startsWith(`${count}|`) : checksum(target) === expected),
+    isCorrect: () => checksum(target) === expected,
   };
   await run(
     { ...toTable, title: "CSV → new PostgreSQL table", target: { tool: "psql", ratio: 0.7 } },
     {
       mqb: ["copy", csv, `${target}&table=t`],
       psql: () => psqlCommand(target, create, load),
-      ...sling(
-        "--src-stream",
-        `file://${csv}`,
-        "--tgt-conn",
-        target,
-        "--tgt-object",
-        "public.t",
-        "--mode",
-        "full-refresh",
-      ),
     },
   );
   const hasCsvRows = () => JSON.parse(exec("python3", here("reference.py"), "csv", out)).rows === count;
@@ -106,16 +93,6 @@ async function tableJobs(count, source, target) {
     {
       mqb: ["copy", `${source}&table=t`, `file:${out}?format=csv`],
       psql: () => psqlCommand(source, `\\copy t TO '${out}' CSV HEADER`),
-      ...sling(
-        "--src-conn",
-        source,
-        "--src-stream",
-        "public.t",
-        "--tgt-object",
-        `file://${out}`,
-        "--tgt-options",
-        "{format: csv}",
-      ),
     },
   );
   const hasLines = () => exec("grep", "-c", "", out) === `${count}`;
@@ -123,7 +100,7 @@ async function tableJobs(count, source, target) {
     { ...common, title: "PostgreSQL → JSON Lines, by cursor", isCorrect: hasLines },
     {
       mqb: ["copy", `${source}&table=t&cursor_column=id`, raw],
-      "mq-bridge": () => bridge({ sqlx: { url: source, table: "t", cursor_column: "id" } }),
+      ...bridge({ sqlx: { url: source, table: "t", cursor_column: "id" } }),
     },
   );
   // Both tools fill a table that has the source's primary key.
@@ -145,8 +122,8 @@ async function run({ formats, prepare, reset = () => rmSync(out, { force: true }
   const verified = new Set();
   const runner = (tool, command) => async (mqb) => {
     reset();
-    const sample = await measure(tool === "mqb" ? [...mqb, ...command, "--drain"] : command(), { env, cwd: scratch });
-    if (!verified.has(tool) && !isCorrect(tool)) throw new Error(`${job.title}: the output of ${tool} is wrong`);
+    const sample = await measure(tool === "mqb" ? [...mqb, ...command, "--drain"] : command(), { cwd: scratch });
+    if (!verified.has(tool) && !isCorrect()) throw new Error(`${job.title}: the output of ${tool} is wrong`);
     verified.add(tool);
     return sample;
   };
@@ -166,15 +143,12 @@ function generate(count, format) {
   exec("sync", path);
 }
 
-/** The batch size is that of `mqb copy`. */
+/** Returns two contenders, of which the comparison keeps the faster. */
 function bridge(input, middlewares = []) {
   const output = { file: { path: out, format: "raw" }, middlewares };
-  const route = { input, output, exit_on_empty: true, concurrency: 1, batch_size: 1024 };
-  return routeCommand(MQ_BRIDGE, join(scratch, "route.yaml"), "job", route);
-}
-
-/** Sling is installed only on x86-64. */
-function sling(...args) {
-  const binary = exec("find", join(CACHE, "peers"), "-name", "sling-linux-amd64", "-type", "f");
-  return binary ? { Sling: () => [binary, "run", ...args] } : {};
+  const command = (concurrency) => () => {
+    const route = { input, output, exit_on_empty: true, concurrency, batch_size: 1024 };
+    return routeCommand(MQ_BRIDGE, join(scratch, "route.yaml"), "job", route);
+  };
+  return { "mq-bridge 1": command(1), "mq-bridge 4": command(4) };
 }

@@ -16,6 +16,7 @@ import { percentile, routeCommand, start } from "./process.mjs";
 const MESSAGES_PER_MS = 1;
 /** Counted from the first message that arrives. */
 const WARM_UP_MS = 2000;
+const TIMEOUT_MS = 30_000;
 const NOTE = "x".repeat(160);
 
 const flags = parseFlags({ seconds: { type: "string", default: "5" } });
@@ -71,6 +72,8 @@ async function measureLatency({ produce }, argv) {
     while (latencies.size < count) {
       bridge.assertRunning();
       const now = performance.now();
+      if (now - began > TIMEOUT_MS + count / MESSAGES_PER_MS)
+        throw new Error(`${argv.join(" ")} delivered ${latencies.size} of ${count} messages`);
       if (now >= warmAt && !before) {
         before = bridge.usage();
         firstMeasured = sentAt.length;

@@ -17,13 +17,14 @@ const flags = parseFlags({
   seconds: { type: "string", default: "20" },
   clients: { type: "string", default: "4" },
 });
+const count = Number(flags.scale) * ROWS_PER_SCALE;
 
 await withClient(async (sourceUrl, source) => {
   await exec(["pgbench", "--initialize", "--quiet", `--scale=${flags.scale}`, sourceUrl]);
   await source.query("CREATE TABLE beat (id int PRIMARY KEY, n int); INSERT INTO beat VALUES (1, 0)");
   const changes = `${sourceUrl.replace(/^\w+/, "postgres-cdc")}&tables=public.*`;
 
-  /** Starts a mirror into a new database, and calls `use` once the first copy is complete. */
+  /** Starts a mirror into a new database, and returns the cost of its first copy, or what `use` returns after that. */
   const withMirror = (mqb, use) =>
     withClient(async (targetUrl, target) => {
       await source.query("CHECKPOINT");
@@ -37,7 +38,10 @@ await withClient(async (sourceUrl, source) => {
       try {
         // A table appears with all of its rows and its primary key.
         await until(`SELECT FROM pg_tables WHERE tablename ~ '^pgbench_|^beat$' HAVING count(*) = ${TABLES}`, 20);
-        return await use(mirror, until, targetUrl);
+        const usage = mirror.usage();
+        const { rows } = await target.query("SELECT count(*)::int AS n FROM pgbench_accounts");
+        if (rows[0].n !== count) throw new Error(`the mirror copied ${rows[0].n} of ${count} rows`);
+        return use ? await use(mirror, until, targetUrl) : usage;
       } finally {
         await mirror.stop();
         await dropSlots();
@@ -82,8 +86,7 @@ await withClient(async (sourceUrl, source) => {
     return { tps, p50: percentile(0.5, lags), p99: percentile(0.99, lags), rss: mirror.usage().rss };
   }
 
-  const count = Number(flags.scale) * ROWS_PER_SCALE;
-  const tools = { mqb: (mqb) => withMirror(mqb, (mirror) => mirror.usage()), "pg_dump and psql": dump };
+  const tools = { mqb: (mqb) => withMirror(mqb), "pg_dump and psql": dump };
   const title = `Mirror, ${count / 1e6} million rows`;
   const result = await compare({ title, count, target: { tool: "pg_dump and psql", ratio: 0.8 }, tools }, flags);
   result.lag = await withMirror(MQB, measureLag);
