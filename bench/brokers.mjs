@@ -144,8 +144,6 @@ async function stall(destination, source, pipe) {
   execFileSync("mkfifo", [pipe]);
   const held = fs.openSync(pipe, "r+");
   const [batch] = batchesOf(source);
-  // Some systems have no destination before the first write.
-  await adapter.write(destination.name, [batch]);
   const reader = start(commandLine("mqb", "read", destination, pipe));
   function* live() {
     while (reader.seconds() < Number(flags["stall-seconds"])) yield batch;
