@@ -272,7 +272,11 @@ export type Coercion =
   | { readonly type: "date" }
   | { readonly type: "interval"; readonly scale: number }
   /** PostgreSQL's "char" keeps only the first byte. */
-  | { readonly type: "byte" }
+  | {
+      readonly type: "byte";
+      /** Whether an octal escape is read as one byte, as it is since PostgreSQL 15. */
+      readonly readsEscapes: boolean;
+    }
   /** MySQL's BINARY pads a value with zero bytes to `length`. */
   | { readonly type: "binary"; readonly length: number }
   /** MySQL's CHAR removes trailing spaces. */

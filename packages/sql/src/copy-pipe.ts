@@ -11,7 +11,7 @@ import {
   type OpenContext,
 } from "@mqb/sdk";
 import type { Slab } from "@mqb/sdk/unstable";
-import type { ColumnInfo, CopyColumn, CopyPage } from "./contract.ts";
+import type { Coercion, ColumnInfo, CopyColumn, CopyPage } from "./contract.ts";
 
 type Context = Pick<OpenContext, "local" | "route">;
 
@@ -37,10 +37,14 @@ function offerOf({ local, route }: Context): { signal?: AbortSignal } {
 
 /** A user-defined type counts as `text`, because the ordinary path also passes its values on unchanged. */
 export function copyColumnOf({ name, portableType = "text", coercion }: ColumnInfo): CopyColumn {
-  const scalar = coercion?.type === "array" ? coercion.element : coercion;
-  // The text of `money` depends on the database's locale.
-  const format = scalar?.type === "decimal" && scalar.moneyPoint ? ` ${scalar.moneyPoint}${scalar.scale}` : "";
-  return { name, type: portableType + format };
+  return { name, type: portableType + textFormatOf(coercion) };
+}
+
+/** The text of `money` depends on the database's locale, and that of `"char"` on the server's version. */
+function textFormatOf(coercion: Coercion | undefined): string {
+  if (coercion?.type === "array") return textFormatOf(coercion.element);
+  if (coercion?.type === "decimal" && coercion.moneyPoint) return ` ${coercion.moneyPoint}${coercion.scale}`;
+  return coercion?.type === "byte" && coercion.readsEscapes ? " escaped" : "";
 }
 
 /** Returns the rows of a page from `start` up to, but not including, `end`. */

@@ -14,3 +14,7 @@ it("money is not piped between locales with another decimal separator or scale",
   expect(new Set(formats.map(typeOf)).size).toBe(3);
   expect(new Set(formats.map((element) => typeOf({ type: "array", element }))).size).toBe(3);
 });
+
+it('"char" is not piped between a server that escapes it and one that does not', () => {
+  expect(typeOf({ type: "byte", readsEscapes: true })).not.toBe(typeOf({ type: "byte", readsEscapes: false }));
+});

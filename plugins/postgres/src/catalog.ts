@@ -25,7 +25,7 @@ const baseType = (alias: string): string => `(
 const columnsOf = (attributes: string): string => `
 SELECT a.attname, ${quotedTypeName("t", "tn")}, ${plainTypeName("b", "bn")},
   a.attgenerated <> '', a.attidentity = 'a', format_type(coalesce(e.typarray, b.oid), greatest(a.atttypmod, b.modifier, e.modifier)),
-  0::money::text, a.attnotnull, coalesce(e.typarray, b.oid) < 10000, b.typcategory = 'A'
+  a.attnotnull, coalesce(e.typarray, b.oid) < 10000, b.typcategory = 'A', 1000::money::text, current_setting('server_version_num')
 FROM (${attributes}) a
 JOIN pg_type t ON t.oid = a.atttypid
 JOIN pg_namespace tn ON tn.oid = t.typnamespace
@@ -116,7 +116,19 @@ async function readColumns(
   values: readonly unknown[],
 ): Promise<ColumnInfo[]> {
   return (await rawRows(client, columnsOf(attributes), values)).map(
-    ([column, type, base, generated, identity, declared, noMoney, notNull, builtIn, isArray]): ColumnInfo => ({
+    ([
+      column,
+      type,
+      base,
+      generated,
+      identity,
+      declared,
+      notNull,
+      builtIn,
+      isArray,
+      thousand,
+      version,
+    ]): ColumnInfo => ({
       name: column!,
       type: type!,
       base: base!,
@@ -125,19 +137,24 @@ async function readColumns(
       notNull: notNull === "t",
       generated: generated === "t",
       identity: identity === "t",
-      coercion: coercionOf(declared!, noMoney!),
+      coercion: coercionOf(declared!, thousand!, Number(version)),
     }),
   );
 }
 
-/** @param noMoney Zero in the format of `lc_monetary`, such as `$0.00`. */
-function coercionOf(declared: string, noMoney: string): Coercion | undefined {
+/**
+ * @param thousand 1000 in the format of `lc_monetary`, such as `$1,000.00`.
+ * @param version The server's `server_version_num`.
+ */
+function coercionOf(declared: string, thousand: string, version: number): Coercion | undefined {
   if (declared.endsWith("[]")) {
-    const element = coercionOf(declared.slice(0, -2), noMoney);
+    const element = coercionOf(declared.slice(0, -2), thousand, version);
     return element && element.type !== "json" ? { type: "array", element } : undefined;
   }
   if (declared === "money") {
-    const [, moneyPoint = ".", fraction = ""] = /0([^0])(0+)/.exec(noMoney) ?? [];
+    const [, point, fraction = ""] = /1(?:\D*0){3}(\D)(0+)$/.exec(thousand.replace(/\D+$/, "")) ?? [];
+    // A currency without a fraction shows only the thousands separator.
+    const moneyPoint = point ?? (thousand.includes("1.0") ? "," : ".");
     return { type: "decimal", scale: fraction.length, moneyPoint };
   }
   const scale = /(-?\d+)\)/.exec(declared)?.[1];
@@ -153,7 +170,7 @@ function coercionOf(declared: string, noMoney: string): Coercion | undefined {
   if (/^character(?: varying)?\(\d+\)$/.test(declared))
     return { type: "string", length: Number(scale), padded: !declared.includes("varying") };
   if (/^interval(?:$|[ (])/.test(declared)) return { type: "interval", scale: Number(scale ?? 6) };
-  if (declared === '"char"') return { type: "byte" };
+  if (declared === '"char"') return { type: "byte", readsEscapes: version >= 150_000 };
   if (declared === "name") return { type: "string", length: 63, padded: false };
   if (declared === "real") return { type: "float32" };
   if (declared === "double precision") return { type: "float64" };

@@ -81,10 +81,10 @@ it.each(["text", "varchar", "json", "jsonb"])("a payload in a column of %s is it
 
 it("money in the format of another locale is rejected", async () => {
   await values("CREATE TABLE prices (n serial, m money)");
-  const amounts = ["$ 12,50", "$ 1.234,50", "1.234,500", "12,5", "$1,234.50", "1,234", "12.5", 7];
+  const amounts = ["$ 12,50", "$ 1.234,50", "1.234,500", "12,5", ",5", "$1.505", "$1,234.50", "1,234", "12.5", 7];
   const records = amounts.map((m) => JSON.stringify({ m }));
   const failed = await send({ url: database.url, table: "prices", columns: "auto" }, records);
-  expect([...failed.keys()]).toEqual([0, 1, 2, 3]);
+  expect([...failed.keys()]).toEqual([0, 1, 2, 3, 4, 5]);
   expect(failed.get(0)).toContain("INEXACT");
   expect(await values("SELECT m::numeric::text FROM prices ORDER BY n")).toEqual([
     "1234.50",

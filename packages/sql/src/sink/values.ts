@@ -31,8 +31,6 @@ const DOUBLE_DIGITS = 15;
 const EXACT_INTEGERS = { float32: 2 ** 24, float64: 2 ** 53 };
 const TEMPORAL_HINT = "write the value in ISO 8601, or change the column's type";
 const DECIMAL = /^[+-]?(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
-/** An ASCII character, or the octal escape that PostgreSQL emits for any other byte. */
-const ONE_BYTE = /^(?:\p{ASCII}?|\\[0-3][0-7]{2})$/u;
 const JSON_TEXT = /^(?:[[{].*|".*"|true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/s;
 const ZONED_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)$/i;
 
@@ -66,8 +64,7 @@ export function adaptValue(
     return adaptArray({ ...column, coercion: coercion.element }, kind, bytes.subarray(start, end), context);
   if (coercion?.type === "string") return checkLength(name, coercion, kind, bytes, start, end);
   if (coercion?.type === "label") return adaptLabel(name, coercion.labels, kind, textOf(kind, bytes, start, end));
-  if (coercion?.type === "byte" && !ONE_BYTE.test(textOf(kind, bytes, start, end)))
-    throw errors.INEXACT({ column: name, reason: "it is longer than one byte" });
+  if (coercion?.type === "byte") return checkByte(name, coercion.readsEscapes, textOf(kind, bytes, start, end));
   if (coercion?.type === "json") return adaptJson(column, coercion, kind, bytes.subarray(start, end), context);
   if (kind !== FieldKind.string && kind !== FieldKind.number) return checkScalar(column);
   if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;
@@ -81,12 +78,39 @@ function checkScalar({ name, coercion }: ColumnInfo): undefined {
   throw errors.INEXACT({ column: name, reason: "it is a boolean, an array or an object" }, { hint: TEMPORAL_HINT });
 }
 
-/** PostgreSQL ignores its thousands separator wherever it is, so it would read another locale's 12,50 as 1250. */
-function checkMoney(column: string, point: string, text: string): void {
-  const [, separator, digits] = /^.*\d([.,])(\d+)/s.exec(text) ?? [];
-  if (separator === undefined || separator === point) return;
-  // It groups thousands if three digits follow, and the decimal separator does not precede it.
-  if (digits!.length === 3 && !text.includes(point, text.search(/\d/))) return;
+/** PostgreSQL emits a byte that is not ASCII as an octal escape. */
+function checkByte(column: string, readsEscapes: boolean, text: string): undefined {
+  if (/^\p{ASCII}?$/u.test(text)) return undefined;
+  if (!/^\\[0-3][0-7]{2}$/.test(text)) throw errors.INEXACT({ column, reason: "it is longer than one byte" });
+  if (readsEscapes) return undefined;
+  const reason = "it is an octal escape, of which PostgreSQL before version 15 keeps only the backslash";
+  throw errors.INEXACT({ column, reason }, { hint: "change the column to text, or upgrade the server" });
+}
+
+function checkScale(column: string, scale: number, text: string): undefined {
+  if (digitsOf(text).scale <= scale) return undefined;
+  throw errors.INEXACT({ column, reason: `it has more than ${scale} decimal places` });
+}
+
+/**
+ * PostgreSQL ignores its thousands separator wherever it is, so it would read another locale's 12,50 as 1250. A plain
+ * decimal gets the database's decimal separator. An amount in any other format must already have it.
+ */
+function adaptMoney(column: string, point: string, scale: number, kind: Kind, text: string): Field | undefined {
+  if (DECIMAL.test(text.trim())) {
+    checkScale(column, scale, text);
+    if (point === ".") return undefined;
+    if (kind === FieldKind.number || !/^\s*[+-]?[1-9]\d{0,2}\.\d{3}\s*$/.test(text))
+      return stringField(text.replace(".", point));
+    const reason = 'its "." may be a decimal point or, as in the database\'s lc_monetary, a thousands separator';
+    throw errors.INEXACT({ column, reason }, { hint: "write the amount as a number, or change the column to numeric" });
+  }
+  // A point after a letter belongs to a currency symbol such as "Fr.".
+  const [, before = "", separator, digits = ""] = /^(.*)(?<!\p{L})([.,])(\d+)/su.exec(text) ?? [];
+  if (separator === undefined) return undefined;
+  if (separator === point) return checkScale(column, scale, `.${digits}`);
+  // It groups thousands if it is between a digit and three digits, and the decimal separator does not precede it.
+  if (digits.length === 3 && /\d$/.test(before) && !before.includes(point, before.search(/\d/))) return undefined;
   const reason = `its decimal separator is "${separator}", and that of the database's lc_monetary is "${point}"`;
   const hint = "give both databases the same lc_monetary, or change the column to numeric";
   throw errors.INEXACT({ column, reason }, { hint });
@@ -97,9 +121,8 @@ function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueC
   const { coercion, name } = column;
   switch (coercion?.type) {
     case "decimal":
-      if (coercion.moneyPoint) checkMoney(name, coercion.moneyPoint, text);
-      if (digitsOf(text).scale <= coercion.scale) return undefined;
-      throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} decimal places` });
+      if (coercion.moneyPoint) return adaptMoney(name, coercion.moneyPoint, coercion.scale, kind, text);
+      return checkScale(name, coercion.scale, text);
     case "float32":
     case "float64":
       if (isRounded(coercion, text)) context.rounded(column, Math.abs(Number(text)) >= EXACT_INTEGERS[coercion.type]);
