@@ -462,6 +462,16 @@ describe.for(["PostgreSQL", "MySQL", "SQLite"] as const)("%s", (system) => {
     expect(await rows()).toEqual(["1,1", "2,2", "3,"]);
   });
 
+  it("copies the rows of a table that has the columns of a queue and others", async () => {
+    const { succeed, database, from } = await open();
+    const columns = "(id int PRIMARY KEY, payload text, locked_until timestamp NULL, attempts int)";
+    await database.run(
+      `CREATE TABLE tasks ${columns}; CREATE TABLE copies ${columns}; INSERT INTO tasks VALUES (1, 'a', NULL, 3)`,
+    );
+    await succeed(`${from("table=tasks")} '${database.url}?table=copies'`);
+    expect(await database.run("SELECT id, payload, attempts FROM copies")).toEqual(["1,a,3"]);
+  });
+
   it("consumes a queue only on request, and ends at its backlog", async () => {
     const { succeed, database, from } = await open();
     const jobs = (ids: number[]) => `INSERT INTO jobs (id, payload) VALUES ${values(ids, (id) => `${id}, '${id}'`)}`;

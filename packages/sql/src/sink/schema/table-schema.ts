@@ -284,7 +284,8 @@ export class TableSchema {
     const needsColumns = config.key != null || config.extra_column != null || config.json_strings != null;
     const map = new ColumnMap(info.columns, undefined);
     if (config.columns !== "detect" || isMirror(config) || needsColumns || !map.find("payload")) return false;
-    if (map.find("locked_until")) return true;
+    // No message can make a queue table take rows, but a source table with the same lease column can.
+    if (map.find("locked_until") && !this.describedFields.includes("locked_until")) return true;
     if (this.hasChanges && this.setup.mode === "apply") return false;
     const shapes = batch ? groupByFields(batch).map(({ fields }) => fields) : [this.describedFields];
     const isRow = (fields: readonly string[]): boolean =>
