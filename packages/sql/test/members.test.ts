@@ -2,7 +2,7 @@ import { slabBatch } from "@mqb/sdk/unstable";
 import { expect, it, vi } from "vitest";
 import { Members } from "../src/sink/members.ts";
 
-const TEXTS = [
+const PAYLOADS = [
   '{"a":1,"b":"x"}',
   '{"a":[1,{"b":2}],"b": null}',
   ' {"a" : 1,"b":2} ',
@@ -24,9 +24,9 @@ function read(members: Members, text: string) {
   return isObject && members.shape.names.map((name, i) => [name, text.slice(members.starts[i], members.ends[i])]);
 }
 
-it.each(TEXTS)("the members of an object do not depend on the previous input %s", (before) => {
+it.each(PAYLOADS)("the members of an object do not depend on the previous input %s", (before) => {
   const members = new Members();
-  for (const text of TEXTS) {
+  for (const text of PAYLOADS) {
     read(members, before);
     expect(read(members, text), text).toEqual(read(new Members(), text));
   }
@@ -47,18 +47,18 @@ const LOOKALIKES = [
   '{"a":1,"a":2}',
 ];
 
-function batchOf(texts: readonly string[]) {
+function batchOf(payloads: readonly string[]) {
   let end = 0;
-  const ends = Uint32Array.from(texts, (text) => (end += text.length));
-  const starts = ends.map((offset, i) => offset - texts[i]!.length);
-  return slabBatch({ bytes: Buffer.from(texts.join("")), starts, ends });
+  const ends = Uint32Array.from(payloads, (text) => (end += text.length));
+  const starts = ends.map((offset, i) => offset - payloads[i]!.length);
+  return slabBatch({ bytes: Buffer.from(payloads.join("")), starts, ends });
 }
 
-it.each([...TEXTS, ...LOOKALIKES])("the members in a batch do not depend on the common shape %s", (common) => {
-  const texts = [...TEXTS, ...LOOKALIKES].flatMap((text) => [common, common, text]);
-  const [batch, joined] = [batchOf(texts), texts.join("")];
+it.each([...PAYLOADS, ...LOOKALIKES])("the members in a batch do not depend on the common shape %s", (common) => {
+  const payloads = [...PAYLOADS, ...LOOKALIKES].flatMap((text) => [common, common, text]);
+  const [batch, joined] = [batchOf(payloads), payloads.join("")];
   const members = new Members();
-  for (const [index, text] of texts.entries()) {
+  for (const [index, text] of payloads.entries()) {
     const found =
       members.readMessage(batch, index) &&
       members.shape.names.map((name, i) => [name, joined.slice(members.starts[i], members.ends[i])]);

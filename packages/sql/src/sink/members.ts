@@ -137,11 +137,11 @@ export class Members {
 
   private shapeOf(bytes: Buffer, count: number): KeyedShape {
     const { spans } = this;
-    const texts = Array.from({ length: count }, (_, i) => bytes.toString("latin1", spans[2 * i], spans[2 * i + 1]));
-    const id = texts.join();
+    const quoted = Array.from({ length: count }, (_, i) => bytes.toString("latin1", spans[2 * i], spans[2 * i + 1]));
+    const id = quoted.join();
     let shape = this.shapes.get(id);
     if (!shape) {
-      const keys = texts.map((text) => Buffer.from(text, "latin1"));
+      const keys = quoted.map((key) => Buffer.from(key, "latin1"));
       shape = { names: keys.map((key) => readString(key, 0, key.length)), keys };
       if (this.shapes.size >= MAX_SHAPES) this.shapes.clear();
       this.shapes.set(id, shape);
