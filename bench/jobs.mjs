@@ -1,5 +1,5 @@
 // node bench/jobs.mjs [--rows N]: `mqb copy` between files and PostgreSQL tables. See compare.mjs for the other options.
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { compare, parseFlags, print } from "./compare.mjs";
@@ -27,7 +27,7 @@ async function fileJobs(count, ratio) {
   const [csv, jsonl] = [inputPath(count, "csv"), inputPath(count, "jsonl")];
   const common = { count, target: { tool: "mq-bridge", ratio }, formats: ["csv", "jsonl"] };
   const size = `${count / 1e6} million`;
-  const isIdentical = () => exec("sh", "-c", 'cmp "$0" "$1" || true', out, jsonl) === "";
+  const isIdentical = () => spawnSync("cmp", [out, jsonl]).status === 0;
   const select = `SELECT * FROM read_csv('${csv}', all_varchar = true, header = true, nullstr = '\\N')`;
   await run(
     { ...common, title: `CSV → JSON Lines, ${size}`, isCorrect: isIdentical },

@@ -6,7 +6,9 @@ import { promisify } from "node:util";
 import { compare, parseFlags, print } from "./compare.mjs";
 import { MQB } from "./paths.mjs";
 import { withClient, withDatabase } from "./postgres.mjs";
-import { measure, percentile, start } from "./process.mjs";
+import { measure, medianBy, percentile, start } from "./process.mjs";
+import { profile } from "./profile.mjs";
+import { missedTargets } from "./report.mjs";
 
 const ROWS_PER_SCALE = 100_000;
 const TABLES = 5;
@@ -89,7 +91,10 @@ await withClient(async (sourceUrl, source) => {
   const tools = { mqb: (mqb) => withMirror(mqb), "pg_dump and psql": dump };
   const title = `Mirror, ${count / 1e6} million rows`;
   const result = await compare({ title, count, target: { tool: "pg_dump and psql", ratio: 0.8 }, tools }, flags);
-  result.lag = await withMirror(MQB, measureLag);
+  const lags = [];
+  for (let run = 0; run < flags.runs; run++) lags.push(await withMirror(MQB, measureLag));
+  result.lag = { title: "Mirror under pgbench", tools: [{ tool: "mqb", ...medianBy("p99", lags) }] };
+  if (missedTargets(result.lag).length > 0) result.lag.profile = await profile((mqb) => withMirror(mqb, measureLag));
   print([result], flags);
-  if (!flags.json) console.log("Lag in milliseconds:", result.lag);
+  if (!flags.json) console.log("Lag in milliseconds:", result.lag.tools[0]);
 });

@@ -11,7 +11,7 @@ const queueUrl = (name) => `${endpoint}/000000000000/${name}`;
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 10_000,
+  messages: 13_000,
   async create(name) {
     await sqs.createQueue({ QueueName: name });
     const login = { access_key: credentials.accessKeyId, secret_key: credentials.secretAccessKey };

@@ -18,7 +18,7 @@ async function withClient(use) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 600_000,
+  messages: 750_000,
   async create(table) {
     const query = `CREATE TABLE ${table} (id UInt64, note String) ENGINE = MergeTree ORDER BY id`;
     await withClient((client) => client.command({ query }));

@@ -39,7 +39,7 @@ let server;
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 70_000,
+  messages: 100_000,
   async create(topic) {
     const queue = new Readable({ objectMode: true, read() {} });
     server = new grpc.Server();

@@ -13,7 +13,7 @@ async function withCollection(name, use) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 80_000,
+  messages: 150_000,
   async create(collection) {
     const indexes = [{ key: { locked_until: 1 } }, { key: ORDER }];
     await withCollection(collection, (queue) => queue.createIndexes(indexes));

@@ -15,7 +15,7 @@ async function withClient(use) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 160_000,
+  messages: 280_000,
   async create(name) {
     await withClient((_, manager) => manager.streams.add({ name, subjects: [name] }));
     const endpoint = { nats: { url, stream: name, subject: name } };

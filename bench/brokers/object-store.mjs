@@ -30,7 +30,7 @@ async function* keys(Bucket) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 500_000,
+  messages: 550_000,
   async create(name) {
     await client.createBucket({ Bucket: bucketOf(name) });
     const common = { url: `s3://${bucketOf(name)}/rows`, format: "raw" };

@@ -13,7 +13,7 @@ async function withClient(use) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 250_000,
+  messages: 420_000,
   async create(stream) {
     await withClient((client) => client.xgroup("CREATE", stream, GROUP, "0", "MKSTREAM"));
     return { input: { redis_streams: { url, stream, group: GROUP } }, output: { redis_streams: { url, stream } } };

@@ -19,7 +19,7 @@ function open(name) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 300_000,
+  messages: 400_000,
   async create(name) {
     const path = directoryOf(name);
     await mkdir(path);

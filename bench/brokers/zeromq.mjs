@@ -13,7 +13,7 @@ let running;
  * @type {import("../brokers.mjs").Adapter}
  */
 export default {
-  messages: 300_000,
+  messages: 450_000,
   async create() {
     proxy = new zmq.Proxy(new zmq.Pull({ receiveHighWaterMark: 0 }), new zmq.Push({ linger: 0 }));
     await proxy.frontEnd.bind("tcp://127.0.0.1:*");
