@@ -14,7 +14,7 @@ async function withChannel(use) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 110_000,
+  messages: 120_000,
   async create(queue) {
     await withChannel((channel) => channel.assertQueue(queue));
     return { input: { amqp: { url, queue } }, output: { amqp: { url, queue } } };

@@ -25,7 +25,7 @@ async function task(...request) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 320_000,
+  messages: 350_000,
   async create(index) {
     await task("POST", "/indexes", JSON.stringify({ uid: index, primaryKey: "id" }));
     const meilisearch = { url, api_key: key, index, primary_key: "id" };

@@ -16,7 +16,7 @@ async function withClient(client, use) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 1_500_000,
+  messages: 2_300_000,
   async create(topic) {
     await withClient(kafka.admin(), (admin) => admin.createTopics({ topics: [{ topic, numPartitions: 3 }] }));
     return { input: { kafka: { url, topic, group_id: topic } }, output: { kafka: { url, topic } } };

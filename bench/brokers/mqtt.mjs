@@ -22,7 +22,7 @@ async function withClient(settings, use) {
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
-  messages: 150_000,
+  messages: 200_000,
   async create(topic) {
     await withClient(session(topic), (client) => client.subscribeAsync(topic, { qos: 1 }));
     const endpoint = { url, topic, ...login };
