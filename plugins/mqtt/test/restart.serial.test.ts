@@ -1,8 +1,8 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { eventually, testConnector } from "@mqb/testkit";
-import { describe, expect, it } from "vitest";
+import { eventually, FaultProxy, testConnector } from "@mqb/testkit";
+import { afterAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { addressOf, freshTopic, peer, spare, unique } from "./broker.ts";
 import { testBridge } from "./routes.ts";
@@ -11,6 +11,23 @@ const script = fileURLToPath(new URL("../../../scripts/services", import.meta.ur
 
 async function services(...verbs: string[]): Promise<void> {
   for (const verb of verbs) await promisify(execFile)(script, [verb, "mosquitto-spare"]);
+}
+
+const proxy = await FaultProxy.to(addressOf(spare));
+afterAll(() => proxy.close());
+
+/**
+ * Mosquitto sends PUBACK first and saves its database at the end of that event loop iteration, so a SIGKILL in between loses
+ * a confirmed message with any client. This withholds further confirmations, and kills it once the earlier ones are saved.
+ */
+async function killAfterSave(): Promise<void> {
+  proxy.stall();
+  // Accepting a connection and responding to it takes two iterations.
+  await (await peer(spare)).endAsync();
+  await services("kill");
+  proxy.disconnect();
+  proxy.resume();
+  await services("up");
 }
 
 const sample = { url: "mqtt://localhost" };
@@ -22,10 +39,13 @@ testConnector(
     config: { input: sample, output: sample },
     subset: "restart",
     fixture: {
-      fresh: () => freshTopic(spare),
+      async fresh() {
+        const topic = await freshTopic(spare);
+        return { ...topic, ...topic.via!(proxy.address) };
+      },
       server: addressOf(spare),
       restart: () => services("restart"),
-      kill: () => services("kill", "up"),
+      kill: killAfterSave,
     },
   },
 );
