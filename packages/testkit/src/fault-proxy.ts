@@ -34,9 +34,12 @@ export class FaultProxy implements AsyncDisposable {
   bytesToServer = 0;
   readonly target: Address;
   private readonly links = new Set<Link>();
+  /** Abandoned connections that the client has closed. */
+  private readonly halfClosed = new Set<Link>();
   private listener: Server | undefined;
   private readonly port: number;
   private resetNew = false;
+  private abandonNew = false;
   private rate: number | undefined;
   private stalled: Promise<void> | undefined;
   private onResume: (() => void) | undefined;
@@ -68,7 +71,7 @@ export class FaultProxy implements AsyncDisposable {
 
   /** Resets all open connections. New ones are still accepted. */
   disconnect(): void {
-    for (const { client, server } of this.links) {
+    for (const { client, server } of [...this.links, ...this.halfClosed]) {
       client.resetAndDestroy();
       server.destroy();
     }
@@ -86,8 +89,12 @@ export class FaultProxy implements AsyncDisposable {
     this.stalled = undefined;
   }
 
-  /** Makes all open connections half-open: data is discarded and neither peer is notified. New connections work. */
-  abandon(): void {
+  /**
+   * Makes all open connections silent: they stay open, data is discarded, and the client is never notified, even if the
+   * server disconnects. New connections work, unless `includingNew` silences them too until `accept` is called.
+   */
+  abandon({ includingNew = false } = {}): void {
+    this.abandonNew = includingNew;
     for (const link of this.links) link.abandoned = true;
   }
 
@@ -102,6 +109,7 @@ export class FaultProxy implements AsyncDisposable {
   /** Accepts connections again, on the same port. */
   async accept(): Promise<void> {
     this.resetNew = false;
+    this.abandonNew = false;
     if (!this.listener) await this.listen();
   }
 
@@ -141,18 +149,19 @@ export class FaultProxy implements AsyncDisposable {
     }
     this.accepted++;
     const server = connect({ ...this.target, allowHalfOpen: true });
-    const link: Link = { client, server, abandoned: false };
+    const link: Link = { client, server, abandoned: this.abandonNew };
     this.links.add(link);
     const drop = (): void => {
       this.links.delete(link);
+      this.halfClosed.delete(link);
       client.destroy();
       server.destroy();
     };
     // An error on one side resets the other.
     client.on("error", drop);
-    server.on("error", () => client.resetAndDestroy());
+    server.on("error", () => link.abandoned || client.resetAndDestroy());
     client.on("close", drop);
-    server.on("close", drop);
+    server.on("close", () => link.abandoned || drop());
     void this.forward(link, client, server, (bytes) => {
       this.bytesToServer += bytes;
     });
@@ -179,9 +188,10 @@ export class FaultProxy implements AsyncDisposable {
         }
       }
       await this.stalled;
-      // Close only the peer that ended an abandoned connection.
-      if (link.abandoned) from.destroy();
-      else to.end();
+      if (!link.abandoned) return void to.end();
+      // The server releases what it held for the client, which gets no reply to its FIN.
+      link.server.destroy();
+      if (from === link.client && this.links.delete(link)) this.halfClosed.add(link);
     } catch {
       // The sockets' own error handlers have ended the link.
     }

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bufferReuse } from "../src/connector/scenarios/buffer-reuse.ts";
 import { closingBlocked } from "../src/connector/scenarios/closing.ts";
 import { handles, handlesAfterDisconnect } from "../src/connector/scenarios/leaks.ts";
-import { deadPeer, networkFailures } from "../src/connector/scenarios/network-failures.ts";
+import { networkFailures } from "../src/connector/scenarios/network-failures.ts";
 import { manyMessages } from "../src/connector/scenarios/payloads.ts";
 import { probing } from "../src/connector/scenarios/probes.ts";
 import { reconnecting } from "../src/connector/scenarios/reconnecting.ts";
@@ -67,26 +67,28 @@ const runner: Runner = {
 testConnector(runner, { plugin: wirePlugin(), endpoint: "wire", config: sides, fixture: fixture() });
 
 // Heartbeats would close the connections that other scenarios stall.
-const beating = { ...config, heartbeatMs: 100 };
+const silence = { shorten: (endpoint: object) => ({ ...endpoint, heartbeatMs: 100 }) };
 testConnector(
-  { describe, it: (name, options, body) => name === deadPeer.name && it(name, options, body) },
+  { describe, it },
   {
     plugin: wirePlugin(),
     endpoint: "wire",
-    config: { input: beating, output: beating },
-    fixture: fixture({
-      detectsDeadPeer: true,
-      async fresh() {
-        const topic = `beating ${Math.random()}`;
-        const via = (address: Address) => {
-          const endpoint = { topic, ...address, heartbeatMs: 100 };
-          return { input: endpoint, output: endpoint };
-        };
-        return { ...via(server.address), via };
-      },
-    }),
+    config: sides,
+    fixture: fixture({ silence, sharesConnection: [] }),
+    subset: "silence",
   },
 );
+
+it("skips the silent connection scenarios only for a stated reason", () => {
+  const registered = (more: Partial<ConnectorFixture>) => {
+    const captured = new CapturedRunner();
+    testConnector(captured, { plugin: wirePlugin(), endpoint: "wire", config: sides, fixture: fixture(more) });
+    return captured.named("goes silent").length;
+  };
+  expect(registered({})).toBe(2);
+  expect(registered({ silence: { none: "the protocol has no connections" } })).toBe(0);
+  expect(() => registered({ silence: { none: "" } })).toThrow("must state a reason");
+});
 
 describe("the connector suite detects, under network faults,", () => {
   for (const [name, { scenario, fault, fixture: more }] of Object.entries({ ...wireFaults, ...networkFaults })) {

@@ -115,7 +115,6 @@ describe("a subscriber and a Bridge output as clients of a queue", () => {
       fixture: {
         server: { host: "127.0.0.1", port: server.port },
         sharesConnection: ["output"],
-        detectsDeadPeer: true,
         rejectedMessage: () => new Message(Buffer.alloc(5 << 20)),
         environmentFaults: [fault("UNAUTHENTICATED"), fault("PERMISSION_DENIED"), fault("UNIMPLEMENTED")],
         async fresh() {

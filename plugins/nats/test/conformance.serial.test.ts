@@ -54,7 +54,6 @@ function streamed(url: string): ConnectorUnderTest {
       server: addressOf(url),
       sharesConnection: ["input", "output"],
       reportsBacklog: true,
-      detectsDeadPeer: true,
       rejectedMessage: () => tooLarge(),
       sendAsClient: ({ input }, messages) => publishAll(url, (input as { subject: string }).subject, messages),
       invalidConfigs: [
@@ -107,7 +106,6 @@ const core: ConnectorUnderTest = {
     ephemeral: true,
     server: addressOf(NATS_URL),
     rejectedMessage: tooLarge,
-    detectsDeadPeer: true,
     fresh: async () => {
       const subject = freshName();
       return {

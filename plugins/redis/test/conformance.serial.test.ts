@@ -61,7 +61,6 @@ describe("consumer group", () => {
         async sendAsClient({ stream }, messages) {
           for (const one of messages) await admin.xadd(stream, "*", "payload", one.text(), ...[...one.metadata].flat());
         },
-        detectsDeadPeer: true,
         invalidConfigs: [
           { name: "another scheme", side: "output", config: { url: "http://localhost" } },
           { name: "a stream in the path", side: "input", config: { url: "redis://localhost/orders" } },

@@ -26,7 +26,7 @@ import { backlogDrain, liveDrain } from "./scenarios/live-drain.ts";
 import { liveTraffic } from "./scenarios/live-traffic.ts";
 import { metadata } from "./scenarios/metadata.ts";
 import { nacks } from "./scenarios/nacks.ts";
-import { deadPeer, networkFailures } from "./scenarios/network-failures.ts";
+import { networkFailures } from "./scenarios/network-failures.ts";
 import { manyMessages, payloads } from "./scenarios/payloads.ts";
 import { probing } from "./scenarios/probes.ts";
 import { publishing } from "./scenarios/publishing.ts";
@@ -37,6 +37,7 @@ import { roundTrip } from "./scenarios/round-trip.ts";
 import { serverRestart } from "./scenarios/server-restart.ts";
 import { sharing } from "./scenarios/sharing.ts";
 import { signals } from "./scenarios/signals.ts";
+import { silence } from "./scenarios/silence.ts";
 import { status, statusReporting } from "./scenarios/status.ts";
 import { unusualMetadata } from "./scenarios/unusual-metadata.ts";
 import type { ConnectorSubject, ConnectorUnderTest, TestTarget } from "./types.ts";
@@ -83,7 +84,7 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   ...backpressure,
   stalledSink,
   ...networkFailures,
-  deadPeer,
+  ...silence,
   ...sharing,
   ...serverRestart,
   ...reconnecting,
@@ -170,6 +171,7 @@ function selectScenarios(
   subset: ConnectorUnderTest["subset"],
 ): readonly ConnectorScenario[] {
   if (subset === "smoke") return [sampleConfigMatches, ...smokeScenarios];
+  if (subset === "silence") return silence;
   if (subset === "restart") {
     const { restart: _restart, kill: _kill, ...fixture } = subject.fixture;
     return connectorScenarios.filter((scenario) => !applies(scenario, { ...subject, fixture }));

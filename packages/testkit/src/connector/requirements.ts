@@ -75,8 +75,6 @@ const LABELS: Record<keyof Preserves, string> = {
 export const server: Reason = (s) => (s.fixture.server ? undefined : "the fixture has no server to proxy");
 export const restart: Reason = (s) => (s.fixture.restart ? undefined : "the fixture cannot restart the server");
 export const kill: Reason = (s) => (s.fixture.kill ? undefined : "the fixture cannot kill the server");
-export const detectsDeadPeer: Reason = (s) =>
-  s.fixture.detectsDeadPeer ? undefined : "the fixture does not set detectsDeadPeer";
 export const keyed: Reason = (s) => (s.fixture.withKey ? undefined : "the fixture does not set withKey");
 export const reportsBacklog: Reason = (s) =>
   s.fixture.reportsBacklog ? undefined : "the fixture does not set reportsBacklog";

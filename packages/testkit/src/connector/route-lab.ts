@@ -1,5 +1,6 @@
 import { type Bridge, createBridge, createRegistry, type Handler, type Route } from "@mqb/core";
 import {
+  type Clock,
   type Consumer,
   type EndpointDefinition,
   type OpenContext,
@@ -20,7 +21,7 @@ import type { ConnectorUnderTest, TestTarget } from "./types.ts";
 const STARTUP_TIMEOUT_MS = 20_000;
 const SERVER_DRAIN_IDLE_MS = 4000;
 
-type Options = Omit<RouteConfig, "input" | "output">;
+type Options = Omit<RouteConfig, "input" | "output"> & { readonly clock?: Clock };
 
 export interface RouteFromInput extends Options {
   /** The middleware configurations of the input. */
@@ -72,38 +73,41 @@ export class RouteLab {
   }
 
   private fromInput(fakes: Plugin, options: RouteFromInput): Route {
-    const { middlewares, config = this.target.input, handler, limit, newSession, readOnly, ...rest } = options;
+    const { middlewares, config = this.target.input, handler, limit, newSession, readOnly, clock, ...rest } = options;
     const route = {
       startup_timeout_ms: STARTUP_TIMEOUT_MS,
       ...rest,
       input: { [this.tested.endpoint]: config, ...(middlewares && { middlewares }) },
       output: { testkit_sink: {} },
     };
-    const bridge = this.bridge(fakes, newSession, readOnly);
+    const bridge = this.bridge(fakes, clock, newSession, readOnly);
     return bridge.route<unknown>("test", route, { ...(handler && { handler }), ...(limit !== undefined && { limit }) });
   }
 
   /** A route from a fake source into the tested sink. */
   into(source: Consumer, options: Options & { readonly config?: unknown } = {}): Route {
-    const { config = this.target.output, ...rest } = options;
+    const { config = this.target.output, clock, ...rest } = options;
     const input = { orderedCommit: true, bounded: true, positions: "transient" } as const;
-    return this.bridge(fakePlugin({ testkit_source: { consumer: () => source, input } })).route<unknown>("test", {
-      startup_timeout_ms: STARTUP_TIMEOUT_MS,
-      ...rest,
-      input: { testkit_source: {} },
-      output: { [this.tested.endpoint]: config },
-    });
+    return this.bridge(fakePlugin({ testkit_source: { consumer: () => source, input } }), clock).route<unknown>(
+      "test",
+      {
+        startup_timeout_ms: STARTUP_TIMEOUT_MS,
+        ...rest,
+        input: { testkit_source: {} },
+        output: { [this.tested.endpoint]: config },
+      },
+    );
   }
 
   async stop(): Promise<void> {
     for (const bridge of this.bridges) await bridge.stop({ graceMs: 0 });
   }
 
-  private bridge(fakes: Plugin, newSession = false, readOnly = false): Bridge {
+  private bridge(fakes: Plugin, clock: Clock | undefined, newSession = false, readOnly = false): Bridge {
     const { plugin, plugins = [] } = this.tested;
     const registry = createRegistry([...[plugin, ...plugins].map((one) => this.scoped(one, newSession)), fakes]);
     const idle = this.tested.fixture.server && { drainIdleMs: SERVER_DRAIN_IDLE_MS };
-    const bridge = createBridge({ registry, log: this.log, readOnly, ...idle });
+    const bridge = createBridge({ registry, log: this.log, readOnly, ...idle, ...(clock && { clock }) });
     this.bridges.push(bridge);
     return bridge;
   }

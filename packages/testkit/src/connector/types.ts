@@ -9,6 +9,7 @@ import type {
   Side,
 } from "@mqb/core/plugin";
 import type { Address } from "../fault-proxy.ts";
+import type { Silence } from "../silence.ts";
 
 /** The argument of `testConnector`. `T` is the type of the targets that the fixture creates. */
 export interface ConnectorUnderTest<T extends TestTarget = TestTarget> {
@@ -27,8 +28,9 @@ export interface ConnectorUnderTest<T extends TestTarget = TestTarget> {
    * Registers only part of the suite. Default: every applicable scenario.
    * - `smoke`: round trips, acks, nacks, rejections and a drain, for variants of a connector that is fully tested elsewhere.
    * - `restart`: the scenarios that call `fixture.restart` or `fixture.kill`.
+   * - `silence`: the silent connection scenarios, for a variant that waits for its server in another way.
    */
-  readonly subset?: "smoke" | "restart";
+  readonly subset?: "smoke" | "restart" | "silence";
 }
 
 /** Endpoint configurations as a user writes them, without the endpoint key. */
@@ -81,8 +83,12 @@ export interface ConnectorFixture<T extends TestTarget = TestTarget> {
   readonly restart?: () => Promise<void>;
   /** Kills the server with SIGKILL, starts it and resolves when it accepts connections again. */
   readonly kill?: () => Promise<void>;
-  /** The source detects an unresponsive peer within `waitTimeoutMs`, for example with heartbeats. Default: false. */
-  readonly detectsDeadPeer?: boolean;
+  /**
+   * With `server`, each side must detect a connection that stays open but goes silent. Timers of `context.clock` are
+   * accelerated meanwhile. To save time if a client library has its own timers, `shorten` returns the configuration with
+   * a shorter heartbeat or timeout. `{ none: reason }` skips these scenarios.
+   */
+  readonly silence?: Silence<(config: Record<string, unknown>, side: Side) => unknown>;
   /** Returns the message with a partition key, for systems that preserve order per key. */
   readonly withKey?: (message: Message, key: string) => Message;
   /** The sides on which endpoints with equal settings share one connection. Default: none. */

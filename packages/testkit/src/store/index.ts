@@ -17,7 +17,8 @@ import {
   putGetDelete,
   values,
 } from "./scenarios/read-write.ts";
-import type { StateStoreUnderTest, StoreLab, StoreScenario, StoreTarget } from "./types.ts";
+import { silence } from "./scenarios/silence.ts";
+import type { StateStoreUnderTest, StoreLab, StoreScenario, StoreSubject, StoreTarget } from "./types.ts";
 
 export const storeScenarios: readonly StoreScenario[] = [
   absentKeys,
@@ -33,39 +34,46 @@ export const storeScenarios: readonly StoreScenario[] = [
   ...reopening,
   ...exclusiveAccess,
   ...closing,
+  silence,
 ];
 
 /** Registers the state store conformance suite. The store's definition determines which scenarios apply. */
 export function testStateStore(runner: Runner, store: StateStoreUnderTest): void {
   const definition = store.plugin.stores?.[store.scheme];
   if (!definition) throw new TypeError(`${store.plugin.name} has no state store for "${store.scheme}:"`);
-  const subject = { durable: definition.durable, exclusive: store.exclusive ?? false };
+  const subject = { ...store, durable: definition.durable, exclusive: store.exclusive ?? false };
   registerSuite(runner, {
     title: `state store ${store.scheme}:`,
     subject,
     scenarios: storeScenarios,
     timeoutMs: store.timeoutMs ?? 300_000,
-    lab: () => openLab(definition, store),
+    lab: () => openLab(definition, store, subject),
   });
 }
 
-async function openLab(definition: StoreDefinition, store: StateStoreUnderTest): Promise<StoreLab> {
+async function openLab(
+  definition: StoreDefinition,
+  store: StateStoreUnderTest,
+  subject: StoreSubject,
+): Promise<StoreLab> {
   const target: StoreTarget = await store.fresh();
   // Start at the real time, because a server may expire entries by its own clock.
   const clock = new FakeClock(Date.now());
   const opened: { close(): Promise<void> }[] = [];
   const scope = new FakeScope();
   return {
+    subject,
+    url: target.url,
     clock,
     manyKeys: store.manyKeys ?? 10_000,
-    async open(options) {
+    async open(options, overrides) {
       const context: Parameters<StoreDefinition["open"]>[1] = {
         log: recordingLogger(),
-        clock,
+        clock: overrides?.clock ?? clock,
         baseDir: tmpdir(),
         local: (key, make) => scope.local(key, make),
       };
-      const handle = await definition.open(target.url, context, options);
+      const handle = await definition.open(overrides?.url ?? target.url, context, options);
       opened.push(handle);
       return handle;
     },

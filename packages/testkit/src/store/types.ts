@@ -1,5 +1,7 @@
-import type { MaybePromise, Plugin, StateStore, StoreOptions } from "@mqb/core/plugin";
+import type { Clock, MaybePromise, Plugin, StateStore, StoreOptions } from "@mqb/core/plugin";
 import type { FakeClock } from "../fakes/clock.ts";
+import type { Address } from "../fault-proxy.ts";
+import type { Silence } from "../silence.ts";
 import type { Scenario } from "../suite.ts";
 
 /** The argument of `testStateStore`. */
@@ -12,6 +14,10 @@ export interface StateStoreUnderTest {
   readonly fresh: () => MaybePromise<StoreTarget>;
   /** Only one handle per URL can be open; a second `open` fails with a coded error. Default: false. */
   readonly exclusive?: boolean;
+  /** The server's address. It enables the silent connection scenario, which replaces the host and port of the URL. */
+  readonly server?: Address;
+  /** As for a connector. `shorten` modifies the URL. */
+  readonly silence?: Silence<(url: URL) => void>;
   /** Number of entries in the bulk scenario. Default: 10,000. */
   readonly manyKeys?: number;
   /** Timeout for one test in milliseconds. Default: 300,000. */
@@ -24,17 +30,19 @@ export interface StoreTarget {
   cleanup?(): MaybePromise<void>;
 }
 
-export interface StoreSubject {
+export interface StoreSubject extends Pick<StateStoreUnderTest, "server" | "silence"> {
   readonly durable: boolean;
   readonly exclusive: boolean;
 }
 
 /** The setup of one test: an empty store whose handles are closed afterwards. */
 export interface StoreLab extends AsyncDisposable {
+  readonly subject: StoreSubject;
+  readonly url: string;
   readonly clock: FakeClock;
   readonly manyKeys: number;
   /** Opens a new handle to the store. */
-  open(options?: StoreOptions): Promise<StateStore>;
+  open(options?: StoreOptions, overrides?: { readonly url: string; readonly clock: Clock }): Promise<StateStore>;
 }
 
 export type StoreScenario = Scenario<StoreSubject, StoreLab>;

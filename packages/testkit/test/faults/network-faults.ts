@@ -124,9 +124,17 @@ export const networkFaults: Readonly<Record<string, FaultyWireConnector>> = {
     fault: acceptsUnconfirmed,
   },
   "sends no heartbeats": {
-    scenario: "a source detects a dead peer and resumes after it is reopened",
+    scenario: "a route whose source's connection goes silent",
     fault: {},
-    fixture: { detectsDeadPeer: true },
+  },
+  "waits for a confirmation without a deadline": {
+    scenario: "a route whose sink's connection goes silent",
+    fault: {},
+  },
+  "uses a silent shared connection again": {
+    scenario: "a route whose sink's connection goes silent",
+    fault: {},
+    fixture: { silence: { shorten: (config) => ({ ...config, heartbeatMs: 100 }) } },
   },
   "waits for its receive when it closes": {
     scenario: "closing a source ends a pending receive on a stalled connection",

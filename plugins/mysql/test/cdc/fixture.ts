@@ -62,7 +62,6 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
     environmentFaults: faultsAt(server),
     invalidConfigs: INVALID_CONFIGS,
     server: { host: hostname, port: Number(port) },
-    detectsDeadPeer: true,
     redeliversWholeBatches: true,
     ...RECORD_FIXTURE,
     async fresh() {

@@ -60,7 +60,6 @@ function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFi
     environmentFaults: faultsAt(server),
     invalidConfigs: INVALID_CONFIGS,
     server: { host: hostname, port: Number(port) },
-    detectsDeadPeer: true,
     ...RECORD_FIXTURE,
     async fresh() {
       const name = freshName("cdc");

@@ -5,17 +5,7 @@ import { eventually, isPending, turns } from "../../wait.ts";
 import type { ConnectorScenario } from "../lab.ts";
 import { startProxy, via } from "../proxy.ts";
 import { ReplayingSource } from "../replaying-source.ts";
-import {
-  acknowledges,
-  detectsDeadPeer,
-  input,
-  output,
-  requires,
-  restart,
-  server,
-  sinkAcknowledges,
-  stored,
-} from "../requirements.ts";
+import { acknowledges, input, output, requires, restart, server, sinkAcknowledges, stored } from "../requirements.ts";
 
 const PROPAGATION_TICKS = 50;
 const FAST_RECONNECT = { reconnect_interval_ms: 20 };
@@ -183,21 +173,3 @@ function assertConnectionError(error: unknown): void {
   equal(kindOf(error, "retryable"), "connection", describeError(error));
   ok(codeOf(error), `${describeError(error)} has no code`);
 }
-
-export const deadPeer: ConnectorScenario = {
-  name: "a source detects a dead peer and resumes after it is reopened",
-  skipReason: requires(input, server, stored, detectsDeadPeer),
-  async run(lab) {
-    await using proxy = await startProxy(lab);
-    await lab.seed(lab.messages(1));
-    const reader = lab.reader({ config: via(lab, proxy).input, reopens: true });
-    await reader.commit(await reader.take(1));
-    const waiting = reader.take(1);
-    waiting.catch(() => {});
-    await isPending(waiting);
-    proxy.abandon();
-    await lab.seed(lab.messages(1, 1));
-    deepEqual([...new Set((await waiting).numbers)], [1]);
-    await reader.close();
-  },
-};
