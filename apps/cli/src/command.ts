@@ -1,4 +1,4 @@
-import type { Host } from "@mqb/host";
+import { DURATION_FORMAT, type Host, parseDuration } from "@mqb/host";
 import { type Argument, InvalidArgumentError, Option } from "commander";
 import type { Output } from "./output.ts";
 
@@ -53,6 +53,15 @@ export function integerOption(flags: string, description: string, min: number, m
 }
 
 export const JSON_OPTION = new Option("--json", "print JSON");
+
+export const SHUTDOWN_OPTION = new Option(
+  "--shutdown-timeout <duration>",
+  "how long a stop waits for the batches in flight (env: MQB_SHUTDOWN_TIMEOUT; default: 5s)",
+).argParser((text) => {
+  const ms = parseDuration(text);
+  if (ms === undefined) throw new InvalidArgumentError(`Expected ${DURATION_FORMAT}.`);
+  return ms;
+});
 
 export const PLUGIN_OPTION = new Option("--plugin <package|path>", "load a plugin; can be repeated").argParser(
   (plugin, previous: readonly string[] = []) => [...previous, plugin],

@@ -35,6 +35,7 @@ interface SharedOptions {
   readonly json?: boolean;
   readonly verbose?: boolean;
   readonly transport?: string;
+  readonly shutdownTimeout?: number;
 }
 
 const USAGE_CODES: readonly unknown[] = [cliErrors.USAGE.code, hostErrors.INVALID_INPUT.code];
@@ -100,6 +101,7 @@ function hostFor(options: SharedOptions, { cwd, environment }: Runtime, output: 
     environment,
     source: { file, text, initialFile, initialText },
     plugins: options.plugin ?? [],
+    shutdownTimeoutMs: options.shutdownTimeout,
     reservesStdio,
     remoteCallers: options.transport !== undefined,
     redactor: output.redactor,

@@ -18,6 +18,7 @@ export const VARIABLES = [
   ["MQB__A__B__C", "overrides the value at a.b.c of the configuration"],
   ["RUST_LOG", "log filter: debug, info, warn, error, off, or info,kafka=debug"],
   ["MQB_LOG_STDOUT", "1 logs to standard output, unless it carries data"],
+  ["MQB_SHUTDOWN_TIMEOUT", "how long a stop waits for the batches in flight (default: 5s)"],
   ["MQB_PLUGIN_DIR", "additional directories that contain plugins"],
   ["MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS", "idle time that ends the drain of a broker (default: 1000)"],
   ["NO_COLOR", "disables color"],

@@ -35,21 +35,21 @@ describe("a signal during a copy", () => {
   );
 
   describe("with a target that never responds", () => {
-    const startStuck = async () => {
+    const startStuck = async (...flags: string[]) => {
       writeFileSync(join(scratch.path, "in.txt"), "a\n");
-      const args = ["copy", "file:in.txt?format=raw", "stuck:", "--plugin", STUCK];
+      const args = ["copy", "file:in.txt?format=raw", "stuck:", "--plugin", STUCK, ...flags];
       const running = startCli(args, { cwd: scratch.path });
       await running.stderr(/stuck/);
       return running;
     };
 
-    it("exits after the grace period and reports the unfinished messages", async () => {
-      const running = await startStuck();
+    it("exits with 1 after the shutdown timeout and reports the unfinished messages", async () => {
+      const running = await startStuck("--shutdown-timeout", "200ms");
       running.child.kill("SIGTERM");
-      const { code, stdout, stderr } = await running.done;
-      expect(code).toBe(0);
-      expect(stdout).toMatch(/^stopped after copying 0 rows/);
-      expect(stderr).toMatch(/grace period of 5000 ms/);
+      const { code, stderr } = await running.done;
+      expect(code).toBe(1);
+      expect(stderr).toMatch(/MQB_HOST_ABANDONED.*\n +abandoned 1 messages after 0 /);
+      expect(stderr).toMatch(/grace period of 200 ms/);
     });
 
     it.each([

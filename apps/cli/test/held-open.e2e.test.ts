@@ -56,6 +56,6 @@ describe("a peer that holds its end open does not block a stop", () => {
     await new Promise((resolve) => running.child.once("exit", resolve));
     running.child.stdout!.resume();
     const { code, stderr } = await running.done;
-    expect([code, stderr]).toEqual([0, expect.stringMatching(/grace period of 5000 ms/)]);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/grace period of 5000 ms/)]);
   });
 });

@@ -1,5 +1,6 @@
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { type Running, startCli } from "./support/cli.ts";
 import { fileContains } from "./support/files.ts";
@@ -64,6 +65,18 @@ describe("the process", () => {
       child.kill(signal);
       expect(await done).toMatchObject({ code: 0, stdout: "" });
     });
+  });
+
+  it("exits with 1 if it abandons a batch after MQB_SHUTDOWN_TIMEOUT", async () => {
+    folder.write("config.yml", "r: { input: { static: x }, output: { stuck: {} }, batch_size: 1 }");
+    const plugin = fileURLToPath(new URL("fixtures/stuck.mjs", import.meta.url));
+    const env = { MQB_SHUTDOWN_TIMEOUT: "0.2s" };
+    const run = startCli(["run", "--no-metrics", "--plugin", plugin], { cwd: folder.path, env });
+    await run.stderr(/^stuck$/m);
+    run.child.kill("SIGTERM");
+    const { code, stderr } = await run.done;
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/grace period of 200 ms[^]*MQB_HOST_ABANDONED.*\n +route r: abandoned 1 messages/);
   });
 
   it("waits for a signal if there is nothing to run", async () => {

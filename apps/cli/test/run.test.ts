@@ -191,6 +191,11 @@ describe("a run", () => {
     expect(stderr.match(/^ {2}route a: .*ENOSPC/gm)).toHaveLength(1);
   });
 
+  it("rejects an invalid shutdown timeout", async () => {
+    expect(await mqb(["run", "--shutdown-timeout", "soon"])).toMatchObject({ code: 2 });
+    expect((await mqb(["run"], { MQB_SHUTDOWN_TIMEOUT: "25h" })).stderr).toContain('"25h" for MQB_SHUTDOWN_TIMEOUT');
+  });
+
   it("rejects an empty --config", async () => {
     expect(await mqb(["run", "-c", ""])).toMatchObject({
       code: 2,

@@ -47,6 +47,8 @@ export interface HostContext {
   readonly reservesStdio?: boolean;
   /** The inputs of operations come from another program, so they must not load code or write where it is loaded from. */
   readonly remoteCallers?: boolean;
+  /** How long a route that stops waits for its batches in flight. Default: `MQB_SHUTDOWN_TIMEOUT`, or 5000. */
+  readonly shutdownTimeoutMs?: number | undefined;
   readonly clock: Clock;
   /** Learns the secrets of every configuration that the host reads. */
   readonly redactor: Redactor;
@@ -54,7 +56,7 @@ export interface HostContext {
   readonly protectedPaths: ProtectedPaths;
   readonly createLogger: (request: LoggerRequest) => Logger;
   /** The options that all bridges of the host share. */
-  readonly bridgeOptions: Pick<BridgeOptions, "drainIdleMs" | "readOnly" | "assertWritable" | "redact"> & {
+  readonly bridgeOptions: Pick<BridgeOptions, "drainIdleMs" | "graceMs" | "readOnly" | "assertWritable" | "redact"> & {
     readonly clock: Clock;
     readonly baseDir: string;
   };

@@ -198,6 +198,11 @@ export const hostErrors = defineErrors("MQB_HOST", {
     kind: "permanent",
     message: (p) => `not every route succeeded${list(p.reasons)}`,
   }),
+  ABANDONED: errorRow<{ reasons: readonly string[] }>({
+    kind: "permanent",
+    message: (p) => `the shutdown timeout expired before the output confirmed every message${list(p.reasons)}`,
+    hint: "raise --shutdown-timeout or MQB_SHUTDOWN_TIMEOUT; an input that can redeliver repeats these messages",
+  }),
   STOP_TIMEOUT: errorRow<{ seconds: number }>({
     kind: "permanent",
     message: (p) => `the routes did not stop within ${p.seconds} s and were abandoned`,

@@ -7,6 +7,7 @@ import type { HostContext } from "./context.ts";
 import { type ErrorReport, hostErrors, reportError } from "./errors.ts";
 import { type InputOf, type Operation, type OperationContext, type OutputOf, redact } from "./operation.ts";
 import * as operations from "./operations/index.ts";
+import { shutdownTimeoutOf } from "./supervisor/shutdown.ts";
 import { Supervisor } from "./supervisor/supervisor.ts";
 
 export type HostOptions = Pick<HostContext, "installation"> &
@@ -63,6 +64,7 @@ export function createHost(options: HostOptions): Host {
       redact: (text) => redactor.text(text),
       // The user of the command line can write any file anyway. Supervised routes are always restricted.
       assertWritable: options.remoteCallers ? protectedPaths.assertWritable : undefined,
+      graceMs: options.shutdownTimeoutMs ?? shutdownTimeoutOf(environment),
       ...drainIdleOption(environment),
     },
   };

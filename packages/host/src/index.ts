@@ -21,3 +21,4 @@ export type { Problem } from "./operations/problems.ts";
 export type { Field } from "./plugins/fields.ts";
 export { withInstallCommands } from "./plugins/install-command.ts";
 export type { RunOptions, Supervisor } from "./supervisor/supervisor.ts";
+export { DURATION_FORMAT, parseDuration } from "./supervisor/shutdown.ts";

@@ -2,7 +2,7 @@ import { coreErrors } from "@mqb/core";
 import { codeOf } from "@mqb/core/plugin";
 import { describeCounts, groupDigits, type Notice, type OutputOf, operations, type Progress } from "@mqb/host";
 import { Argument, Option } from "commander";
-import { defineCommand, integerOption, PLUGIN_OPTION } from "../command.ts";
+import { defineCommand, integerOption, PLUGIN_OPTION, SHUTDOWN_OPTION } from "../command.ts";
 import { cliErrors } from "../errors.ts";
 import { formatDuration } from "../format.ts";
 
@@ -88,6 +88,7 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
       1,
       86_400,
     ),
+    SHUTDOWN_OPTION,
     new Option("--route-defaults", "give both URIs the defaults of a configuration, which are mq-bridge's"),
     new Option("-v, --verbose", "log at the info level"),
     PLUGIN_OPTION,

@@ -2,7 +2,7 @@ import type { AdminServer } from "@mqb/admin";
 import type { AppSettings } from "@mqb/config";
 import { type OutputOf, operations, serveLocalSocket } from "@mqb/host";
 import { Option } from "commander";
-import { CONFIG_OPTIONS, defineCommand, integerOption, JSON_OPTION } from "../command.ts";
+import { CONFIG_OPTIONS, defineCommand, integerOption, JSON_OPTION, SHUTDOWN_OPTION } from "../command.ts";
 import { cliErrors } from "../errors.ts";
 import { EXIT } from "../exit.ts";
 import { plural, printable } from "../format.ts";
@@ -29,13 +29,14 @@ export const run = defineCommand<RunOptions>({
   summary: "Run the routes of a configuration",
   description: `The whole configuration is validated before anything is opened. A route whose plugin is not installed fails on its own, and a route that cannot connect keeps trying as long as another one runs. Relative paths are resolved against the working directory, except for those under \`plugins\`, which are relative to the file.
 
-mqb exits when all routes have ended. SIGINT or SIGTERM stops reading and finishes the batches in flight (5 s per route, 10 s in total); a second signal exits immediately.
+mqb exits when all routes have ended. SIGINT or SIGTERM stops reading and finishes the batches in flight. After --shutdown-timeout it abandons them, closes the endpoints within 5 s and exits with 1. A second signal exits immediately.
 
 SIGHUP (without a terminal) and --watch reload the configuration and restart only the routes that changed. An invalid configuration is ignored.`,
   options: [
     ...CONFIG_OPTIONS,
     new Option("--drain", "end each route when its source is empty; run a scheduled route once, now"),
     new Option("--watch", "reload the configuration when the file changes").conflicts("dryRun"),
+    SHUTDOWN_OPTION,
     new Option(
       "--metrics-addr <host:port>",
       "serve /metrics and /health here (default: metrics_addr or 127.0.0.1:9090)",

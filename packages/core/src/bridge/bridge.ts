@@ -35,6 +35,8 @@ export interface BridgeOptions {
   readonly endpoints?: Readonly<Record<string, unknown>>;
   /** Idle time in milliseconds after which a drain of an unbounded source ends. Default: 1000. */
   readonly drainIdleMs?: number;
+  /** Milliseconds for which a route that stops waits for its batches in flight. Default: 5000. */
+  readonly graceMs?: number | undefined;
   /** Until this time of `clock.monotonic()`, a drain keeps a subscription open while it waits for its first message. */
   readonly drainWaitsUntil?: number;
   /**
@@ -121,6 +123,7 @@ export function createBridge(options: BridgeOptions): Bridge {
     shared: new SharedResources(clock),
     reuseBuffers: options.reuseBuffers ?? process.env["MQB_BUFFER_REUSE"] !== "off",
     drainIdleMs: options.drainIdleMs ?? DRAIN_IDLE_MS,
+    graceMs: options.graceMs,
     drainWaitsUntil: options.drainWaitsUntil,
     readOnly: options.readOnly,
     assertWritable: options.assertWritable,

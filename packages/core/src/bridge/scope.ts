@@ -15,6 +15,7 @@ export interface BridgeScope extends StoreContext {
   readonly shared: SharedResources;
   /** See `BridgeOptions`. */
   readonly drainIdleMs: number;
+  readonly graceMs?: number | undefined;
   readonly drainWaitsUntil?: number | undefined;
   readonly reuseBuffers: boolean;
   readonly redact?: OpenContext["redact"];

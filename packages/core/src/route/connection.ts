@@ -101,6 +101,11 @@ export class Connection {
     return this.pump?.progress.lastError;
   }
 
+  /** The number of messages in the batches in flight. */
+  get unsettled(): number {
+    return this.pump?.unsettled ?? 0;
+  }
+
   get hasFiniteInput(): boolean {
     return this.consumer?.finite === true;
   }

@@ -139,6 +139,10 @@ export class Pump {
     return { batches: this.inFlight.batches, bytes: this.inFlight.bytes };
   }
 
+  get unsettled(): number {
+    return this.inFlight.messages;
+  }
+
   /** Set while a batch has been in the handler or the sink for too long. */
   get problem(): string | undefined {
     return this.inFlight.overdue > 0 ? OVERDUE : undefined;

@@ -43,7 +43,7 @@ export interface RouteRunOptions extends Omit<RouteCode, "handler">, HandlerOpti
 }
 
 export interface StopOptions {
-  /** Milliseconds to wait for batches in flight before abandoning them. Default: 5000. */
+  /** Milliseconds to wait for batches in flight before abandoning them. Default: the bridge's `graceMs`. */
   readonly graceMs?: number;
 }
 
@@ -87,6 +87,7 @@ export class RouteRun {
   private startedAt: number | undefined;
   private lastError: unknown;
   private cancelGrace: (() => void) | undefined;
+  private abandoned = 0;
 
   constructor(plan: RoutePlan, run: RouteRunOptions, bridge: BridgeScope) {
     this.name = plan.name;
@@ -158,7 +159,7 @@ export class RouteRun {
     if (this.current === "idle") this.finish({ reason: "stopped" }, () => {});
     if (!this.hasEnded) {
       const first = !this.stopping.signal.aborted;
-      const graceMs = options.graceMs ?? DEFAULT_GRACE_MS;
+      const graceMs = options.graceMs ?? this.bridge.graceMs ?? DEFAULT_GRACE_MS;
       if (first || options.graceMs !== undefined) {
         this.cancelGrace?.();
         this.cancelGrace = this.bridge.clock.timer(graceMs, () => this.abort(graceMs));
@@ -359,7 +360,8 @@ export class RouteRun {
     this.lastError = outcome === "failed" ? error : undefined;
     this.cancelGrace?.();
     const { accounting, drops } = this.status();
-    this.resolveDone({ outcome, ...(error === undefined ? {} : { error }), accounting, drops });
+    const abandoned = this.abandoned > 0 && { abandoned: this.abandoned };
+    this.resolveDone({ outcome, ...(error === undefined ? {} : { error }), ...abandoned, accounting, drops });
     if (outcome === "failed") reportStart({ error });
     else reportStart(outcome === "completed" ? "running" : { error: coreErrors.STOPPED({ route: this.name }) });
   }
@@ -383,6 +385,7 @@ export class RouteRun {
   /** Abandons the batches in flight when the grace period expires. */
   private abort(graceMs: number): void {
     const error = coreErrors.GRACE_OVER({ route: this.name, ms: graceMs });
+    this.abandoned ||= this.connection?.unsettled ?? 0;
     this.connection?.abort(error);
     this.bridge.log.warn(error.message);
   }

@@ -61,6 +61,8 @@ export class ScheduledRoute implements Route {
   private result: RouteResult | undefined;
   private totals: Totals = { accounting: new Accounting().snapshot(), drops: [] };
   private reconnects = 0;
+  /** Of the run that a stop ended. */
+  private abandoned: number | undefined;
   private startedAt: number | undefined;
   private nextAt: number | undefined;
   private job: Job | undefined;
@@ -290,6 +292,7 @@ export class ScheduledRoute implements Route {
     const isInterrupted = this.stopping.signal.aborted && result.outcome !== "completed";
     if (claim) await this.tryStore("store the result", claim.finish(summary, isInterrupted ? undefined : job.due));
     this.last = summary;
+    if (isInterrupted) this.abandoned = result.abandoned;
     if (outcome !== "stopped") this.runs[outcome] += 1;
     this.totals = addTotals(this.totals, result);
     this.reconnects += run.status().reconnects;
@@ -359,7 +362,8 @@ export class ScheduledRoute implements Route {
   private finish(error: unknown): void {
     if (this.result) return;
     const outcome = this.stopping.signal.aborted ? "stopped" : "completed";
-    this.result = error === undefined ? { outcome, ...this.totals } : { outcome: "failed", error, ...this.totals };
+    const totals = { ...this.totals, ...(this.abandoned !== undefined && { abandoned: this.abandoned }) };
+    this.result = error === undefined ? { outcome, ...totals } : { outcome: "failed", error, ...totals };
     this.nextAt = undefined;
     this.resolveDone(this.result);
   }

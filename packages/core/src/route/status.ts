@@ -18,6 +18,8 @@ export interface RouteResult {
   readonly outcome: "completed" | "stopped" | "failed";
   /** Why it failed, or what ended it early. */
   readonly error?: unknown;
+  /** The number of messages that were in flight when the grace period of a stop expired, if any. */
+  readonly abandoned?: number;
   readonly accounting: AccountingSnapshot;
   readonly drops: readonly DropCount[];
 }

@@ -1,6 +1,7 @@
 import { type ConfiguredRoute, renderProblem } from "@mqb/config";
 import {
   type Bridge,
+  coreErrors,
   createBridge,
   type Registry,
   type Route,
@@ -8,7 +9,7 @@ import {
   type RouteResult,
   suggest,
 } from "@mqb/core";
-import { describeError, type Logger, type Publisher } from "@mqb/core/plugin";
+import { codeOf, describeError, type Logger, type Publisher } from "@mqb/core/plugin";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import { errorsOf, type LoadedConfiguration } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
@@ -54,6 +55,8 @@ export class RouteSet {
   private readonly context: HostContext;
   /** The drops of ended routes under `on_error: fail`, including routes that were restarted or removed since. */
   readonly losses: string[] = [];
+  /** The routes that abandoned messages when the process stopped. */
+  readonly abandoned: string[] = [];
   private readonly entries = new Map<string, SupervisedRoute>();
   private readonly onEnd: () => void;
   /** Scheduled routes run once, at once. */
@@ -247,7 +250,7 @@ export class RouteSet {
     return entry;
   }
 
-  private reportEnd(entry: SupervisedRoute, { outcome, error, drops, accounting }: RouteResult): void {
+  private reportEnd(entry: SupervisedRoute, { outcome, error, drops, accounting, abandoned }: RouteResult): void {
     entry.end = { outcome, at: this.context.clock.now() };
     const { received, delivered, inFlight: _, ...others } = accounting;
     const counts = { received, delivered, ...Object.fromEntries(Object.entries(others).filter(([, n]) => n > 0)) };
@@ -259,9 +262,12 @@ export class RouteSet {
     if (outcome === "failed") entry.failure = describeError(error);
     else if (lost) entry.failure = lost;
     if (lost && entry.route?.plan.onError === "fail") this.losses.push(`route ${entry.configured.name}: ${lost}`);
-    // A signal does not excuse a load that was not committed.
-    if (outcome === "failed" && entry.route?.plan.load)
+    // A signal does not excuse a load that was not committed, or an output that was not flushed.
+    const isUnflushed = this.stopping && codeOf(error) === coreErrors.FLUSH_FAILED.code;
+    if (outcome === "failed" && (entry.route?.plan.load || isUnflushed))
       this.losses.push(`route ${entry.configured.name}: ${entry.failure}`);
+    if (abandoned && this.stopping)
+      this.abandoned.push(`route ${entry.configured.name}: abandoned ${abandoned} messages`);
     // The route has already logged why it failed.
     if (outcome === "failed" || !lost) this.log.info(message, counts);
     else this.log.error(`${message}: ${lost}`, counts);

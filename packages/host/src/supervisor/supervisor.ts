@@ -17,9 +17,8 @@ import { announceRoutes } from "../instances/announce.ts";
 import type { Measurements } from "../metrics/exposition.ts";
 import { probe, startMetricsServer } from "../metrics/server.ts";
 import { type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
+import { CLOSE_MS, DEFAULT_SHUTDOWN_MS } from "./shutdown.ts";
 import { Tap } from "./tap.ts";
-
-const STOP_TIMEOUT_MS = 10_000;
 
 export interface RunOptions {
   /** Stops all routes gracefully when it aborts. */
@@ -310,12 +309,14 @@ export class Supervisor {
     await (isSignaled ? this.shutDown(routes) : routes.stopAll());
     const reasons = [...new Set([...(isSignaled ? [] : routes.failures()), ...routes.losses])];
     if (reasons.length > 0) throw hostErrors.ROUTES_FAILED({ reasons });
+    if (routes.abandoned.length > 0) throw hostErrors.ABANDONED({ reasons: routes.abandoned });
   }
 
   private shutDown(routes: RouteSet): Promise<void> {
     routes.log.info("stopping all routes");
-    const onTimeout = (): Error => hostErrors.STOP_TIMEOUT({ seconds: STOP_TIMEOUT_MS / 1000 });
-    return withTimeout(this.context.clock, STOP_TIMEOUT_MS, routes.stopAll(), onTimeout);
+    const ms = (this.context.bridgeOptions.graceMs ?? DEFAULT_SHUTDOWN_MS) + CLOSE_MS;
+    const onTimeout = (): Error => hostErrors.STOP_TIMEOUT({ seconds: ms / 1000 });
+    return withTimeout(this.context.clock, ms, routes.stopAll(), onTimeout);
   }
 }
 

@@ -61,6 +61,8 @@ export const copy = defineOperation({
       throw hostErrors.COPY_STOPPED({ rows, remedies: [hintOf(result.error)!, ORDER_HINT] }, { cause: result.error });
     if (result.outcome === "failed")
       throw new Error(`copy failed after ${rows}: ${describeError(result.error)}`, { cause: result.error });
+    if (result.abandoned)
+      throw hostErrors.ABANDONED({ reasons: [`abandoned ${result.abandoned} messages after ${rows}`] });
     const tolerated = result.drops.reduce((sum, drop) => sum + (drop.tolerated ? drop.count : 0), 0);
     if (counts.dropped > tolerated) {
       const causes = result.drops.map((drop) => drop.cause).join("; ");
