@@ -3,6 +3,7 @@
 export { nearest } from "./config/nearest.ts";
 export { isMap } from "./config/value-type.ts";
 export * from "./contract/abort.ts";
+export type * from "./contract/backlog.ts";
 export * from "./contract/backoff.ts";
 export * from "./contract/bisect.ts";
 export * from "./contract/capabilities.ts";
@@ -21,6 +22,7 @@ export * from "./contract/endpoint.ts";
 export * from "./contract/expression.ts";
 export * from "./contract/deferred-acks.ts";
 export type * from "./contract/handler.ts";
+export * from "./contract/histogram.ts";
 export * from "./contract/load.ts";
 export * from "./contract/log.ts";
 export type * from "./contract/maybe-promise.ts";

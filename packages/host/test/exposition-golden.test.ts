@@ -1,4 +1,3 @@
-import { readFile } from "node:fs/promises";
 import { createBridge, createRegistry } from "@mqb/core";
 import { MqbError } from "@mqb/core/plugin";
 import { METRICS, MetricsRegistry } from "@mqb/sdk";
@@ -64,5 +63,5 @@ it("the metrics of a run match the golden file", async () => {
     retries: (name) => registry.retries(name),
     now: clock.monotonic(),
   });
-  expect(await metrics.metrics()).toBe(await readFile(new URL("golden/metrics.txt", import.meta.url), "utf8"));
+  await expect(await metrics.metrics()).toMatchFileSnapshot("golden/metrics.txt");
 });

@@ -1,12 +1,20 @@
-import type { RouteStatus } from "@mqb/core";
+import { Histogram, type RouteStatus } from "@mqb/core";
 import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
 import { MetricsRegistry } from "@mqb/sdk";
 import { beforeAll, describe, expect, it } from "vitest";
 import { exposition } from "../src/metrics/exposition.ts";
 
+const latency = new Histogram([0.1, 1]);
+latency.observe(0.1, 2);
+latency.observe(0.5, 3);
+latency.observe(8);
+
 const route = (name: string, received: number): RouteStatus => ({
   name,
   state: "running",
+  role: "leader",
+  lag: { messages: 12, bytes: 300, retainedBytes: 400, oldestAgeMs: 1500 },
+  latency,
   healthy: true,
   guarantee: "at_least_once",
   guaranteeReason: "",
@@ -46,6 +54,15 @@ describe("exported metrics", () => {
     'mqb_route_reconnects_total{route="a"} 3',
     'mqb_route_retries_total{route="a"} 5',
     'mqb_endpoint_pending_messages{route="a",side="input"} 12',
+    'mqb_route_lag_bytes{route="a"} 300',
+    'mqb_route_retained_bytes{route="a"} 400',
+    'mqb_route_oldest_undelivered_age_seconds{route="a"} 1.5',
+    'mqb_route_role{route="a",role="leader"} 1',
+    'mqb_route_role{route="a",role="standby"} 0',
+    'mqb_route_delivery_latency_seconds_bucket{route="a",le="0.1"} 2',
+    'mqb_route_delivery_latency_seconds_bucket{route="a",le="1"} 5',
+    'mqb_route_delivery_latency_seconds_bucket{route="a",le="+Inf"} 6',
+    'mqb_route_delivery_latency_seconds_sum{route="a"} 9.7',
     'mqb_route_up{route="b \\"x\\"\\n"} 1',
   ])("hold %s", (line) => expect(text.split("\n")).toContain(line));
 

@@ -30,6 +30,7 @@ afterEach(() => scratch.remove());
 const status = (over: Partial<RouteStatus> = {}, received = 0): RouteStatus => ({
   name: "orders",
   state: "running",
+  role: "leader",
   healthy: true,
   guarantee: "",
   guaranteeReason: "",

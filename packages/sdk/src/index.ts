@@ -25,7 +25,6 @@ export {
 } from "./copy-peer.ts";
 export { creationLog } from "./creation-log.ts";
 export { Diagnostics } from "./diagnostics.ts";
-export type { Durations } from "./durations.ts";
 export * from "./errors.ts";
 export * from "./field-watch.ts";
 export { decimal, type FieldMeta, field, formatField, integer, MAX_TIMER_MS, milliseconds } from "./fields.ts";

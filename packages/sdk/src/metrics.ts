@@ -1,10 +1,11 @@
-import type { ErrorKind, Side } from "@mqb/core/plugin";
-import { Durations } from "./durations.ts";
+import { type ErrorKind, Histogram, type Side } from "@mqb/core/plugin";
 
 /** The key of the bridge's `MetricsRegistry` in `OpenContext.local`. */
 export const METRICS = "mqb metrics";
 
 const KINDS: readonly ErrorKind[] = ["retryable", "permanent", "connection", "config", "end"];
+const PER_MESSAGE_BOUNDS_S = [0.000001, 0.00001, 0.0001, 0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];
+const PER_BATCH_BOUNDS_S = [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 60];
 
 /** The counters of a route's input or output. */
 export class SideMetrics {
@@ -16,13 +17,13 @@ export class SideMetrics {
   /** The payload bytes of the processed messages. */
   bytes = 0;
   /** `queue_message_processing_duration_seconds`: one observation per batch, divided by its number of messages. */
-  readonly durations = new Durations();
+  readonly durations = new Histogram(PER_MESSAGE_BOUNDS_S);
   /** By error kind. Output: failed messages. Input: failed reads and commits. */
   readonly failures = new Map<ErrorKind, number>(KINDS.map((kind) => [kind, 0]));
   /** Output: messages that are sent and not confirmed. Input: messages that are received and not committed. */
   inFlight = 0;
   /** Input: seconds from receipt to commit, one observation per batch. */
-  readonly commits = new Durations();
+  readonly commits = new Histogram(PER_BATCH_BOUNDS_S);
   /** Input: the uncommitted batches with their monotonic receive times, oldest first. */
   private readonly open = new Set<{ readonly at: number }>();
 

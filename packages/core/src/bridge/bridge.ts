@@ -13,14 +13,13 @@ import { maskTokens } from "../contract/secrets.ts";
 import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
-import { Accounting } from "../route/accounting.ts";
 import { checkHandlerOptions } from "../route/handler.ts";
 import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "../route/route.ts";
 import { ScheduledRoute } from "../route/scheduled-route.ts";
 import type { RouteResult, RouteStatus } from "../route/status.ts";
 import { type Closable, disposeSessions } from "./close.ts";
 import { getOrCreate } from "./get-or-create.ts";
-import { openConsumer, openPublisher, openStore, resolveToOpen } from "./open.ts";
+import { openConsumer, openPublisher, openStore, resolveToOpen, standaloneScope } from "./open.ts";
 import type { BridgeScope, OpenScope } from "./scope.ts";
 import { SharedResources } from "./shared.ts";
 
@@ -228,18 +227,7 @@ async function openDirectPublisher(
 
 /** Opens an endpoint outside a route. Its session is disposed when it closes. */
 async function openDirect<E extends Closable>(bridge: BridgeScope, opening: (scope: OpenScope) => Promise<E>) {
-  const own = { signal: new AbortController().signal, accounting: new Accounting(), sessions: new Map() };
-  const scope = {
-    bridge,
-    route: "direct",
-    ...own,
-    draining: false,
-    allowFaultInjection: false,
-    willReconnect: () => false,
-    reachedEnd: () => false,
-    standby: () => () => {},
-    positions: false,
-  };
+  const scope = standaloneScope({ bridge, route: "direct", signal: new AbortController().signal, sessions: new Map() });
   try {
     const end = await opening(scope);
     // oxlint-disable-next-line typescript/no-misused-promises -- `finally` waits for what its callback returns

@@ -1,8 +1,10 @@
+import type { RoutePlan } from "../config/check-route.ts";
 import { formatPath, type Path, splitPath } from "../config/path.ts";
 import { Problems } from "../config/problem.ts";
 import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware, resolveEndpoint } from "../config/resolve.ts";
 import { findStore } from "../config/stores.ts";
 import { orAborted } from "../contract/abort.ts";
+import type { BacklogProbe } from "../contract/backlog.ts";
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import type { MiddlewareContext, OpenContext, Side } from "../contract/context.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
@@ -10,7 +12,7 @@ import type { MaybePromise } from "../contract/maybe-promise.ts";
 import { Session } from "../contract/session.ts";
 import { type StateStore, type StoreOptions, storeScheme } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { type Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
+import { Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
 import { countingConsumer } from "../route/counting-consumer.ts";
 import type { Injector } from "../route/injector.ts";
 import { untilIdle } from "../route/until-idle.ts";
@@ -104,6 +106,31 @@ export function forwardsAll({ definition, effects }: ResolvedEndpoint | Resolved
 /** Calls `EndpointDefinition.reserve` of a source, if it has one. */
 export function reserveInput(resolved: ResolvedEndpoint, scope: OpenScope): void {
   if (!scope.bridge.readOnly) resolved.definition.reserve?.(resolved.config, contextFor(resolved, "input", scope));
+}
+
+/** The scope of an endpoint that is opened outside the connection of a route. */
+export function standaloneScope(own: Pick<OpenScope, "bridge" | "route" | "signal" | "sessions">): OpenScope {
+  return {
+    ...own,
+    accounting: new Accounting(),
+    draining: false,
+    allowFaultInjection: false,
+    willReconnect: () => false,
+    reachedEnd: () => false,
+    standby: () => () => {},
+    positions: false,
+  };
+}
+
+/** Calls `EndpointDefinition.openBacklog` of a route's input with a read-only context. */
+export async function openBacklog(
+  { name: route, input }: RoutePlan,
+  bridge: BridgeScope,
+  sessions: OpenScope["sessions"],
+  signal: AbortSignal,
+): Promise<BacklogProbe | undefined> {
+  const scope = standaloneScope({ bridge: { ...bridge, readOnly: true }, route, signal, sessions });
+  return await input.definition.openBacklog?.(input.config, contextFor(input, "input", scope));
 }
 
 /** Opens a sink with its middlewares: the first entry of the list is next to the transport. */

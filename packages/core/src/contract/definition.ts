@@ -1,3 +1,4 @@
+import type { BacklogProbe } from "./backlog.ts";
 import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
 import type { ChildDescription, MiddlewareContext, OpenContext, Side } from "./context.ts";
@@ -173,6 +174,13 @@ export interface EndpointDefinition<C = unknown> {
   ): Promise<TableReader>;
   /** Returns the externally stored position, or `undefined` if this configuration has none. Does no I/O. */
   checkpoint?(config: C, context: CheckpointContext): Checkpoint | undefined;
+  /**
+   * Opens a probe for the backlog of a route's input, or returns `undefined` if this configuration cannot know it. The route
+   * opens it when its lag is requested, also while the sink is down or before the source has ever opened. It must have no
+   * side effects: it joins no group, takes no lease and creates nothing. `context.readOnly` is set, `context.session` is
+   * that of the source, and `context.signal` aborts just before `close`.
+   */
+  openBacklog?(config: C, context: OpenContext): MaybePromise<BacklogProbe | undefined>;
   /**
    * Makes the source retain messages from now on for a consumer that opens later, for example by creating a replication
    * slot. `sequence` calls it for its later phases. Idempotent.

@@ -61,6 +61,11 @@ export interface MessageBatch extends Iterable<Message> {
    * from another one calls `inheritPositions`.
    */
   positions?: BatchPositions | undefined;
+  /**
+   * When the first message was produced or committed at the source, in Unix milliseconds. A source that knows it sets it
+   * before it delivers the batch. The route derives its lag and latency from it; middlewares need not keep it.
+   */
+  sourceTimeMs?: number | undefined;
   /** Sum of the payload lengths, for limits. */
   readonly byteLength: number;
   /** Returns a batch of the messages at `indices`, in that order, without copying payloads. */

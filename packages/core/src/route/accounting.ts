@@ -32,6 +32,8 @@ export interface SourceActivity {
   rereads: number;
   /** The sum of `retainedBytes` over the received batches. */
   bytes: number;
+  /** The `sourceTimeMs` of the first batch since the route's previous delivery. */
+  timeMs?: number | undefined;
 }
 
 /** The approximate memory that a source needs for a batch until its commit. */

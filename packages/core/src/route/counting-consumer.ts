@@ -8,6 +8,7 @@ export function countingConsumer(inner: Consumer, accounting: Accounting): Consu
     const { batch } = delivery;
     if (batch.length > 0) source.reads += 1;
     source.bytes += retainedBytes(batch);
+    source.timeMs ??= batch.sourceTimeMs;
     accounting.receive(batch.length);
     return {
       batch,

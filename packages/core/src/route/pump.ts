@@ -14,6 +14,7 @@ import { type Accounting, retainedBytes } from "./accounting.ts";
 import type { AckGate, StoreFailure } from "./ack-gate.ts";
 import type { Handled, HandlerRunner } from "./handler.ts";
 import type { HealthMonitor } from "./health.ts";
+import type { LagTracker, TrackedBatch } from "./lag.ts";
 import { ProgressTracker } from "./progress.ts";
 import { type BatchResult, classifyOutcomes, nackAll, publishUpTo } from "./publish.ts";
 import { Sequencer } from "./sequencer.ts";
@@ -60,12 +61,15 @@ export interface PumpSettings {
   readonly onProgress: () => void;
   readonly accounting: Accounting;
   readonly health: HealthMonitor;
+  readonly lag: LagTracker;
 }
 
 /** The order in which a delivery was received, and the memory that the source needs for it, before any middleware. */
 interface Receipt {
   readonly sequence: number;
   readonly sourceBytes: number;
+  /** Absent for an empty batch. */
+  readonly tracked: TrackedBatch | undefined;
 }
 
 /** A delivery between its send and its commit. */
@@ -240,7 +244,10 @@ export class Pump {
     try {
       const delivery = await this.consumer.receive(Math.min(this.options.batchSize, allowed), signal);
       if (this.state.phase === "done") return;
-      this.dispatch(delivery, { sequence, sourceBytes: source.bytes - bytes }, allowed);
+      const { length, sourceTimeMs } = delivery.batch;
+      const tracked = length > 0 ? this.settings.lag.received(source.timeMs ?? sourceTimeMs) : undefined;
+      source.timeMs = undefined;
+      this.dispatch(delivery, { sequence, sourceBytes: source.bytes - bytes, tracked }, allowed);
       // No delay if the transport had messages and a middleware removed or buffered them.
       if (delivery.batch.length === 0 && source.reads === reads)
         await sleep(this.clock, this.options.emptyBatchDelayMs, signal);
@@ -426,12 +433,13 @@ export class Pump {
     return false;
   }
 
-  private async commitAndTrack({ delivery, sequence, length, result }: Unsettled): Promise<void> {
-    const { accounting, health, recycleBuffers, onProgress } = this.settings;
+  private async commitAndTrack({ delivery, sequence, length, result, tracked }: Unsettled): Promise<void> {
+    const { accounting, health, lag, recycleBuffers, onProgress } = this.settings;
     const published = length > 0;
     const { acks } = accounting.source;
     // Recorded before the commit, so that the reader already backs off while the nack is in flight.
     let advances = published && this.recordResult(sequence, result);
+    if (tracked) lag.settled(tracked, result?.delivered ?? length, result?.nacked ?? 0);
     await delivery.commit(result?.dispositions);
     if (recycleBuffers && !result?.dispositions) delivery.unsafeRecycle?.();
     // An empty batch is progress only if its commit acked messages that a middleware removed.
@@ -439,7 +447,9 @@ export class Pump {
     if (!advances || (result?.fatal && result.delivered === 0)) return;
     onProgress();
     // A batch that was in flight when the connection failed is no evidence of recovery.
-    if (!this.state.end) health.progressed(published);
+    if (this.state.end) return;
+    health.progressed(published);
+    if (!result?.nacked) lag.clearWaiting();
   }
 
   private recordResult(sequence: number, result: BatchResult | undefined): boolean {

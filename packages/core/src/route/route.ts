@@ -9,6 +9,7 @@ import { codeOf, describeError, findMqbError } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { Accounting } from "./accounting.ts";
+import { BacklogPoller } from "./backlog-poller.ts";
 import { createBackoff } from "./backoff.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
 import { Drops } from "./drops.ts";
@@ -16,8 +17,16 @@ import { FailurePolicy } from "./failure-policy.ts";
 import { describeGuarantee } from "./guarantee.ts";
 import { type HandlerOptions, toRouteHandler } from "./handler.ts";
 import { HealthMonitor } from "./health.ts";
+import { LagTracker } from "./lag.ts";
 import { type PumpEnd, toPumpEnd } from "./pump.ts";
-import { HEALTHY_STATES, type RouteResult, type RouteState, type RouteStatus } from "./status.ts";
+import {
+  HEALTHY_STATES,
+  type RouteLag,
+  type RouteResult,
+  type RouteState,
+  type RouteStatus,
+  roleOf,
+} from "./status.ts";
 
 export interface RouteRunOptions extends Omit<RouteCode, "handler">, HandlerOptions {
   /** Ends the route after exactly this many delivered messages. A positive integer. */
@@ -75,6 +84,7 @@ export class RouteRun {
   private readonly stopping = new AbortController();
   private readonly backoff: ReturnType<typeof createBackoff>;
   private readonly settings: ConnectionSettings;
+  private readonly backlog: BacklogPoller;
   private readonly observers = new Set<(batch: MessageBatch) => void>();
   private resolveDone: (result: RouteResult) => void = () => {};
   private current: RouteState = "idle";
@@ -106,6 +116,8 @@ export class RouteRun {
     // Only progress resets the backoff; a successful open does not.
     const onProgress = (): void => backoff.reset();
     const health = new HealthMonitor(bridge.clock, accounting);
+    const { redelivery, listener } = plan.input.input!;
+    const lag = new LagTracker(bridge.clock, redelivery !== "none" && !listener);
     this.settings = {
       plan,
       bridge,
@@ -116,12 +128,14 @@ export class RouteRun {
       interactive: run.interactive ?? false,
       handler: toRouteHandler(run, plan),
       health,
+      lag,
       remaining,
       isPaused: () => this.isPaused,
       limitsRetries: () => this.limitsRetries,
       onBatch: (batch) => this.notifyObservers(batch),
       onProgress,
     };
+    this.backlog = new BacklogPoller(this.settings, (backlog, startedAt) => lag.measured(backlog, startedAt));
     this.done = new Promise((resolve) => void (this.resolveDone = resolve));
   }
 
@@ -188,10 +202,12 @@ export class RouteRun {
   /** Stops reading until `resume`. The endpoints stay open, and a read that is already pending still completes. */
   pause(): void {
     this.isPaused = true;
+    this.settings.lag.setReading(false);
   }
 
   resume(): void {
     this.isPaused = false;
+    this.settings.lag.setReading(this.current === "running");
     this.connection?.wake();
   }
 
@@ -229,7 +245,16 @@ export class RouteRun {
     return this.connection?.reentries?.get(path);
   }
 
+  /**
+   * Asks the source for its backlog, which `status` then reports. Requests are rate-limited and have a deadline, and the
+   * route makes none by itself. Never rejects: after a failure, the backlog is unknown.
+   */
+  async measureLag(): Promise<void> {
+    if (["connecting", "running", "reconnecting"].includes(this.current)) await this.backlog.refresh();
+  }
+
   status(): RouteStatus {
+    const { latency } = this.settings.lag;
     const drops = this.drops.list();
     const ends = this.connection?.status() ?? { inFlight: NO_LOAD };
     const unhealthyEnd = [ends.input, ends.output].find((end) => end?.healthy === false);
@@ -240,6 +265,9 @@ export class RouteRun {
     return {
       name: this.name,
       state: this.current,
+      role: roleOf(this),
+      ...(!this.hasEnded && { lag: this.lag(ends.input?.pending) }),
+      ...(latency.count > 0 && { latency }),
       ...(errorCode !== undefined && { errorCode }),
       healthy: HEALTHY_STATES.includes(this.current) && problem === undefined && !unhealthyEnd,
       ...(error === undefined ? {} : { error: describeError(error) }),
@@ -251,6 +279,13 @@ export class RouteRun {
       ...(this.startedAt === undefined ? {} : { startedAt: this.startedAt }),
       ...ends,
     };
+  }
+
+  /** @param pending What the open consumer reports, which applies if the source has no probe. */
+  private lag(pending: number | undefined): RouteLag {
+    if (this.current === "standby") return { oldestAgeMs: 0 };
+    const backlog = this.backlog.latest ?? (pending === undefined ? {} : { messages: pending });
+    return { ...backlog, oldestAgeMs: this.settings.lag.oldestAgeMs };
   }
 
   /** Connects and reconnects until the route ends. */
@@ -289,6 +324,7 @@ export class RouteRun {
     }
     if (this.plan.load && end.reason === "stopped")
       end = { reason: "failed", error: coreErrors.LOAD_DISCARDED({ reason: "the route was stopped" }) };
+    await this.backlog.close();
     await disposeSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });
     this.finish(end, reportStart);
     // A startup failure is reported to the caller of `start` instead.
@@ -323,6 +359,7 @@ export class RouteRun {
         this.lastError = undefined;
         this.settings.health.connected();
         if (!this.stopping.signal.aborted) this.current = "standby";
+        this.settings.lag.clearWaiting();
         opened("standby");
       });
       if (this.current === "standby") this.bridge.log.info(`route ${this.name} has taken over`);
@@ -331,6 +368,7 @@ export class RouteRun {
       this.settings.health.connected();
       this.lastError = undefined;
       if (!this.stopping.signal.aborted) this.current = "running";
+      this.settings.lag.setReading(!this.isPaused);
       opened("running");
       end = await connection.run();
     } catch (error) {
@@ -338,6 +376,7 @@ export class RouteRun {
       // This configuration has worked before, so the environment changed (a dropped table, a rotated password).
       if (end.reason === "failed" && this.wasConnected && !this.limitsRetries) end = { ...end, reason: "connection" };
     }
+    this.settings.lag.disconnected();
     const retries = end.reason === "connection" && !(this.limitsRetries && this.drainFailure(end.error));
     await connection.close(() => retries && !this.stopping.signal.aborted);
     this.connection = undefined;

@@ -15,7 +15,7 @@ import { createBackoff } from "./backoff.ts";
 import { NO_LOAD } from "./connection.ts";
 import { describeGuarantee } from "./guarantee.ts";
 import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "./route.ts";
-import type { RouteResult, RouteState, RouteStatus } from "./status.ts";
+import { type RouteResult, type RouteState, type RouteStatus, roleOf } from "./status.ts";
 import { addTotals, type Totals } from "./totals.ts";
 
 /** The wall clock is read at least this often: it can be adjusted, timers pause in a suspend, and they overflow after 24.8 days. */
@@ -160,6 +160,10 @@ export class ScheduledRoute implements Route {
     return this.job?.run?.reentry(path);
   }
 
+  async measureLag(): Promise<void> {
+    await this.job?.run?.measureLag();
+  }
+
   status(): RouteStatus {
     const { state, last, nextAt, startedAt } = this;
     const run = this.job?.run?.status();
@@ -172,7 +176,9 @@ export class ScheduledRoute implements Route {
       guarantee: this.plan.guarantee.level,
       guaranteeReason: describeGuarantee(this.plan.guarantee),
       inFlight: NO_LOAD,
+      ...(!this.hasEnded && { lag: { oldestAgeMs: 0 } }),
       ...run,
+      role: roleOf(this),
       ...(run ? addTotals(this.totals, run) : this.totals),
       state,
       healthy: state !== "idle" && !failure && isRunHealthy,

@@ -1,4 +1,6 @@
+import type { SourceBacklog } from "../contract/backlog.ts";
 import type { EndpointStatus } from "../contract/endpoint.ts";
+import type { Histogram } from "../contract/histogram.ts";
 import type { RunSummary } from "../contract/schedule.ts";
 import type { AccountingSnapshot } from "./accounting.ts";
 import type { DropCount } from "./drops.ts";
@@ -12,6 +14,23 @@ export type RouteState =
   | "running"
   | "reconnecting"
   | "stopping";
+
+/** A `leader` reads its source or tries to. A `standby` waits for another process to release it. */
+export type RouteRole = "leader" | "standby" | "paused";
+
+/** How far a route is behind its source. The backlog is that of the whole source, so replicas report the same one. */
+export interface RouteLag extends SourceBacklog {
+  /**
+   * The age of the oldest undelivered message, or 0 if there is none. It counts from the source's time of the message if
+   * that is known, and otherwise from when this process first saw the message or the backlog.
+   */
+  readonly oldestAgeMs?: number | undefined;
+}
+
+export function roleOf({ paused, state }: { readonly paused: boolean; readonly state: RouteState }): RouteRole {
+  if (paused) return "paused";
+  return state === "standby" ? "standby" : "leader";
+}
 
 /** How a route ended. */
 export interface RouteResult {
@@ -27,6 +46,11 @@ export interface RouteResult {
 export interface RouteStatus {
   readonly name: string;
   readonly state: RouteState;
+  readonly role: RouteRole;
+  /** Present until the route ends, also while it reconnects. `Route.measureLag` updates the backlog; a standby has none. */
+  readonly lag?: RouteLag;
+  /** Seconds from the source's time of a message to its delivery. Present once a message with such a time was delivered. */
+  readonly latency?: Histogram;
   /**
    * `false` if the route failed, is not connected, has not recovered from a failure, is stuck, drops every message, or
    * has an unhealthy endpoint.

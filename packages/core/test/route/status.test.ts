@@ -11,6 +11,8 @@ describe("the status of a route", () => {
     expect(harness().route.status()).toEqual({
       name: "r",
       state: "idle",
+      role: "leader",
+      lag: { oldestAgeMs: 0 },
       healthy: false,
       guarantee: "at_least_once",
       guaranteeReason: 'the output "sink" may write a repeated message twice',

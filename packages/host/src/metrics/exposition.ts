@@ -1,6 +1,6 @@
-import type { RouteStatus, ScheduleStatus } from "@mqb/core";
-import type { Durations, SideMetrics } from "@mqb/sdk";
-import { Counter, Gauge, type MetricObjectWithValues, type MetricValue, Registry, Summary } from "prom-client";
+import type { Histogram, RouteRole, RouteStatus, ScheduleStatus } from "@mqb/core";
+import type { SideMetrics } from "@mqb/sdk";
+import { Counter, collectDefaultMetrics, Gauge, Registry } from "prom-client";
 
 /** The counters of the routes and of their `metrics` middlewares. */
 export interface Measurements {
@@ -13,7 +13,23 @@ export interface Measurements {
   readonly now: number;
 }
 
-const QUANTILES = [0.5, 0.9, 0.95, 0.99, 0.999];
+const ROLES: readonly RouteRole[] = ["leader", "standby", "paused"];
+/** The sampling interval of the event loop delay, which the reported values include. */
+const EVENT_LOOP_RESOLUTION_MS = 20;
+/** Gauges of prom-client that are named like counters, which Prometheus tools reject. */
+const MISNAMED = ["nodejs_active_handles_total", "nodejs_active_requests_total", "nodejs_active_resources_total"];
+
+let processMetrics: Registry | undefined;
+
+/** Adds the standard `process_*` and `nodejs_*` metrics. Their collectors start at the first call. */
+export function withProcessMetrics(registry: Registry): Registry {
+  if (!processMetrics) {
+    processMetrics = new Registry();
+    collectDefaultMetrics({ register: processMetrics, eventLoopMonitoringPrecision: EVENT_LOOP_RESOLUTION_MS });
+    for (const name of MISNAMED) processMetrics.removeSingleMetric(name);
+  }
+  return Registry.merge([registry, processMetrics]);
+}
 
 /** Values of the `outcome` label, with their keys in the accounting. */
 const OUTCOMES = [
@@ -46,9 +62,9 @@ export function exposition({ version, routes, sides, retries, now }: Measurement
   );
   family(
     "queue_message_processing_duration_seconds",
-    "summary",
+    "histogram",
     "Seconds per message; for an input, this includes waiting for messages",
-    sides.flatMap((side) => durations(side, side.durations)),
+    sides.flatMap((side) => buckets(labelsOf(side), side.durations)),
   );
   family(
     "mqb_endpoint_bytes_total",
@@ -70,9 +86,9 @@ export function exposition({ version, routes, sides, retries, now }: Measurement
   );
   family(
     "mqb_commit_duration_seconds",
-    "summary",
+    "histogram",
     "Seconds from the receipt of a batch to its commit",
-    inputs.flatMap((side) => durations(side, side.commits)),
+    inputs.flatMap((side) => buckets(labelsOf(side), side.commits)),
   );
   family(
     "mqb_oldest_uncommitted_seconds",
@@ -136,6 +152,38 @@ export function exposition({ version, routes, sides, retries, now }: Measurement
     "Lag, backlog or depth of an endpoint, if known",
     routes.flatMap(pending),
   );
+  family(
+    "mqb_route_lag_bytes",
+    "gauge",
+    "Bytes of a file or a change log after the acknowledged position",
+    perRoute(routes, ({ lag }) => lag?.bytes),
+  );
+  family(
+    "mqb_route_retained_bytes",
+    "gauge",
+    "Bytes that the source's server cannot remove because of this route",
+    perRoute(routes, ({ lag }) => lag?.retainedBytes),
+  );
+  family(
+    "mqb_route_oldest_undelivered_age_seconds",
+    "gauge",
+    "Age of the oldest undelivered message; 0 if there is none",
+    perRoute(routes, ({ lag }) => lag?.oldestAgeMs && lag.oldestAgeMs / 1000),
+  );
+  family(
+    "mqb_route_delivery_latency_seconds",
+    "histogram",
+    "Seconds from the source's time of a message to its delivery",
+    routes.flatMap(({ name, latency }) => (latency ? buckets({ route: name }, latency) : [])),
+  );
+  family(
+    "mqb_route_role",
+    "gauge",
+    "1 for the current role of this process in the route",
+    routes.flatMap((one) =>
+      ROLES.map((role) => ({ labels: { route: one.name, role }, value: Number(one.role === role) })),
+    ),
+  );
   const scheduled = routes.flatMap(({ name, schedule }) => (schedule ? [{ route: name, ...schedule }] : []));
   const perSchedule = (value: (schedule: ScheduleStatus) => number | undefined): Sample[] =>
     scheduled.flatMap((one) => {
@@ -174,8 +222,8 @@ export function exposition({ version, routes, sides, retries, now }: Measurement
 type Labels = Readonly<Record<string, string>>;
 
 interface Sample {
-  /** Set for the sum and count of a summary. */
-  readonly suffix?: "_sum" | "_count";
+  /** Set for the samples of a histogram. */
+  readonly suffix?: "_bucket" | "_sum" | "_count";
   readonly labels: Labels;
   readonly value: number;
 }
@@ -191,22 +239,22 @@ const TYPES = {
     const gauge = new Gauge({ name, help, labelNames: namesOf(samples), registers: [registry] });
     for (const { labels, value } of samples) gauge.set(labels, value);
   },
-  summary(name, help, samples, registry) {
-    registry.registerMetric(new PrecomputedSummary(name, help, samples));
+  histogram(name, help, samples, registry) {
+    registry.registerMetric(new PrecomputedHistogram(name, help, samples));
   },
 } satisfies Record<string, Family>;
 
-/** Reports existing quantiles. The summary of prom-client would need every observation. */
-class PrecomputedSummary extends Summary {
-  private readonly measured: MetricObjectWithValues<MetricValue<string>>;
+/** Reports existing buckets. The histogram of prom-client would need every observation. */
+class PrecomputedHistogram extends Gauge {
+  private readonly measured: Awaited<ReturnType<Gauge["get"]>>;
 
   constructor(name: string, help: string, samples: readonly Sample[]) {
     super({ name, help, registers: [] });
     const values = samples.map(({ suffix = "", labels, value }) => ({ metricName: name + suffix, labels, value }));
-    this.measured = { name, help, type: "summary", aggregator: "sum", values } as unknown as typeof this.measured;
+    this.measured = { name, help, type: "histogram", aggregator: "sum", values } as unknown as typeof this.measured;
   }
 
-  override get(): Promise<MetricObjectWithValues<MetricValue<string>>> {
+  override get(): ReturnType<Gauge["get"]> {
     return Promise.resolve(this.measured);
   }
 }
@@ -219,12 +267,15 @@ function labelsOf({ route, endpoint }: SideMetrics): Labels {
   return { route, endpoint };
 }
 
-function durations(side: SideMetrics, measured: Durations): Sample[] {
-  const labels = labelsOf(side);
+function buckets(labels: Labels, { bounds, counts, sum, count }: Histogram): Sample[] {
+  let cumulative = 0;
   return [
-    ...QUANTILES.map((share) => ({ labels: { ...labels, quantile: String(share) }, value: measured.quantile(share) })),
-    { suffix: "_sum", labels, value: measured.sum },
-    { suffix: "_count", labels, value: measured.count },
+    ...counts.map((inBucket, index): Sample => {
+      cumulative += inBucket;
+      return { suffix: "_bucket", labels: { ...labels, le: String(bounds[index] ?? "+Inf") }, value: cumulative };
+    }),
+    { suffix: "_sum", labels, value: sum },
+    { suffix: "_count", labels, value: count },
   ];
 }
 
@@ -232,12 +283,16 @@ function perSide(sides: readonly SideMetrics[], value: (side: SideMetrics) => nu
   return sides.map((side) => ({ labels: labelsOf(side), value: value(side) }));
 }
 
-function perRoute(routes: readonly RouteStatus[], value: (route: RouteStatus) => number): Sample[] {
-  return routes.map((route) => ({ labels: { route: route.name }, value: value(route) }));
+/** Omits the routes without a value. */
+function perRoute(routes: readonly RouteStatus[], of: (route: RouteStatus) => number | undefined): Sample[] {
+  return routes.flatMap((route) => {
+    const value = of(route);
+    return value === undefined ? [] : [{ labels: { route: route.name }, value }];
+  });
 }
 
-function pending({ name, input, output }: RouteStatus): Sample[] {
-  return [["input", input?.pending] as const, ["output", output?.pending] as const].flatMap(([side, value]) =>
+function pending({ name, lag, output }: RouteStatus): Sample[] {
+  return [["input", lag?.messages] as const, ["output", output?.pending] as const].flatMap(([side, value]) =>
     value === undefined ? [] : [{ labels: { route: name, side }, value }],
   );
 }

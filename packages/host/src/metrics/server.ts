@@ -14,6 +14,11 @@ const BIND_ERRORS: Readonly<Record<string, string>> = {
   EACCES: "is not permitted for this user",
 };
 
+interface MetricsSource {
+  measure(): Measurements;
+  metrics(): Promise<{ readonly contentType: string; readonly text: string }>;
+}
+
 /**
  * Serves `/metrics` and the probes. If the default address is unavailable, it only logs a warning.
  * @returns A function that closes the server.
@@ -21,7 +26,7 @@ const BIND_ERRORS: Readonly<Record<string, string>> = {
  */
 export async function startMetricsServer(
   configured: string | undefined,
-  measure: () => Measurements,
+  source: MetricsSource,
   log: Logger,
 ): Promise<() => Promise<void>> {
   const text = configured ?? DEFAULT_ADDRESS;
@@ -29,7 +34,7 @@ export async function startMetricsServer(
   if (!address) throw hostErrors.METRICS_ADDRESS({ address: text, reason: "is not of the form host:port" });
   const local = isLoopback(address.host);
   const server = createServer((request, response) => {
-    respond(request, response, local, measure).catch(() => response.destroy());
+    respond(request, response, local, source).catch(() => response.destroy());
   }).unref();
   try {
     await once(server.listen(address.port, address.host), "listening");
@@ -55,7 +60,7 @@ async function respond(
   request: IncomingMessage,
   response: ServerResponse,
   local: boolean,
-  measure: () => Measurements,
+  source: MetricsSource,
 ): Promise<void> {
   // The request target need not be a valid URL.
   const [path] = (request.url ?? "/").split(/[?#]/, 1);
@@ -67,11 +72,10 @@ async function respond(
   if (local && !isLoopback((request.headers.host ?? "").replace(/:\d+$/, ""))) send(403, "unknown host\n");
   else if (request.method !== "GET" && request.method !== "HEAD") send(405, "method not allowed\n");
   else if (path === "/metrics") {
-    const { exposition } = await import("./exposition.ts");
-    const registry = exposition(measure());
-    send(200, await registry.metrics(), registry.contentType);
+    const { text, contentType } = await source.metrics();
+    send(200, text, contentType);
   } else if (path === "/health" || path === "/live" || path === "/ready") {
-    const { status, body } = probe(path, measure().routes);
+    const { status, body } = probe(path, source.measure().routes);
     send(status, body);
   } else send(404, "not found; use /metrics, /health, /live or /ready\n");
 }

@@ -1,4 +1,4 @@
-import type { ScheduleStatus } from "@mqb/core";
+import type { RouteLag, ScheduleStatus } from "@mqb/core";
 import { type Clock, describeError, type EndpointStatus, orAborted } from "@mqb/core/plugin";
 import * as z from "zod";
 import { hostErrors } from "../errors.ts";
@@ -15,6 +15,13 @@ const endpointSchema = z.object({
   pending: z.number().optional().describe("Lag or backlog in messages"),
   capacity: z.number().optional(),
   error: z.string().optional(),
+});
+
+const lagSchema = z.object({
+  messages: z.number().optional().describe("Messages that are waiting or unacknowledged, for all replicas together"),
+  bytes: z.number().optional().describe("Unacknowledged bytes of a file or a change log"),
+  retained_bytes: z.number().optional().describe("Bytes that the server retains for this route"),
+  oldest_age_ms: z.number().optional().describe("The age of the oldest undelivered message; 0 if there is none"),
 });
 
 const scheduleSchema = z.object({
@@ -50,6 +57,8 @@ export const routeSchema = z.object({
     "failed",
   ]),
   paused: z.boolean(),
+  role: z.enum(["leader", "standby", "paused"]).describe("A standby waits for another process to release the source"),
+  lag: lagSchema.optional().describe("How far the route is behind its source, also while its output is down"),
   healthy: z.boolean(),
   error: z.string().optional(),
   guarantee: z.string().optional(),
@@ -90,6 +99,7 @@ export function toStatus(entry: SupervisedRoute, clock: Clock): z.input<typeof r
       finished: true,
       outcome: "failed",
       paused: false,
+      role: "leader",
       healthy: false,
       error: failure,
       reconnects: 0,
@@ -107,6 +117,7 @@ export function toStatus(entry: SupervisedRoute, clock: Clock): z.input<typeof r
     elapsed_s: elapsed,
     average_messages_per_second: elapsed > 0 ? Math.round((counts.delivered + counts.replied) / elapsed) : 0,
     paused: route.paused,
+    lag: status.lag && toLag(status.lag),
     started_at_ms: status.startedAt,
     messages: { ...counts, dead_lettered: deadLettered, in_flight: inFlight },
     drops: [...status.drops],
@@ -114,6 +125,10 @@ export function toStatus(entry: SupervisedRoute, clock: Clock): z.input<typeof r
     output: endpoint(route.plan.output.type, status.output),
     schedule: status.schedule && toSchedule(status.schedule),
   };
+}
+
+function toLag({ retainedBytes, oldestAgeMs, ...lag }: RouteLag): z.input<typeof lagSchema> {
+  return { ...lag, retained_bytes: retainedBytes, oldest_age_ms: oldestAgeMs };
 }
 
 function toSchedule({ nextAt, last, ...schedule }: ScheduleStatus): z.input<typeof scheduleSchema> {
@@ -148,7 +163,10 @@ export const routesList = defineOperation({
   mutates: false,
   input: z.strictObject({}),
   output: z.array(routeSchema),
-  run: async (_, { supervisor, clock }) => supervisor.list().map((entry) => toStatus(entry, clock)),
+  async run(_, { supervisor, clock }) {
+    await supervisor.measureLag();
+    return supervisor.list().map((entry) => toStatus(entry, clock));
+  },
 });
 
 export const routeStatus = defineOperation({
@@ -157,7 +175,10 @@ export const routeStatus = defineOperation({
   mutates: false,
   input: routeInput,
   output: routeSchema,
-  run: async ({ name }, { supervisor, clock }) => toStatus(supervisor.get(name), clock),
+  async run({ name }, { supervisor, clock }) {
+    await supervisor.measureLag(name);
+    return toStatus(supervisor.get(name), clock);
+  },
 });
 
 export const routeStart = routeAction("route_start", "Start a route that has ended", (supervisor, name) =>
@@ -211,9 +232,8 @@ export const metrics = defineOperation({
   input: z.strictObject({}),
   output: verbatim(z.object({ content_type: z.string(), text: z.string() })),
   async run(_, { supervisor }) {
-    const { exposition } = await import("../metrics/exposition.ts");
-    const registry = exposition(supervisor.measure());
-    return { content_type: registry.contentType, text: await registry.metrics() };
+    const { contentType, text } = await supervisor.metrics();
+    return { content_type: contentType, text };
   },
 });
 

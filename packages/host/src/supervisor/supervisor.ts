@@ -1,7 +1,7 @@
 import { existsSync, type Stats, unwatchFile, watchFile } from "node:fs";
 import { type AppSettings, parseFilter, renderProblem } from "@mqb/config";
 import type { Bridge, Route, RoutePlan } from "@mqb/core";
-import { type Clock, describeError, type Logger } from "@mqb/core/plugin";
+import { type Clock, describeError, type Logger, within } from "@mqb/core/plugin";
 import { METRICS, MetricsRegistry, Mutex, Notifier, withTimeout } from "@mqb/sdk";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import {
@@ -19,6 +19,8 @@ import { probe, startMetricsServer } from "../metrics/server.ts";
 import { type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
 import { CLOSE_MS, DEFAULT_SHUTDOWN_MS } from "./shutdown.ts";
 import { Tap } from "./tap.ts";
+
+const LAG_WAIT_MS = 500;
 
 export interface RunOptions {
   /** Stops all routes gracefully when it aborts. */
@@ -92,7 +94,7 @@ export class Supervisor {
     try {
       const address = options.metrics ?? settings.services["metrics_addr"];
       if (address !== false && (address === undefined || address !== options.servedAt?.(settings)))
-        cleanups.push(await startMetricsServer(address, () => this.measure(), log));
+        cleanups.push(await startMetricsServer(address, this, log));
       const announcement = announceRoutes(loaded.file ?? context.cwd, () => this.activeRoutes(), context, log);
       cleanups.push(() => announcement?.close());
       if (options.watch && loaded.file !== undefined)
@@ -238,6 +240,12 @@ export class Supervisor {
     });
   }
 
+  /** Updates the backlog of the routes. It does not wait for a slow source, whose result the next caller gets. */
+  async measureLag(name?: string): Promise<void> {
+    const routes = this.activeRoutes().filter((route) => name === undefined || route.name === name);
+    await within(this.context.clock, LAG_WAIT_MS, Promise.all(routes.map((route) => route.measureLag())));
+  }
+
   /** The current counters. */
   measure(): Measurements {
     const { installation, clock } = this.context;
@@ -249,6 +257,16 @@ export class Supervisor {
       retries: (route) => registry.retries(route),
       now: clock.monotonic(),
     };
+  }
+
+  /** Returns the metrics of the routes and of the process in the Prometheus text format. */
+  async metrics(): Promise<{ readonly contentType: string; readonly text: string }> {
+    const [{ exposition, withProcessMetrics }] = await Promise.all([
+      import("../metrics/exposition.ts"),
+      this.measureLag(),
+    ]);
+    const registry = withProcessMetrics(exposition(this.measure()));
+    return { contentType: registry.contentType, text: await registry.metrics() };
   }
 
   /** Evaluates a health probe. */
