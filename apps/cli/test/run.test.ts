@@ -119,6 +119,18 @@ describe("a run", () => {
     expect(ends.sort()).toEqual(["route a completed", "route b completed"]);
   });
 
+  it("names the route in a field of each of its log lines", async () => {
+    write("config.yml", `logger: json\n${drain("a").replace("path: a.txt, format: raw", "path: a.csv, format: csv")}`);
+    const { stdout } = await mqb([], { MQB_LOG_STDOUT: "1" });
+    const entries = stdout
+      .trimEnd()
+      .split("\n")
+      .map((line) => JSON.parse(line) as { message: string; route?: string });
+    const others = entries.filter(({ route }) => route !== "a").map(({ message }) => message);
+    expect(others).toEqual(["Started 1 of 1 enabled routes"]);
+    expect(entries.length).toBeGreaterThan(3);
+  });
+
   it("drains every route with --drain", async () => {
     write("config.yml", continuous("a"));
     expect(await mqb(["run", "--drain"])).toMatchObject({ code: 0 });

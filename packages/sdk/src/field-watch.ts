@@ -119,9 +119,9 @@ export class FieldWatch {
   private warn(references: readonly FieldReference[]): void {
     const problem = this.hasWarned ? undefined : this.explain(references);
     if (problem === undefined) return;
-    const { log, route, fieldChecks } = this.context;
+    const { log, fieldChecks } = this.context;
     this.hasWarned = true;
-    log.warn(problem, { route });
+    log.warn(problem);
     if (!fieldChecks) this.unseen = [];
   }
 

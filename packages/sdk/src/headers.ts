@@ -12,7 +12,7 @@ const HEADER_OVERHEAD_BYTES = 8;
 
 type Entry = readonly [name: string, value: string];
 type PackedEntry = Entry | readonly [name: string];
-type Context = Pick<OpenContext, "log" | "route">;
+type Context = Pick<OpenContext, "log">;
 
 /**
  * Whether a metadata key only serves to restore a record in the system that it came from, such as `mqb.kafka.key` or
@@ -35,8 +35,8 @@ export class OmittedMetadata {
   report(key: string, reason: string): void {
     if (this.hasWarned) return;
     this.hasWarned = true;
-    const { log, route } = this.context;
-    log.warn(`omitting metadata such as ${JSON.stringify(key.slice(0, 100))}: ${reason}`, { route });
+    const { log } = this.context;
+    log.warn(`omitting metadata such as ${JSON.stringify(key.slice(0, 100))}: ${reason}`);
   }
 
   /** Reports the metadata of a message of which only the payload is sent. */
@@ -129,13 +129,10 @@ export class HeaderEncoder {
     const overflow = ordinary.splice(maxCount - 1);
     if (overflow.length > 0 && !this.hasOverflowed) {
       this.hasOverflowed = true;
-      const { log, route } = this.context;
+      const { log } = this.context;
       const example = JSON.stringify(overflow[0]![0].slice(0, 100));
       log.warn(
         `the output allows only ${maxCount} headers; others, such as ${example}, are sent in ${PACKED_METADATA}`,
-        {
-          route,
-        },
       );
     }
     return [ordinary, [...others, ...overflow]];

@@ -18,7 +18,6 @@ export interface ReconnectingPublisherOptions {
   readonly open: () => Promise<Publisher>;
   /** Config path of the endpoint, for errors and logs. */
   readonly path: string;
-  readonly route: string;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -79,7 +78,7 @@ export class ReconnectingPublisher implements Publisher {
   }
 
   private reopen(): Promise<Connection> {
-    const { clock, path, route, log } = this.options;
+    const { clock, path, log } = this.options;
     if (this.closed) return Promise.reject(errors.CLOSED({ target: path }));
     if (this.lastFailure && clock.monotonic() - this.lastFailure.at < RETRY_INTERVAL_MS)
       return Promise.reject(this.lastFailure.error);
@@ -92,7 +91,7 @@ export class ReconnectingPublisher implements Publisher {
       },
       (error: unknown) => {
         this.opening = undefined;
-        if (!this.lastFailure) log.warn(`${path} cannot be opened: ${describeError(error)}`, { route });
+        if (!this.lastFailure) log.warn(`${path} cannot be opened: ${describeError(error)}`);
         this.lastFailure = { error, at: clock.monotonic() };
         throw error;
       },
@@ -109,8 +108,8 @@ export class ReconnectingPublisher implements Publisher {
   private release(connection: Connection): void {
     if (!connection.lost || connection.inFlight > 0) return;
     connection.publisher.close().catch((error: unknown) => {
-      const { log, path, route } = this.options;
-      log.debug(`${path} could not be closed: ${describeError(error)}`, { route });
+      const { log, path } = this.options;
+      log.debug(`${path} could not be closed: ${describeError(error)}`);
     });
   }
 }

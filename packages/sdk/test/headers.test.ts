@@ -4,7 +4,7 @@ import { HeaderEncoder, type HeaderRules, PACKED_METADATA, unpackMetadata } from
 
 function encode(metadata: Record<string, string>, rules: Partial<HeaderRules>) {
   const warnings: string[] = [];
-  const encoder = new HeaderEncoder({ route: "r", log: { ...silentLogger, warn: (text) => void warnings.push(text) } });
+  const encoder = new HeaderEncoder({ log: { ...silentLogger, warn: (text) => void warnings.push(text) } });
   const run = () => encoder.encode(Object.entries(metadata), { fit: () => "exact", ...rules });
   run();
   return { headers: run(), warnings };

@@ -64,7 +64,7 @@ export class AggregateInput implements Stage {
     this.mode = mode;
     this.onError = onError;
     this.context = context;
-    this.reporter = new Reporter(context.log, context.route);
+    this.reporter = new Reporter(context.log);
   }
 
   beforeRead(call: StageCall): number | Promise<number> {
@@ -163,8 +163,8 @@ export class AggregateInput implements Stage {
  * Aggregates messages before they are sent, and reports their outcomes once their states are stored. Those that cannot be
  * aggregated fail permanently, so that a `dlq` receives them.
  */
-export function aggregateOutput(mode: Mode, { log, route }: OpenContext): Stage {
-  const reporter = new Reporter(log, route);
+export function aggregateOutput(mode: Mode, { log }: OpenContext): Stage {
+  const reporter = new Reporter(log);
   return {
     async process(batch, { signal }) {
       const allFailed = (error: unknown): Outcome[] => new Array<Outcome>(batch.length).fill(failed(error));
@@ -205,48 +205,40 @@ function rejectionsOf({ rejected }: Result, onError?: OnError): Rejection[] {
 /** Logs late, skipped and rejected messages. Conditions that can affect every message are warned about once. */
 class Reporter {
   private readonly log: Logger;
-  private readonly route: string;
   private warnedLate = false;
   private warnedSkipped = false;
 
-  constructor(log: Logger, route: string) {
+  constructor(log: Logger) {
     this.log = log;
-    this.route = route;
   }
 
   report({ late, skipped, reasons }: Result): void {
-    const { log, route } = this;
+    const { log } = this;
     if (late !== undefined && !this.warnedLate) {
       this.warnedLate = true;
       log.warn(
         `messages arrive out of order; aggregate weights them by their lateness and marks them with mqb.aggregate.late, first for ${late}`,
-        { route },
       );
     }
     if (skipped !== undefined && !this.warnedSkipped) {
       this.warnedSkipped = true;
       log.warn(
         `messages pass without entries that aggregate cannot compute, marked with mqb.aggregate.skipped, first without ${skipped}: ${reasons[0]}`,
-        { route },
       );
     }
-    for (const reason of reasons) log.debug(`aggregate skipped entries of a message: ${reason}`, { route });
+    for (const reason of reasons) log.debug(`aggregate skipped entries of a message: ${reason}`);
   }
 
   requeued({ rejected }: Result): void {
     const [first] = rejected;
     this.log.warn(
       `aggregate cannot process ${rejected.length} message(s); they are nacked. The first one: ${first!.reason}`,
-      {
-        route: this.route,
-      },
     );
   }
 
   /** `isNew` is false for further batches that the same failure nacks. */
   failed(error: Error, length: number, isNew = true): void {
     this.log[isNew ? "warn" : "debug"](`aggregate nacked ${length} message(s): ${error.message}`, {
-      route: this.route,
       error,
     });
   }

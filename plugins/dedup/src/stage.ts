@@ -207,9 +207,9 @@ export class Deduplicator implements Stage {
 }
 
 /** Warns once per route, then logs at debug level. */
-export function warnMissingKeys(count: number, total: number, { log, route, session }: DeduplicationContext): void {
+export function warnMissingKeys(count: number, total: number, { log, session }: DeduplicationContext): void {
   const text = `${count} of ${total} messages lack a value of the deduplication key, so their message id is used`;
-  log[session.first(WARNED_KEYLESS) ? "warn" : "debug"](text, { route });
+  log[session.first(WARNED_KEYLESS) ? "warn" : "debug"](text);
 }
 
 /** Returns the indexes `0..count` in an array of `length`. */

@@ -38,7 +38,7 @@ function brokerOf(code = 0) {
   } as unknown as KafkaClient;
   const warnings: string[] = [];
   const log = { debug() {}, info() {}, warn: (text: string) => warnings.push(text), error() {} };
-  return { stored, rejected, warnings, replier: new Replier(client, log as never, "r") };
+  return { stored, rejected, warnings, replier: new Replier(client, log as never) };
 }
 
 const responses = (count: number, to: string, size: number) =>

@@ -91,7 +91,7 @@ async function openLookup(
   context: Context,
   batchedReplies: boolean,
 ): Promise<Lookup> {
-  const { clock, session, log, route } = context;
+  const { clock, session, log } = context;
   const relative = pathOf(configured);
   const path = `${context.path}.${relative}`;
   const { into, from, cache } = configured.settings;
@@ -108,7 +108,7 @@ async function openLookup(
   const toleratesOutages = on_error === "write_null" || on_error === "leave_out";
   const client = new LookupClient({
     // The route does not see tolerated failures, so the endpoint must reconnect itself.
-    publisher: toleratesOutages ? new ReconnectingPublisher({ open, path, route, clock, log }, first) : first,
+    publisher: toleratesOutages ? new ReconnectingPublisher({ open, path, clock, log }, first) : first,
     path,
     requests,
     batchedReplies,

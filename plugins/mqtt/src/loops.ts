@@ -146,14 +146,13 @@ export class TrailWriter {
   }
 
   private report(topic: string, wasForwardedHere: boolean): void {
-    const { log, session, target, route } = this.context;
+    const { log, session, target } = this.context;
     if (session.first(LOGGED_ECHO))
-      log.info(`messages that came from ${target} are not sent back to it, and are counted as filtered`, { route });
+      log.info(`messages that came from ${target} are not sent back to it, and are counted as filtered`);
     if (wasForwardedHere && session.first(WARNED))
       log.warn(
         `a message on "${topic}" that this route had forwarded came back, so its broker received it twice; ` +
           "if another machine bridges the other direction, set the same broker_id for each broker on both",
-        { route },
       );
   }
 }

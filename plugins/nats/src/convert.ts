@@ -43,12 +43,12 @@ const exactSchema = z.array(z.tuple([z.string(), z.array(z.string())]));
 
 /** Converts between metadata and headers. A name that cannot be read is counted, and logged once. */
 export class HeaderCodec {
-  private readonly context: Pick<OpenContext, "log" | "route">;
+  private readonly context: Pick<OpenContext, "log">;
   private readonly warnings = new Set<string>();
   private readonly encoder: HeaderEncoder;
   private losses = 0;
 
-  constructor(context: Pick<OpenContext, "log" | "route">) {
+  constructor(context: Pick<OpenContext, "log">) {
     this.context = context;
     this.encoder = new HeaderEncoder(context);
   }
@@ -124,7 +124,7 @@ export class HeaderCodec {
   warn(warning: string): void {
     if (this.warnings.has(warning) || this.warnings.size >= MAX_WARNINGS) return;
     this.warnings.add(warning);
-    this.context.log.warn(warning, { route: this.context.route });
+    this.context.log.warn(warning);
   }
 }
 

@@ -265,7 +265,7 @@ function unconfirmed({ client, config, target }: Context, reply?: string): Trans
 
 /** Does not wait for the stream's acks, but reports the messages that it rejects or never acknowledges. */
 function delayedAcks(context: Context): Transport {
-  const { client, clock, log, route, target } = context;
+  const { client, clock, log, target } = context;
   const inbox = client.nats.createInbox();
   const transport = unconfirmed(context, inbox);
   const allAcked = new Notifier(clock);
@@ -278,10 +278,9 @@ function delayedAcks(context: Context): Transport {
       inboxError ??= error ?? undefined;
       const outcome = error ? undefined : ackOutcome(response, target);
       if (outcome?.type === "deduplicated" && duplicates++ === 0)
-        log.warn(`${target} discarded a message sent with delayed_ack as a duplicate`, { route });
+        log.warn(`${target} discarded a message sent with delayed_ack as a duplicate`);
       if (outcome?.type === "failed")
         log.error(`a message sent with delayed_ack is lost: ${describeError(outcome.error)}`, {
-          route,
           lost: ++rejected,
         });
       if (outcome && --unacked <= 0) allAcked.notify();
@@ -306,8 +305,7 @@ function delayedAcks(context: Context): Transport {
     close() {
       subscription.unsubscribe();
       allAcked.notify();
-      if (unacked > 0)
-        log.warn(`${unacked} messages sent with delayed_ack were not acknowledged and may be lost`, { route });
+      if (unacked > 0) log.warn(`${unacked} messages sent with delayed_ack were not acknowledged and may be lost`);
     },
   };
 }

@@ -13,7 +13,7 @@ import { DEFAULTS, type NatsConfig, required } from "./config.ts";
 import { API_CODES, apiCode, jetStreamDisabled } from "./errors.ts";
 import { ALL_SUBJECTS, covers, hasWildcard, nameProblem, overlap, patternOf } from "./subjects.ts";
 
-type Context = ClientContext<NatsConfig, NatsClient> & Pick<OpenContext, "log" | "route">;
+type Context = ClientContext<NatsConfig, NatsClient> & Pick<OpenContext, "log">;
 
 /** Looks up and creates the streams of an endpoint. */
 export class Streams {
@@ -167,15 +167,15 @@ export class Streams {
   }
 
   private reportOtherStream(other: string): void {
-    const { config, log, route, target } = this.context;
+    const { config, log, target } = this.context;
     const reason = `messages to ${this.pattern} are stored in the stream ${other}, not in ${config.stream}`;
     const hint = `use another subject, or set stream=${other}`;
     if (config.strict_stream) throw errors.INVALID_CONFIG({ target, reason }, { hint });
-    log.warn(reason, { route });
+    log.warn(reason);
   }
 
   private async create(name: string): Promise<StreamInfo> {
-    const { config, client, log, route } = this.context;
+    const { config, client, log } = this.context;
     const adding = this.manager.streams.add({
       name,
       subjects: [this.subjectForNew(name)],
@@ -190,16 +190,12 @@ export class Streams {
     if (config.stream_max_messages == null && config.stream_max_bytes == null) {
       log.warn(
         `created the stream ${name}, which discards its oldest messages beyond ${DEFAULTS.streamMaxMessages} messages or 1 GiB; set stream_max_messages and stream_max_bytes to change this`,
-        { route },
       );
-    } else
-      creationLog(log).info(`created the stream ${name} with the subjects ${created.config.subjects.join(", ")}`, {
-        route,
-      });
+    } else creationLog(log).info(`created the stream ${name} with the subjects ${created.config.subjects.join(", ")}`);
     const cluster = client.connection.info?.cluster;
     if (cluster && config.stream_replicas == null) {
       const warning = `created the stream ${name} with one replica on the cluster ${cluster}`;
-      log.warn(`${warning}; set stream_replicas to replicate it`, { route });
+      log.warn(`${warning}; set stream_replicas to replicate it`);
     }
     return created;
   }

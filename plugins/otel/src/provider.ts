@@ -15,7 +15,7 @@ export async function openTracing(context: OpenContext): Promise<Tracing | undef
   const api = await import("@opentelemetry/api");
   const provider = globalProvider(api) ?? (isExportEnabled() ? await exportingProvider(context) : undefined);
   if (provider) return { api, tracer: provider.getTracer(TRACER_NAME), route };
-  log.info(`${path}: tracing is off; set OTEL_EXPORTER_OTLP_ENDPOINT or register a tracer provider`, { route });
+  log.info(`${path}: tracing is off; set OTEL_EXPORTER_OTLP_ENDPOINT or register a tracer provider`);
   return undefined;
 }
 

@@ -313,10 +313,10 @@ class DlqPublisher implements Publisher {
   private warnOfUnreported(): void {
     if (!this.unreported) return;
     const { count, first } = this.unreported;
-    const { clock, log, route } = this.setup;
+    const { clock, log } = this.setup;
     this.unreported = undefined;
     this.nextWarningAt = clock.monotonic() + WARNING_INTERVAL_MS;
-    log.warn(`${count} message(s) failed permanently; the first one with: ${describeError(first)}`, { route });
+    log.warn(`${count} message(s) failed permanently; the first one with: ${describeError(first)}`);
   }
 
   /** Selects letters from index `from` until one exceeds the budget, and settles failures that need no write. */

@@ -51,10 +51,10 @@ export const fanout = defineEndpoint({
   output: {
     capabilities: (_, { children }) => combineCapabilities(children),
     async open(legs, context) {
-      const { route, clock, log } = context;
+      const { clock, log } = context;
       const opened = await openPublishers(legs.map((leg, index) => context.openPublisher(leg, `[${index}]`)));
       const accepted = context.session.ensure(ACCEPTED_CACHE, () => new AcceptedCache());
-      return new FanoutPublisher({ legs: opened, accepted, route, clock, log });
+      return new FanoutPublisher({ legs: opened, accepted, clock, log });
     },
   },
   probe: probeComposite,
@@ -64,7 +64,6 @@ export const fanout = defineEndpoint({
 interface FanoutSetup {
   readonly legs: readonly Publisher[];
   readonly accepted: AcceptedCache;
-  readonly route: string;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -148,10 +147,10 @@ class FanoutPublisher implements Publisher {
   }
 
   private logIgnoredReplies(count: number): void {
-    const { log, route } = this.setup;
+    const { log } = this.setup;
     const level = this.multipleReplies === 0 ? "warn" : "debug";
     this.multipleReplies += count;
-    log[level](`several legs of the fanout replied to ${count} message(s): only the first reply is used`, { route });
+    log[level](`several legs of the fanout replied to ${count} message(s): only the first reply is used`);
   }
 }
 

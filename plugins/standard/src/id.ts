@@ -75,9 +75,9 @@ function idsOf(
 }
 
 /** Warns once per route, because such messages usually recur. */
-function warnMissing(count: number, { log, route, session }: OpenContext): void {
+function warnMissing(count: number, { log, session }: OpenContext): void {
   const text = `${count} message(s) got no ${KEY}: a template value is missing`;
-  log[session.first(WARNED) ? "warn" : "debug"](text, { route });
+  log[session.first(WARNED) ? "warn" : "debug"](text);
 }
 
 /** @throws A `config` error if the template is not valid for ids. */

@@ -47,9 +47,9 @@ export const randomPanic = defineMiddleware({
   check,
 });
 
-function isEnabled({ enabled }: RandomPanicSettings, { allowFaultInjection, log, route, path }: OpenContext): boolean {
+function isEnabled({ enabled }: RandomPanicSettings, { allowFaultInjection, log, path }: OpenContext): boolean {
   if (enabled && !allowFaultInjection)
-    log.info("random_panic is disabled: the route does not set allow_fault_injection", { route, path });
+    log.info("random_panic is disabled: the route does not set allow_fault_injection", { path });
   return enabled && allowFaultInjection;
 }
 

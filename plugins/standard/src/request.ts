@@ -92,7 +92,7 @@ function capabilities(_: RequestSettings, { children }: CheckContext): OutputCap
 }
 
 async function open({ to, forward_to: next, on_failure }: RequestSettings, context: OpenContext): Promise<Publisher> {
-  const { route, clock, log, path } = context;
+  const { clock, log, path } = context;
   const discards = isNull(next) && on_failure !== "fail";
   const openTo = () => context.openPublisher(to, "to");
   const first = await openTo().catch((error: unknown) => {
@@ -100,10 +100,7 @@ async function open({ to, forward_to: next, on_failure }: RequestSettings, conte
     if (discards && kindOf(error, "connection") === "connection") return undefined;
     throw error;
   });
-  const reconnecting = new ReconnectingPublisher(
-    { open: openTo, path: `${path}.request.to`, route, clock, log },
-    first,
-  );
+  const reconnecting = new ReconnectingPublisher({ open: openTo, path: `${path}.request.to`, clock, log }, first);
   try {
     const forward = await context.openPublisher(next, "forward_to");
     return new RequestPublisher({
@@ -111,7 +108,6 @@ async function open({ to, forward_to: next, on_failure }: RequestSettings, conte
       forward,
       discards,
       reportsFailures: on_failure === "fail" || (context.declared?.replies ?? false),
-      route,
       log,
     });
   } catch (error) {
@@ -157,7 +153,6 @@ interface RequestSetup {
   readonly discards: boolean;
   /** Whether a failed request fails its message, as it must if `forward` replies to the sender. */
   readonly reportsFailures: boolean;
-  readonly route: string;
   readonly log: Logger;
 }
 
@@ -232,7 +227,7 @@ class RequestPublisher implements Publisher {
 
   /** Warns when requests start to fail, not for every batch. */
   private warnOnFailure(outcomes: readonly Outcome[] | undefined): void {
-    const { log, route, discards, reportsFailures } = this.setup;
+    const { log, discards, reportsFailures } = this.setup;
     const first = outcomes?.find((item) => item.type === "failed");
     if (!first || reportsFailures) {
       this.failing = false;
@@ -243,7 +238,7 @@ class RequestPublisher implements Publisher {
       ? "the failures are discarded"
       : "the original messages are forwarded instead of replies";
     const text = `${count} request(s) failed, ${consequence}: ${describeError(first.error)}`;
-    log[this.failing ? "debug" : "warn"](text, { route });
+    log[this.failing ? "debug" : "warn"](text);
     this.failing = true;
   }
 }

@@ -86,10 +86,10 @@ function streamsOf({ topic }: StreamBufferSettings, context: OpenContext): Strea
 }
 
 function openConsumer(settings: StreamBufferSettings, context: OpenContext): Consumer {
-  const { route, log } = context;
+  const { log } = context;
   const streams = streamsOf(settings, context);
   const stream = streams.get(settings.correlation_id ?? "", settings.capacity, settings.idle_ttl_secs * 1000);
-  const consumer = new MemoryConsumer(stream.topic, stream.topic.asQueue(), { enableNack: true, route, log });
+  const consumer = new MemoryConsumer(stream.topic, stream.topic.asQueue(), { enableNack: true, log });
   streams.retain();
   let closed = false;
   return wrapConsumer(consumer, {

@@ -129,13 +129,13 @@ function effects(
 }
 
 async function open(settings: SwitchSettings, context: OpenContext): Promise<SwitchPublisher> {
-  const { route, clock, log } = context;
+  const { clock, log } = context;
   const router = routerOf(settings, () => context.expressions());
   const children = destinationsOf(settings);
   const opened = await openPublishers(children.map(({ endpoint, path }) => context.openPublisher(endpoint, path)));
   const destinations = new Map(children.map(({ path }, index) => [[path].flat().join("."), opened[index]!]));
   const watch = FieldWatch.of("the switch", router.references, context);
-  return new SwitchPublisher({ router, destinations, route, clock, log, watch });
+  return new SwitchPublisher({ router, destinations, clock, log, watch });
 }
 
 /** Compiles every expression and reports errors at its configuration path. */
@@ -150,7 +150,6 @@ interface SwitchSetup {
   readonly router: Router;
   /** By configuration path, in router order. */
   readonly destinations: ReadonlyMap<string, Publisher>;
-  readonly route: string;
   readonly clock: Clock;
   readonly log: Logger;
   readonly watch: FieldWatch;
@@ -225,11 +224,8 @@ class SwitchPublisher implements Publisher {
     this.unmatched += count;
     if (this.unmatched < this.nextWarningAt) return;
     while (this.nextWarningAt <= this.unmatched) this.nextWarningAt *= 10;
-    const { log, route } = this.setup;
-    log.warn(
-      `the switch has dropped ${this.unmatched} message(s) that match no case and have no \`default\` to go to`,
-      { route },
-    );
+    const { log } = this.setup;
+    log.warn(`the switch has dropped ${this.unmatched} message(s) that match no case and have no \`default\` to go to`);
   }
 }
 

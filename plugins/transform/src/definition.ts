@@ -86,7 +86,7 @@ async function loadSchema(settings: TransformSettings, context: OpenContext): Pr
   if (schema != null) return compileSchema(toJsonValue(schema), optionsOf(settings));
   if (file == null) return undefined;
   const compiled = compileSchema(await readSchema(file, context), optionsOf(settings), file);
-  if (compiled.ignored.length > 0) context.log.info(describeIgnored(compiled.ignored), { route: context.route });
+  if (compiled.ignored.length > 0) context.log.info(describeIgnored(compiled.ignored));
   return compiled;
 }
 

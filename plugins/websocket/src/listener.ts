@@ -110,7 +110,7 @@ export async function serveClients(
   function countEviction(): void {
     evicted += 1;
     if (evicted > 1) return;
-    log.warn("disconnected a client during a message, because max_buffered_bytes is exhausted", { route });
+    log.warn("disconnected a client during a message, because max_buffered_bytes is exhausted");
   }
 
   function accept(socket: WebSocket, stream: Duplex, request: IncomingMessage): void {

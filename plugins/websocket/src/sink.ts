@@ -17,12 +17,12 @@ interface Outgoing {
 export const sink = batchSink<WebSocketSettings, Peer, Outgoing>({
   // A client masks each payload into a new buffer.
   capabilities: () => ({ ordered: false, unsafeBufferReuse: true }),
-  open({ client: server, log, route, target }) {
+  open({ client: server, log, target }) {
     const { socket, stream } = server;
-    const omitted = new OmittedMetadata({ log, route });
+    const omitted = new OmittedMetadata({ log });
     let ignored = 0;
     socket.on("message", () => {
-      if (ignored++ === 0) log.warn(`${target} sends messages, which a websocket output ignores`, { route });
+      if (ignored++ === 0) log.warn(`${target} sends messages, which a websocket output ignores`);
     });
     // The sink must read to receive pongs and the close frame.
     server.setPaused(false);

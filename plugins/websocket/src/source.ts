@@ -72,7 +72,7 @@ export const input: EndpointSide<WebSocketSettings, InputCapabilities, Consumer>
   },
 };
 
-function warnWithoutReplies(inner: Consumer, { log, route }: OpenContext): Consumer {
+function warnWithoutReplies(inner: Consumer, { log }: OpenContext): Consumer {
   let warned = false;
   return wrapConsumer(inner, {
     async receive(max, signal) {
@@ -82,7 +82,7 @@ function warnWithoutReplies(inner: Consumer, { log, route }: OpenContext): Consu
         commit(dispositions) {
           if (!warned && batch.length > 0 && (dispositions?.some(({ type }) => type === "ack") ?? true)) {
             warned = true;
-            log.warn("with `execution_mode: direct_only` clients expect replies, but the output gives none", { route });
+            log.warn("with `execution_mode: direct_only` clients expect replies, but the output gives none");
           }
           return commit(dispositions);
         },

@@ -8,7 +8,7 @@ import type { Side } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
 import { assertOutcomes, toDispositions } from "../contract/disposition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
-import { type Logger, stderrLogger } from "../contract/log.ts";
+import { type Logger, routeLogger, stderrLogger } from "../contract/log.ts";
 import { maskTokens } from "../contract/secrets.ts";
 import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
@@ -130,13 +130,14 @@ export function createBridge(options: BridgeOptions): Bridge {
     local: <T>(key: string, create: () => T): T => getOrCreate(locals, key, create) as T,
   };
   const routes = new Map<string, Route>();
-  const logWarnings = (prefix: string, problems: readonly Problem[]): void => {
+  const scopeOf = (route: string): BridgeScope => ({ ...scope, log: routeLogger(scope.log, route) });
+  const logWarnings = (log: Logger, prefix: string, problems: readonly Problem[]): void => {
     for (const { level, message, hint, code } of problems)
-      if (level === "warning") scope.log.warn(`${prefix}${message}${hint === undefined ? "" : `; ${hint}`}`, { code });
+      if (level === "warning") log.warn(`${prefix}${message}${hint === undefined ? "" : `; ${hint}`}`, { code });
   };
   const resolveDirect = (config: unknown, side: Side, own: OpenScope): ResolvedEndpoint => {
     const resolved = resolveToOpen(config, side, [side], own);
-    logWarnings("", endpointWarnings(resolved));
+    logWarnings(scope.log, "", endpointWarnings(resolved));
     return resolved;
   };
 
@@ -146,13 +147,14 @@ export function createBridge(options: BridgeOptions): Bridge {
       const before = routes.get(name);
       if (before && !before.hasEnded) throw coreErrors.ROUTE_EXISTS({ route: name });
       const { plan, problems } = checkRoute(scope.registry, name, config, references, run);
-      logWarnings(`route ${name}: `, problems);
+      const own = scopeOf(name);
+      logWarnings(own.log, `route ${name}: `, problems);
       const errors = problems.filter((problem) => problem.level === "error");
       if (!plan) throw coreErrors.INVALID_ROUTE({ route: name, problems: errors });
       if (run.limit !== undefined && !(Number.isInteger(run.limit) && run.limit >= 1))
         throw new RangeError(`the limit of route "${name}" must be an integer from 1, not ${run.limit}`);
       checkHandlerOptions(name, run);
-      const route = plan.schedule ? new ScheduledRoute(plan, run, scope) : new RouteRun(plan, run, scope);
+      const route = plan.schedule ? new ScheduledRoute(plan, run, own) : new RouteRun(plan, run, own);
       routes.set(name, route);
       return route;
     },
@@ -173,7 +175,8 @@ export function createBridge(options: BridgeOptions): Bridge {
       openDirectPublisher(scope, (own) =>
         openPublisher(resolveDirect(config, "output", own), { ...own, storesDeadLetters }),
       ),
-    openPlanned: (route, output) => openDirectPublisher(scope, (own) => openPublisher(output, { ...own, route })),
+    openPlanned: (route, output) =>
+      openDirectPublisher(scopeOf(route), (own) => openPublisher(output, { ...own, route })),
     async openConsumer(config, { draining = false } = {}) {
       const opening = (direct: OpenScope) => {
         const own = { ...direct, draining };

@@ -40,6 +40,7 @@ export interface OpenContext {
   readonly storesDeadLetters?: boolean | undefined;
   /** Aborted when opening times out or is canceled, and after the route has closed its endpoints. */
   readonly signal: AbortSignal;
+  /** Adds the field `route` to each entry. */
   readonly log: Logger;
   readonly clock: Clock;
   /** The directory that relative paths in the configuration are resolved against. */

@@ -10,6 +10,17 @@ export interface Logger {
 
 export type LogFields = Readonly<Record<string, unknown>>;
 
+/** Returns a logger that adds the field `route` to each entry, also in its modules. */
+export function routeLogger(log: Logger, route: string): Logger {
+  return {
+    debug: (message, fields) => log.debug(message, { ...fields, route }),
+    info: (message, fields) => log.info(message, { ...fields, route }),
+    warn: (message, fields) => log.warn(message, { ...fields, route }),
+    error: (message, fields) => log.error(message, { ...fields, route }),
+    ...(log.module && { module: (name: string) => routeLogger(log.module!(name), route) }),
+  };
+}
+
 export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** The default logger: writes warnings and errors to stderr, so that dropped messages are visible without any setup. */

@@ -239,7 +239,7 @@ export class Connection {
     const redelivers = input.input!.redelivery !== "none";
     const inFlightCount = this.scope.accounting.get("inFlight");
     const lost = `route ${route}: ${inFlightCount} messages were read and not delivered; the input "${input.type}" cannot redeliver`;
-    if (inFlightCount > 0 && !redelivers) this.settings.bridge.log.error(lost, { route });
+    if (inFlightCount > 0 && !redelivers) this.settings.bridge.log.error(lost);
     this.scope.accounting.close(redelivers);
     const stopped = coreErrors.STOPPED({ route: this.scope.route });
     this.injector?.close(this.lastError ?? stopped);

@@ -29,11 +29,9 @@ export class Drops {
   lastCause: string | undefined;
   private readonly byCode = new Map<string, { count: number; times: number; cause: string; tolerated: boolean }>();
   private readonly nacks = new Map<string, { times: number }>();
-  private readonly route: string;
   private readonly log: Logger;
 
-  constructor(route: string, log: Logger) {
-    this.route = route;
+  constructor(log: Logger) {
     this.log = log;
   }
 
@@ -71,7 +69,7 @@ export class Drops {
     if (times > LOGGED_PER_CODE) return;
     const last = times === LOGGED_PER_CODE ? " (further occurrences are not logged)" : "";
     const hint = times === 1 && (error as { hint?: unknown } | undefined)?.hint;
-    const fields = { route: this.route, code: codeOf(error) ?? UNKNOWN, error };
+    const fields = { code: codeOf(error) ?? UNKNOWN, error };
     this.log[level](text + last, typeof hint === "string" ? { hint, ...fields } : fields);
   }
 }

@@ -347,7 +347,6 @@ export class Pump {
     this.hasReportedLimit = true;
     bridge.log.info(
       `route ${plan.name}: the output completes its files early, because the input keeps unacknowledged messages in memory; raise max_in_flight_bytes for larger files`,
-      { route: plan.name },
     );
   }
 
@@ -493,7 +492,7 @@ export class Pump {
     let overdue = false;
     const cancel = this.startTimer(OVERDUE_MS, () => {
       overdue = true;
-      if (this.inFlight.overdue++ === 0) bridge.log.warn(`route ${plan.name}: ${OVERDUE}`, { route: plan.name });
+      if (this.inFlight.overdue++ === 0) bridge.log.warn(`route ${plan.name}: ${OVERDUE}`);
     });
     return () => {
       cancel();

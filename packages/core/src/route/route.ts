@@ -106,7 +106,7 @@ export class RouteRun {
     this.unreachable = run.unreachable ?? "fail";
     this.failIfStuck = run.failIfStuck ?? false;
     this.limitsRetries = plan.options.exitOnEmpty;
-    this.drops = new Drops(plan.name, bridge.log);
+    this.drops = new Drops(bridge.log);
     const policy = new FailurePolicy(plan.input.input!, plan.onError, plan.options.onError === "drop");
     this.accounting = new Accounting(undefined, { drops: this.drops, policy });
     this.backoff = createBackoff(plan.options.reconnectIntervalMs);

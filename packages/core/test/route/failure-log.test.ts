@@ -8,7 +8,7 @@ const of = (code: string) => new MqbError(code, "permanent", `because of ${code}
 describe("dropped messages", () => {
   it("are counted by cause and logged at most ten times per cause", () => {
     const log = new FakeLogger();
-    const drops = new Drops("r", log);
+    const drops = new Drops(log);
     for (let i = 0; i < 50; i++) drops.add(`a${i}`, of("MQB_A"));
     drops.add("b0", of("MQB_B"));
     drops.add("c0", new Error("no code"));
@@ -27,15 +27,15 @@ describe("dropped messages", () => {
   it("are logged with route, code and error", () => {
     const log = new FakeLogger();
     const error = of("MQB_A");
-    new Drops("r", log).add("a", error);
-    expect(log.lines[0]!.fields).toEqual({ route: "r", code: "MQB_A", error });
+    new Drops(log).add("a", error);
+    expect(log.lines[0]!.fields).toEqual({ code: "MQB_A", error });
   });
 });
 
 describe("nacked messages", () => {
   it("are logged once per batch, at most ten times per cause", () => {
     const log = new FakeLogger();
-    const drops = new Drops("r", log);
+    const drops = new Drops(log);
     for (let i = 0; i < 50; i++) drops.logNack(3, `id${i}`, of("MQB_A"));
     drops.logNack(1, "x", of("MQB_B"));
     expect(log.at("warn")).toHaveLength(11);

@@ -8,7 +8,7 @@ const broken = coreErrors.HANDLER_FAILED({ route: "orders", id: "1" });
 
 it("messages dropped by an input middleware are reported with their cause", () => {
   const log = new FakeLogger();
-  const drops = new Drops("orders", log);
+  const drops = new Drops(log);
   const route = new Accounting(undefined, { drops });
   const connection = new Accounting(route);
   connection.receive(5);
@@ -23,7 +23,7 @@ it("messages dropped by an input middleware are reported with their cause", () =
 });
 
 it("late drops from a closed connection are not reported", () => {
-  const drops = new Drops("orders", new FakeLogger());
+  const drops = new Drops(new FakeLogger());
   const connection = new Accounting(new Accounting(undefined, { drops }));
   connection.close(true);
   connection.drop(1, "id-1", broken);

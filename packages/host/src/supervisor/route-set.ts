@@ -9,7 +9,7 @@ import {
   type RouteResult,
   suggest,
 } from "@mqb/core";
-import { codeOf, describeError, type Logger, type Publisher } from "@mqb/core/plugin";
+import { codeOf, describeError, type Logger, type Publisher, routeLogger } from "@mqb/core/plugin";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import { errorsOf, type LoadedConfiguration } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
@@ -132,7 +132,7 @@ export class RouteSet {
       }
       for (const { configured, failure = "" } of entries.filter(({ route }) => !route)) {
         const reason = withInstallCommands(failure, this.context.environment, this.context.cwd);
-        this.log.error(`route ${configured.name} could not be started: ${reason}`);
+        this.logOf(configured.name).error(`route ${configured.name} could not be started: ${reason}`);
       }
       const connecting = starts.filter(({ state }) => state === "connecting").map(({ route }) => route);
       const summary = `Started ${running} of ${routes.length} enabled routes`;
@@ -163,7 +163,7 @@ export class RouteSet {
         failed.push({ name: route.name, error });
         const before = previous.get(route.name);
         if (!before?.route) return;
-        this.log.warn(`route ${route.name} continues with its previous configuration`);
+        this.logOf(route.name).warn(`route ${route.name} continues with its previous configuration`);
         await this.start(before.configured, before.registry);
       }),
     );
@@ -179,11 +179,11 @@ export class RouteSet {
     try {
       const { route, failure } = this.create(configured, registry, new Promise((resolve) => void (reported = resolve)));
       if (!route) throw new Error(failure);
-      if ((await route.start()) !== "connecting") this.log.info(`route ${name} started`);
-      else this.log.warn(`route ${name} is not connected yet and keeps trying`);
+      if ((await route.start()) !== "connecting") this.logOf(name).info(`route ${name} started`);
+      else this.logOf(name).warn(`route ${name} is not connected yet and keeps trying`);
       return undefined;
     } catch (error) {
-      this.log.error(`route ${name} could not be started: ${describeError(error)}`);
+      this.logOf(name).error(`route ${name} could not be started: ${describeError(error)}`);
       return describeError(error);
     } finally {
       reported();
@@ -221,7 +221,11 @@ export class RouteSet {
   async remove(name: string): Promise<void> {
     await this.stop(name);
     this.entries.delete(name);
-    this.log.info(`route ${name} is no longer in the configuration and was stopped`);
+    this.logOf(name).info(`route ${name} is no longer in the configuration and was stopped`);
+  }
+
+  private logOf(route: string): Logger {
+    return routeLogger(this.log, route);
   }
 
   private create(configured: RouteSpec, registry: Registry, startReported: Promise<void>): SupervisedRoute {
@@ -235,7 +239,7 @@ export class RouteSet {
       // The bridge logs the warnings of core and the plugins.
       for (const problem of configured.problems)
         if (problem.level === "warning" && problem.code.startsWith("MQB_LINT_"))
-          this.log.warn(`route ${name}: ${renderProblem(problem)}`, { code: problem.code });
+          this.logOf(name).warn(`route ${name}: ${renderProblem(problem)}`, { code: problem.code });
       // A continuous route waits for an unreachable server, but a drain fails promptly.
       const route = this.bridge.route(name, config, {
         unreachable: plan.options.exitOnEmpty ? "fail" : "keep",
@@ -268,9 +272,10 @@ export class RouteSet {
       this.losses.push(`route ${entry.configured.name}: ${entry.failure}`);
     if (abandoned && this.stopping)
       this.abandoned.push(`route ${entry.configured.name}: abandoned ${abandoned} messages`);
+    const log = this.logOf(entry.configured.name);
     // The route has already logged why it failed.
-    if (outcome === "failed" || !lost) this.log.info(message, counts);
-    else this.log.error(`${message}: ${lost}`, counts);
+    if (outcome === "failed" || !lost) log.info(message, counts);
+    else log.error(`${message}: ${lost}`, counts);
     this.onEnd();
   }
 }

@@ -202,9 +202,9 @@ class BatchPublisher<Item> implements Publisher {
     const index = this.hasLoggedDuplicate ? -1 : (outcomes?.findIndex(({ type }) => type === "deduplicated") ?? -1);
     if (index < 0) return;
     this.hasLoggedDuplicate = true;
-    const { log, route } = this.context;
+    const { log } = this.context;
     const text = `${this.connection.target} discarded message ${batch.id(index)} as a duplicate`;
-    log.warn(`${text}; such messages are counted as deduplicated`, { route });
+    log.warn(`${text}; such messages are counted as deduplicated`);
   }
 
   private toRecord(batch: MessageBatch, index: number): Item {

@@ -20,10 +20,10 @@ export async function warnAboutCursor(
   pages: PreparedPages,
   limitation: string | undefined,
 ): Promise<void> {
-  const { config, client, session, log, target, draining, route } = context;
+  const { config, client, session, log, target, draining } = context;
   if (session.has(WARNED)) return;
   const column = config.cursor_column!;
-  const warn = (problem: string): void => log.warn(`cursor_column ${column} of ${target} ${problem}`, { route });
+  const warn = (problem: string): void => log.warn(`cursor_column ${column} of ${target} ${problem}`);
   const info = await client.describe(table);
   const columns = pages.columns ?? [column];
   if (info && config.cursor_nulls == null && nullModeOf(context) === "skip" && (await hasNulls(context, info, columns)))

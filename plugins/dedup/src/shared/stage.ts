@@ -230,21 +230,20 @@ export class SharedDeduplicator implements Stage {
 
   private count(outcome: "deduplicated" | "nacked", messages: number): void {
     if (messages === 0) return;
-    const { accounting, below, log, route } = this.context;
+    const { accounting, below, log } = this.context;
     if (outcome === "deduplicated") {
       accounting.settle(outcome, messages);
       return;
     }
     const redelivers = below.redelivery !== "none";
     accounting.settle(redelivers ? "nacked" : "dropped", messages);
-    if (!redelivers) log.warn(`${messages} message(s) are lost: the source does not redeliver`, { route });
+    if (!redelivers) log.warn(`${messages} message(s) are lost: the source does not redeliver`);
   }
 
   private warnTakenOver(count: number): void {
-    const { log, route } = this.context;
+    const { log } = this.context;
     log.warn(
       `${count} key(s) were not renewed for ${CLAIM_MS / 1000} s and were taken over: their messages may be delivered twice`,
-      { route },
     );
   }
 }

@@ -27,14 +27,14 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   const dropped = new DroppedHeaders("a response", context);
   const lost = (count: number): void => {
     const text = `${count} request(s) that were acknowledged with 202 are lost: fire_and_forget does not wait for the route`;
-    context.log.warn(text, { route: context.route });
+    context.log.warn(text);
   };
   // Each of the few causes is logged once, because anyone can send such requests.
   const reported = new Set<string>();
   const unverified = (problem: string): void => {
     if (reported.has(problem)) return;
     reported.add(problem);
-    context.log.warn(`rejected a request with 401 (${problem}); ${SIGNATURE_HINT}`, { route: context.route });
+    context.log.warn(`rejected a request with 401 (${problem}); ${SIGNATURE_HINT}`);
   };
   const responder = new Responder(settings, codings, dropped.add);
   const { clock } = context;

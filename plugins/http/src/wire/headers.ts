@@ -113,10 +113,10 @@ export class DroppedHeaders {
   private count = 0;
   private readonly warned = new Set<string>();
   private readonly outgoing: string;
-  private readonly context: Pick<OpenContext, "log" | "route">;
+  private readonly context: Pick<OpenContext, "log">;
 
   /** @param outgoing What the endpoint sends: "a request" or "a response". */
-  constructor(outgoing: string, context: Pick<OpenContext, "log" | "route">) {
+  constructor(outgoing: string, context: Pick<OpenContext, "log">) {
     this.outgoing = outgoing;
     this.context = context;
   }
@@ -143,8 +143,8 @@ export class DroppedHeaders {
     this.count += 1;
     if (this.warned.has(problem)) return;
     this.warned.add(problem);
-    const { log, route } = this.context;
-    log.warn(`${noun} ${JSON.stringify(name.slice(0, 60))} ${problem}`, { route });
+    const { log } = this.context;
+    log.warn(`${noun} ${JSON.stringify(name.slice(0, 60))} ${problem}`);
   }
 }
 

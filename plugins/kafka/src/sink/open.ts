@@ -72,7 +72,7 @@ export async function openPublisher(
     preservesTimestamp: timestampFilter(config, context),
     hasEncodedTombstones: readsKafka(context) && context.declared?.encodesPayloads,
   };
-  const settings = { delayedAck: config.delayed_ack ?? false, isReopened, route: context.route, log: context.log };
+  const settings = { delayedAck: config.delayed_ack ?? false, isReopened, log: context.log };
   if (isTemplate(topic)) {
     const open = async (name: string): Promise<Publisher> => {
       await prepareTopic(producer, name, config, context);
@@ -129,9 +129,7 @@ async function prepareTopic(
         const partitions = created.leaders.length === 1 ? "1 partition" : `${created.leaders.length} partitions`;
         const retention = layout.settings.get("retention.ms");
         const settings = retention === undefined ? "the default retention" : `retention.ms=${retention}`;
-        creationLog(context.log).info(`created the topic ${topic} with ${partitions} and ${settings}`, {
-          route: context.route,
-        });
+        creationLog(context.log).info(`created the topic ${topic} with ${partitions} and ${settings}`);
         return created;
       },
     },

@@ -31,7 +31,6 @@ export interface PublisherSettings {
   readonly delayedAck: boolean;
   /** The route is reconnecting after a failure. */
   readonly isReopened: boolean;
-  readonly route: string;
   readonly log: Logger;
   /** Releases the producer. */
   readonly release: () => Promise<void>;
@@ -145,8 +144,8 @@ export class KafkaPublisher implements Publisher {
     this.isFailing ||= isOutage(error);
     this.lost += count;
     this.lastError = error instanceof Error ? error.message : String(error);
-    const { topic, log, route } = this.settings;
-    log.error(`${count} message(s) for the topic "${topic}" are lost: ${this.lastError}`, { route, lost: this.lost });
+    const { topic, log } = this.settings;
+    log.error(`${count} message(s) for the topic "${topic}" are lost: ${this.lastError}`, { lost: this.lost });
   }
 
   private track(work: Promise<void>, count: number): void {

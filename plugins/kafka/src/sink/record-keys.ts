@@ -40,7 +40,7 @@ function templateKeys(text: string, { clock }: OpenContext): KeyReader {
 }
 
 /** A message without the metadata entry or the payload field is keyed by its id, as in mq-bridge. */
-function namedKeys(name: string, { log, route, session }: OpenContext): KeyReader {
+function namedKeys(name: string, { log, session }: OpenContext): KeyReader {
   const fields = compileBatchFields([dottedPath([name])]);
   return (batch, index) => {
     const entry = batch.metadata(index).get(name);
@@ -51,7 +51,6 @@ function namedKeys(name: string, { log, route, session }: OpenContext): KeyReade
     const record = batch.locate?.(index) ?? `message ${batch.id(index)}`;
     log.warn(
       `partition_key: ${record} has no metadata entry or payload field "${name}", so it and others like it are keyed by their id; use \${payload:${name}} or \${metadata:${name}} to fail them instead`,
-      { route },
     );
     return undefined;
   };

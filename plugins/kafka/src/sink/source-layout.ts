@@ -46,7 +46,6 @@ export function sourcePartitions(context: OpenContext): NonNullable<EncodeOption
     if (context.session.first(WARNED))
       context.log.warn(
         `the topic "${topic}" has ${Math.max(sourceCount, partition + 1)} partitions and its target has ${count}, so records with a key are partitioned by that key; to keep the partitions, use a target with as many`,
-        { route: context.route },
       );
     return hasKey ? undefined : partition % count;
   };

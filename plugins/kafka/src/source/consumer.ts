@@ -220,7 +220,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     const offset = await resetOffset(this.client, partition, reset, this.options.readsCommitted, this.stopping.signal);
     this.context.log.warn(
       `offset ${position} of partition ${number} of "${topic}" is out of range; continuing at ${offset}`,
-      { route: this.context.route, topic, partition: number },
+      { topic, partition: number },
     );
   }
 
@@ -251,20 +251,18 @@ export class KafkaConsumer implements Consumer, FetchHost {
     // `key_field`, or a middleware that decodes changes, interprets them.
     if (this.context.routeInput?.forwardsChanges) return;
     const found = segments.find(({ runs }) => runs.some(({ chunk }) => chunk.nulls));
-    const { session, log, route } = this.context;
+    const { session, log } = this.context;
     if (!found || outputTopics(this.context).has("output") || !session.first(WARNED_ABOUT_TOMBSTONES)) return;
     log.warn(
       `the topic "${found.partition.topic}" contains tombstones. They are delivered as empty payloads with the metadata ${TOMBSTONE}; an output that omits metadata, such as format: raw, writes them as empty records. To delete rows with them, set key_field on the input`,
-      { route },
     );
   }
 
   private warnAboutHeaders(record: string): void {
     if (this.inexactHeaders++ > 0) return;
-    const { log, route } = this.context;
+    const { log } = this.context;
     log.warn(
       `the record at ${record} has too many or too large headers to preserve: binary, null and repeated ones are reduced to strings`,
-      { route },
     );
   }
 

@@ -21,13 +21,11 @@ const MAX_LOGGED_LENGTH = 100;
 export class Replier {
   private readonly producer: Producer;
   private readonly log: Logger;
-  private readonly route: string;
   private readonly partitioner = partitionerOf("random");
 
-  constructor(client: KafkaClient, log: Logger, route: string) {
+  constructor(client: KafkaClient, log: Logger) {
     this.producer = new Producer(client, producerOptions(null).options);
     this.log = log;
-    this.route = route;
   }
 
   /** Resolves when the brokers have confirmed every deliverable reply. */
@@ -35,7 +33,7 @@ export class Replier {
     const byTopic = groupBy(replies, ({ request }) => request.get(REPLY_TO));
     for (const [topic, group] of byTopic) {
       if (topic === undefined || topic === "") {
-        this.log.debug(`${group.length} replies have no ${REPLY_TO}`, { route: this.route });
+        this.log.debug(`${group.length} replies have no ${REPLY_TO}`);
       } else if (TOPIC.test(topic)) await this.sendTo(topic, group);
       else this.drop(truncate(topic), group.length, "the topic name is invalid");
     }
@@ -92,7 +90,7 @@ export class Replier {
   }
 
   private drop(topic: string, count: number, reason: string): void {
-    this.log.warn(`${count} replies to "${topic}" cannot be delivered: ${reason}`, { route: this.route });
+    this.log.warn(`${count} replies to "${topic}" cannot be delivered: ${reason}`);
   }
 }
 

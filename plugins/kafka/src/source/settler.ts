@@ -7,7 +7,7 @@ import { Replier, type Reply } from "./replies.ts";
 
 export interface SettlerHost {
   readonly client: KafkaClient;
-  readonly context: Pick<OpenContext, "log" | "route">;
+  readonly context: Pick<OpenContext, "log">;
   readonly assigned: AssignedPartitions;
   readonly commits: Commits;
   /** A subscriber's settled offsets by partition key; undefined for a group member. */
@@ -41,7 +41,7 @@ export class Settler {
     const { host } = this;
     const replies = dispositions ? this.repliesIn(batch, dispositions) : [];
     if (replies.length > 0) {
-      this.replier ??= new Replier(host.client, host.context.log, host.context.route);
+      this.replier ??= new Replier(host.client, host.context.log);
       return this.replier.send(replies).then(
         () => this.advanceAll(spans, dispositions),
         (error: unknown) => {
@@ -77,10 +77,8 @@ export class Settler {
     if (partition.isLost) {
       // The new owner rereads these messages, so nothing is lost and nothing may be committed.
       this.lateCommits += 1;
-      const { log, route } = context;
-      log.debug(`a commit for partition ${partition.number} of "${partition.topic}" arrived after it was revoked`, {
-        route,
-      });
+      const { log } = context;
+      log.debug(`a commit for partition ${partition.number} of "${partition.topic}" arrived after it was revoked`);
       if (partition.inFlightCount === 0) assigned.removeRevoked(partition);
     } else if (span.state !== "stale") {
       if (subscriberPositions) subscriberPositions.set(partition.key, partition.settled);

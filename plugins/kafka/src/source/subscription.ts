@@ -27,14 +27,14 @@ export class Subscription {
 
   /** @throws `MQB_KAFKA_NO_TOPIC` if a named topic is missing, or if a drain has no topic to read. */
   async open(): Promise<void> {
-    const { session, draining, log, route } = this.context;
+    const { session, draining, log } = this.context;
     const counts = await this.match();
     for (const name of this.names) counts.set(name, (await findTopic(this.client, name, "input")).leaders.length);
     this.topics = [...counts.keys()];
     if (counts.size === 0) {
       const topic = this.patterns.join(", ");
       if (draining) throw kafkaErrors.NO_TOPIC({ topic, side: "input" });
-      log.warn(`no Kafka topic matches ${topic} yet`, { route });
+      log.warn(`no Kafka topic matches ${topic} yet`);
     }
     session.ensure(INITIAL_PARTITIONS, () => counts);
     this.share(counts);

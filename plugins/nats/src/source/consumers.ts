@@ -58,7 +58,6 @@ export async function openDurable(streams: Streams, context: Context): Promise<C
       throw mismatch("max_deliver", limit, `at least ${config.max_deliveries} (max_deliveries)`);
     log.warn(
       `the consumer ${name} has max_deliver ${limit}: after that many deliveries a message is retried from memory, and is lost if the process ends; set it to -1`,
-      { route },
     );
   }
   const prefetch = config.prefetch_count;

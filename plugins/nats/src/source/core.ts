@@ -23,7 +23,7 @@ export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
   }),
   toMessage: (message) => message,
   async subscribe(context, inbox) {
-    const { client, config, clock, log, route, target } = context;
+    const { client, config, clock, log, target } = context;
     const subject = required(config, "subject");
     const queue = config.subscriber_mode ? undefined : `mq-bridge-${required(config, "stream")}`;
     const codec = new HeaderCodec(context);
@@ -40,7 +40,7 @@ export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
       dropped += 1;
       if (clock.monotonic() < warnAt) return;
       warnAt = clock.monotonic() + WARNING_INTERVAL_MS;
-      log.warn(`the receive buffer of ${target} is full: ${dropped} messages dropped so far`, { route, dropped });
+      log.warn(`the receive buffer of ${target} is full: ${dropped} messages dropped so far`, { dropped });
     }
 
     const subscription = client.connection.subscribe(subject, {

@@ -341,10 +341,9 @@ class StreamPoller implements Poller<Received> {
   private logLastDeliveries(): void {
     const sequences = this.state.orphans.filter((item) => this.isLastDelivery(item)).map(({ sequence }) => sequence);
     if (sequences.length === 0) return;
-    const { log, route } = this.context;
+    const { log } = this.context;
     log.error(
       `${sequences.length} unacknowledged messages of the stream ${this.consumer.stream_name} have reached the consumer's max_deliver; unless the route reconnects, republish the sequences ${sequences.slice(0, MAX_LOGGED_SEQUENCES).join(", ")}`,
-      { route },
     );
   }
 }

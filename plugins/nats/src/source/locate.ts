@@ -16,7 +16,7 @@ export interface Location {
  * @throws `NO_STREAM` if there is neither, and another `config` error if several streams capture the subject.
  */
 export async function locateStream(context: ConnectorContext<NatsConfig, NatsClient>): Promise<Location> {
-  const { client, config, log, route, target } = context;
+  const { client, config, log, target } = context;
   const subject = required(config, "subject");
   if (!client.connection.info?.jetstream && !(await hasRemoteJetStream(client)))
     throw natsErrors.NO_STREAM({ subject });
@@ -33,7 +33,7 @@ export async function locateStream(context: ConnectorContext<NatsConfig, NatsCli
   }
   const info = await streams.find(stream);
   if (info && !streams.captures(info))
-    log.warn(`reading the stream ${stream}, which captures only ${info.config.subjects.join(", ")}`, { route });
+    log.warn(`reading the stream ${stream}, which captures only ${info.config.subjects.join(", ")}`);
   return { stream, subject };
 }
 

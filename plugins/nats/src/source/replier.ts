@@ -44,8 +44,8 @@ export class Replier {
   }
 
   private report(subject: string, reason: string): void {
-    const { log, route } = this.context;
+    const { log } = this.context;
     this.failures += 1;
-    log.warn(`failed to send a reply to ${quote(subject)}: ${reason}`, { route, failedReplies: this.failures });
+    log.warn(`failed to send a reply to ${quote(subject)}: ${reason}`, { failedReplies: this.failures });
   }
 }

@@ -59,7 +59,7 @@ export const source: Source<NatsConfig, NatsClient> = {
   hints: (config) => (config.subscriber_mode || config.peek ? {} : { scaling: "shared" }),
   readOnly: ({ no_jetstream }) => !no_jetstream || "a core NATS message is never delivered again",
   async open(config, context, connect) {
-    const { session, log, route } = context;
+    const { session, log } = context;
     if (config.no_jetstream || session.has(IS_CORE_KEY)) return coreSource.open(config, context, connect);
     try {
       return await streamSource.open(config, context, connect);
@@ -69,7 +69,7 @@ export const source: Source<NatsConfig, NatsClient> = {
     }
     session.set(IS_CORE_KEY, true);
     const consumer = await coreSource.open(config, context, connect);
-    log.warn(`no stream captures ${config.subject}, so only new messages are received, at most once`, { route });
+    log.warn(`no stream captures ${config.subject}, so only new messages are received, at most once`);
     return consumer;
   },
   resume(written, id) {
@@ -95,7 +95,7 @@ async function lastSequence(context: Context, stream: StreamInfo): Promise<numbe
 }
 
 async function openStream(context: Context, name: string): Promise<Poller<{ readonly message: Message }>> {
-  const { config, session, log, route, target } = context;
+  const { config, session, log, target } = context;
   const streams = await Streams.of(context);
   const isPassive = context.readOnly || config.peek;
   if (config.until != null && !context.endsAtBacklog)
@@ -126,7 +126,7 @@ async function openStream(context: Context, name: string): Promise<Poller<{ read
   streams.requireOverlap(stream);
   if (isFirstOpen) {
     const effect = "the messages stay in it, and those that its consumers take first are not read";
-    log.warn(`the stream ${name} has ${retention} retention: ${effect}; set durable=NAME to consume them`, { route });
+    log.warn(`the stream ${name} has ${retention} retention: ${effect}; set durable=NAME to consume them`);
   }
   return openBrowser(context, streams, stream, end);
 }

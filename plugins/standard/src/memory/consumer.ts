@@ -17,7 +17,6 @@ const MAX_FRONT_REQUEUES = 3;
 
 interface MemoryConsumerSettings {
   readonly enableNack: boolean;
-  readonly route: string;
   readonly log: Logger;
   /** While the route closes, nacked messages are kept for `close`, which requeues all deliveries in their order. */
   readonly accounting?: { readonly isClosing: boolean };
@@ -134,9 +133,9 @@ export class MemoryConsumer implements Consumer, Waiter {
     const request = batch.metadata(index);
     const waiting = this.topic.replies.settle(request);
     if (!waiting) {
-      const { log, route, onUnmatchedReply } = this.settings;
+      const { log, onUnmatchedReply } = this.settings;
       if (onUnmatchedReply) onUnmatchedReply();
-      else log.debug(`no request is waiting for a reply on the memory topic ${this.topic.name}`, { route });
+      else log.debug(`no request is waiting for a reply on the memory topic ${this.topic.name}`);
       return;
     }
     const id = request.get(CORRELATION_ID)!;
@@ -155,11 +154,11 @@ export class MemoryConsumer implements Consumer, Waiter {
   }
 
   private discard(batch: MessageBatch, nacked: readonly number[]): void {
-    const { log, route } = this.settings;
+    const { log } = this.settings;
     this.lost += nacked.length;
     log.warn(
       `${nacked.length} nacked message(s) of the memory topic ${this.topic.name} are lost; \`enable_nack: true\` on the input keeps them`,
-      { route, lost: this.lost },
+      { lost: this.lost },
     );
     if (this.topic.replies.size === 0) return;
     for (const index of nacked) this.topic.replies.settle(batch.metadata(index))?.nacked();

@@ -104,8 +104,8 @@ export const memory = defineEndpoint({
       if (ipc) return IpcConsumer.open(ipc, { capacity, enableNack }, context);
       const topic = topicOf(config, context);
       const source = config.subscribe_mode ? subscribe(topic, context) : topic.asQueue();
-      const { route, log, accounting } = context;
-      return new MemoryConsumer(topic, source, { enableNack, route, log, accounting });
+      const { log, accounting } = context;
+      return new MemoryConsumer(topic, source, { enableNack, log, accounting });
     },
   },
   output: {
@@ -161,9 +161,6 @@ function subscribe(topic: Topic, context: OpenContext): Subscriber {
   if (missed > 0) {
     context.log.warn(
       `${missed} batch(es) of the memory topic ${topic.name} were missed while the route was reconnecting`,
-      {
-        route: context.route,
-      },
     );
   }
   return subscriber;

@@ -9,7 +9,7 @@ import {
 import { type BlockedSend, DONE, type Topic, topicTarget } from "./topic.ts";
 import { type WaitingSend, WaitingSends } from "./waiting-sends.ts";
 
-type Context = Pick<OpenContext, "clock" | "log" | "route">;
+type Context = Pick<OpenContext, "clock" | "log">;
 
 /** Sends batches to a topic, blocking while it is full. */
 export class MemoryPublisher implements Publisher {
@@ -63,7 +63,6 @@ export class MemoryPublisher implements Publisher {
     this.warned = true;
     this.context.log.warn(
       `the memory topic ${name} is full (${capacity} batches), and no route of this process reads it: waiting`,
-      { route: this.context.route },
     );
   }
 

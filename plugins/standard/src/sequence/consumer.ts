@@ -27,7 +27,6 @@ export interface SequenceSetup {
   readonly reached: (phase: number) => Promise<void>;
   /** Counts batches with nacked messages, including nacks from a phase's middlewares. */
   readonly nackedBatches: () => number;
-  readonly route: string;
   readonly path: string;
   readonly clock: Clock;
   readonly log: Logger;
@@ -108,22 +107,22 @@ export class SequenceConsumer implements Consumer {
   }
 
   private async advance(): Promise<void> {
-    const { route, log, path, phases } = this.setup;
+    const { log, path, phases } = this.setup;
     await this.setup.reached(this.phase + 1);
     const done = this.current;
     this.current = undefined;
     this.phase += 1;
     if (done) await this.closePhase(done);
-    log.info(`${path}: phase ${this.phase} of ${phases} is read, phase ${this.phase + 1} begins`, { route });
+    log.info(`${path}: phase ${this.phase} of ${phases} is read, phase ${this.phase + 1} begins`);
   }
 
   /** The phase is fully acknowledged, so a close that hangs must not block the next one. */
   private async closePhase(consumer: Consumer): Promise<void> {
-    const { route, log, path } = this.setup;
+    const { log, path } = this.setup;
     let hasClosed = false;
     void consumer
       .close()
-      .catch((error: unknown) => log.warn(`${path}: ${describeError(error)}`, { route }))
+      .catch((error: unknown) => log.warn(`${path}: ${describeError(error)}`))
       .finally(() => {
         hasClosed = true;
         this.changed.notify();
@@ -162,12 +161,12 @@ export class SequenceConsumer implements Consumer {
 
   /** Waits until this phase's batches are settled. Returns false on abort or close. */
   private async allSettled(signal: AbortSignal): Promise<boolean> {
-    const { route, log, path, deferredAcks } = this.setup;
+    const { log, path, deferredAcks } = this.setup;
     deferredAcks?.demand();
     while (!(await this.changed.until(() => this.unsettled === 0 || this.closed, signal, HANDOVER_WARNING_MS))) {
       if (signal.aborted) return false;
       const text = `phase ${this.phase + 2} waits for ${this.unsettled} batches of the one before it`;
-      log.warn(`${path}: ${text}, which are not acknowledged after ${HANDOVER_WARNING_MS / 1000} s`, { route });
+      log.warn(`${path}: ${text}, which are not acknowledged after ${HANDOVER_WARNING_MS / 1000} s`);
     }
     return !this.closed;
   }

@@ -114,7 +114,7 @@ const PHASE = sessionKey<number>("sequence phase");
 
 async function open(settings: SequenceSettings, context: OpenContext): Promise<Consumer> {
   const { endpoints } = settings;
-  const { route, path, clock, log, session, draining, accounting } = context;
+  const { path, clock, log, session, draining, accounting } = context;
   const openPhase = (phase: number): Promise<Consumer> =>
     context.openConsumer(endpoints[phase], `endpoints[${phase}]`, {
       draining: draining || phase < endpoints.length - 1,
@@ -131,7 +131,7 @@ async function open(settings: SequenceSettings, context: OpenContext): Promise<C
   }
   const nackedBatches = (): number => accounting.source.rereads;
   const phases = endpoints.length;
-  const setup = { phases, open: openPhase, reached, nackedBatches, route, path: `${path}.sequence`, clock, log };
+  const setup = { phases, open: openPhase, reached, nackedBatches, path: `${path}.sequence`, clock, log };
   return new SequenceConsumer({ ...setup, deferredAcks: context.deferredAcks }, phase, await openPhase(phase));
 }
 

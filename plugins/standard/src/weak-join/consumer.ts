@@ -20,7 +20,7 @@ import { type Group, type Groups, type Joined, Joiner, type JoinState } from "./
 
 export type JoinContext = Pick<
   MiddlewareContext<InputCapabilities>,
-  "accounting" | "clock" | "draining" | "below" | "log" | "route"
+  "accounting" | "clock" | "draining" | "below" | "log"
 >;
 
 const TOLERATED = { log: false, onError: "drop" } as const;
@@ -93,7 +93,7 @@ export class JoinConsumer implements Consumer {
       const subject = `${groups.messages} message(s) of open groups and ${ready.length} joined one(s)`;
       const reason = this.settings.ack === "on_receive" ? "are acknowledged" : "are not redelivered by their source";
       const text = `${subject} ${reason}, and lost unless the input is opened again`;
-      this.context.log.warn(`weak_join: ${text}`, { route: this.context.route });
+      this.context.log.warn(`weak_join: ${text}`);
     }
     await this.inner.close();
   }
@@ -168,9 +168,7 @@ export class JoinConsumer implements Consumer {
       }
     }
     if (discarded > 0)
-      this.context.log.warn(`weak_join: ${discarded} group(s) were incomplete at their timeout and are discarded`, {
-        route: this.context.route,
-      });
+      this.context.log.warn(`weak_join: ${discarded} group(s) were incomplete at their timeout and are discarded`);
     return discarded > 0;
   }
 
@@ -178,7 +176,7 @@ export class JoinConsumer implements Consumer {
     const { branch_by } = this.settings;
     const message = branch_by == null ? this.joiner.byCount(group) : this.joiner.byBranch(group, isComplete);
     this.ready.push({ message, group });
-    const { accounting, log, route } = this.context;
+    const { accounting, log } = this.context;
     const { members } = group;
     const superseded = branch_by == null ? 0 : members.length - new Set(members.map(({ branch }) => branch)).size;
     if (superseded > 0)
@@ -187,7 +185,7 @@ export class JoinConsumer implements Consumer {
     accounting.settle("filtered", members.length - 1 - superseded);
     if (this.joiner.invalidUtf8 === 0 || this.warnedOfUtf8) return;
     this.warnedOfUtf8 = true;
-    log.warn("weak_join: a payload is not valid UTF-8; its invalid bytes are replaced by U+FFFD", { route });
+    log.warn("weak_join: a payload is not valid UTF-8; its invalid bytes are replaced by U+FFFD");
   }
 
   private deliver(max: number): Delivery {
@@ -217,6 +215,6 @@ export class JoinConsumer implements Consumer {
   private warnMissingKey(): void {
     this.warnedOfMissingKey = true;
     const text = `weak_join: messages without the metadata "${this.settings.group_by}" are joined with each other`;
-    this.context.log.warn(text, { route: this.context.route });
+    this.context.log.warn(text);
   }
 }

@@ -33,20 +33,18 @@ export class IpcConsumer implements Consumer {
     environment?: SocketEnvironment,
   ): Promise<IpcConsumer> {
     const path = await resolveListenPath(address, environment);
-    const { route, log, clock } = context;
+    const { log, clock } = context;
     // The next consumer receives the messages that are unsettled on close.
     const receiveBuffer = context.local(`memory ipc ${path}`, () => new ReceiveBuffer(address.url));
     receiveBuffer.grow(capacity);
-    const server = await FrameServer.listen({ path, receiveBuffer, route, log, clock });
+    const server = await FrameServer.listen({ path, receiveBuffer, log, clock });
     let warned = false;
     const onUnmatchedReply = (): void => {
       if (warned) return;
       warned = true;
-      log.warn(`replies to messages of ${address.url} are discarded: IPC is one-way`, {
-        route,
-      });
+      log.warn(`replies to messages of ${address.url} are discarded: IPC is one-way`);
     };
-    const inner = new MemoryConsumer(receiveBuffer, receiveBuffer, { enableNack, route, log, onUnmatchedReply });
+    const inner = new MemoryConsumer(receiveBuffer, receiveBuffer, { enableNack, log, onUnmatchedReply });
     return new IpcConsumer(server, receiveBuffer, inner, context);
   }
 
@@ -72,10 +70,10 @@ export class IpcConsumer implements Consumer {
     await this.server.close();
     const unsettled = this.receiveBuffer.length;
     if (unsettled === 0 || this.receiveBuffer.readers > 0) return;
-    const { log, route } = this.context;
+    const { log } = this.context;
     log.warn(
       `${unsettled} message(s) that were read from ${this.receiveBuffer.name} are not settled: they are redelivered to the next route that reads it, or lost if the process exits`,
-      { route, left: unsettled },
+      { left: unsettled },
     );
   }
 }

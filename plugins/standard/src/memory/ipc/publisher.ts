@@ -16,7 +16,7 @@ import { STALL_CHECK_MS, type WaitingSend, WaitingSends } from "../waiting-sends
 import { encodeFrame, MAX_WRITTEN_BYTES } from "./frame.ts";
 import { noConsumer, resolveConnectPath, type SocketEnvironment } from "./socket-path.ts";
 
-type Context = Pick<OpenContext, "clock" | "log" | "route" | "signal">;
+type Context = Pick<OpenContext, "clock" | "log" | "signal">;
 
 /** A batch that is not completely written yet. */
 interface PendingWrite extends WaitingSend {
@@ -179,9 +179,9 @@ export class IpcPublisher implements Publisher {
 
   private warnIfStalled(): void {
     if (this.waiting.hasProgressed) return;
-    const { log, route } = this.context;
+    const { log } = this.context;
     const text = `the consumer of ${this.address.url} has read nothing for ${STALL_CHECK_MS} ms: waiting`;
-    log.warn(text, { route, socket: this.path });
+    log.warn(text, { socket: this.path });
   }
 
   private connectionError({ cause }: { readonly cause?: unknown }): Error {

@@ -17,7 +17,6 @@ const CLOSE_GRACE_BYTES = 8 * 1024 * 1024;
 export interface ServerSettings {
   readonly path: string;
   readonly receiveBuffer: ReceiveBuffer;
-  readonly route: string;
   readonly log: Logger;
   readonly clock: Clock;
 }
@@ -97,8 +96,8 @@ export class FrameServer {
   }
 
   private warn(text: string, fields: Readonly<Record<string, unknown>> = {}): void {
-    const { log, route, path } = this.settings;
-    log.warn(text, { route, socket: path, ...fields });
+    const { log, path } = this.settings;
+    log.warn(text, { socket: path, ...fields });
   }
 }
 
