@@ -137,11 +137,22 @@ export class MirrorConsumer implements Consumer {
   });
 
   status(): EndpointStatus {
-    const status = this.phase.status();
+    const tables = this.tables.map((table) => this.statusOf(table));
+    const status = { ...this.phase.status(), tables };
     const pending = this.pending.map(sourceTableName);
     const details = { ...(this.switching ? { mode: "preparing" } : status.details), pending_tables: pending };
-    if (this.switching) return { healthy: true, target: status.target, details };
+    if (this.switching) return { healthy: true, target: status.target, tables, details };
     return { ...status, ...(this.refreshError !== undefined && { healthy: false, error: this.refreshError }), details };
+  }
+
+  private statusOf(table: MirrorTable): NonNullable<EndpointStatus["tables"]>[number] {
+    const { state } = this.setup;
+    const name = sourceTableName(table);
+    if (state.isComplete(table)) return { name, state: "streaming" };
+    const { estimatedRows } = table;
+    const progress = this.copy?.progressOf(name);
+    if (progress) return { name, state: "copying", estimatedRows, ...progress };
+    return { name, state: "waiting", estimatedRows, reason: state.wasStarted(table) ? state.reason(table) : undefined };
   }
 
   /** The tables that need a copy. */

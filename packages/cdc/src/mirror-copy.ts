@@ -19,6 +19,7 @@ export class MirrorCopy {
   private readonly context: MirrorContext;
   private current: MirrorTable | undefined;
   private rows = 0;
+  private progress: { readonly reason: string | undefined; readonly rows: () => number } | undefined;
   /** The names of the tables that are complete. */
   readonly copied: string[] = [];
 
@@ -32,8 +33,15 @@ export class MirrorCopy {
   /** Commits the current table. Returns the rows of the next one, or `undefined` after the last. */
   async next(): Promise<SnapshotConsumer | undefined> {
     if (this.current) await this.commit(this.current);
+    this.progress = undefined;
     this.current = this.remaining.shift();
     return this.current && this.begin(this.current);
+  }
+
+  /** Returns `undefined` unless the table is being copied. */
+  progressOf(name: string): { readonly copiedRows: number; readonly reason: string | undefined } | undefined {
+    if (!this.current || sourceTableName(this.current) !== name) return undefined;
+    return { copiedRows: this.progress?.rows() ?? 0, reason: this.progress?.reason };
   }
 
   /** Ends the snapshot, and interrupts a table that is being read. */
@@ -45,14 +53,15 @@ export class MirrorCopy {
     const { reader, state, context } = this;
     const name = sourceTableName(table);
     const isFirst = !state.wasStarted(table);
+    const reason = isFirst ? undefined : state.reason(table);
     if (isFirst) context.log.info(`copying ${name}`);
-    else context.log.warn(`copying ${name} again: ${state.reason(table)}`);
+    else context.log.warn(`copying ${name} again: ${reason}`);
     // Rows from two snapshots could not be reconciled with one stream.
     const truncate = !isFirst;
     for (const target of mirrorTargets(context)) await target.beginCopy(name, isFirst);
     state.invalidate(table, "its copy was interrupted");
     await state.save();
-    return new SnapshotConsumer({
+    const consumer = new SnapshotConsumer({
       reader: { ...reader, fields: { ...reader.fields, partition: new CopyPartition() }, close: async () => {} },
       scans: [{ ...table, truncate }],
       rows: this.rows,
@@ -62,6 +71,8 @@ export class MirrorCopy {
         this.rows = rows;
       },
     });
+    this.progress = { reason, rows: () => Math.max(0, consumer.log.ackedRows - Number(truncate)) };
+    return consumer;
   }
 
   private async commit(table: MirrorTable): Promise<void> {

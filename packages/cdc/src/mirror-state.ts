@@ -13,6 +13,8 @@ export interface TablePart {
 
 export interface MirrorTable extends SourceTable {
   readonly hasKey: boolean;
+  /** From the server's statistics. It serves only to show the progress of a copy. */
+  readonly estimatedRows?: number | undefined;
   readonly parts: readonly TablePart[];
   readonly versions?: TableVersions;
   /** For a table whose updates and deletes are not in the log: a counter of them. */

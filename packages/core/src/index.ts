@@ -17,4 +17,14 @@ export * from "./plugin.ts";
 export type { DropCount } from "./route/drops.ts";
 export { describeGuarantee, type InferredGuarantee } from "./route/guarantee.ts";
 export type { Route, RouteRunOptions, StopOptions } from "./route/route.ts";
-export type { RouteLag, RouteResult, RouteRole, RouteState, RouteStatus, ScheduleStatus } from "./route/status.ts";
+export type {
+  RecentError,
+  RouteFailure,
+  RouteLag,
+  RouteResult,
+  RouteRole,
+  RouteState,
+  RouteStatus,
+  ScheduleStatus,
+} from "./route/status.ts";
+export type { Injection } from "./route/injector.ts";

@@ -192,7 +192,10 @@ async function wrapped<T extends Closable, C>(
       const below = scope.bridge.reuseBuffers ? one.below : { ...one.below, unsafeBufferReuse: false };
       const endpoint = { type, config, middlewares: middlewares.slice(0, index) };
       const context = { ...contextFor(one, side, scope), endpoint, below: below as C, children: one.children };
-      end = await openUnlessAborted(scope, () => wrap(one, inner, context));
+      end = await openUnlessAborted(scope, () => wrap(one, inner, context)).catch((error: unknown) => {
+        scope.onMiddlewareFailed?.(error, context.path);
+        throw error;
+      });
     }
     return end;
   } catch (error) {
@@ -235,7 +238,7 @@ export function resolveToOpen(endpoint: unknown, side: Side, path: Path, scope: 
 
 /** Creates the context for an endpoint or middleware. */
 function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope: OpenScope): OpenContext {
-  const { bridge, sessions, reentries: _reentries, guarded: _guarded, ...own } = scope;
+  const { bridge, sessions, reentries: _reentries, guarded: _guarded, onMiddlewareFailed: _onFailed, ...own } = scope;
   const [name, configPath] = "type" in of ? [of.type, of.configPath] : [of.name, of.path];
   const at = formatPath(of.path);
   const child = (endpoint: unknown, childSide: Side, relative: string | Path): ResolvedEndpoint =>

@@ -57,4 +57,6 @@ export interface OpenScope
   readonly describeInput?: OpenContext["describeInput"] | undefined;
   /** The open publishers that dead-letter middlewares wrap, by the middleware's path. */
   readonly reentries?: Map<string, Reentry> | undefined;
+  /** Called with the path of a middleware that could not be opened. */
+  readonly onMiddlewareFailed?: (error: unknown, path: string) => void;
 }

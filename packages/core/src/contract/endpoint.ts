@@ -71,6 +71,18 @@ export interface Publisher {
   status?(): EndpointStatus;
 }
 
+/** The state of one table of a mirror. */
+export interface TableStatus {
+  readonly name: string;
+  readonly state: "waiting" | "copying" | "streaming";
+  /** While it is copied: the rows that the sink has accepted. */
+  readonly copiedRows?: number | undefined;
+  /** Until it is copied: the size according to the server's statistics, if there are any. */
+  readonly estimatedRows?: number | undefined;
+  /** Why it is copied again. */
+  readonly reason?: string | undefined;
+}
+
 /** The status of an endpoint. It is shown to operators and must not contain secrets. */
 export interface EndpointStatus {
   readonly healthy: boolean;
@@ -81,6 +93,7 @@ export interface EndpointStatus {
   readonly capacity?: number;
   /** Read progress of a source with a known size. Both values use the same unit, such as bytes or rows. */
   readonly progress?: { readonly position: number; readonly total: number };
+  readonly tables?: readonly TableStatus[];
   readonly error?: string;
   readonly details?: Readonly<Record<string, unknown>>;
 }

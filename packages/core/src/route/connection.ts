@@ -9,20 +9,21 @@ import { orAborted } from "../contract/abort.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { describeError } from "../errors/mqb-error.ts";
+import { codeOf, describeError } from "../errors/mqb-error.ts";
 import { Accounting } from "./accounting.ts";
 import { AckGate } from "./ack-gate.ts";
 import { HandlerRunner, type RouteHandler } from "./handler.ts";
 import { Injector } from "./injector.ts";
 import { RouteLoad } from "./load.ts";
 import { isFailure, Pump, type PumpEnd, type PumpSettings } from "./pump.ts";
-import type { RouteStatus } from "./status.ts";
+import type { FailureLocation, RouteStatus } from "./status.ts";
 
 export const NO_LOAD = { batches: 0, bytes: 0 };
+const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoint", output: "the output" };
 
 /** Settings shared by all connections of a route. */
 export interface ConnectionSettings
-  extends Omit<PumpSettings, "recycleBuffers" | "handler" | "gate" | "keepsKeyOrder"> {
+  extends Omit<PumpSettings, "recycleBuffers" | "handler" | "gate" | "keepsKeyOrder" | "injector"> {
   readonly bridge: BridgeScope;
   readonly handler: RouteHandler | undefined;
   /** See `RouteRunOptions.interactive`. */
@@ -44,6 +45,7 @@ export class Connection {
   /** Aborted when opening is canceled, and after the endpoints are closed. */
   private readonly lifetime = new AbortController();
   private readonly aborting = new AbortController();
+  private readonly failedMiddlewares = new Map<unknown, string>();
   private willReconnect = (): boolean => false;
   private reachedEnd = false;
   /** Set while the input is opening. */
@@ -62,7 +64,7 @@ export class Connection {
     const { signal } = this.lifetime;
     // Nested endpoints open concurrently, and Node warns above ten listeners.
     setMaxListeners(0, signal);
-    this.injector = settings.interactive ? new Injector() : undefined;
+    this.injector = settings.interactive ? new Injector(accounting) : undefined;
     this.reentries = settings.interactive ? new Map() : undefined;
     this.load = plan.load && new RouteLoad(plan, accounting);
     const defersAcks = !plan.load && withDescendants(plan.output).some(({ output }) => output?.defersAcks);
@@ -71,6 +73,7 @@ export class Connection {
       load: this.load,
       deferredAcks: defersAcks ? new AckGate(bridge.clock, { listener, draining }) : undefined,
       reentries: this.reentries,
+      onMiddlewareFailed: (error, path) => void (this.pump ?? this.failedMiddlewares.set(error, path)),
       guarded: new GuardedKeys(bridge.log),
       bridge,
       route: plan.name,
@@ -120,6 +123,12 @@ export class Connection {
     return { inFlight: this.pump?.load ?? NO_LOAD, ...(input ? { input } : {}), ...(output ? { output } : {}) };
   }
 
+  /** The side that is stuck or reports itself as unhealthy. */
+  unhealthyStep({ input, output }: Pick<RouteStatus, "input" | "output">): FailureLocation["step"] {
+    if (this.problem !== undefined || output?.healthy === false) return "output";
+    return input?.healthy === false ? "input" : undefined;
+  }
+
   /**
    * Opens both ends. Rejects with the cause, or with a timeout that has `lastError` as its cause.
    * @param onStandby Called when the input starts to wait for another process, which suspends the timeout.
@@ -127,9 +136,9 @@ export class Connection {
   async open(ms: number, lastError: unknown, onStandby: (reason: string) => void): Promise<void> {
     const { plan, bridge } = this.settings;
     const { name: route, options } = plan;
-    let waitingFor = "the output";
+    let step: keyof typeof ENDPOINT_OF_STEP = "input";
     const expire = (): void => {
-      const params = { route, ms: options.startupTimeoutMs, waitingFor };
+      const params = { route, ms: options.startupTimeoutMs, waitingFor: ENDPOINT_OF_STEP[step] };
       this.lifetime.abort(coreErrors.START_TIMEOUT(params, lastError === undefined ? {} : { cause: lastError }));
     };
     let cancel = bridge.clock.timer(Math.max(1, ms), expire);
@@ -142,11 +151,12 @@ export class Connection {
     };
     try {
       reserveInput(plan.input, this.scope);
+      step = "output";
       // Open the output first, so that nothing is consumed while it is unavailable.
       this.publisher = await openPublisher(plan.output, this.scope);
       const policy = this.settings.handler?.onHandlerError;
       if (policy) {
-        waitingFor = "the dead-letter endpoint";
+        step = "handler";
         const endpoint = resolveToOpen(policy.deadLetter, "output", ["onHandlerError", "deadLetter"], this.scope);
         this.deadLetter = await openPublisher(endpoint, {
           ...this.scope,
@@ -157,8 +167,13 @@ export class Connection {
           storesDeadLetters: true,
         });
       }
-      waitingFor = "the input";
+      step = "input";
       this.consumer = await openConsumer(plan.input, this.scope, this.injector);
+    } catch (error) {
+      const middleware = this.failedMiddlewares.get(error);
+      if (codeOf(error) !== coreErrors.STOPPED.code)
+        this.settings.health.openFailed(error, { step, ...(middleware !== undefined && { middleware }) });
+      throw error;
     } finally {
       this.standby = undefined;
       cancel();
@@ -195,7 +210,8 @@ export class Connection {
     const runner = handler && new HandlerRunner(handler, context);
     const keepsKeyOrder =
       handler?.handlerKey !== undefined || withDescendants(plan.output).some(({ output }) => output?.rewindsOnNack);
-    const settings = { ...this.settings, accounting, recycleBuffers, handler: runner, gate, keepsKeyOrder };
+    const { injector } = this;
+    const settings = { ...this.settings, accounting, recycleBuffers, handler: runner, gate, keepsKeyOrder, injector };
     this.pump = new Pump(this.load?.wrap(this.consumer!) ?? this.consumer!, this.publisher!, settings);
     if (this.lifetime.signal.aborted) this.pump.stop();
     const end = await this.pump.run();

@@ -1,5 +1,9 @@
 import type { Clock } from "../contract/clock.ts";
+import { coreErrors } from "../errors/errors.ts";
+import { codeOf } from "../errors/mqb-error.ts";
 import type { Accounting } from "./accounting.ts";
+import { FailureLog } from "./failure-log.ts";
+import type { FailureLocation, RouteStatus } from "./status.ts";
 
 /** How long a reopened connection must last to count as recovered; multiplied by the number of consecutive failures. */
 const PROBATION_MS = 1000;
@@ -19,6 +23,8 @@ interface Failure {
 
 /** Decides whether a connected route is healthy. It outlives connections, because a successful reopen proves little. */
 export class HealthMonitor {
+  readonly failures: FailureLog;
+  private isConnected = false;
   private readonly clock: Clock;
   private readonly accounting: Accounting;
   private connectionFailure: (Failure & { readonly count: number }) | undefined;
@@ -30,6 +36,7 @@ export class HealthMonitor {
   constructor(clock: Clock, accounting: Accounting) {
     this.clock = clock;
     this.accounting = accounting;
+    this.failures = new FailureLog(clock);
   }
 
   /** Why the route is unhealthy, or `undefined` if it is healthy. */
@@ -46,19 +53,44 @@ export class HealthMonitor {
 
   /** Both endpoints were opened. */
   connected(): void {
+    this.isConnected = true;
     for (const failure of [this.connectionFailure, this.deliveryFailure])
       if (failure) failure.since = this.clock.monotonic();
   }
 
   /** An open connection failed. Cleared by progress, or when the next connection stays open long enough. */
   connectionFailed(error: unknown): void {
+    // The sink's errors have passed through `deliveryFailed`.
+    if (error !== this.deliveryFailure?.error) this.record(error, { step: "input" });
+    this.isConnected = false;
     const count = (this.connectionFailure?.count ?? 0) + 1;
     this.connectionFailure = { error, count, since: this.clock.monotonic() };
   }
 
   /** Messages could not be sent or committed. Cleared when a batch passes through the whole route. */
   deliveryFailed(error: unknown): void {
+    this.record(error, { step: codeOf(error) === coreErrors.HANDLER_FAILED.code ? "handler" : "output" });
     this.deliveryFailure = { error, since: this.clock.monotonic() };
+  }
+
+  openFailed(error: unknown, location: FailureLocation): void {
+    this.record(error, location);
+    this.isConnected = false;
+  }
+
+  /**
+   * A problem that no event announces, such as the status of an endpoint, dates from the first call that has it.
+   * @param error Why the route is unhealthy, if it is.
+   */
+  report(error: unknown, step: FailureLocation["step"]): Pick<RouteStatus, "failure" | "recentErrors"> {
+    const { failures } = this;
+    if (error !== undefined && !failures.current) failures.record(error, step ? { step } : {});
+    if (error === undefined && this.isConnected) failures.recovered();
+    const { current, recent } = failures;
+    return {
+      ...(error !== undefined && current && { failure: current }),
+      ...(recent.length > 0 && { recentErrors: recent }),
+    };
   }
 
   /** A commit advanced the source. `published` is false if input middlewares removed the whole batch. */
@@ -75,5 +107,10 @@ export class HealthMonitor {
     this.consecutiveDrops = written > totals.written ? 0 : this.consecutiveDrops + lost - totals.lost;
     if (lost > totals.lost) this.lastDropAt = this.clock.monotonic();
     this.totals = { written, lost };
+  }
+
+  private record(error: unknown, location: FailureLocation): void {
+    if (this.isConnected && this.problem === undefined) this.failures.recovered();
+    this.failures.record(error, location);
   }
 }

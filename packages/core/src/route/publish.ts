@@ -31,7 +31,7 @@ export interface BatchResult {
 }
 
 /** The counter for each successful outcome. */
-const SETTLEMENTS = {
+export const SETTLEMENTS = {
   accepted: "delivered",
   replied: "replied",
   filtered: "filtered",

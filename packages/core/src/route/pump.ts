@@ -14,6 +14,7 @@ import { type Accounting, retainedBytes } from "./accounting.ts";
 import type { AckGate, StoreFailure } from "./ack-gate.ts";
 import type { Handled, HandlerRunner } from "./handler.ts";
 import type { HealthMonitor } from "./health.ts";
+import type { Injector } from "./injector.ts";
 import type { LagTracker, TrackedBatch } from "./lag.ts";
 import { ProgressTracker } from "./progress.ts";
 import { type BatchResult, classifyOutcomes, nackAll, publishUpTo } from "./publish.ts";
@@ -62,6 +63,7 @@ export interface PumpSettings {
   readonly accounting: Accounting;
   readonly health: HealthMonitor;
   readonly lag: LagTracker;
+  readonly injector?: Injector | undefined;
 }
 
 /** The order in which a delivery was received, and the memory that the source needs for it, before any middleware. */
@@ -356,6 +358,7 @@ export class Pump {
     try {
       const sent = await this.send(handled ? handled.publish : batch);
       const outcomes = handled ? handled.outcomes(sent) : sent;
+      this.settings.injector?.published(batch, outcomes);
       if (outcomes) return classifyOutcomes(batch, outcomes, plan.input.input!.redelivery !== "none", accounting);
       return undefined;
     } catch (error) {

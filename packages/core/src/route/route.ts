@@ -3,7 +3,7 @@ import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope } from "../bridge/scope.ts";
 import type { RouteCode, RoutePlan } from "../config/check-route.ts";
 import { sleep } from "../contract/abort.ts";
-import type { Disposition } from "../contract/disposition.ts";
+import type { Injection } from "./injector.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError, findMqbError } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
@@ -223,10 +223,10 @@ export class RouteRun {
 
   /**
    * Processes a message as if the source had delivered it. Requires the `interactive` option.
-   * @returns The disposition that the source would have received. A nacked message is not redelivered.
+   * @returns The disposition that the source would have received, and the settlement. A nacked message is not redelivered.
    * @throws A `config` error unless the route is connected and reading.
    */
-  async inject(message: Message): Promise<Disposition> {
+  async inject(message: Message): Promise<Injection> {
     const injector = this.connection?.injector;
     const reject = (reason: string) => coreErrors.CANNOT_INJECT({ route: this.name, reason });
     if (!this.settings.interactive) throw reject("it was not created with the interactive option");
@@ -262,6 +262,7 @@ export class RouteRun {
     const error =
       this.lastError ?? problem ?? this.connection?.lastError ?? unhealthyEnd?.error ?? this.drops.lastCause;
     const errorCode = codeOf(error);
+    const isFailing = this.lastError !== undefined || problem !== undefined || unhealthyEnd !== undefined;
     return {
       name: this.name,
       state: this.current,
@@ -271,6 +272,7 @@ export class RouteRun {
       ...(errorCode !== undefined && { errorCode }),
       healthy: HEALTHY_STATES.includes(this.current) && problem === undefined && !unhealthyEnd,
       ...(error === undefined ? {} : { error: describeError(error) }),
+      ...this.settings.health.report(isFailing ? error : undefined, this.connection?.unhealthyStep(ends)),
       guarantee: this.plan.guarantee.level,
       guaranteeReason: describeGuarantee(this.plan.guarantee),
       accounting: this.accounting.snapshot(),
@@ -334,6 +336,7 @@ export class RouteRun {
   private async waitToReconnect(error: unknown, delayMs: number): Promise<void> {
     const { clock, log } = this.bridge;
     this.lastError = error;
+    this.settings.health.failures.retriesIn(delayMs);
     if (this.wasConnected) this.reconnects += 1;
     this.current = this.wasConnected ? "reconnecting" : "connecting";
     log.warn(`route ${this.name}: ${describeError(error)}; retrying in ${Math.round(delayMs)} ms`);

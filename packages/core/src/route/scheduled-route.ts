@@ -4,7 +4,7 @@ import type { BridgeScope } from "../bridge/scope.ts";
 import type { RoutePlan } from "../config/check-route.ts";
 import type { SchedulePlan } from "../config/check-schedule.ts";
 import { AbortScope, orAborted, sleep, within } from "../contract/abort.ts";
-import type { Disposition } from "../contract/disposition.ts";
+import type { Injection } from "./injector.ts";
 import type { RunClaim, RunRecord, RunSummary } from "../contract/schedule.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError, findMqbError, kindOf } from "../errors/mqb-error.ts";
@@ -151,7 +151,7 @@ export class ScheduledRoute implements Route {
     };
   }
 
-  async inject(message: Message): Promise<Disposition> {
+  async inject(message: Message): Promise<Injection> {
     if (this.job?.run) return await this.job.run.inject(message);
     throw coreErrors.CANNOT_INJECT({ route: this.name, reason: "it is between two scheduled runs" });
   }

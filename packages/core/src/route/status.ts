@@ -43,6 +43,29 @@ export interface RouteResult {
   readonly drops: readonly DropCount[];
 }
 
+export interface FailureLocation {
+  /** The side of the route, including its middlewares. Absent if it is unknown, as when messages are dropped. */
+  readonly step?: "input" | "handler" | "output";
+  /** The path of a middleware that could not be opened, such as `output.middlewares[0].dlq`. */
+  readonly middleware?: string;
+}
+
+/** Times are in Unix milliseconds. */
+export interface RouteFailure extends FailureLocation {
+  /** When the route became unhealthy. Failed reconnects do not change it. */
+  readonly since: number;
+  /** Set while the route waits to reconnect. */
+  readonly nextRetryAt?: number;
+}
+
+/** An error and its repetitions during one failure. Times are in Unix milliseconds. */
+export interface RecentError extends FailureLocation {
+  readonly error: string;
+  readonly firstAt: number;
+  readonly lastAt: number;
+  readonly count: number;
+}
+
 export interface RouteStatus {
   readonly name: string;
   readonly state: RouteState;
@@ -60,6 +83,10 @@ export interface RouteStatus {
   readonly error?: string;
   /** The code of that error, if it has one. Unlike the text, it never contains data or secrets. */
   readonly errorCode?: string;
+  /** Set while an error makes the route unhealthy. */
+  readonly failure?: RouteFailure;
+  /** The last five errors that made the route unhealthy, newest first. They remain after it recovers. */
+  readonly recentErrors?: readonly RecentError[];
   readonly guarantee: string;
   readonly guaranteeReason: string;
   readonly accounting: AccountingSnapshot;

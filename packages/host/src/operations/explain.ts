@@ -18,6 +18,7 @@ const stepSchema = z.object({
   name: z.string(),
   kind: z.enum(["source", "middleware", "sink", "nested"]),
   text: z.string(),
+  target: z.string().optional().describe("The table, topic or queue of an endpoint"),
 });
 type Step = z.output<typeof stepSchema>;
 
@@ -132,10 +133,13 @@ function middlewareSteps({ name, path, definition, children }: ResolvedMiddlewar
 }
 
 function endpointStep(endpoint: ResolvedEndpoint, kind: Step["kind"]): Step {
-  const { type, configPath, definition } = endpoint;
+  const { type, config, configPath, definition } = endpoint;
   const settings = identifyingSettings(endpoint);
   const text = settings === "" ? definition.description : `${definition.description} (${settings})`;
-  return { path: formatPath(configPath), name: type, kind, text };
+  const values = (config ?? {}) as Readonly<Record<string, unknown>>;
+  const target = [values[definition.nameField ?? "table"] ?? values["tables"] ?? []].flat();
+  const names = target.filter((name) => typeof name === "string").join(", ");
+  return { path: formatPath(configPath), name: type, kind, text, ...(names !== "" && { target: names }) };
 }
 
 /** The required fields and the name field, or else the first string field that is set. Secrets are omitted. */

@@ -5,7 +5,7 @@ import { hostErrors } from "../errors.ts";
 import { defineOperation, type Operation, verbatim } from "../operation.ts";
 import type { SupervisedRoute } from "../supervisor/route-set.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
-import { MAX_WAIT_MS } from "../supervisor/tap.ts";
+import { MAX_WAIT_MS, type Sample } from "../supervisor/tap.ts";
 import { messageInput, messageSchema, messageViewSchema, toData, toMessage, toMessageView } from "./messages.ts";
 
 const endpointSchema = z.object({
@@ -14,6 +14,18 @@ const endpointSchema = z.object({
   target: z.string().optional(),
   pending: z.number().optional().describe("Lag or backlog in messages"),
   capacity: z.number().optional(),
+  tables: z
+    .array(
+      z.object({
+        name: z.string(),
+        state: z.enum(["waiting", "copying", "streaming"]),
+        copied_rows: z.number().optional(),
+        estimated_rows: z.number().optional().describe("From the server's statistics"),
+        reason: z.string().optional().describe("Why the table is copied again"),
+      }),
+    )
+    .optional()
+    .describe("The tables of a mirror"),
   error: z.string().optional(),
 });
 
@@ -22,6 +34,11 @@ const lagSchema = z.object({
   bytes: z.number().optional().describe("Unacknowledged bytes of a file or a change log"),
   retained_bytes: z.number().optional().describe("Bytes that the server retains for this route"),
   oldest_age_ms: z.number().optional().describe("The age of the oldest undelivered message; 0 if there is none"),
+});
+
+const locationSchema = z.object({
+  step: z.enum(["input", "handler", "output"]).optional(),
+  middleware: z.string().optional().describe("The path of a middleware that could not be opened"),
 });
 
 const scheduleSchema = z.object({
@@ -61,6 +78,16 @@ export const routeSchema = z.object({
   lag: lagSchema.optional().describe("How far the route is behind its source, also while its output is down"),
   healthy: z.boolean(),
   error: z.string().optional(),
+  failure: locationSchema
+    .extend({ since_ms: z.number(), next_retry_at_ms: z.number().optional() })
+    .optional()
+    .describe("Set while an error makes the route unhealthy"),
+  recent_errors: z
+    .array(
+      locationSchema.extend({ error: z.string(), first_at_ms: z.number(), last_at_ms: z.number(), count: z.number() }),
+    )
+    .optional()
+    .describe("The last five errors that made the route unhealthy, newest first"),
   guarantee: z.string().optional(),
   started_at_ms: z.number().optional(),
   finished: z.boolean().optional(),
@@ -108,7 +135,11 @@ export function toStatus(entry: SupervisedRoute, clock: Clock): z.input<typeof r
     };
   const status = route.status();
   const { deadLettered, inFlight, ...counts } = status.accounting;
-  const endpoint = (type: string, details: EndpointStatus | undefined) => ({ type, ...details });
+  const endpoint = (type: string, details: EndpointStatus | undefined) => ({
+    type,
+    ...details,
+    tables: details?.tables?.map((one) => ({ ...one, copied_rows: one.copiedRows, estimated_rows: one.estimatedRows })),
+  });
   const elapsed = status.startedAt === undefined ? 0 : ((end?.at ?? clock.now()) - status.startedAt) / 1000;
   return {
     ...status,
@@ -121,6 +152,12 @@ export function toStatus(entry: SupervisedRoute, clock: Clock): z.input<typeof r
     started_at_ms: status.startedAt,
     messages: { ...counts, dead_lettered: deadLettered, in_flight: inFlight },
     drops: [...status.drops],
+    failure: status.failure && {
+      ...status.failure,
+      since_ms: status.failure.since,
+      next_retry_at_ms: status.failure.nextRetryAt,
+    },
+    recent_errors: status.recentErrors?.map((one) => ({ ...one, first_at_ms: one.firstAt, last_at_ms: one.lastAt })),
     input: endpoint(route.plan.input.type, status.input),
     output: endpoint(route.plan.output.type, status.output),
     schedule: status.schedule && toSchedule(status.schedule),
@@ -237,6 +274,18 @@ export const metrics = defineOperation({
   },
 });
 
+const SEND_OUTCOMES = {
+  delivered: "delivered",
+  replied: "delivered",
+  filtered: "filtered",
+  deduplicated: "deduplicated",
+  deadLettered: "dead_lettered",
+  rejected: "dropped",
+  dropped: "dropped",
+  nacked: "failed",
+  unknown: "unknown",
+} as const;
+
 export const routeSend = defineOperation({
   name: "route_send",
   description: "Send a message through a running route as if its source had delivered it",
@@ -245,7 +294,10 @@ export const routeSend = defineOperation({
   output: z.object({
     id: z.string(),
     acknowledged: z.boolean().describe("The route delivered, filtered, dead-lettered or dropped the message"),
-    error: z.string().optional().describe("Why it was not acknowledged. It is not sent again."),
+    outcome: z
+      .enum(["delivered", "filtered", "deduplicated", "dead_lettered", "dropped", "failed", "unknown"])
+      .describe("`unknown`: an input middleware replaced it. A `failed` message is not sent again."),
+    error: z.string().optional().describe("Why it failed or was dropped"),
     reply: messageSchema.optional(),
   }),
   async run({ name, ...data }, { supervisor, redactor, signal }) {
@@ -254,8 +306,13 @@ export const routeSend = defineOperation({
     const message = toMessage(data);
     const { id } = message;
     const result = await orAborted(route.inject(message), signal);
-    if (result.type === "nack") return { id, acknowledged: false, error: describeError(result.error ?? "nacked") };
-    return { id, acknowledged: true, ...(result.type === "reply" && { reply: toData(result.message, redactor) }) };
+    return {
+      id,
+      acknowledged: result.type !== "nack",
+      outcome: SEND_OUTCOMES[result.settlement ?? "unknown"],
+      ...((result.type === "nack" || result.type === "reject") && { error: describeError(result.error ?? "nacked") }),
+      ...(result.type === "reply" && { reply: toData(result.message, redactor) }),
+    };
   },
 });
 
@@ -266,15 +323,26 @@ export const routeTap = defineOperation({
   input: z.strictObject({
     name: z.string().describe("The route's name"),
     after: z.int().min(0).optional().describe("The `cursor` of the previous result"),
+    filter: z
+      .string()
+      .max(256)
+      .default("")
+      .describe("Sample only the messages that contain this text in their payload, or in their metadata as name=value"),
     wait_ms: z.int().min(0).max(MAX_WAIT_MS).default(0).describe("How long to wait if there is no new message"),
   }),
   output: z.object({
     messages: z.array(messageViewSchema.extend({ sequence: z.number(), id: z.string(), received_at_ms: z.number() })),
     cursor: z.number(),
-    skipped: z.number().describe("Messages since `after` that are not in the sample"),
+    skipped: z.number().describe("Messages since `after` that are not in the sample, also because of `filter`"),
   }),
-  async run({ name, after, wait_ms }, { supervisor, redactor, signal }) {
-    const { samples, cursor, skipped } = await supervisor.tap(name).read(after, wait_ms, signal);
+  async run({ name, after, filter, wait_ms }, { supervisor, redactor, signal }) {
+    // A match in a masked part would let the caller guess a secret.
+    const isVisible = ({ bytes, metadata, size }: Sample): boolean => {
+      const view = toMessageView(bytes, metadata, redactor, size);
+      const entries = Object.entries(redactor.json(view.metadata)).map((entry) => entry.join("="));
+      return Buffer.from(view.payload, view.encoding).includes(filter) || entries.some((text) => text.includes(filter));
+    };
+    const { samples, cursor, skipped } = await supervisor.tap(name, filter, isVisible).read(after, wait_ms, signal);
     const messages = samples.map(({ sequence, id, receivedAt, bytes, metadata, size }) => ({
       sequence,
       id,

@@ -18,7 +18,7 @@ import type { Measurements } from "../metrics/exposition.ts";
 import { probe, startMetricsServer } from "../metrics/server.ts";
 import { type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
 import { CLOSE_MS, DEFAULT_SHUTDOWN_MS } from "./shutdown.ts";
-import { Tap } from "./tap.ts";
+import { MAX_TAPS_PER_ROUTE, Tap, type TapFilter } from "./tap.ts";
 
 const LAG_WAIT_MS = 500;
 
@@ -57,7 +57,8 @@ interface Session {
  */
 export class Supervisor {
   private readonly context: HostContext;
-  private readonly taps = new Map<string, Tap>();
+  /** By route and filter, least recently used first. */
+  private readonly taps = new Map<string, Map<string, Tap>>();
   private session: Session | undefined;
   private readonly changes = new Mutex();
   private pending = 0;
@@ -106,7 +107,7 @@ export class Supervisor {
       });
     } finally {
       this.session = undefined;
-      for (const tap of this.taps.values()) tap.close();
+      for (const taps of this.taps.values()) for (const tap of taps.values()) tap.close();
       for (const cleanup of cleanups) await cleanup();
     }
   }
@@ -185,10 +186,16 @@ export class Supervisor {
   }
 
   /** Starts or continues sampling a route's messages. The tap's cursor survives a restart of the route. */
-  tap(name: string): Tap {
+  tap(name: string, text = "", confirm: TapFilter["confirm"] = () => true): Tap {
     const { route } = this.get(name);
-    const tap = this.taps.get(name) ?? new Tap(this.context.clock);
-    this.taps.set(name, tap);
+    const taps = this.taps.get(name) ?? new Map<string, Tap>();
+    const tap = taps.get(text) ?? new Tap(this.context.clock, text === "" ? undefined : { text, confirm });
+    taps.delete(text);
+    this.taps.set(name, taps.set(text, tap));
+    for (const [oldest, evicted] of [...taps].slice(0, -MAX_TAPS_PER_ROUTE)) {
+      evicted.close();
+      taps.delete(oldest);
+    }
     tap.attach(route);
     return tap;
   }

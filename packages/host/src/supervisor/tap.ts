@@ -3,6 +3,9 @@ import type { Clock, MessageBatch, Metadata } from "@mqb/core/plugin";
 import { Notifier } from "@mqb/sdk";
 
 const SAMPLES_PER_SECOND = 50;
+/** Bounds the time that a filter takes from a busy route. */
+const SEARCHES_PER_SECOND = 20_000;
+export const MAX_TAPS_PER_ROUTE = 4;
 const CAPACITY = 200;
 const MAX_METADATA_ENTRIES = 64;
 const MAX_METADATA_LENGTH = 4096;
@@ -23,18 +26,28 @@ export interface Sample {
   readonly metadata: Metadata;
 }
 
-/** A rate-limited ring buffer of a route's recent messages, shared by all viewers. */
+export interface TapFilter {
+  /** Searched in the start of the payload, and in each metadata entry as `name=value`. */
+  readonly text: string;
+  /** A slower check of a message that contains the text. */
+  readonly confirm: (sample: Sample) => boolean;
+}
+
+/** A rate-limited ring buffer of a route's recent messages, shared by all viewers with the same filter. */
 export class Tap {
   private readonly clock: Clock;
   private readonly changed: Notifier;
+  private readonly filter: TapFilter | undefined;
   private samples: Sample[] = [];
   private observed = 0;
   private tokens = SAMPLES_PER_SECOND;
+  private searches = SEARCHES_PER_SECOND;
   private refilledAt = 0;
   private stopObserving: (() => void) | undefined;
   private cancelIdleTimer: (() => void) | undefined;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, filter?: TapFilter) {
+    this.filter = filter;
     this.clock = clock;
     this.changed = new Notifier(clock);
   }
@@ -67,26 +80,40 @@ export class Tap {
 
   private sample(batch: MessageBatch): void {
     const now = this.clock.monotonic();
-    this.tokens = Math.min(SAMPLES_PER_SECOND, this.tokens + ((now - this.refilledAt) * SAMPLES_PER_SECOND) / 1000);
+    const seconds = (now - this.refilledAt) / 1000;
+    this.tokens = Math.min(SAMPLES_PER_SECOND, this.tokens + seconds * SAMPLES_PER_SECOND);
+    this.searches = Math.min(SEARCHES_PER_SECOND, this.searches + seconds * SEARCHES_PER_SECOND);
     this.refilledAt = now;
-    const count = Math.min(batch.length, Math.floor(this.tokens));
-    for (let index = 0; index < count; index++) {
+    const { filter } = this;
+    const before = this.samples.length;
+    for (let index = 0; index < batch.length && this.tokens >= 1 && this.searches >= 1; index++) {
+      this.searches -= 1;
       const payload = batch.payload(index);
-      this.samples.push({
+      const length = Math.min(payload.length, MAX_PAYLOAD_BYTES + REDACTION_MARGIN);
+      const start = Buffer.from(payload.buffer, payload.byteOffset, length);
+      const metadata = batch.metadata(index);
+      if (filter && !start.includes(filter.text) && !hasEntryWith(metadata, filter.text)) continue;
+      this.tokens -= 1;
+      const sample = {
         sequence: this.observed + index + 1,
         receivedAt: this.clock.now(),
         id: batch.id(index),
-        bytes: Buffer.from(payload.subarray(0, MAX_PAYLOAD_BYTES + REDACTION_MARGIN)),
+        bytes: Buffer.from(start),
         size: payload.length,
-        metadata: boundedMetadata(batch.metadata(index)),
-      });
+        metadata: boundedMetadata(metadata),
+      };
+      if (!filter || filter.confirm(sample)) this.samples.push(sample);
     }
     this.observed += batch.length;
-    if (count === 0) return;
-    this.tokens -= count;
+    if (this.samples.length === before) return;
     this.samples.splice(0, this.samples.length - CAPACITY);
     this.changed.notify();
   }
+}
+
+function hasEntryWith(metadata: Metadata, text: string): boolean {
+  for (const [name, value] of metadata) if (`${name}=${value}`.includes(text)) return true;
+  return false;
 }
 
 export function boundedMetadata(metadata: Metadata): Metadata {

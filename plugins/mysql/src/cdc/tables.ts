@@ -23,6 +23,7 @@ interface ListedTable extends SourceTable {
   readonly type: string;
   readonly engine: string;
   readonly collation: string;
+  readonly estimatedRows: number | undefined;
 }
 
 const SYSTEM_SCHEMAS = "'mysql', 'sys', 'information_schema', 'performance_schema'";
@@ -46,10 +47,10 @@ export async function findSelectedTables(
   const all: ListedTable[] = [];
   for (const schema of schemas.rows.map(([name]) => String(name)).filter((name) => patterns.matchesSchema(name))) {
     const { rows } = await session.query(
-      `SELECT TABLE_NAME, TABLE_TYPE, ENGINE, TABLE_COLLATION FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(schema)} AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')`,
+      `SELECT TABLE_NAME, TABLE_TYPE, ENGINE, TABLE_COLLATION, TABLE_ROWS FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(schema)} AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')`,
     );
-    for (const [table = "", type = "", engine = "", collation = ""] of rows.map((row) => row.map(String)))
-      all.push({ schema, table, type, engine, collation });
+    for (const [table = "", type = "", engine = "", collation = "", count] of rows.map((row) => row.map(String)))
+      all.push({ schema, table, type, engine, collation, estimatedRows: Number(count) || undefined });
   }
   const tables: SelectedTable[] = [];
   for (const listed of all.filter((item) => patterns.matches(item) && filter(item))) {
@@ -91,7 +92,8 @@ async function withColumns(session: Session, { schema, table, ...listed }: Liste
   parts.push({ definition: JSON.stringify(key), hasData: true });
   const isVersioned = listed.type !== "BASE TABLE";
   const isTransactional = /^(?:InnoDB|RocksDB)$/i.test(listed.engine);
-  return { schema, table, key, hasKey: key.length > 0, parts, columns, isVersioned, isTransactional };
+  const { estimatedRows } = listed;
+  return { schema, table, key, hasKey: key.length > 0, estimatedRows, parts, columns, isVersioned, isTransactional };
 }
 
 /** Implements `Consumer.describe`. */

@@ -44,6 +44,8 @@ interface Details {
   })[];
   /** The number of updated and deleted rows, from the cumulative statistics. */
   readonly modified: number;
+  /** 0 if there are no statistics. */
+  readonly estimatedRows: number;
 }
 
 const TABLES = `
@@ -85,6 +87,10 @@ const COLUMNS_VERSION = `(
   FROM pg_attribute a LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
   WHERE a.attrelid = c.oid AND a.attnum > 0)`;
 
+/** `reltuples` is not positive until the table is analyzed. */
+const estimatedRows = (table: string): string =>
+  `CASE WHEN ${table}.reltuples > 0 THEN ${table}.reltuples::bigint ELSE pg_stat_get_live_tuples(${table}.oid) END`;
+
 const DETAILS = `
 SELECT json_build_object(
   'oid', c.oid::text, 'schema', n.nspname, 'table', c.relname, 'isPartitioned', c.relkind = 'p',
@@ -103,6 +109,7 @@ SELECT json_build_object(
     FROM pg_attribute a JOIN pg_type ct ON ct.oid = a.atttypid
     WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped),
   'partitions', leaves.list,
+  'estimatedRows', coalesce(leaves.estimate, ${estimatedRows("c")}),
   'modified', leaves.modified + pg_stat_get_tuples_updated(c.oid) + pg_stat_get_tuples_deleted(c.oid))
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace,
 LATERAL (
@@ -112,7 +119,8 @@ LATERAL (
   SELECT coalesce(json_agg(json_build_object(
       'definition', concat_ws(' ', 'partition', p.oid, p.relfilenode, tree.attached), 'hasData', ${PARTITION_HAS_DATA},
       'oid', p.oid::text, 'identity', p.relreplident, 'isUnlogged', p.relpersistence <> 'p' OR p.relkind = 'f') ORDER BY p.oid), '[]') AS list,
-    coalesce(sum(pg_stat_get_tuples_updated(p.oid) + pg_stat_get_tuples_deleted(p.oid)), 0) AS modified
+    coalesce(sum(pg_stat_get_tuples_updated(p.oid) + pg_stat_get_tuples_deleted(p.oid)), 0) AS modified,
+    sum(${estimatedRows("p")}) AS estimate
   FROM tree JOIN pg_class p ON p.oid = tree.inhrelid AND p.relkind <> 'p') leaves
 WHERE c.oid = ANY ($1::oid[])`;
 
@@ -158,6 +166,7 @@ function toTable(details: Details): SelectedTable {
     filter: undefined,
     primaryKey: key,
     hasKey: key.length > 0,
+    estimatedRows: details.estimatedRows || undefined,
     columns: columns.map(({ name, type }) => ({ name, type, isKey: isFull || key.includes(name) })),
     partitions: partitions.map((partition) => partition.oid),
     parts,
