@@ -1,13 +1,24 @@
 import { createHash, timingSafeEqual } from "node:crypto";
+import type { HttpBindings } from "@hono/node-server";
+import type { Logger } from "@mqb/core/plugin";
 import { isLoopback } from "@mqb/net";
 import type { Context, MiddlewareHandler } from "hono";
 import type { ContentfulStatusCode } from "hono/utils/http-status";
 import { adminErrors } from "./errors.ts";
 
+const LOGIN_LOG_INTERVAL_MS = 10_000;
+
+export interface AccessEnv {
+  Bindings: HttpBindings;
+  Variables: { readOnly?: boolean };
+}
+
 export interface AccessPolicy {
   /** Whether the server listens on a loopback address. */
   readonly loopback: boolean;
   readonly token: string | undefined;
+  /** Allows only the operations that change nothing. */
+  readonly readToken: string | undefined;
   /** Lower-case host names without ports that are accepted in addition to the loopback names. */
   readonly allowedHosts: readonly string[];
 }
@@ -38,13 +49,41 @@ export const checkOrigin: MiddlewareHandler = async (c, next) => {
   return await next();
 };
 
-/** Accepts the token as a bearer token, or as a Basic password so that browsers prompt for it. */
-export function checkToken({ loopback, token }: AccessPolicy): MiddlewareHandler {
+/** Accepts a token as a bearer token, or as a Basic password so that browsers prompt for it. */
+export function checkToken({ loopback, token, readToken }: AccessPolicy, log: Logger): MiddlewareHandler<AccessEnv> {
+  const logFailure = failedLoginLog(log);
   return async (c, next) => {
-    if (token === undefined) return loopback ? await next() : reject(c, 403, adminErrors.TOKEN_NOT_SET({}));
-    if (timingSafeEqual(digest(presentedToken(c.req.header("authorization"))), digest(token))) return await next();
+    if (token === undefined && readToken === undefined)
+      return loopback ? await next() : reject(c, 403, adminErrors.TOKEN_NOT_SET({}));
+    const authorization = c.req.header("authorization");
+    const presented = digest(presentedToken(authorization));
+    const [isFull, isRead] = [token, readToken].map(
+      (one) => one !== undefined && timingSafeEqual(presented, digest(one)),
+    );
+    c.set("readOnly", !isFull);
+    if (isFull || isRead) return await next();
+    // A browser's first request never has credentials.
+    if (authorization !== undefined) logFailure(c.env.incoming.socket.remoteAddress ?? "an unknown address");
     c.header("www-authenticate", 'Basic realm="mqb", charset="UTF-8"');
     return reject(c, 401, adminErrors.UNAUTHORIZED({}));
+  };
+}
+
+/** Logs a failure at once, and those of the next ten seconds as one line. Nothing that the client sent is logged. */
+function failedLoginLog(log: Logger): (address: string) => void {
+  let quiet: { count: number; address: string } | undefined;
+  const write = (count: number, address: string): void => {
+    const what = count === 1 ? "failed login" : `${count} failed logins, the last`;
+    log.warn(`console: ${what} from ${address}`, { address, count });
+    const period = (quiet = { count: 0, address });
+    setTimeout(() => {
+      quiet = undefined;
+      if (period.count > 0) write(period.count, period.address);
+    }, LOGIN_LOG_INTERVAL_MS).unref();
+  };
+  return (address) => {
+    if (quiet) Object.assign(quiet, { count: quiet.count + 1, address });
+    else write(1, address);
   };
 }
 

@@ -1,12 +1,12 @@
 import { fileURLToPath } from "node:url";
 import { serveStatic } from "@hono/node-server/serve-static";
 import { exactJson } from "@mqb/config";
-import { kindOf } from "@mqb/core/plugin";
+import { kindOf, type Logger } from "@mqb/core/plugin";
 import type { Host, Operation, operations } from "@mqb/host";
 import { type Context, Hono } from "hono";
 import { secureHeaders } from "hono/secure-headers";
 import { streamSSE } from "hono/streaming";
-import { type AccessPolicy, checkHost, checkOrigin, checkToken, reject } from "./access.ts";
+import { type AccessEnv, type AccessPolicy, checkHost, checkOrigin, checkToken, reject } from "./access.ts";
 import { adminErrors } from "./errors.ts";
 import { API, allowsGet, openApiDocument } from "./openapi.ts";
 import type { StatusFeed } from "./status-feed.ts";
@@ -41,16 +41,16 @@ export function findOperation<Key extends keyof typeof operations>(host: Host, n
   return host.operations.find((operation) => operation.name === name) as (typeof operations)[Key];
 }
 
-export function createApp(host: Host, policy: AccessPolicy, feed: StatusFeed): Hono {
+export function createApp(host: Host, policy: AccessPolicy, feed: StatusFeed, log: Logger): Hono<AccessEnv> {
   const exposed = host.operations.filter((operation) => !operation.privileged);
-  const invalid = (c: Context, status: 400 | 404 | 413 | 415, reason: string): Response =>
+  const invalid = (c: Context, status: 400 | 404 | 405 | 413 | 415, reason: string): Response =>
     reject(c, status, adminErrors.INVALID_REQUEST({ reason }));
   const execute = async (c: Context, operation: Operation, input: Record<string, unknown>): Promise<Response> => {
     const result = await host.execute(operation, input, { signal: c.req.raw.signal });
     return c.body(exactJson(result), 200, { "content-type": "application/json" });
   };
 
-  const app = new Hono();
+  const app = new Hono<AccessEnv>();
   app.use(SECURITY_HEADERS, checkHost(policy), async (c, next) => {
     await next();
     c.header("cache-control", "no-store");
@@ -68,12 +68,14 @@ export function createApp(host: Host, policy: AccessPolicy, feed: StatusFeed): H
   }
 
   app.use(`${API}/*`, checkOrigin);
-  app.use(checkToken(policy));
+  app.use(checkToken(policy, log));
 
   for (const operation of exposed) {
     const path = `${API}/${operation.name}`;
     if (allowsGet(operation)) app.get(path, (c) => execute(c, operation, {}));
     app.post(path, async (c) => {
+      if (operation.mutates && c.var.readOnly)
+        return reject(c, 403, adminErrors.READ_ONLY({ operation: operation.name }));
       const body = await readBody(c.req.raw);
       if (body === undefined) return invalid(c, 413, "the request body exceeds 2 MiB");
       if (body === "") return await execute(c, operation, {});
@@ -83,6 +85,7 @@ export function createApp(host: Host, policy: AccessPolicy, feed: StatusFeed): H
       return input === undefined ? invalid(c, 400, "the body is not JSON") : await execute(c, operation, input);
     });
   }
+  app.get(`${API}/session`, (c) => c.json({ read_only: c.var.readOnly === true }));
   app.get(`${API}/openapi.json`, (c) => c.json(openApiDocument(exposed, host.version)));
   app.get(`${API}/events`, (c) =>
     streamSSE(c, async (stream) => {
@@ -96,7 +99,13 @@ export function createApp(host: Host, policy: AccessPolicy, feed: StatusFeed): H
   );
   app.get("*", serveStatic({ root: CONSOLE_FOLDER }));
 
-  app.notFound((c) => invalid(c, 404, `there is no such resource for ${c.req.method}`));
+  app.notFound((c) => {
+    const methods = app.routes.filter(({ path }) => path === c.req.path).map(({ method }) => method);
+    if (methods.length === 0) return invalid(c, 404, "there is no such resource");
+    const allowed = methods.join(", ").replace("GET", "GET, HEAD");
+    c.header("allow", allowed);
+    return invalid(c, 405, `the method is not allowed; use ${allowed}`);
+  });
   app.onError((error, c) => {
     const report = host.reportError(error);
     const status = STATUS_BY_CODE[report.code ?? ""] ?? (kindOf(error, "retryable") === "config" ? 400 : 500);

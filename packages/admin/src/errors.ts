@@ -11,6 +11,16 @@ export const adminErrors = defineErrors("MQB_ADMIN", {
     message: () => "a valid token is required",
     hint: "send the value of MQB_UI_TOKEN as a bearer token, or as the password of any user",
   }),
+  READ_ONLY: errorRow<{ operation: string }>({
+    kind: "permanent",
+    message: (p) => `the read-only token does not allow ${p.operation}`,
+    hint: "use the value of MQB_UI_TOKEN",
+  }),
+  SAME_TOKENS: errorRow<Record<string, never>>({
+    kind: "config",
+    message: () => "the read-only token equals the token with full access",
+    hint: "set MQB_UI_READ_TOKEN and MQB_UI_TOKEN to different values",
+  }),
   TOKEN_NOT_SET: errorRow<Record<string, never>>({
     kind: "config",
     message: () => "only the metrics and probes are served, because the address is not loopback and there is no token",

@@ -20,6 +20,13 @@ const EVENTS = {
   responses: { 200: { description: "An event stream", content: { "text/event-stream": {} } } },
 };
 
+const SESSION_SCHEMA = { type: "object", required: ["read_only"], properties: { read_only: { type: "boolean" } } };
+const SESSION = {
+  operationId: "session",
+  summary: "Return whether the token of this request is the read-only one",
+  responses: { 200: { description: "The access", content: { "application/json": { schema: SESSION_SCHEMA } } } },
+};
+
 /** Whether the operation is also served by GET. */
 export function allowsGet({ mutates, input }: Operation): boolean {
   return !mutates && Object.keys(input.shape).length === 0;
@@ -31,7 +38,7 @@ export function openApiDocument(operations: readonly Operation[], version: strin
     openapi: "3.1.0",
     info: { title: "mqb admin API", version },
     security: [{ token: [] }, {}],
-    paths: { ...Object.fromEntries(paths), [`${API}/events`]: { get: EVENTS } },
+    paths: { ...Object.fromEntries(paths), [`${API}/events`]: { get: EVENTS }, [`${API}/session`]: { get: SESSION } },
     components: { securitySchemes: { token: { type: "http", scheme: "bearer" } }, schemas: { Error: ERROR_SCHEMA } },
   };
 }
@@ -46,8 +53,9 @@ function pathItem(operation: Operation): object {
       default: { description: "An error", ...json({ $ref: "#/components/schemas/Error" }) },
     },
   };
+  const body = input.toJSONSchema({ io: "input" });
   return {
-    post: { operationId: name, requestBody: json(input.toJSONSchema({ io: "input" })), ...common },
+    post: { operationId: name, requestBody: { required: !!body.required?.length, ...json(body) }, ...common },
     ...(allowsGet(operation) && { get: { operationId: `get_${name}`, ...common } }),
   };
 }

@@ -14,6 +14,8 @@ export interface AdminOptions {
   readonly address: string;
   /** Required from every client except for metrics and probes. Without it, only a loopback address serves the API. */
   readonly token?: string | undefined;
+  /** A second token, which allows only the operations that change nothing. It can read payloads. */
+  readonly readToken?: string | undefined;
   /** The host names under which a reverse proxy exposes a loopback address. */
   readonly allowedHosts?: readonly string[] | undefined;
   readonly log: Logger;
@@ -26,7 +28,7 @@ export interface AdminServer {
 
 /**
  * Serves the API and the console. Call it from `onLoaded` of `host.supervisor.run`, and close it when the run ends.
- * @throws A `config` error if the address is invalid or cannot be bound.
+ * @throws A `config` error if the address is invalid or cannot be bound, or if both tokens are equal.
  */
 export async function startAdminServer(host: Host, options: AdminOptions): Promise<AdminServer> {
   const { log } = options;
@@ -35,12 +37,14 @@ export async function startAdminServer(host: Host, options: AdminOptions): Promi
   const policy = {
     loopback: isLoopback(address.host),
     token: options.token || undefined,
+    readToken: options.readToken || undefined,
     allowedHosts: (options.allowedHosts ?? []).map((name) => name.trim().replace(/:\d+$/, "").toLowerCase()),
   };
+  if (policy.token !== undefined && policy.token === policy.readToken) throw adminErrors.SAME_TOKENS({});
   const warn = (error: unknown): void => log.warn(`console: ${describeError(error)}`);
   const feed = new StatusFeed(() => host.execute(findOperation<"routesList">(host, "routes_list"), {}), warn);
   // By default the adapter replaces the global Request and Response, which connectors use.
-  const listener = getRequestListener(createApp(host, policy, feed).fetch, { overrideGlobalObjects: false });
+  const listener = getRequestListener(createApp(host, policy, feed, log).fetch, { overrideGlobalObjects: false });
   const server = createServer((request, response) => void listener(request, response));
   try {
     await once(server.listen(address.port, address.host), "listening");
@@ -51,7 +55,7 @@ export async function startAdminServer(host: Host, options: AdminOptions): Promi
   server.on("error", warn);
   const url = `http://${formatAddress({ ...address, port: (server.address() as AddressInfo).port })}`;
   log.info(`console at ${url}`);
-  if (!policy.loopback && policy.token === undefined) {
+  if (!policy.loopback && policy.token === undefined && policy.readToken === undefined) {
     const { message, hint } = adminErrors.TOKEN_NOT_SET({});
     log.warn(`console: ${message}`, { hint });
   }

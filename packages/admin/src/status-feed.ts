@@ -9,7 +9,14 @@ type Routes = OutputOf<typeof operations.routesList>;
 /** The cumulative counters of every route at one time. */
 interface Sample {
   readonly time_ms: number;
-  readonly routes: readonly { name: string; delivered: number; errors: number; lag: number | null }[];
+  readonly routes: readonly {
+    name: string;
+    delivered: number;
+    errors: number;
+    lag: number | null;
+    age_ms: number | null;
+    failing: boolean;
+  }[];
 }
 
 interface Status {
@@ -53,12 +60,14 @@ export class StatusFeed {
   }
 }
 
-function toCounters({ name, messages, input }: Routes[number]): Sample["routes"][number] {
+function toCounters({ name, messages, lag, failure }: Routes[number]): Sample["routes"][number] {
   const sum = (...outcomes: string[]): number => outcomes.reduce((total, key) => total + (messages[key] ?? 0), 0);
   return {
     name,
     delivered: sum("delivered", "replied"),
     errors: sum("dead_lettered", "rejected", "dropped", "nacked"),
-    lag: input?.pending ?? null,
+    lag: lag?.messages ?? null,
+    age_ms: lag?.oldest_age_ms ?? null,
+    failing: failure !== undefined,
   };
 }

@@ -4,8 +4,9 @@ import { request as httpRequest, type IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { httpStub } from "@mqb/testkit";
-import { describe, expect, it } from "vitest";
-import type { AdminOptions } from "../src/index.ts";
+import { silentLogger } from "@mqb/core/plugin";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { type AdminOptions, startAdminServer } from "../src/index.ts";
 import { SECRET, serve } from "./support.ts";
 
 /** Uses node:http, because fetch does not allow setting Host or sending a path with dot segments. */
@@ -45,7 +46,10 @@ describe("the API", () => {
       expect((await call(name, { unknown_field: 1 })).status, name).toBe(privileged ? 404 : 400);
     }
     expect(paths["/api/v1/route_pause"].post.requestBody.content["application/json"].schema.required).toEqual(["name"]);
-    expect((await send("/api/v1/config_reload")).status).toBe(404);
+    expect(paths["/api/v1/route_pause"].post.requestBody.required).toBe(true);
+    expect(paths["/api/v1/routes_list"].post.requestBody.required).toBe(false);
+    expect(await send("/api/v1/config_reload")).toMatchObject({ status: 405, headers: { allow: "POST" } });
+    expect(await send("/api/v1/events", {}, "")).toMatchObject({ status: 405, headers: { allow: "GET, HEAD" } });
   });
 
   it("accepts a body without a length, up to the limit", async () => {
@@ -78,6 +82,39 @@ describe("access", () => {
     expect(await status("Bearer open")).toBe(401);
     expect(await status("Bearer open:sesame")).toBe(200);
     expect(await status(`Basic ${btoa("any:open:sesame")}`)).toBe(200);
+  });
+
+  it("lets the read-only token run only the operations that change nothing", async () => {
+    const { host, send, call } = await start({ token: "full", readToken: "read" });
+    const as = (token: string) => ({ authorization: `Bearer ${token}` });
+    for (const { name, mutates } of host.operations.filter(({ privileged }) => !privileged))
+      expect((await call(name, { unknown_field: 1 }, as("read"))).status, name).toBe(mutates ? 403 : 400);
+    expect((await send("/api/v1/config_reload", as("read"), "")).body).toContain("MQB_ADMIN_READ_ONLY");
+    expect((await send("/api/v1/session", as("read"))).body).toBe('{"read_only":true}');
+    expect((await send("/api/v1/session", as("full"))).body).toBe('{"read_only":false}');
+    expect((await call("route_pause", { name: "orders" }, as("full"))).status).toBe(200);
+    const same = { address: "127.0.0.1:0", token: "a", readToken: "a", log: silentLogger };
+    await expect(startAdminServer(host, same)).rejects.toThrow("equals the token");
+  });
+
+  it("requires the read-only token on loopback if it is the only one", async () => {
+    const { call } = await start({ readToken: "read" });
+    expect((await call("route_pause", { name: "orders" })).status).toBe(401);
+    expect((await call("route_pause", { name: "orders" }, { authorization: "Bearer read" })).status).toBe(403);
+  });
+
+  it("logs failed logins without their token, in one line per ten seconds", async () => {
+    const warn = vi.fn();
+    const { send } = await start({ token: "full", log: { ...silentLogger, warn } });
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    await send("/");
+    for (let attempt = 0; attempt < 4; attempt++) await send("/", { authorization: "Bearer guess" });
+    vi.advanceTimersByTime(30_000);
+    expect(warn.mock.calls).toEqual([
+      ["console: failed login from 127.0.0.1", { address: "127.0.0.1", count: 1 }],
+      ["console: 3 failed logins, the last from 127.0.0.1", { address: "127.0.0.1", count: 3 }],
+    ]);
   });
 
   it("serves only metrics and probes on a public address without a token", async () => {
@@ -129,6 +166,20 @@ describe("a submitted configuration", () => {
     await call("check", { document: "routes: { r: { input: { memory: { topic: t, password: orders } } } }" });
     expect((await call("routes_list")).body).toContain('"name":"orders"');
   });
+});
+
+it("filters the tap by payload and metadata, and never by a masked secret", async () => {
+  await using sink = await httpStub(() => ({ status: 200 }));
+  const { call } = await start({}, sink.url);
+  const tap = async (filter: string): Promise<string[]> => {
+    const { messages } = JSON.parse((await call("route_tap", { name: "orders", filter })).body);
+    return messages.map(({ payload }: { payload: string }) => payload);
+  };
+  const filters = ["needle", "kind=rare", SECRET.slice(0, 9), "authorization=ab"];
+  for (const filter of filters) await tap(filter);
+  await call("route_send", { name: "orders", payload: `needle ${SECRET}` });
+  await call("route_send", { name: "orders", payload: "hay", metadata: { kind: "rare", authorization: "abc" } });
+  expect(await Promise.all(filters.map(tap))).toEqual([["needle ***"], ["hay"], [], []]);
 });
 
 it("reveals a planted secret in no response", async () => {

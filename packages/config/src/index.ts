@@ -25,6 +25,7 @@ export {
 export type { Install } from "./missing-packages.ts";
 export { namesInRoutes } from "./names.ts";
 export { isSecretName } from "./redact/secret-names.ts";
+export { type MaskedSource, maskSource } from "./redact/source-text.ts";
 export { uriSecrets } from "./redact/variable-secrets.ts";
 export { type RenderOptions, renderProblem } from "./render.ts";
 export { configurationSchema } from "./schema/configuration.ts";

@@ -5,10 +5,10 @@ import { describe, expect, it } from "vitest";
 import { toMessageView } from "../src/operations/messages.ts";
 import { MAX_PAYLOAD_BYTES, Tap } from "../src/supervisor/tap.ts";
 
-function attachedTap() {
+function attachedTap(text?: string) {
   const clock = new FakeClock();
   const observers = new Set<(batch: MessageBatch) => void>();
-  const tap = new Tap(clock);
+  const tap = new Tap(clock, text === undefined ? undefined : { text, confirm: () => true });
   tap.attach({
     observe(observer) {
       observers.add(observer);
@@ -33,6 +33,15 @@ describe("a tap", () => {
       emit(100);
     }
     expect(await read(2000)).toMatchObject({ samples: { length: 200 }, cursor: 3000, skipped: 800 });
+  });
+
+  it("filters before it samples, and limits the number of searches", async () => {
+    const { emit, read } = attachedTap("needle");
+    emit(1000);
+    emit(1, "a needle");
+    emit(20_000);
+    emit(1, "a needle beyond the limit");
+    expect((await read(0)).samples.map(({ sequence }) => sequence)).toEqual([1001]);
   });
 
   it("wakes a waiting viewer with a copy of the payload", async () => {

@@ -103,7 +103,7 @@ const TOOL_NAMES: Readonly<Record<string, string>> = {
 };
 
 /** Results that are too large for a model, and operations that duplicate a tool or would replace its routes. */
-const OMITTED = ["config_schema", "catalog", "metrics", "route_stop", "config_apply", "config_reload"];
+const OMITTED = ["config_schema", "config_source", "catalog", "metrics", "route_stop", "config_apply", "config_reload"];
 
 /** The operations by tool name. Read-only mode also omits those with which a client could read any file or variable. */
 function selectTools(operations: readonly Operation[], readOnly: boolean): ReadonlyMap<string, Operation> {

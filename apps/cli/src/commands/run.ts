@@ -67,8 +67,13 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
       return reports.some(({ error }) => error !== undefined) ? EXIT.failed : EXIT.ok;
     }
     if (options.limit !== undefined) throw cliErrors.USAGE({ message: "--limit requires --dry-run" });
-    const { MQB_UI_DEFAULT_ADDR, MQB_UI_TOKEN: token, MQB_UI_ALLOWED_HOSTS } = runtime.environment;
-    if (token) output.redactor.add(token);
+    const {
+      MQB_UI_DEFAULT_ADDR,
+      MQB_UI_TOKEN: token,
+      MQB_UI_READ_TOKEN: readToken,
+      MQB_UI_ALLOWED_HOSTS,
+    } = runtime.environment;
+    for (const secret of [token, readToken]) if (secret) output.redactor.add(secret);
     const uiAddress = ({ services }: AppSettings): string | undefined => {
       if (options.ui === false) return undefined;
       return services["ui_addr"] ?? (options.ui ? MQB_UI_DEFAULT_ADDR || DEFAULT_UI_ADDRESS : undefined);
@@ -93,7 +98,13 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
           const address = uiAddress(settings);
           if (address === undefined) return;
           const { startAdminServer } = await import("@mqb/admin");
-          admin = await startAdminServer(host, { address, token, allowedHosts: MQB_UI_ALLOWED_HOSTS?.split(","), log });
+          admin = await startAdminServer(host, {
+            address,
+            token,
+            readToken,
+            allowedHosts: MQB_UI_ALLOWED_HOSTS?.split(","),
+            log,
+          });
         },
       });
       return EXIT.ok;

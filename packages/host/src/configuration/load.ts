@@ -32,6 +32,8 @@ export interface LoadedConfiguration extends ConfigurationDocument, CheckedConfi
 export interface LoadOptions {
   /** A submitted configuration to use instead of the host's. */
   readonly document?: string | undefined;
+  /** The only variables that `document` sees. */
+  readonly variables?: Readonly<Record<string, string>> | undefined;
   /** Sets `exit_on_empty` on every route. */
   readonly drain?: boolean | undefined;
 }
@@ -52,7 +54,9 @@ async function readAndCheck(
   isolated: boolean,
 ): Promise<LoadedConfiguration> {
   const document =
-    options.document === undefined ? await readConfiguration(context) : parseSubmitted(options.document, context.cwd);
+    options.document === undefined
+      ? await readConfiguration(context)
+      : parseSubmitted(options.document, context.cwd, options.variables);
   const configuration = options.drain ? withExitOnEmpty(document.configuration) : document.configuration;
   learnSecrets(context.redactor, configuration);
   if (options.document === undefined) registerReferences(configuration, context);

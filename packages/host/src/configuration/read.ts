@@ -79,17 +79,25 @@ export function configurationFiles({
 }
 
 /**
- * Parses a configuration that a caller submitted. It sees no environment variables.
+ * Parses a configuration that a caller submitted. It sees only the `variables` that the caller submitted too.
  * @throws A `config` error if it lists plugins, which would let the caller load code, or reads the server's
  * variables or files.
  */
-export function parseSubmitted(text: string, cwd: string): ConfigurationDocument {
+export function parseSubmitted(
+  text: string,
+  cwd: string,
+  variables: Readonly<Record<string, string>> = {},
+): ConfigurationDocument {
   const name = "the submitted configuration";
   const tooLarge = (limit: string): Error =>
     hostErrors.INVALID_INPUT({ message: `${name} is too large: it has more than ${limit}; use mqb check on a file` });
   // Parsing and checking block the routes of this process.
-  if (text.length > MAX_SUBMITTED_LENGTH) throw tooLarge(`${MAX_SUBMITTED_LENGTH} characters`);
-  const configuration = loadConfiguration([{ name, text, format: "yaml" }], {});
+  const values = new Map(Object.entries(variables).filter(([key]) => !/^MQB__/i.test(key)));
+  const references = text.length > MAX_SUBMITTED_LENGTH ? [] : [...text.matchAll(/\$\{?(\w+)/g)];
+  const length = references.reduce((sum, [, key]) => sum + (values.get(key!)?.length ?? 0), text.length);
+  if (length > MAX_SUBMITTED_LENGTH) throw tooLarge(`${MAX_SUBMITTED_LENGTH} characters`);
+  const used = references.flatMap(([, key]) => (values.has(key!) ? [[key!, values.get(key!)!] as const] : []));
+  const configuration = loadConfiguration([{ name, text, format: "yaml" }], Object.fromEntries(used));
   if (countValues(configuration.document) > MAX_SUBMITTED_VALUES) throw tooLarge(`${MAX_SUBMITTED_VALUES} values`);
   if (configuration.settings.plugins.length > 0)
     throw hostErrors.INVALID_INPUT({ message: `${name} must not contain "plugins"` });

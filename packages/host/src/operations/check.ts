@@ -8,7 +8,10 @@ export const check = defineOperation({
   name: "check",
   description: "Validate a configuration without connecting",
   mutates: false,
-  input: z.strictObject({ document: documentInput }),
+  input: z.strictObject({
+    document: documentInput,
+    variables: z.record(z.string(), z.string()).optional().describe("The variables that `document` can expand"),
+  }),
   output: z.object({
     source: z.string(),
     ok: z.boolean(),

@@ -1,9 +1,24 @@
 import { resolve } from "node:path";
-import { type Command, configurationSchema, listValues, toCommand, toCopyCommand } from "@mqb/config";
+import {
+  type Command,
+  configurationSchema,
+  listValues,
+  maskSource,
+  type Redactor,
+  toCommand,
+  toCopyCommand,
+} from "@mqb/config";
 import { formatPath } from "@mqb/core";
 import { Document } from "yaml";
 import * as z from "zod";
-import { availablePlugins, errorsOf, invalidConfiguration, isMissingPlugin, load } from "../configuration/load.ts";
+import {
+  availablePlugins,
+  errorsOf,
+  invalidConfiguration,
+  isMissingPlugin,
+  type LoadedConfiguration,
+  load,
+} from "../configuration/load.ts";
 import { hostErrors } from "../errors.ts";
 import { defineOperation, verbatim } from "../operation.ts";
 import { loadAll } from "../plugins/load.ts";
@@ -35,14 +50,38 @@ export const configExport = defineOperation({
   output: z.object({ source: z.string(), document: verbatim(z.string()) }),
   async run(_, context) {
     const loaded = await load(context);
-    const document = new Document({});
-    for (const { path, value, origin } of listValues(loaded.configuration, loaded)) {
-      if (origin !== "default" && path.length > 0)
-        document.setIn(context.redactor.json(path), context.redactor.json(value));
-    }
-    return { source: loaded.name, document: document.toString({ lineWidth: 0 }) };
+    return { source: loaded.name, document: toYaml(loaded, context.redactor) };
   },
 });
+
+export const configSource = defineOperation({
+  name: "config_source",
+  description: "Return the configuration file as it is written, with literal secrets masked",
+  mutates: false,
+  input: z.strictObject({}),
+  output: z.object({
+    source: z.string(),
+    document: verbatim(z.string()),
+    as_written: z.boolean().describe("False for a module or a file with errors: `document` is that of `config_export`"),
+    masked: z.boolean().describe("`document` has *** in place of secrets, so it must not replace the file"),
+    variables: verbatim(z.record(z.string(), z.string())).describe("Masked values, for `check` of an edited document"),
+  }),
+  async run(_, context) {
+    const loaded = await load(context);
+    const written = maskSource(loaded.configuration, loaded, context.redactor);
+    const document = written?.text ?? toYaml(loaded, context.redactor);
+    const masked = written?.isMasked ?? document.includes("***");
+    return { source: loaded.name, document, as_written: !!written, masked, variables: written?.variables ?? {} };
+  },
+});
+
+function toYaml(loaded: LoadedConfiguration, redactor: Redactor): string {
+  const document = new Document({});
+  for (const { path, value, origin } of listValues(loaded.configuration, loaded)) {
+    if (origin !== "default" && path.length > 0) document.setIn(redactor.json(path), redactor.json(value));
+  }
+  return document.toString({ lineWidth: 0 });
+}
 
 export const configSchema = defineOperation({
   name: "config_schema",

@@ -2,7 +2,7 @@
 export { catalog, describe } from "./catalog.ts";
 export { check } from "./check.ts";
 export { checkpointReset, checkpointSet, checkpointShow } from "./checkpoint.ts";
-export { configExport, configSchema, configShow, toCli } from "./config.ts";
+export { configExport, configSchema, configShow, configSource, toCli } from "./config.ts";
 export { copy } from "./copy/copy.ts";
 export { dlqList, dlqReplay } from "./dlq/dlq.ts";
 export { doctor } from "./doctor.ts";

@@ -1,0 +1,63 @@
+import type { Route } from "../api.ts";
+import { formatCount, formatDuration, formatTime, visible } from "../format.ts";
+import { isFailing } from "./feedback.tsx";
+
+type Location = Pick<NonNullable<Route["failure"]>, "step" | "middleware">;
+
+function nameOf({ step, middleware }: Location): string {
+  return middleware === undefined ? (step ?? "route") : `${middleware.split(".").at(-1)} middleware`;
+}
+
+/** @param now The server's time, so that the browser's clock does not matter. */
+export function FailureNotice({ route, now }: { route: Route; now: number }) {
+  const { error, failure, state } = route;
+  if (error === undefined) return null;
+  if (!failure) {
+    return (
+      <p role="status" className={`notice ${isFailing(route) ? "bad" : "warning"}`}>
+        <strong>{isFailing(route) ? `Unhealthy (${state})` : "Last error"}</strong>
+        <span className="hint">{visible(error)}</span>
+      </p>
+    );
+  }
+  const { since_ms: since, next_retry_at_ms: next } = failure;
+  const retries: Partial<Record<Route["state"], string>> = {
+    connecting: "Connecting now.",
+    reconnecting: "Reconnecting now.",
+    running: "The route is connected, and has not recovered yet.",
+    failed: "The route has ended and does not retry.",
+  };
+  return (
+    <div className="notice bad">
+      <p role="status">
+        <strong>
+          The {nameOf(failure)} has been failing since {formatTime(since, now)}
+        </strong>
+        <span className="hint">{visible(error)}</span>
+      </p>
+      <p className="muted">
+        Down for {formatDuration(now - since)}.{" "}
+        {next === undefined ? retries[state] : `Next retry in ${formatDuration(Math.max(1000, next - now))}.`}
+      </p>
+    </div>
+  );
+}
+
+export function RecentErrors({ errors, now }: { errors: NonNullable<Route["recent_errors"]>; now: number }) {
+  return (
+    <section className="card list" aria-label="Recent errors">
+      <header>
+        <h2>Recent errors</h2>
+      </header>
+      {errors.map(({ first_at_ms: first, last_at_ms: last, count, error, ...location }) => (
+        <p key={first + error} className="wraps">
+          <span className="hint muted">
+            {formatTime(first, now)}
+            {count > 1 && ` to ${formatTime(last, now)}, ${formatCount(count)} times`} · {nameOf(location)}
+          </span>
+          {visible(error)}
+        </p>
+      ))}
+    </section>
+  );
+}
