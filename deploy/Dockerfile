@@ -12,7 +12,7 @@ RUN ln -s /opt/mqb/mqb.js /usr/local/bin/mqb && install -d -o 1000 -g 1000 /data
 # Numeric, so that Kubernetes can verify runAsNonRoot.
 USER 1000:1000
 WORKDIR /data
-ENV NODE_ENV=production
+ENV NODE_ENV=production CONFIG_FILE=/etc/mqb/mqb.yaml TMPDIR=/tmp
 EXPOSE 9090
 ENTRYPOINT ["mqb"]
-CMD ["run", "--config", "/etc/mqb/mqb.yaml", "--metrics-addr", "0.0.0.0:9090"]
+CMD ["run", "--metrics-addr", "0.0.0.0:9090"]

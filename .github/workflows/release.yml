@@ -20,6 +20,8 @@ jobs:
       contents: write
       pull-requests: write
       id-token: write # trusted publishing and provenance
+    outputs:
+      published: ${{ steps.changesets.outputs.published }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -31,7 +33,8 @@ jobs:
           node-version: 24
           package-manager-cache: false
       - run: pnpm install --frozen-lockfile && pnpm release:rehearse
-      - uses: changesets/action@v1
+      - id: changesets
+        uses: changesets/action@v1
         with:
           version: pnpm release:version
           publish: pnpm release:publish
@@ -40,6 +43,45 @@ jobs:
         env:
           GITHUB_TOKEN: ${{ github.token }}
           NPM_CONFIG_PROVENANCE: "true"
+
+  image:
+    name: Publish the container image and the Helm chart
+    needs: packages
+    if: needs.packages.outputs.published == 'true'
+    runs-on: ubuntu-latest
+    environment: release
+    permissions:
+      contents: read
+      packages: write
+    env:
+      NAMESPACE: ${{ vars.IMAGE_NAMESPACE }} # HOST/OWNER
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          ref: ${{ github.event.workflow_run.head_sha }}
+      - run: |
+          echo "REGISTRY=${NAMESPACE%%/*}" >>"$GITHUB_ENV"
+          echo "VERSION=$(jq -r .version apps/cli/package.json)" >>"$GITHUB_ENV"
+      - uses: docker/login-action@v3
+        with:
+          registry: ${{ env.REGISTRY }}
+          username: ${{ vars.IMAGE_USERNAME || github.actor }}
+          password: ${{ secrets.IMAGE_PASSWORD || github.token }}
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
+      - uses: docker/build-push-action@v6
+        with:
+          context: .
+          file: deploy/Dockerfile
+          platforms: linux/amd64,linux/arm64
+          tags: ${{ env.NAMESPACE }}/mqb:${{ env.VERSION }},${{ env.NAMESPACE }}/mqb:latest
+          push: true
+          sbom: true
+      - uses: azure/setup-helm@v4
+      - run: |
+          yq --inplace '.image.repository = strenv(NAMESPACE) + "/mqb"' deploy/helm/mqb/values.yaml
+          helm package deploy/helm/mqb --version "$VERSION" --app-version "$VERSION"
+          helm push "mqb-$VERSION.tgz" "oci://$NAMESPACE/charts"
 
   docs:
     name: Deploy the documentation

@@ -1,11 +1,11 @@
 image:
-  # Required: an image built from deploy/Dockerfile.
+  # An image built from deploy/Dockerfile. A released chart defaults to the image of its release.
   repository: ""
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Required: the mqb configuration. Refer to secrets as ${NAME}.
+# Required: the mqb configuration. Refer to secrets as ${NAME}, or to a mounted one as ${file:/path}.
 config: {}
 
 # Environment variables that the chart stores in a Secret.
@@ -14,6 +14,8 @@ secretEnv: {}
 existingSecrets: []
 # Other variables, in the Kubernetes format.
 env: []
+# Additional arguments of `mqb run`, such as --json for JSON logs.
+extraArgs: []
 
 # Queue sources share their messages between replicas. With a single-reader source, the others are standbys.
 # `mqb explain` prints which kind a route is. A route with a schedule needs `schedule.store`.
@@ -22,18 +24,30 @@ replicas: 1
 # Ports of HTTP, WebSocket and gRPC inputs, by name, such as `webhooks: 8080`.
 ports: {}
 
-# Time to finish the batches in flight after SIGTERM.
+# The batches in flight get this time, minus preStopSeconds and 10 s to close the endpoints.
 terminationGracePeriodSeconds: 60
+# With `ports`, a pod serves requests for this long before it stops, while the Service is updated on every node.
+preStopSeconds: 5
+
+console:
+  # Without a Secret, the console listens on loopback, for `kubectl port-forward`, and shows that pod.
+  enabled: false
+  # A Secret with the key `token`, and optionally `read-token`. The console then gets a Service and shows every replica.
+  existingSecret: ""
 
 # A route runs on one thread, so add replicas instead of cores.
 resources:
   requests: { cpu: 250m, memory: 256Mi }
   limits: { memory: 512Mi }
 
-# The working directory, /data, is deleted with the pod unless you name a PersistentVolumeClaim. Name one if a route
-# keeps dead letters, checkpoints or a spool in files. Pods are then replaced one after the other, never side by side.
+# The working directory, /data, is deleted with the pod unless it is a persistent volume. Configure one if a route
+# keeps dead letters, checkpoints or a spool in files.
 persistence:
+  # The PersistentVolumeClaim of a single replica. The old pod stops before the new one starts.
   existingClaim: ""
+  # A size such as 10Gi gives each replica its own volume, in a StatefulSet.
+  size: ""
+  storageClassName: ""
   # Accepts a configuration that uses local files although there is no claim.
   allowEphemeral: false
 
@@ -41,10 +55,24 @@ persistence:
 podDisruptionBudget:
   maxUnavailable: 1
 
-# Needs the Prometheus Operator.
+# Both need the Prometheus Operator. The rules are those of deploy/monitoring/alerts.yaml, for this release only.
 serviceMonitor:
   enabled: false
   labels: {}
+prometheusRule:
+  enabled: false
+  labels: {}
+
+# The lists contain NetworkPolicy peers.
+networkPolicy:
+  enabled: false
+  # Who can reach `ports` and the metrics. An empty list allows every source.
+  portsFrom: []
+  metricsFrom: []
+  # Who can reach the console, in addition to the replicas.
+  consoleFrom: []
+  # Egress rules, in addition to DNS. Without any, egress is not restricted.
+  egress: []
 
 # Scales on the backlog of the source. Needs KEDA.
 keda:
@@ -65,3 +93,7 @@ extraVolumeMounts: []
 nodeSelector: {}
 tolerations: []
 affinity: {}
+# Used if there can be more than one replica. The chart adds the label selector.
+topologySpreadConstraints:
+  - { maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway }
+  - { maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway }

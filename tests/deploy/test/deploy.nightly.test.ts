@@ -80,13 +80,97 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     expect(sh(`${template} ${schedule}.cron=@daily ${schedule}.store=redis://r`)).toContain("redis://r");
   });
 
+  it("the API server accepts a StatefulSet with a console, a network policy and any port name", () => {
+    const namespace = `test-${crypto.randomUUID()}`;
+    sh(`kubectl create namespace ${namespace}`);
+    onTestFinished(() => void sh(`kubectl delete namespace ${namespace} --wait=false`));
+    sh(`kubectl label namespace ${namespace} pod-security.kubernetes.io/warn=restricted`);
+    const values = {
+      ports: { payment_webhooks: 8080, "2": 8081 },
+      extraArgs: ["--json"],
+      persistence: { size: "1Gi" },
+      console: { enabled: true, existingSecret: "tokens" },
+      networkPolicy: { enabled: true, egress: [{ ports: [{ port: 5432 }] }] },
+    };
+
+    expect(sh(`helm install orders ${CHART} -n ${namespace} -f -`, JSON.stringify(values))).not.toContain("Warning");
+
+    const get = (object: string) => JSON.parse(sh(`kubectl -n ${namespace} get ${object} -o json`)).spec;
+    const { template, volumeClaimTemplates, serviceName } = get("statefulset/orders-mqb");
+    const [container] = template.spec.containers;
+    expect(volumeClaimTemplates).toMatchObject([{ metadata: { name: "data" } }]);
+    expect(template.spec.volumes).toMatchObject([{ name: "config" }, { name: "tmp" }]);
+    expect(container.args.at(-1)).toBe("--json");
+    expect(container.lifecycle.preStop.exec.command).toEqual(["sleep", "5"]);
+    expect(container.env).toContainEqual({ name: "MQB_SHUTDOWN_TIMEOUT", value: "45s" });
+    expect(container.env).toContainEqual({ name: "MQB_UI_REPLICAS", value: serviceName });
+    expect(template.spec.topologySpreadConstraints[0].labelSelector).toEqual({ matchLabels: template.metadata.labels });
+    expect(get(`service/${serviceName}`).clusterIP).toBe("None");
+    expect(get("service/orders-mqb").ports).toMatchObject([{}, { name: "2" }, { name: "payment-webhooks" }]);
+    const { ingress, egress } = get("networkpolicy/orders-mqb");
+    expect(ingress.at(-1)).toMatchObject({ ports: [{ port: 9091 }], from: [{ podSelector: {} }] });
+    expect(egress).toMatchObject([{ ports: [{ port: 53 }, { port: 53 }] }, { ports: [{ port: 9091 }] }, {}]);
+  });
+
+  it("the pod's arguments and environment run mqb, and `kubectl exec` needs no options", async () => {
+    await using directory = await TempDir.create();
+    const route = {
+      input: { memory: { topic: "t" } },
+      output: { null: {}, middlewares: [{ dlq: { endpoint: { file: { path: "failed.jsonl" } } } }] },
+    };
+    const values = { replicas: 1, persistence: { allowEphemeral: true }, console: { enabled: true } };
+    const manifest = sh(`helm template a ${CHART} -s templates/workload.yaml -f -`, JSON.stringify(values));
+    const [container] = JSON.parse(sh("kubectl create --dry-run=client -o json -f -", manifest)).spec.template.spec.containers;
+    const config = await directory.write("mounted.yaml", JSON.stringify({ routes: { orders: route } }));
+    const local = (text: string) => text.replace("/etc/mqb/mqb.yaml", config).replace(/^\/tmp$/, directory.path);
+    const variables = container.env.map(({ name, value }: { name: string; value: string }) => [name, local(value)]);
+    const podEnv = { PATH: process.env["PATH"], MQB_NO_BUILD: "1", MQB_UI_DEFAULT_ADDR: "127.0.0.1:0" };
+    const options = { cwd: directory.path, env: { ...podEnv, ...Object.fromEntries(variables) } };
+    const args = container.args.map((arg: string) => arg.replace("0.0.0.0:9090", "127.0.0.1:0"));
+    const exec = (...command: string[]) => execFileSync(`${root}/mqb`, command, options).toString();
+
+    const child = spawn(`${root}/mqb`, args, { ...options, stdio: "ignore" });
+    const exited = once(child, "exit");
+    onTestFinished(() => void child.kill("SIGKILL"));
+
+    await expect.poll(() => exec("status")).toContain("orders");
+    exec("dlq", "list", "orders");
+    child.kill("SIGTERM");
+    expect(await exited).toEqual([0, null]);
+  });
+
+  it("the chart accepts a mounted secret", () => {
+    const middlewares = [{ encryption: { key: "${file:/secrets/key}" } }];
+    const values = { config: { routes: { orders: { input: { middlewares } } } } };
+    expect(sh(`helm template a ${CHART} -f -`, JSON.stringify(values))).toContain("${file:/secrets/key}");
+  });
+
+  it.each([
+    ["persistence.existingClaim=c", "several replicas cannot share"],
+    ["persistence.size=1Gi,keda.enabled=true,keda.prometheusAddress=http://p", "scaling down would leave messages"],
+    ["ports.web_hooks=1,ports.web-hooks=2", "needs a name and a number of its own"],
+    ["ports.hooks=9090", "needs a name and a number of its own"],
+    ["ports.hooks=80,terminationGracePeriodSeconds=15", "must be more than 15"],
+  ])("the chart rejects %s", (values, reason) => {
+    expect(sh(`! helm template a ${CHART} --set ${values}`)).toContain(reason);
+  });
+
+  it("the chart's alert rules select only the series of its release", async () => {
+    await using directory = await TempDir.create();
+    const rendered = sh(`helm template a ${CHART} -n shop --set prometheusRule.enabled=true -s templates/monitoring.yaml`);
+    const rules = rendered.slice(rendered.indexOf("  groups:"));
+    sh(`promtool check rules ${await directory.write("rules.yaml", rules)}`);
+    const selectors = rules.match(/\b((mqb|nodejs|process)_\w+|up\b)(\{.*?\}|[ )[])/g)!;
+    expect(selectors.length).toBeGreaterThan(5);
+    for (const selector of selectors) expect(selector).toContain('{namespace="shop",job="a-mqb"');
+  });
+
   it("the chart renders its optional resources", () => {
-    const options =
-      "keda.enabled=true,keda.prometheusAddress=http://p,serviceMonitor.enabled=true,persistence.existingClaim=c";
+    const options = "keda.enabled=true,keda.prometheusAddress=http://p,serviceMonitor.enabled=true";
     sh(`helm lint --strict ${CHART} --set ${options}`);
     const rendered = sh(`helm template orders ${CHART} --set ${options}`);
-    for (const text of ["kind: ScaledObject", "kind: ServiceMonitor", "type: Recreate"])
-      expect(rendered).toContain(text);
+    for (const text of ["kind: ScaledObject", "kind: ServiceMonitor"]) expect(rendered).toContain(text);
+    expect(sh(`helm template orders ${CHART} --set replicas=1,persistence.existingClaim=c`)).toContain("type: Recreate");
     expect(rendered).not.toContain("replicas: 3");
   });
 

@@ -13,3 +13,26 @@ labels:
   {{- include "mqb.selector" . | nindent 2 }}
   app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
+
+{{- /* Each of these is "true" or empty. */ -}}
+{{- define "mqb.scales" -}}
+{{- if or .Values.keda.enabled (gt (int .Values.replicas) 1) }}true{{ end -}}
+{{- end -}}
+
+{{- define "mqb.servesConsole" -}}
+{{- if and .Values.console.enabled .Values.console.existingSecret }}true{{ end -}}
+{{- end -}}
+
+{{- define "mqb.kind" -}}
+{{- ternary "Deployment" "StatefulSet" (empty .Values.persistence.size) -}}
+{{- end -}}
+
+{{- /* The name of a related object: (list $ "suffix"). */ -}}
+{{- define "mqb.relatedName" -}}
+{{- include "mqb.name" (first .) | trunc 52 | trimSuffix "-" }}-{{ last . -}}
+{{- end -}}
+
+{{- /* Converts a key of `ports` to a DNS label. */ -}}
+{{- define "mqb.portName" -}}
+{{- regexReplaceAll "[^a-z0-9]+" (lower .) "-" | trunc 63 | trimAll "-" -}}
+{{- end -}}

@@ -1,10 +1,21 @@
 {{- if not .Values.config }}{{ fail "set `config` to an mqb configuration" }}{{ end }}
 {{- $config := ternary .Values.config (toYaml .Values.config) (kindIs "string" .Values.config) | toString }}
-{{- $usesFiles := regexMatch "\\b(file|dir_spool|sled|sled_path|sqlite)\"?:" $config }}
-{{- if and $usesFiles (not .Values.persistence.existingClaim) (not .Values.persistence.allowEphemeral) }}
-{{- fail "the configuration uses local files, which are deleted with the pod: set persistence.existingClaim, or persistence.allowEphemeral if they need not survive" }}
+{{- $persistence := .Values.persistence }}
+{{- /* A ${file:…} secret is only read. */}}
+{{- $usesFiles := $config | replace "${file:" "" | regexMatch "\\b(file|dir_spool|sled|sled_path|sqlite)\"?:" }}
+{{- if and $usesFiles (not (or $persistence.size $persistence.existingClaim $persistence.allowEphemeral)) }}
+{{- fail "the configuration uses local files, which are deleted with the pod: set persistence.existingClaim or persistence.size, or persistence.allowEphemeral if they need not survive" }}
 {{- end }}
-{{- if or .Values.keda.enabled (gt (int .Values.replicas) 1) }}
+{{- if and $persistence.size $persistence.existingClaim }}
+{{- fail "set either persistence.size or persistence.existingClaim" }}
+{{- end }}
+{{- if include "mqb.scales" . }}
+{{- if $persistence.existingClaim }}
+{{- fail "several replicas cannot share the files of persistence.existingClaim: set persistence.size instead, which gives each its own volume" }}
+{{- end }}
+{{- if and $persistence.size .Values.keda.enabled }}
+{{- fail "scaling down would leave messages on the volumes of removed pods: keep them in a broker or a database, or use a fixed number of replicas" }}
+{{- end }}
 {{- $routes := (fromYaml $config).routes }}
 {{- range $name, $route := ternary $routes (dict) (kindIs "map" $routes) }}
 {{- if and (kindIs "map" $route) $route.schedule (ne (toString $route.enabled) "false") }}

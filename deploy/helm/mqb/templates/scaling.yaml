@@ -1,4 +1,4 @@
-{{- if or .Values.keda.enabled (gt (int .Values.replicas) 1) }}
+{{- if include "mqb.scales" . }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

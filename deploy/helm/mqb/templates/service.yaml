@@ -1,3 +1,5 @@
+{{- $names := list "metrics" }}
+{{- $numbers := ternary (list 9090 9091) (list 9090) .Values.console.enabled }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,20 +9,44 @@ spec:
     {{- include "mqb.selector" . | nindent 4 }}
   ports:
     - { name: metrics, port: 9090 }
-    {{- range $name, $port := .Values.ports }}
-    - { name: {{ $name }}, port: {{ $port }} }
+    {{- range $key, $port := .Values.ports }}
+    {{- $name := include "mqb.portName" $key }}
+    {{- if or (not $name) (has $name $names) (has (int $port) $numbers) }}
+    {{- fail (printf "ports.%s needs a name and a number of its own; metrics uses 9090, and the console 9091" $key) }}
     {{- end }}
-{{- if .Values.serviceMonitor.enabled }}
+    {{- $names = append $names $name }}
+    {{- $numbers = append $numbers (int $port) }}
+    - { name: {{ quote $name }}, port: {{ int $port }} }
+    {{- end }}
+{{- if or .Values.persistence.size (include "mqb.servesConsole" .) }}
 ---
-apiVersion: monitoring.coreos.com/v1
-kind: ServiceMonitor
+# Resolves to every pod. The console finds the other replicas through it.
+apiVersion: v1
+kind: Service
 metadata:
-  {{- include "mqb.metadata" . | nindent 2 }}
-    {{- with .Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+  name: {{ include "mqb.relatedName" (list . "pods") }}
+  labels:
+    {{- include "mqb.selector" . | nindent 4 }}
 spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
   selector:
-    matchLabels:
-      {{- include "mqb.selector" . | nindent 6 }}
-  endpoints:
-    - port: metrics
+    {{- include "mqb.selector" . | nindent 4 }}
+{{- end }}
+{{- if include "mqb.servesConsole" . }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "mqb.relatedName" (list . "console") }}
+  labels:
+    {{- include "mqb.selector" . | nindent 4 }}
+spec:
+  sessionAffinity: ClientIP
+  # The console is needed most when a pod is not ready.
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "mqb.selector" . | nindent 4 }}
+  ports:
+    - { name: console, port: 9091 }
 {{- end }}
