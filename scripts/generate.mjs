@@ -13,13 +13,15 @@ import { errorPage } from "./generate/error-page.mjs";
 import { errorTables, problemCodes } from "./generate/error-tables.mjs";
 import { expressionSections } from "./generate/expression-page.mjs";
 import { pluginManifest } from "./generate/manifest.mjs";
-import { Outputs } from "./generate/outputs.mjs";
+import { NIGHTLY_PAGE, nightlyPage } from "./generate/nightly-page.mjs";
+import { Outputs, read } from "./generate/outputs.mjs";
 import { generateMetadata } from "./generate/package-metadata.mjs";
 import { generateScripts } from "./generate/package-scripts.mjs";
 import { pageName, pluginReadme, referenceIndex, referencePage } from "./generate/reference-pages.mjs";
 import { generateReferences } from "./generate/references.mjs";
 import { schemaFile } from "./generate/schema-file.mjs";
 import { withSnippets } from "./generate/snippets.mjs";
+import { JOBS } from "./testing/nightly.mjs";
 import { pluginPackages, root, workspacePackages } from "./workspace.mjs";
 
 const { values: options } = parseArgs({ options: { check: { type: "boolean", default: false } } });
@@ -49,6 +51,9 @@ function references() {
   generateReferences(outputs, packages);
   generateScripts(outputs, packages);
   generateMetadata(outputs, packages);
+  // A chart can only read files in its own folder.
+  const alerts = "deploy/monitoring/alerts.yaml";
+  outputs.file("deploy/helm/mqb/files/alerts.yaml", `# Generated from ${alerts}.\n${read(alerts)}`);
   return outputs;
 }
 
@@ -69,6 +74,7 @@ async function documents() {
   outputs.file("docs/reference/mqb.schema.json", `${JSON.stringify(configuration, undefined, 2)}\n`);
   for (const page of ["deploy", "docs", "docs/guides", "docs/recipes"].flatMap(markdownFiles))
     outputs.file(page, withSnippets(page));
+  outputs.file(NIGHTLY_PAGE, nightlyPage(Object.keys(JOBS)));
   outputs.file("README.md", withConnectors(withSnippets("README.md"), plugins.filter(isPublic)));
   return outputs;
 }

@@ -1,7 +1,7 @@
 // Runs one test tier on a fresh or an existing clone. The last line is `N passed, N failed, N skipped`.
 import { parseArgs } from "node:util";
 import { bootstrap } from "./bootstrap.mjs";
-import { runNightly } from "./testing/nightly.mjs";
+import { JOBS, runNightly } from "./testing/nightly.mjs";
 import { runIntegrationTests, runLocalTests, selectPackages } from "./testing/packages.mjs";
 import { Results } from "./testing/results.mjs";
 import { withServices } from "./testing/services.mjs";
@@ -11,7 +11,7 @@ const USAGE = `usage: npm test [PACKAGE…] [-- --affected]
        npm run test:nightly [PATTERN…]
 
   PACKAGE     kafka, @mqb/kafka or plugins/kafka
-  PATTERN     part of a test file's path, or one of: node24, packages, release, fuzz, chaos, mirror-fuzz, document-fuzz, soak
+  PATTERN     part of a test file's path, or a job: ${Object.keys(JOBS).join(", ")}
   --affected  only packages that changed since the main branch, and their dependents
 `;
 

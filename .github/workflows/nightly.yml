@@ -10,18 +10,63 @@ permissions:
 
 jobs:
   nightly:
-    name: ${{ matrix.pattern }}
+    name: ${{ matrix.job }}
     runs-on: ubuntu-latest
-    timeout-minutes: 300
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        pattern: [.test.ts, node24, packages, release, fuzz, chaos, soak]
+        job:
+          - library-tests
+          - plugin-tests
+          - system-tests
+          - node24
+          - packages
+          - release
+          - fuzz
+          - chaos
+          - mirror-fuzz
+          - document-fuzz
+          - kafka-soak
+          - nats-soak
+    env:
+      JOB: ${{ matrix.job }}
     steps:
       - uses: actions/checkout@v5
-      - run: docker compose --file tests/compose.yaml run --rm --env CI tests npm run test:nightly "$PATTERN"
-        env:
-          PATTERN: ${{ matrix.pattern }}
+      - run: docker compose --file tests/compose.yaml run --name nightly --env CI tests npm run test:nightly "$JOB"
+      - if: always()
+        run: docker cp "nightly:/workspace/tests/nightly-results/$JOB.json" .
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: result-${{ matrix.job }}
+          path: ${{ matrix.job }}.json
+
+  results:
+    name: Update the results page
+    needs: nightly
+    if: ${{ !cancelled() }}
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+      pull-requests: write
+    steps:
+      - uses: actions/checkout@v5
+      - uses: pnpm/action-setup@v4
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: result-*
+          merge-multiple: true
+          path: tests/nightly-results
+      - run: pnpm install --frozen-lockfile && pnpm generate
+      - uses: peter-evans/create-pull-request@v7
+        with:
+          branch: nightly-results
+          commit-message: "docs(nightly): update the results"
+          title: "docs(nightly): update the results"
 
   coverage:
     runs-on: ubuntu-latest

@@ -65,6 +65,7 @@ export const sections = [
     title: "Project",
     pages: [
       page("bench/RESULTS.md", "benchmarks.md"),
+      doc("nightly.md"),
       page("ARCHITECTURE.md", "architecture.md"),
       doc("principles.md"),
       page("CONTRIBUTING.md", "contributing.md"),

@@ -1,57 +1,109 @@
-import { delimiter, join } from "node:path";
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
 import { run } from "../bootstrap.mjs";
+import { NIGHTLY_PAGE, nightlyPage, RECORDS } from "../generate/nightly-page.mjs";
 import { root, testFiles, workspacePackages } from "../workspace.mjs";
-import { resultsFile, runVitest } from "./results.mjs";
+import { Results, resultsFile, runVitest } from "./results.mjs";
 import { withServices } from "./services.mjs";
 
+const CHAOS_ROUNDS = 20;
+
 /**
- * Nightly work other than test files. Each job counts as one test and throws when it fails.
- * @type {Record<string, (env: NodeJS.ProcessEnv) => void>}
+ * Each job takes less than an hour on two cores. It fails by throwing or by adding a failure to `results`. A job that
+ * moves messages writes its counts to the file in `MQB_NIGHTLY_CASES`, as an array of `NightlyCase`.
+ * @type {Record<string, (env: NodeJS.ProcessEnv, results: Results) => void>}
  */
-const JOBS = {
-  node24(env) {
+export const JOBS = {
+  "library-tests": (env, results) => runFiles((file) => !/^(plugins|tests)\//.test(file), env, results),
+  "plugin-tests": (env, results) => runFiles((file) => file.startsWith("plugins/"), env, results),
+  "system-tests": (env, results) => runFiles((file) => file.startsWith("tests/"), env, results),
+  node24(env, results) {
     const prefix = join(root, ".cache", "node-24");
     run("npm", ["install", "--no-save", "--no-audit", "--no-fund", "--prefix", prefix, "node@24"], env);
     const PATH = [join(prefix, "node_modules", ".bin"), env["PATH"]].join(delimiter);
-    run("vitest", ["run", "--project=unit", "--project=e2e"], { ...env, PATH });
+    runVitest(["--project=unit", "--project=e2e"], resultsFile(".", "node24"), { ...env, PATH }, results);
   },
   packages: (env) => run("pnpm", ["run", "check:packages"], env),
   release: (env) => run("pnpm", ["run", "release:rehearse"], env),
   fuzz: (env) => run("pnpm", ["--recursive", "--no-bail", "run", "fuzz"], env),
-  chaos(env) {
-    run("scripts/services", ["install", "all"], env);
-    run("pnpm", ["run", "test:chaos", "--rounds=20"], env);
-  },
-  "mirror-fuzz"(env) {
-    withServices(["postgres", "mariadb", "mysql8"], env, (serviceEnv, unavailable) => {
-      if (unavailable.length > 0) throw new Error(`could not install or start ${unavailable.join(", ")}`);
-      run("pnpm", ["run", "test:mirror", `--minutes=${env["MQB_FUZZ_MINUTES"] ?? 30}`, "--jobs=3"], serviceEnv);
-    });
-  },
+  chaos: (env) => run("pnpm", ["run", "test:chaos", "--install", `--rounds=${CHAOS_ROUNDS}`, "--minutes=1"], env),
+  "mirror-fuzz": (env) => fuzzMirrors(["postgres", "mariadb", "mysql8"], [], env),
   "document-fuzz"(env) {
     const targets = ["mongodb", "opensearch", "meilisearch", "clickhouse"];
-    withServices(["postgres", "mariadb", ...targets], env, (serviceEnv, unavailable) => {
-      if (unavailable.length > 0) throw new Error(`could not install or start ${unavailable.join(", ")}`);
-      const options = [`--minutes=${env["MQB_FUZZ_MINUTES"] ?? 30}`, "--jobs=3", "--source=postgres,mariadb"];
-      run("pnpm", ["run", "test:mirror", ...options, `--target=${targets.join()}`], serviceEnv);
-    });
+    fuzzMirrors(["postgres", "mariadb", ...targets], ["--source=postgres,mariadb", `--target=${targets.join()}`], env);
   },
-  soak(env) {
-    run("scripts/services", ["install", "all"], env);
-    run("pnpm", ["run", "test:soak"], env);
-  },
+  "kafka-soak": (env) => soak("kafka", env),
+  "nats-soak": (env) => soak("nats", env),
 };
 
 /**
- * Runs the test files of every tier at full size, one package at a time and uncached, and then the jobs.
- * @param {string[]} patterns parts of file paths or job names; empty selects everything
+ * Runs the named jobs, or all of them, one at a time. Any other pattern selects the test files whose path contains it.
+ * @param {string[]} patterns
  * @param {NodeJS.ProcessEnv} env
- * @param {import("./results.mjs").Results} results
+ * @param {Results} results
  */
 export function runNightly(patterns, env, results) {
-  const matches = (/** @type {string} */ name) => patterns.length === 0 || patterns.some((part) => name.includes(part));
+  const parts = patterns.filter((pattern) => !Object.hasOwn(JOBS, pattern));
+  runFiles((file) => parts.some((part) => file.includes(part)), env, results);
+  if (parts.length > 0 && results.total === 0) results.fail(`nothing matches ${parts.join(", ")}`);
+  for (const name of Object.keys(JOBS)) {
+    if (patterns.length === 0 || patterns.includes(name)) results.add(runJob(name, env));
+  }
+}
+
+/**
+ * Runs a job, prints its result and records it for the documentation.
+ * @param {string} name
+ * @param {NodeJS.ProcessEnv} env
+ */
+function runJob(name, env) {
+  const commit = describeCheckout();
+  const startedAt = new Date();
+  const casesFile = resultsFile(".", `${name}-cases`);
+  mkdirSync(dirname(casesFile), { recursive: true });
+  rmSync(casesFile, { force: true });
+  const results = new Results();
+  try {
+    JOBS[name]?.({ ...env, MQB_NIGHTLY_CASES: casesFile }, results);
+    if (results.total === 0) results.passed = 1;
+  } catch (error) {
+    results.fail(`${name}: ${/** @type {Error} */ (error).message}`);
+  }
+  const { passed, failed, skipped } = results;
+  /** @type {import("../generate/nightly-page.mjs").NightlyRecord} */
+  const record = {
+    commit,
+    date: startedAt.toISOString().slice(0, 10),
+    minutes: Math.ceil((Date.now() - startedAt.getTime()) / 60_000),
+    passed,
+    failed,
+    skipped,
+    cases: existsSync(casesFile) ? JSON.parse(readFileSync(casesFile, "utf8")) : [],
+  };
+  mkdirSync(join(root, RECORDS), { recursive: true });
+  writeFileSync(join(root, RECORDS, `${name}.json`), `${JSON.stringify(record, undefined, 2)}\n`);
+  writeFileSync(join(root, NIGHTLY_PAGE), nightlyPage(Object.keys(JOBS)));
+  process.stdout.write(`\n${name} at ${commit}, ${record.minutes} min:\n${results.format()}\n\n`);
+  return results;
+}
+
+/** The abbreviated commit. Local changes, other than the results of earlier jobs, add `-dirty`. */
+function describeCheckout() {
+  const git = (/** @type {string[]} */ ...args) => execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim();
+  const changes = git("status", "--porcelain", "--", `:!${RECORDS}`, `:!${NIGHTLY_PAGE}`);
+  return `${git("rev-parse", "--short=8", "HEAD")}${changes === "" ? "" : "-dirty"}`;
+}
+
+/**
+ * Runs test files of every tier at full size, one package at a time and uncached.
+ * @param {(file: string) => boolean} isSelected
+ * @param {NodeJS.ProcessEnv} env
+ * @param {Results} results
+ */
+function runFiles(isSelected, env, results) {
   for (const { name, folder, manifest } of workspacePackages()) {
-    const files = testFiles(folder).filter(matches);
+    const files = testFiles(folder).filter(isSelected);
     if (files.length === 0) continue;
     const needsServers = files.some((file) => /\.(integration|serial|nightly)\.test\.ts$/.test(file));
     const services = needsServers ? [...(manifest.testServices ?? []), ...(manifest.nightlyServices ?? [])] : [];
@@ -60,13 +112,26 @@ export function runNightly(patterns, env, results) {
       else runVitest(files, resultsFile(folder, "test:nightly"), serviceEnv, results);
     });
   }
-  for (const [name, job] of Object.entries(JOBS).filter(([name]) => matches(name))) {
-    try {
-      job(env);
-      results.passed += 1;
-    } catch (error) {
-      results.fail(`${name}: ${/** @type {Error} */ (error).message}`);
-    }
-  }
-  if (results.passed + results.failed + results.skipped === 0) results.fail(`nothing matches ${patterns.join(", ")}`);
+}
+
+/**
+ * @param {string[]} services
+ * @param {string[]} options
+ * @param {NodeJS.ProcessEnv} env
+ */
+function fuzzMirrors(services, options, env) {
+  withServices(services, env, (serviceEnv, unavailable) => {
+    if (unavailable.length > 0) throw new Error(`could not install or start ${unavailable.join(", ")}`);
+    const minutes = `--minutes=${env["MQB_FUZZ_MINUTES"] ?? 30}`;
+    run("pnpm", ["run", "test:mirror", minutes, "--jobs=3", ...options], serviceEnv);
+  });
+}
+
+/**
+ * @param {string} broker
+ * @param {NodeJS.ProcessEnv} env
+ */
+function soak(broker, env) {
+  run("scripts/services", ["install", broker], env);
+  run("pnpm", ["run", "test:soak", broker, `--minutes=${env["MQB_SOAK_MINUTES"] ?? 30}`], env);
 }

@@ -11,6 +11,18 @@ export class Results {
   /** @type {string[]} */
   #lines = [];
 
+  get total() {
+    return this.passed + this.failed + this.skipped;
+  }
+
+  /** @param {Results} other */
+  add(other) {
+    this.passed += other.passed;
+    this.failed += other.failed;
+    this.skipped += other.skipped;
+    this.#lines.push(...other.#lines);
+  }
+
   /** @param {string} reason */
   fail(reason) {
     this.failed += 1;

@@ -3,12 +3,12 @@ import { parseArgs } from "node:util";
 import { type ChaosResult, runChaosTest } from "./src/chaos-test.ts";
 import { pairs } from "./src/pairs/index.ts";
 import { EVENT_KINDS, type EventKind } from "./src/plan.ts";
-import { report } from "./src/report.ts";
-import { isInstalled } from "./src/servers.ts";
+import { nightlyCase, recordCases, report } from "./src/report.ts";
+import { install, isInstalled } from "./src/servers.ts";
 
 const SHORT = 8;
 const LONG = 200;
-const USAGE = `usage: pnpm test:chaos [PAIR…] [--rounds ${SHORT} | --long] [--minutes N] [--seed N] [--events LIST] [--fault NAME] [--keep]
+const USAGE = `usage: pnpm test:chaos [PAIR…] [--rounds ${SHORT} | --long] [--minutes N] [--seed N] [--events LIST] [--fault NAME] [--keep] [--install]
 
   --long   ${LONG} rounds per pair
   --minutes time limit per pair; no round starts after it
@@ -16,6 +16,7 @@ const USAGE = `usage: pnpm test:chaos [PAIR…] [--rounds ${SHORT} | --long] [--
   --events comma-separated events to inject: ${EVENT_KINDS.join(", ")}
   --fault  add a bug from tests/chaos/faults to each route, which the test must detect: commits-early
   --keep   keep the working directories
+  --install install missing servers instead of skipping their pairs
   pairs    ${pairs.map(({ name }) => name).join(" ")}`;
 
 const { values, positionals } = parseArgs({
@@ -28,6 +29,7 @@ const { values, positionals } = parseArgs({
     events: { type: "string" },
     fault: { type: "string" },
     keep: { type: "boolean", default: false },
+    install: { type: "boolean", default: false },
     help: { type: "boolean", default: false },
   },
 });
@@ -49,6 +51,7 @@ const results: ChaosResult[] = [];
 let skipped = false;
 for (const pair of pairs.filter(({ name }) => positionals.length === 0 || positionals.includes(name))) {
   const log = (line: string): void => console.error(`${pair.name}: ${line}`);
+  if (values.install) await install(pair.services).catch((error: Error) => log(error.message));
   const missing: string[] = [];
   for (const name of pair.services) if (!(await isInstalled(name))) missing.push(name);
   if (missing.length > 0) {
@@ -66,7 +69,11 @@ for (const pair of pairs.filter(({ name }) => positionals.length === 0 || positi
     ...(fault !== undefined && { fault }),
     ...(events && { events }),
   };
-  results.push(await runChaosTest(pair, options));
+  const result = await runChaosTest(pair, options);
+  const { passed, messages, lost, duplicated } = nightlyCase(result);
+  log(`${passed ? "passed" : "FAILED"}: ${messages} rows, ${lost} lost, ${duplicated} duplicated`);
+  results.push(result);
+  recordCases(results.map(nightlyCase));
 }
 console.log(report(results));
 // An injected fault must be detected in every pair.
@@ -74,5 +81,5 @@ const hasFailed = ({ failures }: ChaosResult): boolean => failures.length > 0;
 const detectedLoss = ({ rowCounts, eventsUnderLoad }: ChaosResult): boolean =>
   rowCounts.lost > 0 && eventsUnderLoad > 0;
 const isAsExpected = fault === undefined ? !results.some(hasFailed) : results.every(detectedLoss);
-// A missing server is a failure only in CI. Exits at once, because killed processes can leave handles open.
-process.exit(isAsExpected && !(skipped && process.env["CI"]) ? 0 : 1);
+// A missing server is a failure only in CI and with --install. Exits at once, because killed processes can leave handles open.
+process.exit(isAsExpected && !(skipped && (process.env["CI"] || values.install)) ? 0 : 1);

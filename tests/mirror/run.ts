@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 import { DOCUMENT_TARGETS, SOURCES, TARGETS } from "./src/databases/database.ts";
 import { dropAbandoned } from "./src/databases/index.ts";
 import { fuzz, type RunResult } from "./src/fuzz-run.ts";
-import { describeRun, hasFailed, summarize } from "./src/report.ts";
+import { describeRun, hasFailed, nightlyCase, summarize } from "./src/report.ts";
 import { MODES } from "./src/workload/workload.ts";
 
 const USAGE = `usage: pnpm test:mirror [--seed N] [--runs N | --minutes N] [--source LIST] [--target LIST] [--mode MODE] [--jobs N] [--logs DIR]
@@ -87,4 +87,6 @@ if (values.logs) mkdirSync(values.logs, { recursive: true });
 await dropAbandoned(pairs.flatMap(({ source, target }) => [source, target]));
 await Promise.all(Array.from({ length: jobs }, work));
 console.log(`\n${summarize(results)}`);
+const casesFile = process.env["MQB_NIGHTLY_CASES"];
+if (casesFile) writeFileSync(casesFile, JSON.stringify([nightlyCase(results)]));
 process.exitCode = signal.aborted || hasFailed(results) ? 1 : 0;

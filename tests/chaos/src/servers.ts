@@ -123,3 +123,7 @@ function isFree(port: number): Promise<boolean> {
     server.listen({ host: "127.0.0.1", port }, () => server.close(() => resolve(true)));
   });
 }
+
+export async function install(names: readonly string[]): Promise<void> {
+  for (const name of names) await promisify(execFile)(SERVICES, ["install", name], { maxBuffer: 64 << 20 });
+}

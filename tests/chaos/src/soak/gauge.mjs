@@ -6,6 +6,8 @@ const EVERY_MS = 5000;
 
 if (FILE !== undefined) {
   setInterval(() => {
+    // Garbage makes the heap swing by 20 MiB between collections, which is more than the growth that the test must detect.
+    globalThis.gc?.();
     const { rss, heapUsed, external } = process.memoryUsage();
     const handles = process.getActiveResourcesInfo().length;
     const fds = readdirSync("/proc/self/fd").length;

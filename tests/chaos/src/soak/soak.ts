@@ -90,7 +90,7 @@ function start(broker: Broker, directory: string, input: string, output: string)
   const config = join(directory, "mqb.json");
   writeFileSync(config, JSON.stringify({ plugins: broker.plugins, routes }, null, 2));
   return runProcess({
-    args: ["--import", GAUGE, CLI, "run", "-c", config, "--no-metrics", "--no-ui"],
+    args: ["--expose-gc", "--import", GAUGE, CLI, "run", "-c", config, "--no-metrics", "--no-ui"],
     cwd: directory,
     env: { NO_COLOR: "1", RUST_LOG: undefined, MQB_SOAK_GAUGE: join(directory, "gauge") },
   });
