@@ -116,11 +116,12 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     await using directory = await TempDir.create();
     const route = {
       input: { memory: { topic: "t" } },
-      output: { null: {}, middlewares: [{ dlq: { endpoint: { file: { path: "failed.jsonl" } } } }] },
+      output: { memory: { topic: "out" }, middlewares: [{ dlq: { endpoint: { file: { path: "failed.jsonl" } } } }] },
     };
     const values = { replicas: 1, persistence: { allowEphemeral: true }, console: { enabled: true } };
     const manifest = sh(`helm template a ${CHART} -s templates/workload.yaml -f -`, JSON.stringify(values));
-    const [container] = JSON.parse(sh("kubectl create --dry-run=client -o json -f -", manifest)).spec.template.spec.containers;
+    const [container] = JSON.parse(sh("kubectl create --dry-run=client -o json -f -", manifest)).spec.template.spec
+      .containers;
     const config = await directory.write("mounted.yaml", JSON.stringify({ routes: { orders: route } }));
     const local = (text: string) => text.replace("/etc/mqb/mqb.yaml", config).replace(/^\/tmp$/, directory.path);
     const variables = container.env.map(({ name, value }: { name: string; value: string }) => [name, local(value)]);
@@ -157,7 +158,9 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
 
   it("the chart's alert rules select only the series of its release", async () => {
     await using directory = await TempDir.create();
-    const rendered = sh(`helm template a ${CHART} -n shop --set prometheusRule.enabled=true -s templates/monitoring.yaml`);
+    const rendered = sh(
+      `helm template a ${CHART} -n shop --set prometheusRule.enabled=true -s templates/monitoring.yaml`,
+    );
     const rules = rendered.slice(rendered.indexOf("  groups:"));
     sh(`promtool check rules ${await directory.write("rules.yaml", rules)}`);
     const selectors = rules.match(/\b((mqb|nodejs|process)_\w+|up\b)(\{.*?\}|[ )[])/g)!;
@@ -170,7 +173,9 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     sh(`helm lint --strict ${CHART} --set ${options}`);
     const rendered = sh(`helm template orders ${CHART} --set ${options}`);
     for (const text of ["kind: ScaledObject", "kind: ServiceMonitor"]) expect(rendered).toContain(text);
-    expect(sh(`helm template orders ${CHART} --set replicas=1,persistence.existingClaim=c`)).toContain("type: Recreate");
+    expect(sh(`helm template orders ${CHART} --set replicas=1,persistence.existingClaim=c`)).toContain(
+      "type: Recreate",
+    );
     expect(rendered).not.toContain("replicas: 3");
   });
 
