@@ -653,15 +653,27 @@ importers:
       '@mqb/http':
         specifier: workspace:*
         version: link:../../plugins/http
+      '@mqb/kafka':
+        specifier: workspace:*
+        version: link:../../plugins/kafka
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
       '@mqb/standard':
         specifier: workspace:*
         version: link:../../plugins/standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../testkit
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
       axe-core:
         specifier: 'catalog:'
         version: 4.14.1
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
       playwright-core:
         specifier: 'catalog:'
         version: 1.66.1

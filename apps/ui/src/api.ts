@@ -18,6 +18,10 @@ export function apiUrl(path: string): string {
   return new URL(`api/v1/${path}`, location.origin + location.pathname).href;
 }
 
+export async function loadSession(signal: AbortSignal): Promise<{ readonly read_only?: boolean }> {
+  return await (await fetch(apiUrl("session"), { signal })).json();
+}
+
 /** Calls an operation of the host by its exported name. */
 export async function call<Name extends keyof Operations>(
   name: Name,

@@ -1,5 +1,7 @@
+import { loadSession } from "./api.ts";
+import { READ_ONLY_REASON, ReadOnly } from "./components/access.tsx";
 import { Empty } from "./components/feedback.tsx";
-import { linkTo, useLocation } from "./hooks.ts";
+import { linkTo, useLocation, useQuery } from "./hooks.ts";
 import { ConfigurationPage } from "./pages/configuration.tsx";
 import { RoutePage } from "./pages/route.tsx";
 import { RoutesPage } from "./pages/routes.tsx";
@@ -12,9 +14,10 @@ export function App() {
   const status = useStatus();
   const parameters = useLocation();
   const theme = useTheme();
+  const isReadOnly = useQuery(loadSession).data?.read_only === true;
   const onConfiguration = parameters.get("page") === "configuration";
   return (
-    <>
+    <ReadOnly value={isReadOnly}>
       <header className="top">
         <span className="brand">
           <img src="icon.svg" alt="" width="24" height="24" /> mqb
@@ -40,9 +43,10 @@ export function App() {
             The connection to mqb was lost, so the values below are out of date. Reconnecting…
           </p>
         )}
+        {isReadOnly && <p className="notice neutral">{READ_ONLY_REASON}</p>}
         {onConfiguration ? <ConfigurationPage /> : <StatusPage status={status} parameters={parameters} />}
       </main>
-    </>
+    </ReadOnly>
   );
 }
 

@@ -15,8 +15,33 @@ export function plural(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-export function formatTime(time: number | string): string {
-  return new Date(time).toLocaleTimeString("en", { hourCycle: "h23" });
+/** Includes the date if it is not that of `now`. */
+export function formatTime(time: number | string, now?: number): string {
+  const date = new Date(time);
+  const isOtherDay = now !== undefined && date.toDateString() !== new Date(now).toDateString();
+  return date.toLocaleTimeString("en", { hourCycle: "h23", ...(isOtherDay && { month: "short", day: "numeric" }) });
+}
+
+/** `0.4 s`, `12 s`, `2 min 5 s`, `3 h 20 min` or `4 d 1 h`. */
+export function formatDuration(ms: number): string {
+  if (ms < 1000) return `${Math.max(0, Math.floor(ms / 100) / 10)} s`;
+  const seconds = Math.round(ms / 1000);
+  const parts = [
+    [Math.floor(seconds / 86_400), "d"],
+    [Math.floor(seconds / 3600) % 24, "h"],
+    [Math.floor(seconds / 60) % 60, "min"],
+    [seconds % 60, "s"],
+  ] as const;
+  const first = parts.findIndex(([count]) => count > 0);
+  return parts
+    .slice(first, first + 2)
+    .flatMap(([count, unit]) => (count > 0 ? `${count} ${unit}` : []))
+    .join(" ");
+}
+
+export function formatBytes(bytes: number): string {
+  const power = Math.min(4, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  return `${COMPACT.format(bytes / 1000 ** power)} ${["B", "kB", "MB", "GB", "TB"][power]}`;
 }
 
 /** Indents JSON by moving its tokens, so that numbers, key order and duplicate keys are unchanged. */

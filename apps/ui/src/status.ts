@@ -8,7 +8,15 @@ const WINDOW = 3;
 
 export interface Sample {
   readonly time_ms: number;
-  readonly routes: readonly { name: string; delivered: number; errors: number; lag: number | null }[];
+  readonly routes: readonly {
+    name: string;
+    delivered: number;
+    errors: number;
+    lag: number | null;
+    lag_bytes: number | null;
+    age_ms: number | null;
+    failing: boolean;
+  }[];
 }
 
 export interface Status {
@@ -57,6 +65,11 @@ export interface Series {
   readonly throughput: Values;
   readonly errors: Values;
   readonly lag: Values;
+  readonly lagBytes: Values;
+  /** Of the oldest undelivered message, in seconds. */
+  readonly age: Values;
+  /** The number of routes that were failing. */
+  readonly failing: number[];
 }
 
 /** The rates and the lag of one route, or their sums over all routes. */
@@ -77,15 +90,19 @@ export function seriesOf(history: readonly Sample[], name?: string): Series {
       });
       return sum(increases) / seconds;
     });
-  const lag = selected.map((routes) => {
-    const known = [...routes.values()].flatMap((route) => route.lag ?? []);
-    return known.length > 0 ? sum(known) : null;
-  });
+  const gauge = (key: "lag" | "lag_bytes" | "age_ms", combine: (values: number[]) => number): Values =>
+    selected.map((routes) => {
+      const known = [...routes.values()].flatMap((route) => route[key] ?? []);
+      return known.length > 0 ? combine(known) : null;
+    });
   return {
     times: history.map(({ time_ms }) => time_ms / 1000),
     throughput: rate("delivered"),
     errors: rate("errors"),
-    lag,
+    lag: gauge("lag", sum),
+    lagBytes: gauge("lag_bytes", sum),
+    age: gauge("age_ms", (values) => Math.max(...values) / 1000),
+    failing: selected.map((routes) => [...routes.values()].filter(({ failing }) => failing).length),
   };
 }
 

@@ -14,6 +14,7 @@ interface Sample {
     delivered: number;
     errors: number;
     lag: number | null;
+    lag_bytes: number | null;
     age_ms: number | null;
     failing: boolean;
   }[];
@@ -67,6 +68,7 @@ function toCounters({ name, messages, lag, failure }: Routes[number]): Sample["r
     delivered: sum("delivered", "replied"),
     errors: sum("dead_lettered", "rejected", "dropped", "nacked"),
     lag: lag?.messages ?? null,
+    lag_bytes: lag?.bytes ?? null,
     age_ms: lag?.oldest_age_ms ?? null,
     failing: failure !== undefined,
   };

@@ -1,3 +1,5 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { httpStub } from "@mqb/testkit";
 import axe from "axe-core";
 import { chromium, type Page } from "playwright-core";
@@ -6,17 +8,17 @@ import { serve } from "./support.ts";
 
 const HOSTILE = '{"id":9223372036854775807,"note":"<img src=x onerror=alert(1)><script>alert(2)</script>"}';
 
-async function openConsole() {
+async function openConsole(password = "test-token") {
   const sink = { status: 200, accepted: [] as string[] };
   const stub = await httpStub(({ text }) => {
     if (sink.status === 200) sink.accepted.push(text);
     return { status: sink.status, body: "the sink's explanation" };
   });
   onTestFinished(async () => await stub[Symbol.asyncDispose]());
-  const served = await serve(stub.url, { token: "test-token" });
+  const served = await serve(stub.url, { token: "test-token", readToken: "read-token" });
   const browser = await chromium.connectOverCDP(process.env["MQB_TEST_CHROMIUM_URL"]!, { timeout: 90_000 });
   onTestFinished(() => browser.close());
-  const page = await browser.newPage({ httpCredentials: { username: "any", password: "test-token" } });
+  const page = await browser.newPage({ httpCredentials: { username: "any", password } });
   page.setDefaultTimeout(90_000);
   const problems: string[] = [];
   page.on("pageerror", (error) => problems.push(error.message));
@@ -46,11 +48,14 @@ it("shows why a sink fails, its recovery, and the route's steps; pauses and resu
   produce("first");
   await page.getByRole("cell", { name: /Unhealthy.*HTTP 503/ }).waitFor();
   await expectAccessible(page);
+  await click("link", "orders");
+  await shows(/The output has been failing since/);
+  await page.locator(".step.failing", { hasText: "http" }).waitFor();
   sink.status = 200;
   await expect.poll(() => sink.accepted).toEqual(["first"]);
   await shows(/^Healthy$/);
+  await page.getByRole("region", { name: "Recent errors" }).getByText("HTTP 503").first().waitFor();
 
-  await click("link", "orders");
   const steps = page.getByRole("list", { name: "Steps in execution order" }).locator("strong");
   await expect.poll(() => steps.allTextContents()).toEqual(["file", "dlq", "file", "timeout", "http"]);
   await expectAccessible(page);
@@ -75,7 +80,7 @@ it("shows a hostile payload exactly in the tap and as a dead letter, and replays
   onTestFinished(() => clearInterval(timer));
   host.supervisor.tap("orders");
   await click("button", "Send");
-  await shows("The route processed message");
+  await shows("Dead-lettered: the message was not delivered.");
 
   await click("link", "Live messages");
   await page.locator("summary").press("Enter");
@@ -86,6 +91,9 @@ it("shows a hostile payload exactly in the tap and as a dead letter, and replays
   await shows("7b 22 69 64");
   expect(await page.locator("main img, main script").count()).toBe(0);
   await expectAccessible(page);
+  await page.getByLabel("Filter").fill("absent");
+  await click("button", "Filter");
+  await shows("Messages that contain “absent”");
 
   await click("link", "Dead letters");
   await page.getByRole("button", { name: "Replay 1 message" }).waitFor();
@@ -100,14 +108,40 @@ it("shows a hostile payload exactly in the tap and as a dead letter, and replays
   expect(problems).toEqual([]);
 });
 
-it("validates an edited configuration", async () => {
-  const { page, click, shows, problems } = await openConsole();
+it("shows the configuration as written, and validates and keeps a draft", async () => {
+  const { page, cwd, click, shows, problems } = await openConsole();
   await click("link", "Configuration");
   await shows("Valid: 1 route");
   const editor = page.getByLabel("Configuration in YAML");
+  const written = readFileSync(join(cwd, "mqb.yaml"), "utf8");
+  expect(await editor.inputValue()).toBe(written);
+  await editor.fill(`${written}# edited\n`);
+  await shows(/^Draft$/);
+  await shows("Valid: 1 route");
+  expect(await page.getByText(/plain text|Do not replace/).count()).toBe(0);
   await editor.fill((await editor.inputValue()).replace("reconnect_interval_ms", "reconect_interval_ms"));
   await shows('did you mean "reconnect_interval_ms"');
-  await click("button", "Line 3");
+  await click("link", "Routes");
+  await click("link", "Configuration");
+  await click("button", "Line 4");
   await expectAccessible(page);
+
+  writeFileSync(join(cwd, "mqb.yaml"), written.replace("${SINK_PASSWORD}", "literal-password"));
+  await click("button", "Discard draft");
+  await page.reload();
+  await shows("Do not replace the file with this text.");
+  expect(await editor.inputValue()).toContain("//user:***@");
   expect(problems).toEqual([]);
+});
+
+it("disables every change for the read-only token, and explains why", async () => {
+  const { page, click, shows } = await openConsole("read-token");
+  const isDisabled = (name: string) => page.getByRole("button", { name, exact: true }).isDisabled();
+  await shows("You logged in with the read-only token");
+  await click("link", "orders");
+  await click("link", "Send a message");
+  expect([await isDisabled("Pause"), await isDisabled("Send")]).toEqual([true, true]);
+  await click("link", "Configuration");
+  await shows("Valid: 1 route");
+  expect(await isDisabled("Reload from file")).toBe(true);
 });

@@ -10,11 +10,8 @@ export const SECRET = "planted-secret-7f3a";
 
 /** Runs the route `orders`, from a file to `sinkUrl` with a dead-letter file, and serves it until the test ends. */
 export async function serve(sinkUrl: string, options: Partial<AdminOptions> = {}) {
-  const cwd = mkdtempSync(join(tmpdir(), "mqb-admin-"));
-  writeFileSync(join(cwd, "in.txt"), "");
-  writeFileSync(
-    join(cwd, "mqb.yaml"),
-    `routes:
+  const configuration = `# Orders for the shop.
+routes:
   orders:
     reconnect_interval_ms: 20
     input:
@@ -24,8 +21,23 @@ export async function serve(sinkUrl: string, options: Partial<AdminOptions> = {}
       middlewares:
         - timeout: { timeout_ms: 60000 }
         - dlq: { endpoint: { file: { path: dead.jsonl } } }
-`,
-  );
+`;
+  const served = await serveConfiguration(configuration, { SINK_PASSWORD: SECRET }, options);
+  await expect.poll(() => served.host.execute(operations.routesList, {})).toMatchObject([{ state: "running" }]);
+  const produce = (line: string | Uint8Array): void =>
+    appendFileSync(join(served.cwd, "in.txt"), Buffer.concat([Buffer.from(line), Buffer.from("\n")]));
+  return { ...served, produce };
+}
+
+/** Runs a configuration in a directory with an empty `in.txt`, and serves it until the test ends. */
+export async function serveConfiguration(
+  configuration: string,
+  environment: NodeJS.ProcessEnv,
+  options: Partial<AdminOptions> = {},
+) {
+  const cwd = mkdtempSync(join(tmpdir(), "mqb-admin-"));
+  writeFileSync(join(cwd, "in.txt"), "");
+  writeFileSync(join(cwd, "mqb.yaml"), configuration);
   const host = createHost({
     // The plugins among this package's development dependencies are the built-in ones.
     installation: {
@@ -34,7 +46,7 @@ export async function serve(sinkUrl: string, options: Partial<AdminOptions> = {}
       importPlugin: (name) => import(name),
     },
     cwd,
-    environment: { SINK_PASSWORD: SECRET, XDG_RUNTIME_DIR: cwd },
+    environment: { ...environment, XDG_RUNTIME_DIR: cwd },
   });
   const controller = new AbortController();
   let done!: Promise<void>;
@@ -54,8 +66,5 @@ export async function serve(sinkUrl: string, options: Partial<AdminOptions> = {}
     await done;
     rmSync(cwd, { recursive: true, force: true });
   });
-  await expect.poll(() => host.execute(operations.routesList, {})).toMatchObject([{ state: "running" }]);
-  const produce = (line: string | Uint8Array): void =>
-    appendFileSync(join(cwd, "in.txt"), Buffer.concat([Buffer.from(line), Buffer.from("\n")]));
-  return { host, cwd, server, produce, url: server.url.replace("0.0.0.0", "127.0.0.1") };
+  return { host, cwd, server, url: server.url.replace("0.0.0.0", "127.0.0.1") };
 }

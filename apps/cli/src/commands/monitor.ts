@@ -5,7 +5,7 @@ import { hostErrors, type LocalProcess, localProcesses, type OutputOf, operation
 import { Argument, Option } from "commander";
 import { defineCommand, integerOption, JSON_OPTION, type Runtime } from "../command.ts";
 import { cliErrors } from "../errors.ts";
-import { columns, oneLine, plural } from "../format.ts";
+import { columns, formatDuration, oneLine, plural } from "../format.ts";
 import { CLEAR_SCREEN, describeRuns, parseInterval } from "./status.ts";
 
 type RouteStatus = OutputOf<typeof operations.routesList>[number];
@@ -23,13 +23,32 @@ const TAP_WAIT_MS = 5000;
 /** Lets samples accumulate, so that a busy route serves a few requests per second at most. */
 const TAP_INTERVAL_MS = 100;
 const PID = integerOption("--pid <pid>", "only this process", 1);
-const HEADER = ["PID", "ROUTE", "FLOW", "STATE", "IN/S", "OUT/S", "LAG", "IN FLIGHT", "DELIVERED", "DEAD", "DROPPED"];
+const DEFAULT_WIDTH = 80;
+const HEADER = [
+  "PID",
+  "ROUTE",
+  "FLOW",
+  "STATE",
+  "ROLE",
+  "IN/S",
+  "OUT/S",
+  "LAG",
+  "AGE",
+  "IN FLIGHT",
+  "DELIVERED",
+  "DEAD",
+  "DROPPED",
+];
+/** Omitted in this order until the table fits. STATE also has any role other than `leader`. */
+const OPTIONAL_COLUMNS = ["IN FLIGHT", "IN/S", "ROLE", "FLOW", "DELIVERED"];
+const MIN_NAME_LENGTH = 8;
+const COMPACT = { notation: "compact", maximumFractionDigits: 1 } as const;
 
 export const top = defineCommand<{ readonly interval?: number; readonly once?: true; readonly pid?: number }>({
   name: "top",
   summary: "Show the throughput, lag and errors of running routes",
   description:
-    "It shows every `mqb run` of this user on this machine. On a terminal it refreshes until Ctrl-C; otherwise it prints once, after measuring for one interval.",
+    "It shows every `mqb run` of this user on this machine. On a terminal it refreshes until Ctrl-C; otherwise it prints once, after measuring for one interval. LAG is in messages or bytes, AGE is that of the oldest undelivered message, and DEAD counts the dead letters that wait for a replay. Columns that do not fit the terminal, or else COLUMNS (default: 80), are omitted.",
   options: [
     new Option("--interval <secs>", "the time between measurements (default: 1)").argParser(parseInterval),
     new Option("--once", "print once, even on a terminal"),
@@ -39,21 +58,32 @@ export const top = defineCommand<{ readonly interval?: number; readonly once?: t
   examples: ["mqb top", "mqb top --once --json"],
   async run({ options: { interval = 1, once, pid, json }, output, runtime }) {
     const isLive = !once && !json && isatty(1);
+    const render = (rows: ReturnType<typeof withRates>): string[] =>
+      renderTop(
+        rows,
+        (isatty(1) && process.stdout.columns) || Number(runtime.environment["COLUMNS"]) || DEFAULT_WIDTH,
+        Date.now(),
+      );
     let previous = await snapshots(runtime, pid);
-    if (isLive) output.result(`${CLEAR_SCREEN}${renderTop(withRates(previous, [])).join("\n")}\n`);
-    else if (previous.length === 0) return output.print([], renderTop);
+    if (isLive) output.result(`${CLEAR_SCREEN}${render(withRates(previous, [])).join("\n")}\n`);
+    else if (previous.length === 0) return output.print([], render);
     while (await sleep(systemClock, interval * 1000, runtime.stop)) {
       const current = await snapshots(runtime, pid);
       if (runtime.stop.aborted) return;
       const rows = withRates(current, previous);
-      if (!isLive) return output.print(rows, renderTop);
-      output.result(`${CLEAR_SCREEN}${renderTop(rows).join("\n")}\n`);
+      if (!isLive) return output.print(rows, render);
+      output.result(`${CLEAR_SCREEN}${render(rows).join("\n")}\n`);
       previous = current;
     }
   },
 });
 
-export const tap = defineCommand<{ readonly limit?: number; readonly metadata?: true; readonly pid?: number }>({
+export const tap = defineCommand<{
+  readonly limit?: number;
+  readonly filter?: string;
+  readonly metadata?: true;
+  readonly pid?: number;
+}>({
   name: "tap",
   summary: "Print a sample of the messages of a running route",
   description:
@@ -61,6 +91,7 @@ export const tap = defineCommand<{ readonly limit?: number; readonly metadata?: 
   arguments: [new Argument("<route>", "the route's name")],
   options: [
     integerOption("--limit <n>", "exit after this many messages", 1),
+    new Option("--filter <text>", "only messages with this text in the payload, or in the metadata as name=value"),
     new Option("--metadata", "also print the metadata"),
     PID,
     new Option("--json", "print one JSON object per message"),
@@ -73,7 +104,7 @@ export const tap = defineCommand<{ readonly limit?: number; readonly metadata?: 
     let after: number | undefined;
     try {
       do {
-        const input = { name, after, wait_ms: after === undefined ? 0 : TAP_WAIT_MS };
+        const input = { name, after, filter: options.filter, wait_ms: after === undefined ? 0 : TAP_WAIT_MS };
         const { messages, cursor, skipped } = await source.execute(operations.routeTap, input, stop);
         if (after === undefined) output.notice(`tapping route ${name} of process ${source.pid}\n`);
         after = cursor;
@@ -81,7 +112,8 @@ export const tap = defineCommand<{ readonly limit?: number; readonly metadata?: 
           output.result(`${oneLine(options.json ? JSON.stringify(message) : tapLine(message, options.metadata))}\n`);
         }
         remaining -= messages.length;
-        if (skipped > 0 && remaining > 0) output.notice(`(${plural(skipped, "message")} not sampled)\n`);
+        if (skipped > 0 && remaining > 0 && !options.filter)
+          output.notice(`(${plural(skipped, "message")} not sampled)\n`);
         // A slow reader delays the next request instead of filling a buffer.
         await output.flush();
       } while (remaining > 0 && !output.closed && (await sleep(systemClock, TAP_INTERVAL_MS, stop)));
@@ -148,37 +180,80 @@ function count(messages: RouteStatus["messages"], counters: readonly string[]): 
   return counters.reduce((sum, counter) => sum + (messages[counter] ?? 0), 0);
 }
 
-function renderTop(processes: ReturnType<typeof withRates>): string[] {
+export function renderTop(processes: ReturnType<typeof withRates>, width: number, now: number): string[] {
   if (processes.length === 0) return ["No mqb run process of this user was found."];
-  const number = (value: number | null | undefined): string =>
-    value?.toLocaleString("en-US", { maximumFractionDigits: value < 10 ? 1 : 0 }) ?? "-";
   const rows = processes.flatMap(({ pid, responding, routes }) => {
     if (routes.length === 0) return [[String(pid), "-", "-", responding ? "no routes" : "not responding"]];
-    return routes.map((route) => [
-      String(pid),
-      oneLine(route.name, 40),
-      route.input && route.output ? `${route.input.type} -> ${route.output.type}` : "-",
-      stateOf(route),
-      ...[route.received_per_second, route.delivered_per_second, route.input?.pending].map(number),
-      ...[["in_flight"], ["delivered", "replied"], ["dead_lettered"], ["dropped", "rejected"]].map((counters) =>
-        number(count(route.messages, counters)),
-      ),
-    ]);
+    return routes.map((route) => [String(pid), ...cellsOf(route)]);
   });
-  const errors = processes.flatMap(({ pid, routes }) =>
-    routes.flatMap(({ name, error }) => (error === undefined ? [] : oneLine(`${name} [${pid}]: ${error}`, 300))),
+  const notes = processes.flatMap(({ pid, routes }) =>
+    routes.flatMap((route) => notesOf(route, now).map((note) => oneLine(`${route.name} [${pid}]: ${note}`, 400))),
   );
-  const schedules = processes.flatMap(({ pid, routes }) =>
-    routes.flatMap(({ name, schedule }) =>
-      schedule ? oneLine(`${name} [${pid}]: ${describeRuns(schedule)}`, 300) : [],
-    ),
-  );
-  const notes = [...schedules, ...errors];
-  return [...columns([HEADER, ...rows]), ...(notes.length > 0 ? ["", ...notes] : [])];
+  const optional = processes.length === 1 ? ["PID", ...OPTIONAL_COLUMNS] : OPTIONAL_COLUMNS;
+  return [
+    ...fit(rows, optional, width),
+    ...(notes.length > 0 ? ["", ...notes.flatMap((note) => wrap(note, width))] : []),
+  ];
+}
+
+function cellsOf(route: ReturnType<typeof withRates>[number]["routes"][number]): string[] {
+  const { input, output, messages, lag: { messages: waiting, bytes, oldest_age_ms: age } = {} } = route;
+  const number = (value: number | null | undefined): string =>
+    value?.toLocaleString("en-US", value < 1e6 ? { maximumFractionDigits: value < 10 ? 1 : 0 } : COMPACT) ?? "-";
+  return [
+    oneLine(route.name, 40),
+    input && output ? `${input.type} -> ${output.type}` : "-",
+    stateOf(route),
+    route.role,
+    number(route.received_per_second),
+    number(route.delivered_per_second),
+    waiting === undefined && bytes !== undefined ? formatBytes(bytes) : number(waiting),
+    age === undefined ? "-" : formatDuration(age),
+    number(count(messages, ["in_flight"])),
+    number(count(messages, ["delivered", "replied"])),
+    number(count(messages, ["dead_lettered"])),
+    number(count(messages, ["dropped", "rejected"])),
+  ];
+}
+
+function formatBytes(bytes: number): string {
+  const power = Math.min(4, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  return `${Number((bytes / 1000 ** power).toFixed(1))}${["B", "kB", "MB", "GB", "TB"][power]}`;
+}
+
+function notesOf({ schedule, error, failure, input }: RouteStatus, now: number): string[] {
+  const notes = schedule ? [describeRuns(schedule)] : [];
+  for (const { name, copied_rows: copied, estimated_rows: estimate } of input?.tables ?? [])
+    if (copied !== undefined) notes.push(`copying ${name}: ${copied}${estimate ? ` of about ${estimate}` : ""} rows`);
+  if (!failure) return error === undefined ? notes : [...notes, error];
+  const { step = "route", middleware = step, since_ms: since, next_retry_at_ms: next } = failure;
+  const retry = next === undefined ? "" : `, next retry in ${formatDuration(next - now + 999)}`;
+  return [...notes, `${middleware} failing for ${formatDuration(now - since)}${retry}: ${error}`];
+}
+
+/** Omits optional columns, and then shortens the route names, until the table fits. */
+function fit(rows: readonly string[][], optional: readonly string[], width: number): string[] {
+  const render = (omitted: number, nameLength?: number): string[] => {
+    const shown = HEADER.filter((title) => !optional.slice(0, omitted).includes(title));
+    const cell = (row: string[], title: string): string =>
+      oneLine(row[HEADER.indexOf(title)] ?? "", title === "ROUTE" ? nameLength : undefined);
+    return columns([shown, ...rows.map((row) => shown.map((title) => cell(row, title)))]);
+  };
+  const excess = (lines: string[]): number => Math.max(...lines.map(({ length }) => length)) - width;
+  for (let omitted = 0; omitted <= optional.length; omitted++) if (excess(render(omitted)) <= 0) return render(omitted);
+  const longest = Math.max(...rows.map(([, name = ""]) => name.length));
+  return render(optional.length, Math.max(MIN_NAME_LENGTH, longest - excess(render(optional.length))));
+}
+
+/** Breaks at spaces where possible, and indents the continuation. */
+function wrap(text: string, width: number): string[] {
+  const length = Math.max(10, Math.floor(width) - 2);
+  const lines = text.match(new RegExp(`\\S.{0,${length - 1}}(?= |$)|\\S{${length}}`, "g")) ?? [];
+  return lines.map((line, index) => (index === 0 ? line : `  ${line}`));
 }
 
 function stateOf({ state, healthy, paused }: RouteStatus): string {
-  if (state !== "running" && state !== "scheduled") return state;
-  if (!healthy) return "unhealthy";
-  return paused ? "paused" : state;
+  const isActive = state === "running" || state === "scheduled";
+  if (isActive && healthy) return paused ? "paused" : state;
+  return `${isActive ? "unhealthy" : state}${paused ? "/paused" : ""}`;
 }

@@ -1,39 +1,69 @@
 import { useEffect, useRef } from "react";
 import uPlot from "uplot";
-import { formatCompact, formatTime } from "../format.ts";
+import { formatBytes, formatCompact, formatDuration, formatTime } from "../format.ts";
 import type { Series, Values } from "../status.ts";
 import { useTheme } from "../theme.ts";
 
 const HEIGHT = 150;
 const MIN_SPAN_SECONDS = 60;
 
-export function Charts({ series: { times, throughput, errors, lag } }: { series: Series }) {
+const formatAge = (seconds: number): string => formatDuration(seconds * 1000);
+/** Steps at which durations have short labels. */
+const AGE_STEPS = [
+  0.5, 1, 2, 5, 10, 15, 60, 120, 300, 900, 3600, 7200, 21_600, 86_400, 604_800, 8_640_000, 864_000_000,
+];
+
+export function Charts({ series: { times, throughput, errors, lag, lagBytes, age, failing } }: { series: Series }) {
+  const common = { times, failing };
+  const isInBytes = lag.every((value) => value === null) && lagBytes.some((value) => value !== null);
   return (
-    <div className="charts">
-      <Chart title="Throughput" unit="messages/s" color="--accent" times={times} values={throughput} />
-      <Chart title="Errors" unit="messages/s" color="--bad" times={times} values={errors} />
-      <Chart title="Lag" unit="messages" color="--warning" times={times} values={lag} />
-    </div>
+    <>
+      <div className="charts">
+        <Chart {...common} title="Throughput" unit="messages/s" color="--accent" values={throughput} />
+        <Chart
+          {...common}
+          title="Errors"
+          unit="messages/s"
+          color="--bad"
+          values={errors}
+          ifZero={failing.at(-1) ? "delivery is stalled" : undefined}
+        />
+        {isInBytes ? (
+          <Chart {...common} title="Lag" format={formatBytes} color="--warning" values={lagBytes} />
+        ) : (
+          <Chart {...common} title="Lag" unit="messages" color="--warning" values={lag} />
+        )}
+        <Chart {...common} title="Oldest undelivered" format={formatAge} color="--warning" values={age} />
+      </div>
+      {failing.some(Boolean) && (
+        <p className="muted legend">
+          A route was failing in the shaded periods. While it is disconnected it reads nothing, so no message fails and
+          the lag grows.
+        </p>
+      )}
+    </>
   );
 }
 
-interface ChartProps {
+interface ChartProps extends Pick<Series, "times" | "failing"> {
   readonly title: string;
-  readonly unit: string;
+  readonly unit?: string;
+  readonly format?: (value: number) => string;
+  /** Shown instead of a 0 that would be misleading. */
+  readonly ifZero?: string | undefined;
   /** The name of a CSS variable. */
   readonly color: string;
-  readonly times: number[];
   readonly values: Values;
 }
 
-function Chart({ title, unit, color, times, values }: ChartProps) {
+function Chart({ title, unit, format = formatCompact, ifZero, color, times, failing, values }: ChartProps) {
   const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   const theme = useTheme();
   // A canvas does not follow CSS, so a new theme needs a new plot.
   useEffect(() => {
     const element = container.current!;
-    const created = new uPlot(plotOptions(element, color), [[], []], element);
+    const created = new uPlot(plotOptions(element, color, format), [[], [], []], element);
     const observer = new ResizeObserver(() => created.setSize({ width: element.clientWidth, height: HEIGHT }));
     observer.observe(element);
     plot.current = created;
@@ -41,19 +71,19 @@ function Chart({ title, unit, color, times, values }: ChartProps) {
       observer.disconnect();
       created.destroy();
     };
-  }, [color, theme]);
-  useEffect(() => plot.current?.setData([times, values]));
+  }, [color, format, theme]);
+  useEffect(() => plot.current?.setData([times, failing.map((count) => (count > 0 ? 1 : null)), values]));
   const latest = values.at(-1) ?? null;
+  const zeroRemark = latest === 0 ? ifZero : undefined;
+  const remark = latest === null ? "not reported" : zeroRemark;
   return (
     <section className="card chart" aria-label={title}>
       <header>
         <h2>{title}</h2>
         <span className="muted">
-          {latest === null ? (
-            "not reported"
-          ) : (
+          {remark ?? (
             <>
-              <strong>{formatCompact(latest)}</strong> {unit}
+              <strong>{format(latest!)}</strong> {unit}
             </>
           )}
         </span>
@@ -63,7 +93,7 @@ function Chart({ title, unit, color, times, values }: ChartProps) {
   );
 }
 
-function plotOptions(element: HTMLElement, color: string): uPlot.Options {
+function plotOptions(element: HTMLElement, color: string, format: (value: number) => string): uPlot.Options {
   const css = (name: string): string => getComputedStyle(element).getPropertyValue(name);
   const axis = { stroke: css("--muted"), font: "11px system-ui, sans-serif", ticks: { show: false } };
   return {
@@ -74,23 +104,31 @@ function plotOptions(element: HTMLElement, color: string): uPlot.Options {
     scales: {
       x: { range: (_, first, last) => [Math.min(first, last - MIN_SPAN_SECONDS), last] },
       y: { range: (_, __, max) => [0, Math.max(1, max * 1.2)] },
+      failing: { range: [0, 1] },
     },
     axes: [
       {
         ...axis,
         size: 24,
-        space: 80,
+        // Whole minutes have shorter labels.
+        space: (_, __, first, last) => (last - first > 180 ? 30 : 54),
+        incrs: [10, 20, 30, 60, 120, 300, 900, 3600, 21_600, 86_400],
         grid: { show: false },
-        values: (_, ticks) => ticks.map((t) => formatTime(t * 1000)),
+        values: (_, ticks, __, ___, step) => ticks.map((t) => formatTime(t * 1000).slice(0, step < 60 ? 8 : 5)),
       },
       {
         ...axis,
-        size: 44,
+        size: format === formatCompact ? 40 : 52,
+        ...(format === formatAge && { incrs: AGE_STEPS }),
         grid: { stroke: css("--border"), width: 1 },
-        values: (_, ticks) => ticks.map(formatCompact),
+        values: (_, ticks) => ticks.map((tick) => format(tick)),
       },
     ],
-    series: [{}, { stroke: css(color), fill: `${css(color)}22`, width: 2, points: { show: false } }],
+    series: [
+      {},
+      { scale: "failing", fill: `${css("--bad")}1c`, width: 0, points: { show: false } },
+      { stroke: css(color), fill: `${css(color)}22`, width: 2, points: { show: false } },
+    ],
   };
 }
 

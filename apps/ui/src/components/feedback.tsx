@@ -22,7 +22,17 @@ export function ErrorNotice({ error }: { error: Error | undefined }) {
 
 export function HealthBadge({ route }: { route: Route }) {
   const [label, tone] = healthOf(route);
-  return <span className={`badge ${tone}`}>{label}</span>;
+  const role = route.role === "leader" ? undefined : capitalize(route.role);
+  return (
+    <span className="badges">
+      <span className={`badge ${tone}`}>{label}</span>
+      {role && role !== label && !route.finished && <span className="badge neutral">{role}</span>}
+    </span>
+  );
+}
+
+export function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 export function isFailing(route: Route): boolean {
@@ -30,7 +40,7 @@ export function isFailing(route: Route): boolean {
 }
 
 function healthOf({ state, healthy, paused }: Route): [label: string, tone: "good" | "warning" | "bad" | "neutral"] {
-  const label = state[0]!.toUpperCase() + state.slice(1);
+  const label = capitalize(state);
   if (state === "failed") return [label, "bad"];
   if (["idle", "stopping", "stopped", "completed"].includes(state)) return [label, "neutral"];
   if (!healthy) return ["Unhealthy", "bad"];

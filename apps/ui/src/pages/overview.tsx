@@ -1,27 +1,38 @@
 import { useCallback } from "react";
 import { call, type Result, type Route } from "../api.ts";
 import { Charts } from "../components/charts.tsx";
+import { RecentErrors } from "../components/failure.tsx";
+import { MirrorTables } from "../components/tables.tsx";
 import { ErrorNotice } from "../components/feedback.tsx";
 import { Fields } from "../components/message.tsx";
-import { formatCount, plural } from "../format.ts";
+import { formatBytes, formatCount, plural, visible } from "../format.ts";
 import { useQuery } from "../hooks.ts";
 import { type Sample, seriesOf } from "../status.ts";
 
 type Step = Result<"routeExplain">["steps"][number];
 
+const ROLES = {
+  leader: "Leader: this process reads the source.",
+  standby: "Standby: another process reads the source, and this one takes over when it stops.",
+  paused: "Paused: nothing is read until the route is resumed.",
+};
+
 export function Overview({ route, history }: { route: Route; history: readonly Sample[] }) {
-  const { name, messages, drops, reconnects } = route;
+  const { name, messages, drops, reconnects, lag, recent_errors: errors } = route;
   const { data, error } = useQuery(useCallback((signal) => call("routeExplain", { name }, signal), [name]));
+  const retained = lag?.retained_bytes;
   const counts = Object.entries({ ...messages, reconnects });
   return (
     <>
       <Charts series={seriesOf(history, name)} />
+      {route.input?.tables && <MirrorTables tables={route.input.tables} />}
       <section className="card stack">
         <h2>Message path</h2>
         {data?.description && <p className="muted">{data.description}</p>}
         <ErrorNotice error={error} />
-        {data && <Diagram steps={data.steps} />}
+        {data && <Diagram steps={data.steps} failure={route.failure} />}
       </section>
+      {errors && <RecentErrors errors={errors} now={history.at(-1)?.time_ms ?? Date.now()} />}
       <div className="columns">
         <section className="card stack">
           <h2>Messages since the route started</h2>
@@ -48,6 +59,10 @@ export function Overview({ route, history }: { route: Route; history: readonly S
                 ["Order", data.order.join(" ")],
                 ["Duplicates", data.duplicated.join(" ")],
                 ["Scaling", data.scaling.text],
+                ["Role", route.finished ? "None: the route has ended." : ROLES[route.role]],
+                ...(retained === undefined
+                  ? []
+                  : [["Retained", `The source keeps ${formatBytes(retained)} of its log for this route.`] as const]),
               ]}
             />
           </section>
@@ -58,7 +73,8 @@ export function Overview({ route, history }: { route: Route; history: readonly S
 }
 
 /** Draws nested endpoints, such as a dead-letter target, below the step that they belong to. */
-function Diagram({ steps }: { steps: readonly Step[] }) {
+function Diagram({ steps, failure }: { steps: readonly Step[]; failure: Route["failure"] }) {
+  const failing = failure && failingStep(steps, failure);
   const groups: { step: Step; nested: Step[] }[] = [];
   for (const step of steps) {
     if (step.kind === "nested") groups.at(-1)?.nested.push(step);
@@ -68,17 +84,35 @@ function Diagram({ steps }: { steps: readonly Step[] }) {
     <ol className="diagram" aria-label="Steps in execution order">
       {groups.map(({ step, nested }) => (
         <li key={step.path}>
-          {[step, ...nested].map(({ path, kind, name, text }) => (
-            <div key={path} className={`step ${kind}`} title={`${path}: ${text}`}>
-              <span className="kind">{kind === "middleware" ? `on ${/^\w+/.exec(path)?.[0]}` : kind}</span>
-              <strong>{name}</strong>
-              <span className="muted">{settingsOf(text) ?? text}</span>
-            </div>
+          {[step, ...nested].map((one) => (
+            <StepBox key={one.path} step={one} isFailing={one === failing} />
           ))}
         </li>
       ))}
     </ol>
   );
+}
+
+function StepBox({ step: { path, kind, name, text, target }, isFailing }: { step: Step; isFailing: boolean }) {
+  const settings = settingsOf(text)
+    ?.split(/, (?=\w+: )/)
+    .filter((setting) => target === undefined || !setting.endsWith(`: ${target}`));
+  return (
+    <div className={`step ${kind}${isFailing ? " failing" : ""}`} title={`${path}: ${text}`}>
+      <span className="kind">{kind === "middleware" ? `on ${/^\w+/.exec(path)?.[0]}` : kind}</span>
+      {isFailing && <span className="badge bad">Failing</span>}
+      <strong>{name}</strong>
+      {target !== undefined && <code>{visible(target)}</code>}
+      <span className="muted">{settings?.join(", ") ?? text}</span>
+    </div>
+  );
+}
+
+/** The middleware of a nested endpoint is not drawn, so the step that contains it is marked. */
+function failingStep(steps: readonly Step[], { step, middleware }: NonNullable<Route["failure"]>): Step | undefined {
+  const containing = steps.findLast(({ path }) => `${middleware}.`.startsWith(`${path}.`));
+  const kind = step && { input: "source", output: "sink", handler: undefined }[step];
+  return containing ?? steps.find((candidate) => candidate.kind === kind);
 }
 
 /** The identifying settings that follow the description of an endpoint, such as `path: orders.csv`. */

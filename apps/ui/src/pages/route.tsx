@@ -1,5 +1,7 @@
 import { call, type Route } from "../api.ts";
-import { ErrorNotice, HealthBadge, isFailing } from "../components/feedback.tsx";
+import { ActionButton } from "../components/access.tsx";
+import { FailureNotice } from "../components/failure.tsx";
+import { ErrorNotice, HealthBadge } from "../components/feedback.tsx";
 import { plural } from "../format.ts";
 import { linkTo, useAction } from "../hooks.ts";
 import type { Sample } from "../status.ts";
@@ -11,7 +13,7 @@ import { Tap } from "./tap.tsx";
 const TABS = { overview: "Overview", tap: "Live messages", "dead-letters": "Dead letters", send: "Send a message" };
 
 export function RoutePage({ route, history, tab }: { route: Route; history: readonly Sample[]; tab: string }) {
-  const { name, state, paused, error, schedule } = route;
+  const { name, state, paused, schedule } = route;
   const action = useAction();
   const hasEnded = ["completed", "stopped", "failed"].includes(state);
   const pauseLabel = paused ? "Resume" : "Pause";
@@ -25,23 +27,16 @@ export function RoutePage({ route, history, tab }: { route: Route; history: read
       <div className="toolbar">
         <h1>{name}</h1>
         <HealthBadge route={route} />
-        <button type="button" className="end" onClick={toggle}>
+        <ActionButton className="end" onClick={toggle}>
           {hasEnded ? "Start" : pauseLabel}
-        </button>
+        </ActionButton>
         {state === "scheduled" && !paused && (
-          <button type="button" onClick={() => action.run(() => call("routeRun", { name }))}>
-            Run now
-          </button>
+          <ActionButton onClick={() => action.run(() => call("routeRun", { name }))}>Run now</ActionButton>
         )}
       </div>
       <ErrorNotice error={action.error} />
       {schedule && <Schedule schedule={schedule} />}
-      {error !== undefined && (
-        <p role="status" className={`notice ${isFailing(route) ? "bad" : "warning"}`}>
-          <strong>{isFailing(route) ? `Unhealthy (${state})` : "Last error"}</strong>
-          <span className="hint">{error}</span>
-        </p>
-      )}
+      <FailureNotice route={route} now={history.at(-1)?.time_ms ?? Date.now()} />
       <nav aria-label="Route" className="tabs underlined">
         {Object.entries(TABS).map(([key, label]) => (
           <a key={key} href={linkTo({ route: name, tab: key })} aria-current={key === tab ? "page" : undefined}>

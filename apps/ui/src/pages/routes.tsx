@@ -1,7 +1,8 @@
 import type { Route } from "../api.ts";
 import { Charts, Sparkline } from "../components/charts.tsx";
 import { Empty, HealthBadge, isFailing } from "../components/feedback.tsx";
-import { formatCompact, formatCount, plural } from "../format.ts";
+import { summarizeTables } from "../components/tables.tsx";
+import { formatBytes, formatCompact, formatCount, formatDuration, formatTime, plural, visible } from "../format.ts";
 import { linkTo } from "../hooks.ts";
 import { type Sample, seriesOf } from "../status.ts";
 
@@ -51,7 +52,8 @@ export function RoutesPage({ routes, history }: { routes: readonly Route[]; hist
 }
 
 function RouteRow({ route, history }: { route: Route; history: readonly Sample[] }) {
-  const { name, input, output, messages, error } = route;
+  const { name, input, output, messages, error, failure, lag } = route;
+  const isCopying = input?.tables?.some(({ state }) => state !== "streaming");
   const { throughput } = seriesOf(history.slice(-60), name);
   const { delivered = 0, replied = 0, dead_lettered: deadLettered = 0, dropped = 0, rejected = 0 } = messages;
   return (
@@ -62,17 +64,28 @@ function RouteRow({ route, history }: { route: Route; history: readonly Sample[]
       </th>
       <td className="health">
         <HealthBadge route={route} />
-        {isFailing(route) && <span className="hint reason">{error}</span>}
+        {failure && <span className="muted"> since {formatTime(failure.since_ms, history.at(-1)?.time_ms)}</span>}
+        {isCopying && <span className="muted"> {summarizeTables(input!.tables!)}</span>}
+        {isFailing(route) && <span className="hint reason">{visible(error ?? "")}</span>}
       </td>
-      <td className="number">
+      <td className="number" data-label="Messages/s">
         <Sparkline values={throughput} /> <span className="rate">{formatCompact(throughput.at(-1))}</span>
       </td>
-      <td className="number">{formatCount(delivered + replied)}</td>
-      <td className="number">
+      <td className="number" data-label="Delivered">
+        {formatCount(delivered + replied)}
+      </td>
+      <td className="number" data-label="Dead letters">
         {deadLettered > 0 ? <a href={linkTo({ route: name, tab: "dead-letters" })}>{formatCount(deadLettered)}</a> : 0}
       </td>
-      <td className="number">{formatCount(dropped + rejected)}</td>
-      <td className="number">{formatCount(input?.pending)}</td>
+      <td className="number" data-label="Dropped">
+        {formatCount(dropped + rejected)}
+      </td>
+      <td className="number" data-label="Lag">
+        {lag?.messages === undefined && lag?.bytes !== undefined ? formatBytes(lag.bytes) : formatCount(lag?.messages)}
+        {(lag?.oldest_age_ms ?? 0) >= 1000 && (
+          <span className="hint muted">{formatDuration(lag!.oldest_age_ms!)} behind</span>
+        )}
+      </td>
     </tr>
   );
 }

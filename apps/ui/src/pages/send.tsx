@@ -1,7 +1,19 @@
 import { call, type Result } from "../api.ts";
+import { ActionButton } from "../components/access.tsx";
 import { ErrorNotice } from "../components/feedback.tsx";
 import { MessageView } from "../components/message.tsx";
-import { useAction } from "../hooks.ts";
+import { visible } from "../format.ts";
+import { linkTo, useAction } from "../hooks.ts";
+
+const OUTCOMES: Record<Result<"routeSend">["outcome"], readonly [tone: string, text: string]> = {
+  delivered: ["good", "Delivered: the output accepted the message."],
+  filtered: ["warning", "Filtered: a middleware removed the message, so it was not delivered."],
+  deduplicated: ["warning", "Deduplicated: the message counts as a duplicate, so it was not written."],
+  dead_lettered: ["bad", "Dead-lettered: the message was not delivered."],
+  dropped: ["bad", "Dropped: the message was not delivered, and is not stored."],
+  failed: ["bad", "Failed: the message was not delivered, and is not sent again."],
+  unknown: ["neutral", "Acknowledged. An input middleware replaced the message, so its outcome is unknown."],
+};
 
 export function Send({ name }: { name: string }) {
   const { run, data, error, pending } = useAction<Result<"routeSend">>();
@@ -34,16 +46,17 @@ export function Send({ name }: { name: string }) {
         <textarea name="metadata" rows={3} spellCheck={false} placeholder="content-type=application/json" />
       </label>
       <div className="toolbar">
-        <button type="submit" className="primary" aria-disabled={pending}>
+        <ActionButton type="submit" className="primary" aria-disabled={pending}>
           {pending ? "Sending…" : "Send"}
-        </button>
+        </ActionButton>
       </div>
       <ErrorNotice error={error} />
       {data && (
-        <p role="status" className={`notice ${data.acknowledged ? "good" : "bad"}`}>
-          {data.acknowledged
-            ? `The route processed message ${data.id}.`
-            : `The message was not delivered: ${data.error}`}
+        <p role="status" className={`notice ${OUTCOMES[data.outcome][0]}`}>
+          {OUTCOMES[data.outcome][1]}{" "}
+          {data.outcome === "dead_lettered" && <a href={linkTo({ route: name, tab: "dead-letters" })}>See why.</a>}
+          {data.error !== undefined && <span className="hint">{visible(data.error)}</span>}
+          <span className="hint muted">Message id: {data.id}</span>
         </p>
       )}
       {data?.reply && <MessageView message={data.reply} />}

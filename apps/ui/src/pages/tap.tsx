@@ -12,6 +12,7 @@ type Messages = Result<"routeTap">["messages"];
 export function Tap({ name }: { name: string }) {
   const [following, setFollowing] = useState(true);
   const [{ messages, skipped }, setSample] = useState({ messages: [] as Messages, skipped: 0 });
+  const [filter, setFilter] = useState("");
   const [error, setError] = useState<Error>();
   useEffect(() => {
     if (!following) return;
@@ -20,7 +21,7 @@ export function Tap({ name }: { name: string }) {
       let after: number | undefined;
       while (!signal.aborted) {
         try {
-          const result = await call("routeTap", { name, after, wait_ms: 5000 }, signal);
+          const result = await call("routeTap", { name, after, filter, wait_ms: 5000 }, signal);
           const isFirst = after === undefined;
           setSample((previous) => ({
             messages: [...result.messages.toReversed(), ...(isFirst ? [] : previous.messages)].slice(0, MAX_MESSAGES),
@@ -37,21 +38,44 @@ export function Tap({ name }: { name: string }) {
     };
     void poll();
     return () => controller.abort();
-  }, [name, following]);
+  }, [name, following, filter]);
+  const applyFilter = (text: string): void => {
+    if (text !== filter) setSample({ messages: [], skipped: 0 });
+    setFilter(text);
+    setFollowing(true);
+  };
   return (
     <>
-      <div className="toolbar">
+      <form
+        className="toolbar"
+        onSubmit={(event) => {
+          event.preventDefault();
+          applyFilter(new FormData(event.currentTarget).get("filter") as string);
+        }}
+      >
+        <input
+          type="search"
+          name="filter"
+          aria-label="Filter"
+          placeholder="Payload text or name=value"
+          maxLength={256}
+          spellCheck={false}
+          onChange={({ target }) => target.value === "" && applyFilter("")}
+        />
+        <button type="submit">Filter</button>
         <button type="button" onClick={() => setFollowing(!following)}>
           {following ? "Freeze" : "Follow"}
         </button>
         <span className="muted">
           A sample after the input middlewares, newest first.
-          {skipped > 0 && ` ${plural(skipped, "message")} not sampled.`}
+          {skipped > 0 && ` ${plural(skipped, "message")} not ${filter === "" ? "sampled" : "shown"}.`}
         </span>
-      </div>
+      </form>
       <ErrorNotice error={error} />
       {messages.length === 0 ? (
-        <Empty title="Waiting for messages">Messages appear here as the route receives them.</Empty>
+        <Empty title="Waiting for messages">
+          Messages {filter !== "" && `that contain “${filter}” `}appear here as the route receives them.
+        </Empty>
       ) : (
         <div className="card list">
           {messages.map((message) => (
