@@ -5,3 +5,5 @@ export { tlsFailure } from "./failure.ts";
 export { expandHeaderParam } from "./header-param.ts";
 export { readTls, type TlsLocation, type TlsMaterial } from "./material.ts";
 export * from "./memory-budget.ts";
+export { transferredBytes } from "./transferred.ts";
+export * from "./watchdog.ts";

@@ -49,6 +49,7 @@ export function settingsOf(config: SqlxConfig, publication: string): ChangeSetti
     ...(config.slot_name == null ? {} : { slotName: config.slot_name }),
     createPublication: config.create_publication === true,
     sourceMetadata: config.source_metadata === true,
+    responseTimeoutMs: config.response_timeout_ms,
     values: { timestamps: config.timestamps, value_format: config.value_format },
   };
 }

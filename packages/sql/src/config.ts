@@ -1,4 +1,4 @@
-import { tlsSchema } from "@mqb/net";
+import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
 import { RESTART_IF_EMPTY } from "@mqb/sdk";
 import * as z from "zod";
 import { valueOptionSchemas } from "./value-format.ts";
@@ -287,6 +287,7 @@ export const sqlxSchema = z
       default: 30_000,
       description: "The timeout for acquiring or opening a pooled connection, or for a SQLite lock.",
     }),
+    response_timeout_ms: responseTimeoutSchema,
     idle_timeout_ms: millis.meta({
       default: 600_000,
       description: "Close a connection after it has been idle for this long.",
@@ -327,7 +328,7 @@ export const sqlxSchema = z
       common:
         "url table tables query where select_columns cursor_column key on_conflict columns auto_create_table load_mode",
       connection:
-        "max_connections min_connections acquire_timeout_ms idle_timeout_ms max_lifetime_ms test_before_acquire",
+        "max_connections min_connections acquire_timeout_ms response_timeout_ms idle_timeout_ms max_lifetime_ms test_before_acquire",
       "source with a cursor":
         "cursor_nulls cursor_safety cursor_lag_ms cursor_wait_ms cursor_id checkpoint_store restart_if_empty polling_interval_ms max_polling_interval_ms",
       "source as a queue": "delete_after_read peek select_query",

@@ -59,6 +59,7 @@ export interface ChangeSettings {
   readonly slotName?: string;
   readonly createPublication: boolean;
   readonly sourceMetadata: boolean;
+  readonly responseTimeoutMs?: number | null | undefined;
   readonly values?: ValueConfig;
 }
 
@@ -80,6 +81,8 @@ export interface ConnectSettings {
   readonly maxConnections: number;
   readonly minConnections: number;
   readonly acquireTimeoutMs: number;
+  /** See `SessionMonitor`. */
+  readonly responseTimeoutMs: number;
   readonly idleTimeoutMs: number;
   readonly maxLifetimeMs: number;
   readonly testBeforeAcquire: boolean;
@@ -95,6 +98,10 @@ export interface ConnectContext {
   readonly baseDir: string;
   readonly log: Logger;
   readonly signal: AbortSignal;
+  /** Default: the system clock. */
+  readonly clock?: OpenContext["clock"] | undefined;
+  /** Shares what is known about a server between pools, and across reconnects. */
+  readonly local?: OpenContext["local"] | undefined;
   /** Create and change no database file. */
   readonly readOnly?: OpenContext["readOnly"];
   readonly assertWritable?: OpenContext["assertWritable"];

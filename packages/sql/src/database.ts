@@ -1,4 +1,5 @@
 import type { FindService, OpenContext, Shared, Side } from "@mqb/core/plugin";
+import { DEFAULT_RESPONSE_TIMEOUT_MS } from "@mqb/net";
 import type { TableDescription } from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
 import type { ConnectSettings, Dialect, SqlDatabase, SqlDriver, TableInfo } from "./contract.ts";
@@ -14,6 +15,7 @@ export function settingsOf(config: SqlxConfig, side: Side): ConnectSettings {
     maxConnections: config.max_connections ?? 10,
     minConnections: config.min_connections ?? 0,
     acquireTimeoutMs: config.acquire_timeout_ms ?? 30_000,
+    responseTimeoutMs: config.response_timeout_ms ?? DEFAULT_RESPONSE_TIMEOUT_MS,
     idleTimeoutMs: config.idle_timeout_ms ?? 600_000,
     maxLifetimeMs: config.max_lifetime_ms ?? 1_800_000,
     testBeforeAcquire: config.test_before_acquire ?? false,
@@ -23,7 +25,7 @@ export function settingsOf(config: SqlxConfig, side: Side): ConnectSettings {
 
 type Context = Pick<
   OpenContext,
-  "path" | "side" | "baseDir" | "log" | "signal" | "share" | "assertWritable" | "storesDeadLetters"
+  "path" | "side" | "baseDir" | "log" | "signal" | "share" | "local" | "clock" | "assertWritable" | "storesDeadLetters"
 >;
 
 /** Endpoints with equal settings share one pool, unless `shared` is `false`. */

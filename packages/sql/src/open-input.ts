@@ -35,6 +35,7 @@ const POOL_FIELDS = [
   "max_connections",
   "min_connections",
   "acquire_timeout_ms",
+  "response_timeout_ms",
   "idle_timeout_ms",
   "max_lifetime_ms",
   "test_before_acquire",

@@ -31,6 +31,15 @@ export async function endPool(ended: Promise<unknown>, destroy: () => void): Pro
   await ended;
 }
 
+/** The `connection` error for a server that is unreachable or has ended the connection. */
+export function unavailable(failure: { readonly target: string; readonly reason: string }, cause: unknown): MqbError {
+  // With several addresses, Node.js reports an `AggregateError` without a message.
+  const first = (cause instanceof AggregateError ? cause.errors[0] : cause) as NodeJS.ErrnoException | undefined;
+  if (first?.syscall !== "connect" && first?.syscall !== "getaddrinfo") return errors.UNAVAILABLE(failure, { cause });
+  const hint = "check the address and that the server is running";
+  return errors.UNAVAILABLE({ ...failure, reason: failure.reason || first.message }, { cause, hint });
+}
+
 /** The `retryable` error for a pool whose connections are all in use. */
 export function poolTimeout(target: string, cause?: unknown): MqbError {
   return errors.THROTTLED({ target, reason: "timed out waiting for a pooled connection" }, { cause });

@@ -1,15 +1,16 @@
 import { randomUUID } from "node:crypto";
 import { unescape as percentDecode } from "node:querystring";
-import { addAbortSignal, Readable } from "node:stream";
-import { text } from "node:stream/consumers";
-import type { ClickHouseClient, ExecParams } from "@clickhouse/client";
+import { Readable } from "node:stream";
+import type { ExecParams } from "@clickhouse/client";
 import { type Compressor, openCompressor } from "@mqb/codecs";
+import { DEFAULT_RESPONSE_TIMEOUT_MS } from "@mqb/net";
 import { createAgent } from "@mqb/net/http-client";
-import { type ConnectContext, errors, withTimeout } from "@mqb/sdk";
+import { type ConnectContext, errors, silentLogger, withTimeout } from "@mqb/sdk";
 import { GrowingBuffer, type Slab } from "@mqb/sdk/unstable";
 import { type Config, parseUrl } from "./config.ts";
 import { exceptionIn, ServerError } from "./errors.ts";
 import { splitPages } from "./row-stream.ts";
+import { type Pool, Transport } from "./transport.ts";
 
 export type Settings = Readonly<Record<string, string>>;
 
@@ -71,18 +72,18 @@ export class Client {
   readonly settings: Settings;
   readonly target: string;
   readonly database: string;
-  private readonly client: ClickHouseClient;
+  private readonly transport: Transport;
   private readonly encoding: { readonly name: string; readonly compressor: Compressor } | undefined;
 
   private constructor(
-    client: ClickHouseClient,
+    transport: Transport,
     settings: Settings,
     target: string,
     database: string,
     encoding: Client["encoding"],
   ) {
     this.database = database;
-    this.client = client;
+    this.transport = transport;
     this.settings = settings;
     this.target = target;
     this.encoding = encoding;
@@ -90,30 +91,35 @@ export class Client {
 
   static async connect(
     config: Config,
-    context: Pick<ConnectContext, "baseDir" | "clock" | "signal" | "target" | "path">,
+    context: Pick<ConnectContext, "baseDir" | "clock" | "signal" | "target" | "path"> &
+      Partial<Pick<ConnectContext, "log">>,
   ): Promise<Client> {
-    const { baseDir, clock, signal, target } = context;
+    const { baseDir, clock, signal, target, log = silentLogger } = context;
     const url = parseUrl(config.url);
     const { user, password, database: inUrl, ...settings } = Object.fromEntries(url.searchParams);
     const database = config.database ?? inUrl ?? "default";
     const { tls, proxy } = config;
-    const agent = await createAgent({ origin: url.origin, path: context.path, tls, proxy, maxSockets: 32 }, baseDir);
     const { compression: name } = config;
     const encoding = name === "none" ? undefined : { name, compressor: await openCompressor(name) };
     const { createClient, ClickHouseLogLevel } = await import("@clickhouse/client");
-    const vendor = createClient({
+    const options = {
       url: url.origin,
       pathname: url.pathname,
       username: config.username ?? (percentDecode(url.username) || (user ?? "default")),
       password: config.password ?? (percentDecode(url.password) || (password ?? "")),
       database,
       application: "mqb",
-      http_agent: agent,
       request_timeout: config.request_timeout_ms ?? 0,
       compression: { response: name !== "none" },
       log: { level: ClickHouseLogLevel.OFF },
-    });
-    const client = new Client(vendor, { ...DEFAULT_SETTINGS, ...settings }, target, database, encoding);
+    };
+    const open = async (): Promise<Pool> => {
+      const agent = await createAgent({ origin: url.origin, path: context.path, tls, proxy, maxSockets: 32 }, baseDir);
+      return { agent, client: createClient({ ...options, http_agent: agent }) };
+    };
+    const timeoutMs = config.response_timeout_ms ?? DEFAULT_RESPONSE_TIMEOUT_MS;
+    const transport = new Transport(await open(), open, { target, timeoutMs, clock, log });
+    const client = new Client(transport, { ...DEFAULT_SETTINGS, ...settings }, target, database, encoding);
     try {
       const query = client.objects<ServerInfo>(SERVER_INFO, { signal });
       const [server] = await withTimeout(clock, config.connect_timeout_ms, query, () => errors.TIMEOUT({ target }));
@@ -127,7 +133,7 @@ export class Client {
   }
 
   close(): Promise<void> {
-    return this.client.close();
+    return this.transport.close();
   }
 
   /** Returns each row of the result as a JSON object. */
@@ -139,7 +145,7 @@ export class Client {
   /** Yields the rows of the result while the server sends them. Ends normally only if the result is complete. */
   async *stream(query: string, { signal, settings }: QueryOptions): AsyncGenerator<Slab> {
     const clickhouse_settings = { ...this.settings, ...QUERY_SETTINGS, ...STREAM_SETTINGS, ...settings };
-    yield* splitPages(await this.send(() => ({ query, clickhouse_settings }), signal));
+    yield* splitPages(await this.transport.send(() => ({ query, clickhouse_settings }), signal));
   }
 
   /** For catalog queries, whose numbers are small. */
@@ -161,25 +167,8 @@ export class Client {
     if (unexpected) throw new ServerError(200, unexpected.toString());
   }
 
-  /** Returns the body of a response whose status and headers report no error. */
-  private async send(create: () => ExecParams, signal: AbortSignal | undefined): Promise<Readable> {
-    signal?.throwIfAborted();
-    const send = () =>
-      this.client.exec({ ...create(), ignore_error_response: true, ...(signal && { abort_signal: signal }) });
-    const response = await send().catch((error: NodeJS.ErrnoException) => {
-      // The server may have closed an idle connection just as it was reused.
-      if ((error.code === "ECONNRESET" || error.code === "EPIPE") && !signal?.aborted) return send();
-      throw error;
-    });
-    const { stream, http_status_code: status = 200, response_headers: headers } = response;
-    if (signal) addAbortSignal(signal, stream);
-    const code = headers["x-clickhouse-exception-code"]?.toString();
-    if (status === 200 && code === undefined) return stream;
-    throw new ServerError(status, await text(stream).catch(() => ""), code);
-  }
-
   private async request(create: () => ExecParams, signal: AbortSignal | undefined): Promise<Buffer[]> {
-    const stream = await this.send(create, signal);
+    const stream = await this.transport.send(create, signal);
     const chunks: Buffer[] = [];
     let interruption: Error | undefined;
     try {

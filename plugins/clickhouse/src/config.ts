@@ -1,4 +1,4 @@
-import { checkTls, tlsSchema } from "@mqb/net";
+import { checkTls, responseTimeoutSchema, tlsSchema } from "@mqb/net";
 import { proxySchema } from "@mqb/net/http-client";
 import {
   type ChangeMode,
@@ -135,9 +135,11 @@ const options = z.strictObject({
   max_polling_interval_ms: milliseconds()
     .nullish()
     .meta({ ...INPUT, description: "Double the delay after each poll without rows, up to this value." }),
-  request_timeout_ms: milliseconds(1)
-    .nullish()
-    .meta({ description: "Fail a request if the server is silent for this long. Default: no limit." }),
+  request_timeout_ms: milliseconds(1).nullish().meta({
+    description:
+      "Fail a request if the server is silent for this long, even if it is still executing the query. Default: no limit.",
+  }),
+  response_timeout_ms: responseTimeoutSchema,
   connect_timeout_ms: field(milliseconds(1), 10_000, {
     description: "The timeout for connecting and the first query.",
   }),
@@ -156,7 +158,7 @@ export const schema = options.meta({
   },
   "x-mqb-groups": {
     common: "url database table query where select_columns cursor_column columns auto_create_table load_mode",
-    connection: "request_timeout_ms compression",
+    connection: "request_timeout_ms response_timeout_ms compression",
     "source with a cursor":
       "cursor_nulls cursor_id checkpoint_store restart_if_empty polling_interval_ms max_polling_interval_ms",
     lookup: "lookup_query",

@@ -10,7 +10,7 @@ const MEMORY_ERROR = "Code: 241. DB::Exception: Memory limit exceeded. (MEMORY_L
 
 /** Opens an output on a stub, for responses that the test server does not produce. */
 async function openOnStub(
-  respond: (response: ServerResponse) => unknown,
+  respond: (response: ServerResponse, body: string) => unknown,
   options: object | ((url: string) => object) = {},
 ) {
   const requests: URLSearchParams[] = [];
@@ -19,7 +19,7 @@ async function openOnStub(
       if (body.startsWith("SELECT timezone")) return response.end('{"timezone":"UTC","wideDates":1}\n');
       if (body.startsWith("DESCRIBE")) return response.end('{"name":"id","type":"Int64","default_type":""}\n');
       requests.push(new URL(request.url!, "http://stub").searchParams);
-      return respond(response);
+      return respond(response, body);
     });
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -92,4 +92,32 @@ it.each(["option", "variable"])("connects through the proxy of the %s", async (s
 it("times out a request", async () => {
   const { send } = await openOnStub(() => {}, { request_timeout_ms: 2000 });
   expect(await send('{"id":1}')).toEqual([expect.stringMatching(/^connection.*did not respond in time/)]);
+});
+
+const SHORT = { response_timeout_ms: 100 };
+const INSPECTION = "SELECT 1";
+
+it.each([
+  ["is still running", 500, { "X-ClickHouse-Exception-Code": "216" }],
+  ["may run on another replica", 200, { "X-ClickHouse-Server-Display-Name": "other" }],
+])("waits for a query that %s", async (_name, status, headers) => {
+  const inserts: ServerResponse[] = [];
+  let inspections = 0;
+  const { send, requests } = await openOnStub((response, body) => {
+    if (body !== INSPECTION) return inserts.push(response);
+    if (++inspections === 1) return response.setHeader("X-ClickHouse-Server-Display-Name", "first").end();
+    if (inspections === 4) inserts[0]!.end();
+    return response.writeHead(status, headers).end();
+  }, SHORT);
+  expect(await send('{"id":1}')).toEqual(["ok"]);
+  expect(new Set(requests.map((params) => params.get("query_id"))).size).toBe(1);
+  expect(requests[1]!.get("replace_running_query")).toBe("0");
+});
+
+it("times out a response that stops after the query has ended", async () => {
+  const { send } = await openOnStub(
+    (response, body) => (body === INSPECTION ? response.end() : response.write('{"id":1}\n')),
+    { ...SHORT, lookup_query: "SELECT 2" },
+  );
+  expect(await send("{}")).toEqual([expect.stringMatching(/^connection.*not executing the statement/)]);
 });

@@ -1,5 +1,6 @@
 import { testConnector, testStateStore } from "@mqb/testkit";
 import { describe, it } from "vitest";
+import { storeServer } from "../../../packages/sql/test/fixtures.ts";
 import plugin from "../src/index.ts";
 import { connectorOn, INVALID_CONFIGS, kinds } from "./connectors.ts";
 import { freshDatabase, SERVER } from "./server.ts";
@@ -19,6 +20,7 @@ testStateStore(
   {
     plugin,
     scheme: "mysql",
+    ...storeServer(SERVER),
     async fresh() {
       const database = await freshDatabase();
       return { url: database.url, cleanup: () => database.drop() };

@@ -1,6 +1,6 @@
 import { Message } from "@mqb/core/plugin";
 import type { Address, ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
-import { editUrl, missingTable, RECORD_FIXTURE } from "../../../packages/sql/test/fixtures.ts";
+import { editUrl, missingTable, RECORD_FIXTURE, SHORT_POOL_DEADLINES } from "../../../packages/sql/test/fixtures.ts";
 import plugin from "../src/index.ts";
 import { freshName, SERVER, sql } from "./server.ts";
 
@@ -109,6 +109,7 @@ export function connectorOn(
     fixture: {
       environmentFaults: missingTable(sql),
       server: { host: url.hostname, port: Number(url.port) },
+      silence: SHORT_POOL_DEADLINES,
       sharesConnection: ["input", "output"],
       ...fixture,
       ...more,

@@ -20,6 +20,7 @@ const settings = {
   idleTimeoutMs: 60_000,
   maxLifetimeMs: 60_000,
   testBeforeAcquire: false,
+  responseTimeoutMs: 20_000,
   create: false,
 };
 const context = { path: "input.sqlx", baseDir: "/", log: silentLogger, signal: new AbortController().signal };

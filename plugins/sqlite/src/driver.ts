@@ -18,6 +18,7 @@ export const sqliteDriver: SqlDriver = {
     "tls",
     "max_connections",
     "min_connections",
+    "response_timeout_ms",
     "idle_timeout_ms",
     "max_lifetime_ms",
     "test_before_acquire",

@@ -1,4 +1,3 @@
-import type { Duplex } from "node:stream";
 import type { Clock } from "@mqb/sdk";
 
 /** An upper bound for the size of our own ping, including TLS overhead. */
@@ -55,22 +54,4 @@ export class Heartbeat {
     }
     if (this.peers.size > 0) this.cancel ??= this.clock.timer(this.intervalMs, this.check);
   };
-}
-
-interface SocketCounters {
-  readonly bytesRead?: number;
-  readonly bytesWritten?: number;
-  readonly _handle?: { readonly bytesWritten?: number; readonly writeQueueSize?: number } | null;
-}
-
-/**
- * Counts the bytes that a socket has received and sent. Only Node's private handle shows the progress of a single large
- * write; without it, only completed writes count.
- */
-export function transferredBytes(stream: Duplex): number {
-  const { bytesRead = 0, bytesWritten = 0, writableLength, _handle: handle } = stream as Duplex & SocketCounters;
-  const { bytesWritten: submitted, writeQueueSize: queued } = handle ?? {};
-  return (
-    bytesRead + (submitted === undefined || queued === undefined ? bytesWritten - writableLength : submitted - queued)
-  );
 }

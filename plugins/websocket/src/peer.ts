@@ -1,8 +1,9 @@
 import type { Duplex } from "node:stream";
+import { transferredBytes } from "@mqb/net";
 import type { Message } from "@mqb/sdk";
 import type { WebSocket } from "ws";
 import { toFrame } from "./convert.ts";
-import { type Heartbeat, type Monitored, transferredBytes } from "./heartbeat.ts";
+import type { Heartbeat, Monitored } from "./heartbeat.ts";
 
 /** Reading from a peer pauses while more than this many bytes of its replies are unsent. */
 const MAX_UNSENT_BYTES = 1024 * 1024;

@@ -1,8 +1,9 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
+import { transferredBytes } from "@mqb/net";
 import { eventually, FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { Heartbeat, type Monitored, transferredBytes } from "../src/heartbeat.ts";
+import { Heartbeat, type Monitored } from "../src/heartbeat.ts";
 
 class SlowPeer implements Monitored {
   active = false;

@@ -17,7 +17,15 @@ async function connect(url: string, options: object = {}): Promise<SqlDatabase> 
   const driver = (services as Record<string, SqlDriver>)[`sql:${url.split(":")[0]}`]!;
   const limits = { maxConnections: 1, minConnections: 0, idleTimeoutMs: 60_000, maxLifetimeMs: 60_000 };
   const database = await driver.connect(
-    { url, ...limits, acquireTimeoutMs: 60_000, testBeforeAcquire: false, create: true, ...options },
+    {
+      url,
+      responseTimeoutMs: 20_000,
+      ...limits,
+      acquireTimeoutMs: 60_000,
+      testBeforeAcquire: false,
+      create: true,
+      ...options,
+    },
     { path: "output", baseDir: "/", log: silentLogger, signal },
   );
   onTestFinished(() => database.close());

@@ -8,7 +8,9 @@ import {
   type StoreOptions,
   silentLogger,
 } from "@mqb/core/plugin";
+import { responseTimeoutSchema } from "@mqb/net";
 import { errors as commonErrors, cursorTable, fitIdentifier } from "@mqb/sdk";
+import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase, SqlDriver, SqlStateStore, TableInfo, TablePurpose } from "../contract.ts";
 import { settingsOf } from "../database.ts";
 import { parsePlainTableName, quoteIdentifier, type TableName } from "../table-name.ts";
@@ -25,7 +27,8 @@ export interface SqlStoreSetup {
   readonly target: (url: string) => string;
   readonly connect: (
     url: string,
-    context: Pick<StoreContext, "baseDir" | "readOnly" | "assertWritable">,
+    context: Pick<StoreContext, "baseDir" | "readOnly" | "assertWritable"> &
+      Partial<Pick<StoreContext, "log" | "local">>,
   ) => Promise<SqlDatabase>;
   /** Whether `connect` would create a database file. */
   readonly isMissing?: (url: string, baseDir: string) => boolean;
@@ -33,6 +36,8 @@ export interface SqlStoreSetup {
 
 /** The table of a store that has no particular purpose. The positions of all copies into a database share it. */
 export const STATE_TABLE = "mqb_state";
+/** The parameter of a store's URL that is not the driver's. */
+const RESPONSE_TIMEOUT = /(?<=[?&])response_timeout_ms=([^&]*)&?/;
 /** Stands in for a missing table in a read-only bridge, which keeps all writes in memory. */
 const EMPTY_STORE: StateStore = {
   getMany: async (keys) => keys.map(() => undefined),
@@ -111,13 +116,22 @@ export function serverStateStore(
 ): StoreDefinition {
   return sqlStateStore({
     ...setup,
-    target: (url) => driver.target(url),
-    connect: (url, { baseDir }) =>
+    target: (url) => driver.target(url.replace(RESPONSE_TIMEOUT, "")),
+    connect: (url, { baseDir, local, log = silentLogger }) =>
       driver.connect(
-        { ...settingsOf({ url }, "output"), maxConnections: 4, holdsLeases: true },
-        { path: "store", baseDir, log: silentLogger, signal: new AbortController().signal },
+        { ...settingsOf(storeConfig(driver, url), "output"), maxConnections: 4, holdsLeases: true },
+        { path: "store", baseDir, local, log, signal: new AbortController().signal },
       ),
   });
+}
+
+function storeConfig(driver: SqlDriver, storeUrl: string): SqlxConfig {
+  const url = storeUrl.replace(RESPONSE_TIMEOUT, "");
+  const written = RESPONSE_TIMEOUT.exec(storeUrl)?.[1];
+  const timeout = responseTimeoutSchema.safeParse(written === undefined ? undefined : Number(written));
+  if (timeout.success) return { url, response_timeout_ms: timeout.data };
+  const reason = `response_timeout_ms: ${timeout.error.issues[0]!.message}`;
+  throw commonErrors.INVALID_CONFIG({ target: `the state store ${driver.target(url)}`, reason });
 }
 
 /** The layout that the table must have, if the caller needs a particular one. */

@@ -82,7 +82,8 @@ function tableOf({ table, query }: DatabasePair[Path]): TableName | undefined {
 }
 
 async function connect(pair: DatabasePair, path: Path, readOnly: boolean): Promise<OpenDatabase> {
-  const { url, username, password, tls, invalid_dates, invalid_times, nul_characters } = pair[path];
+  const { url, username, password, tls, response_timeout_ms, invalid_dates, invalid_times, nul_characters } =
+    pair[path];
   if (typeof url !== "string")
     throw errors.VERIFY({ reason: `the ${path} is not a database whose tables can be compared` });
   const table = tableOf(pair[path]);
@@ -92,6 +93,7 @@ async function connect(pair: DatabasePair, path: Path, readOnly: boolean): Promi
     username,
     password,
     tls,
+    response_timeout_ms,
     table: pair[path]["table"],
     invalid_dates,
     invalid_times,

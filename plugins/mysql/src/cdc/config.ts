@@ -1,5 +1,5 @@
 import { CONSUME_MODES, captureOptions } from "@mqb/cdc";
-import { tlsSchema } from "@mqb/net";
+import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
 import { valueOptionSchemas } from "@mqb/sql";
 import * as z from "zod";
 
@@ -47,6 +47,7 @@ export const cdcSchema = z
       default: false,
       description: "Add each message's position as `mqb.src.mysql_source`, `_position` and `_ordinal`.",
     }),
+    response_timeout_ms: responseTimeoutSchema,
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
     timestamps: valueOptionSchemas.timestamps,
     id_hash: captureOptions.id_hash,
@@ -62,7 +63,7 @@ export const cdcSchema = z
   .meta({
     "x-mqb-groups": {
       common: "url tables consume cursor_id checkpoint_store",
-      connection: "server_id heartbeat_ms",
+      connection: "server_id heartbeat_ms response_timeout_ms",
     },
     "x-mqb-source": { identifiedBy: ["url"], mustDiffer: ["cursor_id"] },
   });

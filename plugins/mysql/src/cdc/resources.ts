@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import { ACKED, CaptureSource, ChangeCheckpoint, type StreamConsumer, type StreamOptions } from "@mqb/cdc";
 import { type CheckpointContext, type OpenContext, silentLogger } from "@mqb/sdk";
-import { settingsOf, type TablePatterns, valueOptionsOf } from "@mqb/sql";
+import { type ConnectContext, settingsOf, type TablePatterns, valueOptionsOf } from "@mqb/sql";
 import { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";
@@ -16,10 +16,11 @@ const DEFAULT_HEARTBEAT_MS = 10_000;
 /** One connection reads the log or the snapshot, and the others query the catalog. */
 export function connectCdc(
   config: CdcConfig,
-  { path, baseDir, signal }: Pick<OpenContext, "path" | "baseDir" | "signal">,
+  { path, baseDir, signal, local, log = silentLogger }: Omit<ConnectContext, "log"> & Partial<ConnectContext>,
 ): Promise<MysqlPool> {
-  const settings = settingsOf({ url: config.url, tls: config.tls, max_connections: 3 }, "input");
-  return MysqlPool.connect(settings, { path, baseDir, signal, log: silentLogger });
+  const { url, tls, response_timeout_ms } = config;
+  const settings = settingsOf({ url, tls, response_timeout_ms, max_connections: 3 }, "input");
+  return MysqlPool.connect(settings, { path, baseDir, signal, local, log });
 }
 
 export function sourceOf(config: CdcConfig): string {

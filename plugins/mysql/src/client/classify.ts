@@ -1,5 +1,5 @@
 import { errors as commonErrors, isMqbError, type MqbError } from "@mqb/sdk";
-import { rejectedStatement, sqlErrors } from "@mqb/sql";
+import { rejectedStatement, sqlErrors, unavailable } from "@mqb/sql";
 
 /** The server is unreachable, full or shutting down: https://mariadb.com/docs/server/reference/error-codes */
 const LOST = new Set([1040, 1053, 1079, 1080, 1152, 1158, 1159, 1160, 1161, 1184, 1927, 2006, 2013, 4031]);
@@ -40,7 +40,7 @@ export function classify(error: unknown, target: string): MqbError {
   // Causes are logged too, so they must not contain row values.
   const options = { cause: reason === message ? error : Object.assign(new Error(reason), { errno, sqlState }) };
   if (typeof sqlState !== "string" || typeof errno !== "number" || LOST.has(errno))
-    return commonErrors.UNAVAILABLE(failure, options);
+    return unavailable(failure, options.cause);
   if (ACCESS.has(errno)) return sqlErrors.ACCESS_DENIED(failure, options);
   if (BUSY.has(errno) || sqlState.startsWith("40")) return commonErrors.THROTTLED(failure, options);
   if (INVALID_ROW.has(errno)) return rejectedStatement(failure, options);

@@ -10,9 +10,11 @@ import {
   IDLE_TRANSACTION_SECONDS,
   invalidConfig,
   poolTimeout,
+  SessionMonitor,
 } from "@mqb/sql";
 import type { ConnectionOptions } from "mysql2";
 import { classify } from "./classify.ts";
+import { isServerError } from "./server-session.ts";
 import { Session } from "./session.ts";
 import { type Transport, transportsTo, withTlsCode } from "./tls.ts";
 import { type Address, parseAddress, target as targetOf } from "./url.ts";
@@ -65,12 +67,15 @@ export class MysqlPool {
     const transports = await transportsTo(address, settings, context);
     for (const [n, transport] of transports.entries()) {
       const options = optionsOf(address, settings, transport);
+      const driver = { target, isServerError, connect: (signal: AbortSignal) => Session.inspector(options, signal) };
+      const login = JSON.stringify([target, options.user]);
+      const monitor = new SessionMonitor(driver, login, settings.responseTimeoutMs, context);
       const pool = settings.holdsLeases
-        ? new MysqlPool(() => Session.open(options, IDLE_LEASE_SECONDS), target, {
+        ? new MysqlPool(() => Session.open(options, monitor, IDLE_LEASE_SECONDS), target, {
             ...settings,
             idleTimeoutMs: LEASE_IDLE_MS,
           })
-        : new MysqlPool(() => Session.open(options), target, settings);
+        : new MysqlPool(() => Session.open(options, monitor), target, settings);
       try {
         await pool.openInitial(context.signal);
         return pool;
@@ -187,6 +192,7 @@ export class MysqlPool {
     if (!session) return undefined;
     clearTimeout(this.idle.get(session));
     this.idle.delete(session);
+    session.setIdle(false);
     this.used.add(session);
     return session;
   }
@@ -240,6 +246,7 @@ export class MysqlPool {
     timer.unref();
     this.idle.delete(session);
     this.idle.set(session, timer);
+    session.setIdle(true);
   }
 
   /** Frees the capacity of a closed connection. */

@@ -1,6 +1,11 @@
+import { once } from "node:events";
+import type { Socket } from "node:net";
+import { onAbort } from "@mqb/sdk";
+import type { ConnectionWatch, RowQuery, SessionMonitor } from "@mqb/sql";
 import type { Connection, ConnectionOptions } from "mysql2";
 import { type Dump, type PacketSink, startDump } from "./dump.ts";
 import { encodeRows, type RowSink } from "./raw-rows.ts";
+import { identifySession } from "./server-session.ts";
 
 /** Makes reads and writes independent of the server's defaults. */
 const SESSION = [
@@ -49,46 +54,78 @@ export interface Prepared {
 export class Session {
   readonly openedAt: number = performance.now();
   /** The maximum statement size in bytes. */
-  readonly maxPacket: number;
-  readonly isMariaDb: boolean;
+  maxPacket = 0;
+  isMariaDb = false;
   /** Set when the connection is lost. */
   lost: Error | undefined;
   private readonly connection: Connection;
+  private watch: ConnectionWatch | undefined;
+  /** The number of commands that await a response. */
+  private pending = 0;
+  private isPaused = false;
 
-  private constructor(connection: Connection, maxPacket: number, version: string) {
+  private constructor(connection: Connection) {
     this.connection = connection;
-    this.maxPacket = maxPacket;
-    this.isMariaDb = /mariadb/i.test(version);
     connection.on("error", (error: Error) => {
       this.lost ??= error;
     });
   }
 
   /** @param idleSeconds Makes the server close the connection, and so release its locks, if it is idle for this long. */
-  static async open(options: ConnectionOptions, idleSeconds?: number): Promise<Session> {
-    const { createConnection } = await import("mysql2");
-    const connection = createConnection(options);
-    await new Promise<void>((resolve, reject) => {
-      connection.once("error", reject);
-      connection.once("connect", () => resolve());
-    });
-    const bare = new Session(connection, 0, "");
-    const timer = setTimeout(() => bare.destroy(), options.connectTimeout);
+  static async open(options: ConnectionOptions, monitor: SessionMonitor, idleSeconds?: number): Promise<Session> {
+    const session = await Session.connect(options);
+    const timer = setTimeout(() => session.destroy(), options.connectTimeout);
     try {
-      await bare.query(idleSeconds === undefined ? SESSION : `${SESSION}, @@SESSION.wait_timeout = ${idleSeconds}`);
-      const { rows } = await bare.query("SELECT @@max_allowed_packet, VERSION()");
-      const [maxPacket, version] = rows[0]!;
-      return new Session(connection, Number(maxPacket), String(version));
+      await session.query(idleSeconds === undefined ? SESSION : `${SESSION}, @@SESSION.wait_timeout = ${idleSeconds}`);
+      const [maxPacket, version] = (await session.firstRow("SELECT @@max_allowed_packet, VERSION()"))!;
+      session.maxPacket = Number(maxPacket);
+      session.isMariaDb = /mariadb/i.test(String(version));
+      await monitor.terminateAbandoned(session.firstRow);
+      session.watch = monitor.watch({
+        socket: session.socket,
+        session: await identifySession(session.firstRow),
+        isWaiting: () => session.pending > 0 && !session.isPaused,
+      });
+      return session;
     } catch (error) {
-      bare.destroy();
+      session.destroy();
       throw error;
     } finally {
       clearTimeout(timer);
     }
   }
 
+  /** Opens a connection for a `SessionMonitor`. */
+  static async inspector(
+    options: ConnectionOptions,
+    signal: AbortSignal,
+  ): Promise<{ readonly query: RowQuery; close(): Promise<void> }> {
+    const session = await Session.connect({ ...options, connectTimeout: 0 }, signal);
+    return { query: session.firstRow, close: () => session.end() };
+  }
+
+  private static async connect(options: ConnectionOptions, signal?: AbortSignal): Promise<Session> {
+    const { createConnection } = await import("mysql2");
+    const connection = createConnection(options);
+    const session = new Session(connection);
+    onAbort(signal, () => session.destroy());
+    await once(connection, "connect");
+    return session;
+  }
+
+  private get socket(): Socket {
+    return (this.connection as unknown as { readonly stream: Socket }).stream;
+  }
+
+  private readonly firstRow: RowQuery = async (sql) => (await this.query(sql)).rows[0];
+
+  /** Marks the session as idle in its pool, or as in use. */
+  setIdle(isIdle: boolean): void {
+    this.watch!.isIdle = isIdle;
+  }
+
   query(sql: string): Promise<Result> {
-    return new Promise((resolve, reject) => {
+    return this.request((resolve, reject) => {
       // `values: null` disables placeholder substitution.
       this.connection.query({ sql, values: null, rowsAsArray: true, typeCast: bytesOf }, (error, rows, fields) => {
         if (error) reject(error);
@@ -99,15 +136,17 @@ export class Session {
 
   /** Passes the rows of a query to `sink` as bytes, without decoding them. */
   rows(sql: string, sink: RowSink): Promise<void> {
-    return encodeRows(this.connection, sql, sink);
+    return this.request((resolve, reject) => encodeRows(this.connection, sql, sink).then(resolve, reject));
   }
 
   /** Stops delivering rows until `resume`. */
   pause(): void {
+    this.isPaused = true;
     this.connection.pause();
   }
 
   resume(): void {
+    this.isPaused = false;
     this.connection.resume();
   }
 
@@ -118,7 +157,7 @@ export class Session {
 
   /** Describes a statement without running it. */
   prepare(sql: string): Promise<Prepared> {
-    return new Promise((resolve, reject) => {
+    return this.request((resolve, reject) => {
       this.connection.prepare(sql, (error, statement) => {
         if (error) return reject(error);
         const { parameters, columns } = statement as unknown as { parameters: unknown[]; columns: Field[] };
@@ -129,20 +168,26 @@ export class Session {
   }
 
   ping(): Promise<void> {
-    return new Promise((resolve, reject) => {
+    return this.request((resolve, reject) => {
       this.connection.ping((error) => (error ? reject(error) : resolve()));
     });
   }
 
   /** Closes the connection gracefully. */
   end(): Promise<void> {
+    this.watch?.closing();
     return new Promise((resolve) => this.connection.end(() => resolve()));
   }
 
   /** Closes the connection immediately and rejects pending calls. */
   destroy(): void {
-    const { stream } = this.connection as unknown as { readonly stream: { destroy(error: Error): void } };
-    stream.destroy(Object.assign(new Error("the connection was aborted"), { code: "ECONNABORTED" }));
+    this.socket.destroy(Object.assign(new Error("the connection was aborted"), { code: "ECONNABORTED" }));
+  }
+
+  /** Like `new Promise`, for a response of the server. The session's monitor gives the wait a deadline. */
+  request<T>(send: (resolve: (value: T) => void, reject: (error: unknown) => void) => void): Promise<T> {
+    this.pending++;
+    return new Promise<T>(send).finally(() => this.pending--);
   }
 }
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
 import { type Address, type ConnectorFixture, type EnvironmentFault, fakeContext, TempDir } from "@mqb/testkit";
-import { editUrl, RECORD_FIXTURE } from "../../../../packages/sql/test/fixtures.ts";
+import { editUrl, RECORD_FIXTURE, SHORT_DEADLINE } from "../../../../packages/sql/test/fixtures.ts";
 import { cdcSchema } from "../../src/cdc/config.ts";
 import { pinCdc } from "../../src/cdc/open.ts";
 import plugin from "../../src/index.ts";
@@ -63,6 +63,7 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
     invalidConfigs: INVALID_CONFIGS,
     server: { host: hostname, port: Number(port) },
     redeliversWholeBatches: true,
+    silence: SHORT_DEADLINE,
     ...RECORD_FIXTURE,
     async fresh() {
       const table = freshName("cdc");

@@ -1,5 +1,5 @@
 import { CONSUME_MODES, captureOptions } from "@mqb/cdc";
-import { tlsSchema } from "@mqb/net";
+import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
 import { fitIdentifier } from "@mqb/sdk";
 import { DEFAULT_SLOT, valueOptionSchemas } from "@mqb/sql";
 import * as z from "zod";
@@ -82,6 +82,7 @@ export const cdcSchema = z
       description:
         "The maximum interval between status updates to the server. The connection times out after three intervals without a response (at least one second). If unset, the timeout is at least the server's `wal_sender_timeout`, or 60 s if that is 0.",
     }),
+    response_timeout_ms: responseTimeoutSchema,
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
     ...valueOptionSchemas,
     id_hash: captureOptions.id_hash,
@@ -98,6 +99,7 @@ export const cdcSchema = z
   .meta({
     "x-mqb-groups": {
       common: "url tables consume cursor_id checkpoint_store",
+      connection: "response_timeout_ms",
       "publication and slot":
         "publication create_publication publication_tables slot_name create_slot temporary_slot status_interval_ms",
     },

@@ -35,6 +35,7 @@ function toCdcOptions(settings: ChangeSettings): Readonly<Record<string, unknown
     ...(slotName === undefined ? {} : { slot_name: slotName }),
     ...(createPublication ? { create_publication: true, publication_tables: [table] } : {}),
     source_metadata: sourceMetadata,
+    response_timeout_ms: settings.responseTimeoutMs,
     ...settings.values,
     ...(tls === undefined ? {} : { tls }),
   };

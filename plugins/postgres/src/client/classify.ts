@@ -1,5 +1,5 @@
 import { errors as commonErrors, isMqbError, type MqbError } from "@mqb/sdk";
-import { rejectedStatement, sqlErrors } from "@mqb/sql";
+import { rejectedStatement, sqlErrors, unavailable } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { isSqlState, redactServerError, type ServerErrorFields } from "./redact.ts";
 
@@ -26,7 +26,7 @@ export function classify(error: unknown, target: string): MqbError {
   const { code } = error as { readonly code?: unknown };
   if (NO_PASSWORD.test(reason)) return sqlErrors.ACCESS_DENIED({ target, reason: "a password is required" }, options);
   if (SESSION_MISMATCH.test(String(code)) || NO_OPTIONS.test(reason)) return errors.POOLER(failure, options);
-  if (!isSqlState(code) || LOST.test(code)) return commonErrors.UNAVAILABLE(failure, options);
+  if (!isSqlState(code) || LOST.test(code)) return unavailable(failure, cause);
   if (ACCESS.test(code)) return sqlErrors.ACCESS_DENIED(failure, options);
   const serverError = error as ServerErrorFields;
   // A missing partition is reported as a check violation.

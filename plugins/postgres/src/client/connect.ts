@@ -108,7 +108,8 @@ export async function tryCandidates<T>(
       }
     }
   }
-  throw commonErrors.UNAVAILABLE({ target, reason: reasons.join("; ") });
+  const hint = "check the addresses and that the servers are running";
+  throw commonErrors.UNAVAILABLE({ target, reason: reasons.join("; ") }, { hint });
 }
 
 /** Runs `connect` and checks the server's role, within the candidate's timeout. Closes the socket on failure. */

@@ -1,11 +1,16 @@
+import type { SessionMonitor } from "@mqb/sql";
 import type pg from "pg";
 import { type Candidate, establish, setStatements } from "./connect.ts";
-import { lastRows, type PoolerAware } from "./query.ts";
+import { isBehindPooler } from "./query.ts";
+import { startSession, watchOf } from "./session.ts";
 
 /** Creates the client class for a pool. Each new client connects to the candidate that `current` returns. */
-export function poolClient(Client: typeof pg.Client, current: () => Candidate): new () => pg.Client {
-  return class extends Client implements PoolerAware {
-    isBehindPooler = false;
+export function poolClient(
+  Client: typeof pg.Client,
+  current: () => Candidate,
+  monitorFor: (candidate: Candidate) => SessionMonitor,
+): new () => pg.Client {
+  return class extends Client {
     private readonly candidate: Candidate;
 
     constructor() {
@@ -23,11 +28,16 @@ export function poolClient(Client: typeof pg.Client, current: () => Candidate): 
       return undefined;
     }
 
+    override end(): Promise<void>;
+    override end(callback: (error: Error) => void): void;
+    override end(callback?: (error: Error) => void): Promise<void> | void {
+      watchOf(this)?.closing();
+      return super.end(callback!);
+    }
+
     private async startSession(): Promise<void> {
-      // A pooler handles cancel requests itself, so it announces a process id of its own.
-      const [row] = await lastRows(this, "SELECT pg_backend_pid()");
-      this.isBehindPooler = Number(row![0]) !== (this as { processID?: number }).processID;
-      if (!this.isBehindPooler) await this.query(setStatements("SESSION"));
+      await startSession(this, this.candidate, monitorFor(this.candidate));
+      if (!isBehindPooler(this)) await this.query(setStatements("SESSION"));
     }
   };
 }

@@ -7,6 +7,7 @@ import {
   endPool,
   IDLE_LEASE_SECONDS,
   poolTimeout,
+  type SessionMonitor,
 } from "@mqb/sql";
 import type pg from "pg";
 import { classify } from "./classify.ts";
@@ -19,7 +20,8 @@ import {
   tryCandidates,
 } from "./connect.ts";
 import { poolClient } from "./pool-client.ts";
-import { isBehindPooler } from "./query.ts";
+import { isBehindPooler, tagStatementOf } from "./query.ts";
+import { monitorOf, watchOf } from "./session.ts";
 import { target as targetOf } from "./url.ts";
 
 /** A pooler may run each transaction on another server connection, so each one carries its settings. */
@@ -27,7 +29,7 @@ const BEGIN_BEHIND_POOLER = `BEGIN; ${setStatements("LOCAL")}`;
 
 /** @param idleSeconds Makes the server end the session, and so release its locks, if the transaction is idle for this long. */
 export function beginStatement(client: pg.ClientBase, idleSeconds?: number): string {
-  const begin = isBehindPooler(client) ? BEGIN_BEHIND_POOLER : "BEGIN";
+  const begin = isBehindPooler(client) ? `${BEGIN_BEHIND_POOLER}; ${tagStatementOf(client)}` : "BEGIN";
   return idleSeconds === undefined
     ? begin
     : `${begin}; SET LOCAL idle_in_transaction_session_timeout = '${idleSeconds}s'`;
@@ -36,6 +38,7 @@ export function beginStatement(client: pg.ClientBase, idleSeconds?: number): str
 /** A pool, or a reserved connection whose operations join its open transaction. */
 export type Connections = Pick<PostgresPool, "target" | "use" | "transaction" | "single" | "close">;
 
+type MonitorFor = (candidate: Candidate) => SessionMonitor;
 type Driver = Pick<typeof pg, "Client" | "Pool">;
 
 /**
@@ -49,6 +52,7 @@ export class PostgresPool {
   private readonly pool: pg.Pool;
   private readonly settings: ConnectSettings;
   private readonly candidates: Candidates;
+  private readonly monitorFor: MonitorFor;
   /** The candidate for new connections. */
   private current: Candidate;
   private selecting: Promise<void> | undefined;
@@ -57,14 +61,15 @@ export class PostgresPool {
   private readonly lifetime = new AbortScope();
   private closing: Promise<void> | undefined;
 
-  private constructor(driver: Driver, settings: ConnectSettings, candidates: Candidates) {
+  private constructor(driver: Driver, settings: ConnectSettings, candidates: Candidates, monitorFor: MonitorFor) {
     this.driver = driver;
+    this.monitorFor = monitorFor;
     this.target = targetOf(settings.url);
     this.settings = settings;
     this.candidates = candidates;
     this.current = candidates[0]![0]!;
     this.pool = new driver.Pool({
-      Client: poolClient(driver.Client, () => this.current),
+      Client: poolClient(driver.Client, () => this.current, monitorFor),
       max: settings.maxConnections,
       min: Math.min(settings.minConnections, settings.maxConnections),
       // 0 would disable the timeout.
@@ -74,13 +79,18 @@ export class PostgresPool {
     });
     // The driver removes an idle connection that fails.
     this.pool.on("error", () => {});
+    this.pool.on("acquire", (client) => void (watchOf(client)!.isIdle = false));
+    this.pool.on("release", (_, client) => void (watchOf(client)!.isIdle = true));
   }
 
   /** Opens one connection, so that invalid settings fail at startup. */
   static async connect(settings: ConnectSettings, context: ConnectContext): Promise<PostgresPool> {
     const candidates = await candidatesOf(settings, context);
     const { default: driver } = await import("pg");
-    const pool = new PostgresPool(driver, settings, candidates);
+    const { log, local, clock } = context;
+    const setup = { target: targetOf(settings.url), timeoutMs: settings.responseTimeoutMs, log, local, clock };
+    const monitors = new Map(candidates.flat().map((one) => [one, monitorOf(driver.Client, one, setup)]));
+    const pool = new PostgresPool(driver, settings, candidates, (candidate) => monitors.get(candidate)!);
     try {
       await orAborted(pool.selectHost(), context.signal);
       return pool;
@@ -112,7 +122,7 @@ export class PostgresPool {
   /** Returns a separate pool for the same database, with one connection that it opens on first use. */
   single(): PostgresPool {
     const settings = { ...this.settings, minConnections: 0, maxConnections: 1 };
-    const pool = new PostgresPool(this.driver, settings, this.candidates);
+    const pool = new PostgresPool(this.driver, settings, this.candidates, this.monitorFor);
     pool.current = this.current;
     return pool;
   }

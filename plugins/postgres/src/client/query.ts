@@ -11,13 +11,14 @@ export interface RawResult {
   readonly fields: readonly { readonly name: string; readonly dataTypeID: number }[];
 }
 
-/** A client that knows whether a pooler such as PgBouncer shares its server connection with other clients. */
-export interface PoolerAware {
-  readonly isBehindPooler: boolean;
+/** Behind a pooler the server process varies, so each transaction runs this statement to be identifiable. */
+export function tagStatementOf(client: pg.ClientBase): string | undefined {
+  return (client as { readonly tagStatement?: string }).tagStatement;
 }
 
+/** Whether a pooler such as PgBouncer shares the client's server connection with other clients. */
 export function isBehindPooler(client: pg.ClientBase): boolean {
-  return (client as Partial<PoolerAware>).isBehindPooler === true;
+  return tagStatementOf(client) !== undefined;
 }
 
 /** Runs a statement and returns its values as text. A named statement is prepared once per direct connection. */

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { type Address, type ConnectorFixture, type EnvironmentFault, eventually, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
-import { editUrl, RECORD_FIXTURE } from "../../../../packages/sql/test/fixtures.ts";
+import { editUrl, RECORD_FIXTURE, SHORT_DEADLINE } from "../../../../packages/sql/test/fixtures.ts";
 import plugin from "../../src/index.ts";
 import { freshName, SERVER, SPARE, sql } from "../server.ts";
 
@@ -60,6 +60,7 @@ function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFi
     environmentFaults: faultsAt(server),
     invalidConfigs: INVALID_CONFIGS,
     server: { host: hostname, port: Number(port) },
+    silence: SHORT_DEADLINE,
     ...RECORD_FIXTURE,
     async fresh() {
       const name = freshName("cdc");

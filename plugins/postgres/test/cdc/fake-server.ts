@@ -4,9 +4,15 @@ const READY = Buffer.from("Z\0\0\0\x05I");
 const LOGIN_OK = Buffer.concat([Buffer.from("R\0\0\0\x08\0\0\0\0K\0\0\0\x0c\0\0\0\x2a\0\0\0\x01"), READY]);
 const COPY_BOTH = Buffer.from("W\0\0\0\x07\0\0\0");
 const ENDED = Buffer.concat([Buffer.from("c\0\0\0\x04C\0\0\0\x0bCOPY 0\0"), READY]);
+/** The response to a SELECT, such as the one that identifies the session: the integer 42. */
+const ONE_ROW = Buffer.concat([
+  Buffer.from("T\0\0\0\x1a\0\x01n\0\0\0\0\0\0\0\0\0\0\x17\0\x04\0\0\0\0\0\0"),
+  Buffer.from("D\0\0\0\x0c\0\x01\0\0\0\x0242C\0\0\0\x0dSELECT 1\0"),
+  READY,
+]);
 const [QUERY, DATA, DONE, TERMINATE] = [81, 100, 99, 88];
 
-/** A fake server that accepts any login, starts a stream for each query, and sends only scripted messages. */
+/** A fake server that accepts any login, starts a stream for each replication command, and sends only scripted messages. */
 export class FakeServer {
   /** The positions that clients confirmed, in order. */
   readonly confirmed: bigint[] = [];
@@ -70,7 +76,8 @@ export class FakeServer {
   }
 
   private onMessage(socket: Socket, kind: number, body: Buffer): void {
-    if (kind === QUERY) {
+    if (kind === QUERY && body.includes("SELECT")) socket.write(ONE_ROW);
+    else if (kind === QUERY) {
       this.socket = socket;
       socket.write(COPY_BOTH);
       this.streaming();

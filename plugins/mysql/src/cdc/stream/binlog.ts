@@ -34,6 +34,7 @@ export class Binlog {
   private isPaused = false;
   private isStopped = false;
   private started: { resolve(): void; reject(error: unknown): void } | undefined;
+  private starting: Promise<void> = Promise.resolve();
   private done: () => void = () => {};
   private running: Promise<void> = Promise.resolve();
 
@@ -45,13 +46,13 @@ export class Binlog {
 
   /** Resolves on the first packet. Call it once. */
   async start(setup: BinlogSetup): Promise<void> {
-    const starting = new Promise<void>((resolve, reject) => {
+    this.starting = new Promise<void>((resolve, reject) => {
       this.started = { resolve, reject };
     });
     this.running = setup.pool.use((session) => this.run(session, setup)).catch((error) => this.fail(error));
     const removeListener = onAbort(setup.signal, () => this.close());
     try {
-      await starting;
+      await this.starting;
     } finally {
       removeListener();
       this.started = undefined;
@@ -104,6 +105,8 @@ export class Binlog {
       ended: (error) => this.fail(error),
     });
     this.dump = dump;
+    // After the first packet, the reader expects heartbeats.
+    await session.request((resolve) => this.starting.then(resolve, resolve));
     await stopped;
     // The connection cannot be reused.
     session.lost ??= new Error("its stream has ended");

@@ -64,8 +64,8 @@ export class Resources extends CaptureSource<CdcConfig> {
   }
 
   async connect(replication: boolean): Promise<pg.Client> {
-    const { path, baseDir } = this.context;
-    const client = await connect(this.config, { path, baseDir, signal: this.aborted.signal }, replication);
+    const { path, baseDir, log, local } = this.context;
+    const client = await connect(this.config, { path, baseDir, log, local, signal: this.aborted.signal }, replication);
     this.clients.add(client);
     return client;
   }

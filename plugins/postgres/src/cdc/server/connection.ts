@@ -1,5 +1,5 @@
-import { type TlsConfig, tlsFailure } from "@mqb/net";
-import { errors, type MqbError, type OpenContext, onAbort } from "@mqb/sdk";
+import { DEFAULT_RESPONSE_TIMEOUT_MS, type TlsConfig, tlsFailure } from "@mqb/net";
+import { errors, type MqbError, type OpenContext, onAbort, silentLogger } from "@mqb/sdk";
 import type pg from "pg";
 import { classify, redactError } from "../../client/classify.ts";
 import {
@@ -10,6 +10,7 @@ import {
   SESSION_SETTINGS,
   tryCandidates,
 } from "../../client/connect.ts";
+import { monitorOf, startSession, watchOf } from "../../client/session.ts";
 import { target as targetOf } from "../../client/url.ts";
 import { permissionDenied } from "./classify.ts";
 
@@ -24,11 +25,13 @@ export const CDC_SETTINGS: Readonly<Record<string, string>> = {
   client_min_messages: "warning",
 };
 
-export type ConnectContext = Pick<OpenContext, "path" | "baseDir" | "signal">;
+export type ConnectContext = Pick<OpenContext, "path" | "baseDir" | "signal"> &
+  Partial<Pick<OpenContext, "log" | "local">>;
 
 export interface Address {
   readonly url: string;
   readonly tls?: TlsConfig | null | undefined;
+  readonly response_timeout_ms?: number | null | undefined;
 }
 
 /** Opens a connection outside the pool. `replication` is required for streams and slots. */
@@ -38,13 +41,18 @@ export async function connect(address: Address, context: ConnectContext, replica
   const candidates = await candidatesOf({ url: address.url, ...(tls && { tls }) }, context);
   const { default: driver } = await import("pg");
   const settings = Object.entries(CDC_SETTINGS).map(([name, value]) => `-c ${name}=${value}`);
+  const { log = silentLogger, local } = context;
+  const setup = { target, timeoutMs: address.response_timeout_ms ?? DEFAULT_RESPONSE_TIMEOUT_MS, log, local };
   const attempt = async (candidate: Candidate): Promise<pg.Client> => {
     context.signal.throwIfAborted();
     const options = [candidate.config.options ?? [], settings].flat().join(" ");
     const client = new driver.Client({ ...candidate.config, options, ...(replication && { replication: "database" }) });
     const removeListener = onAbort(context.signal, () => destroyConnection(client));
     try {
-      await establish(client, candidate, () => client.connect());
+      await establish(client, candidate, async () => {
+        await client.connect();
+        await startSession(client, candidate, monitorOf(driver.Client, candidate, setup), replication);
+      });
       return client;
     } finally {
       removeListener();
@@ -69,7 +77,6 @@ export async function connect(address: Address, context: ConnectContext, replica
 
 /** Closes the connection gracefully, or destroys it after a timeout. */
 export async function disconnect(client: pg.Client): Promise<void> {
-  const timer = setTimeout(() => destroyConnection(client), 500);
+  watchOf(client)?.closing();
   await client.end().catch(() => {});
-  clearTimeout(timer);
 }

@@ -4,6 +4,7 @@ import { type CopyPage, isCopyPipeOffered, quoteIdentifier, quoteString, sourceT
 import type pg from "pg";
 import { tableColumns } from "../../catalog.ts";
 import { destroyConnection, setStatements } from "../../client/connect.ts";
+import { tagStatementOf } from "../../client/query.ts";
 import { arrayText } from "../../convert.ts";
 import { CopyPages, copyColumns } from "../../values/copy-pages.ts";
 import { CopyText } from "../../values/copy-text.ts";
@@ -27,6 +28,8 @@ export async function beginSnapshot(resources: Resources, exported: ExportedSnap
     await client.query(exported ? `SET TRANSACTION SNAPSHOT ${quoteString(exported.name)}` : "SELECT 1");
     // A pooler may have ignored the startup options.
     await client.query(setStatements("LOCAL", CDC_SETTINGS));
+    const tag = tagStatementOf(client);
+    if (tag !== undefined) await client.query(tag);
   } catch (error) {
     throw classifyCdcError(error, resources.target);
   }

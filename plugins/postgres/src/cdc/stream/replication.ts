@@ -18,6 +18,8 @@ const ASYNCHRONOUS = new Set([78, 83, 65]);
 
 /** PostgreSQL's epoch, 2000-01-01. */
 const EPOCH_MS = 946_684_800_000;
+/** The server confirms the start before it reads the log. */
+const START_MS = 30_000;
 const CLOSE_MS = 1000;
 
 /** An ErrorResponse or NoticeResponse. */
@@ -85,11 +87,14 @@ export class Replication {
     });
     if (socket.destroyed) stream.fail(new Error("the connection has ended"));
     socket.write(queryMessage(command));
+    const timer = setTimeout(() => stream.fail(new Error("the stream did not start in time")), START_MS);
     try {
       await starting;
     } catch (error) {
       destroyConnection(client);
       throw error;
+    } finally {
+      clearTimeout(timer);
     }
     return stream;
   }
