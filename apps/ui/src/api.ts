@@ -13,9 +13,18 @@ export class ApiError extends Error {
   }
 }
 
+/** The address of the replica that this page shows, or `null` for the process that serves it. */
+export const selectedReplica = new URLSearchParams(location.search).get("replica");
+
 /** Resolved against the origin, because `fetch` rejects a URL that inherits the credentials of the page's URL. */
-export function apiUrl(path: string): string {
-  return new URL(`api/v1/${path}`, location.origin + location.pathname).href;
+export function apiUrl(path: string, replica = selectedReplica): string {
+  const url = new URL(`api/v1/${path}`, location.origin + location.pathname);
+  if (replica !== null) url.searchParams.set("replica", replica);
+  return url.href;
+}
+
+export async function loadReplicas(signal: AbortSignal): Promise<readonly string[]> {
+  return await fetchJson(apiUrl("replicas", null), { signal });
 }
 
 export async function loadSession(signal: AbortSignal): Promise<{ readonly read_only?: boolean }> {
@@ -27,10 +36,15 @@ export async function call<Name extends keyof Operations>(
   name: Name,
   input: InputOf<Operations[Name]>,
   signal: AbortSignal | null = null,
+  replica = selectedReplica,
 ): Promise<Result<Name>> {
   const path = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(input) };
-  const response = await fetch(apiUrl(path), { ...request, signal }).catch(() => {
+  return await fetchJson(apiUrl(path, replica), { ...request, signal });
+}
+
+async function fetchJson<T>(url: string, request: RequestInit): Promise<T> {
+  const response = await fetch(url, request).catch(() => {
     throw new ApiError("Cannot reach mqb.", "check that the process is running");
   });
   if (response.ok) return await response.json();

@@ -1,6 +1,7 @@
 import { loadSession } from "./api.ts";
 import { READ_ONLY_REASON, ReadOnly } from "./components/access.tsx";
 import { Empty } from "./components/feedback.tsx";
+import { Replicas, SelectedReplica } from "./components/replicas.tsx";
 import { linkTo, useLocation, useQuery } from "./hooks.ts";
 import { ConfigurationPage } from "./pages/configuration.tsx";
 import { RoutePage } from "./pages/route.tsx";
@@ -43,6 +44,7 @@ export function App() {
             The connection to mqb was lost, so the values below are out of date. Reconnecting…
           </p>
         )}
+        <SelectedReplica />
         {isReadOnly && <p className="notice neutral">{READ_ONLY_REASON}</p>}
         {onConfiguration ? <ConfigurationPage /> : <StatusPage status={status} parameters={parameters} />}
       </main>
@@ -53,7 +55,14 @@ export function App() {
 function StatusPage({ status: { routes, history }, parameters }: { status: Status; parameters: URLSearchParams }) {
   const name = parameters.get("route");
   if (!routes) return <Empty title="Loading routes…" />;
-  if (name === null) return <RoutesPage routes={routes} history={history} />;
+  if (name === null) {
+    return (
+      <>
+        <RoutesPage routes={routes} history={history} />
+        <Replicas />
+      </>
+    );
+  }
   const route = routes.find((candidate) => candidate.name === name);
   if (!route) return <Empty title={`There is no route “${name}”`}>A reload may have removed it.</Empty>;
   return <RoutePage key={name} route={route} history={history} tab={parameters.get("tab") ?? "overview"} />;

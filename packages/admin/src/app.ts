@@ -9,6 +9,7 @@ import { streamSSE } from "hono/streaming";
 import { type AccessEnv, type AccessPolicy, checkHost, checkOrigin, checkToken, reject } from "./access.ts";
 import { adminErrors } from "./errors.ts";
 import { API, allowsGet, openApiDocument } from "./openapi.ts";
+import type { Replicas } from "./replicas.ts";
 import type { StatusFeed } from "./status-feed.ts";
 
 /** The build output of apps/ui. */
@@ -41,7 +42,13 @@ export function findOperation<Key extends keyof typeof operations>(host: Host, n
   return host.operations.find((operation) => operation.name === name) as (typeof operations)[Key];
 }
 
-export function createApp(host: Host, policy: AccessPolicy, feed: StatusFeed, log: Logger): Hono<AccessEnv> {
+export function createApp(
+  host: Host,
+  policy: AccessPolicy,
+  feed: StatusFeed,
+  replicas: Replicas,
+  log: Logger,
+): Hono<AccessEnv> {
   const exposed = host.operations.filter((operation) => !operation.privileged);
   const invalid = (c: Context, status: 400 | 404 | 405 | 413 | 415, reason: string): Response =>
     reject(c, status, adminErrors.INVALID_REQUEST({ reason }));
@@ -69,6 +76,14 @@ export function createApp(host: Host, policy: AccessPolicy, feed: StatusFeed, lo
 
   app.use(`${API}/*`, checkOrigin);
   app.use(checkToken(policy, log));
+  app.use(`${API}/*`, async (c, next) => {
+    const replica = c.req.query("replica");
+    if (replica === undefined) return await next();
+    const body = await readBody(c.req.raw);
+    if (body === undefined) return invalid(c, 413, "the request body exceeds 2 MiB");
+    return await replicas.forward(c, replica, body);
+  });
+  app.get(`${API}/replicas`, async (c) => c.json(await replicas.list()));
 
   for (const operation of exposed) {
     const path = `${API}/${operation.name}`;

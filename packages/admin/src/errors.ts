@@ -6,6 +6,11 @@ export const adminErrors = defineErrors("MQB_ADMIN", {
     message: (p) => `cannot serve the console at ${p.address}: ${p.reason}`,
     hint: "set ui_addr to another host:port, or pass --no-ui",
   }),
+  REPLICA: errorRow<{ address: string; reason: string }>({
+    kind: "config",
+    message: (p) => `cannot reach the replica ${p.address}: ${p.reason}`,
+    hint: "the replica may have been replaced; MQB_UI_REPLICAS lists the host:port of the consoles",
+  }),
   UNAUTHORIZED: errorRow<Record<string, never>>({
     kind: "permanent",
     message: () => "a valid token is required",

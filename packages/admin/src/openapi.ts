@@ -27,6 +27,13 @@ const SESSION = {
   responses: { 200: { description: "The access", content: { "application/json": { schema: SESSION_SCHEMA } } } },
 };
 
+const ADDRESSES = { "application/json": { schema: { type: "array", items: { type: "string" } } } };
+const REPLICAS = {
+  operationId: "replicas",
+  summary: "List the replicas. Add ?replica=ADDRESS to any request to send it to one of them",
+  responses: { 200: { description: "The addresses", content: ADDRESSES } },
+};
+
 /** Whether the operation is also served by GET. */
 export function allowsGet({ mutates, input }: Operation): boolean {
   return !mutates && Object.keys(input.shape).length === 0;
@@ -38,7 +45,12 @@ export function openApiDocument(operations: readonly Operation[], version: strin
     openapi: "3.1.0",
     info: { title: "mqb admin API", version },
     security: [{ token: [] }, {}],
-    paths: { ...Object.fromEntries(paths), [`${API}/events`]: { get: EVENTS }, [`${API}/session`]: { get: SESSION } },
+    paths: {
+      ...Object.fromEntries(paths),
+      [`${API}/events`]: { get: EVENTS },
+      [`${API}/session`]: { get: SESSION },
+      [`${API}/replicas`]: { get: REPLICAS },
+    },
     components: { securitySchemes: { token: { type: "http", scheme: "bearer" } }, schemas: { Error: ERROR_SCHEMA } },
   };
 }

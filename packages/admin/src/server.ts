@@ -4,9 +4,10 @@ import type { AddressInfo } from "node:net";
 import { getRequestListener } from "@hono/node-server";
 import { describeError, type Logger } from "@mqb/core/plugin";
 import type { Host } from "@mqb/host";
-import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
+import { type Address, formatAddress, isLoopback, parseAddress } from "@mqb/net";
 import { createApp, findOperation } from "./app.ts";
 import { adminErrors } from "./errors.ts";
+import { Replicas } from "./replicas.ts";
 import { StatusFeed } from "./status-feed.ts";
 
 export interface AdminOptions {
@@ -18,6 +19,8 @@ export interface AdminOptions {
   readonly readToken?: string | undefined;
   /** The host names under which a reverse proxy exposes a loopback address. */
   readonly allowedHosts?: readonly string[] | undefined;
+  /** The `host:port` of the consoles of all replicas. A host name may resolve to several addresses. */
+  readonly replicas?: readonly string[] | undefined;
   readonly log: Logger;
 }
 
@@ -41,10 +44,13 @@ export async function startAdminServer(host: Host, options: AdminOptions): Promi
     allowedHosts: (options.allowedHosts ?? []).map((name) => name.trim().replace(/:\d+$/, "").toLowerCase()),
   };
   if (policy.token !== undefined && policy.token === policy.readToken) throw adminErrors.SAME_TOKENS({});
+  const replicas = new Replicas((options.replicas ?? []).map(parseReplica));
   const warn = (error: unknown): void => log.warn(`console: ${describeError(error)}`);
   const feed = new StatusFeed(() => host.execute(findOperation<"routesList">(host, "routes_list"), {}), warn);
   // By default the adapter replaces the global Request and Response, which connectors use.
-  const listener = getRequestListener(createApp(host, policy, feed, log).fetch, { overrideGlobalObjects: false });
+  const listener = getRequestListener(createApp(host, policy, feed, replicas, log).fetch, {
+    overrideGlobalObjects: false,
+  });
   const server = createServer((request, response) => void listener(request, response));
   try {
     await once(server.listen(address.port, address.host), "listening");
@@ -68,4 +74,10 @@ export async function startAdminServer(host: Host, options: AdminOptions): Promi
         server.closeAllConnections();
       }),
   };
+}
+
+function parseReplica(text: string): Address {
+  const address = parseAddress(text);
+  if (!address) throw adminErrors.REPLICA({ address: text, reason: "expected host:port" });
+  return address;
 }

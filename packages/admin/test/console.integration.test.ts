@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { operations } from "@mqb/host";
 import { httpStub } from "@mqb/testkit";
 import axe from "axe-core";
 import { chromium, type Page } from "playwright-core";
@@ -8,14 +9,14 @@ import { serve } from "./support.ts";
 
 const HOSTILE = '{"id":9223372036854775807,"note":"<img src=x onerror=alert(1)><script>alert(2)</script>"}';
 
-async function openConsole(password = "test-token") {
+async function openConsole(password = "test-token", replicas: string[] = []) {
   const sink = { status: 200, accepted: [] as string[] };
   const stub = await httpStub(({ text }) => {
     if (sink.status === 200) sink.accepted.push(text);
     return { status: sink.status, body: "the sink's explanation" };
   });
   onTestFinished(async () => await stub[Symbol.asyncDispose]());
-  const served = await serve(stub.url, { token: "test-token", readToken: "read-token" });
+  const served = await serve(stub.url, { token: "test-token", readToken: "read-token", replicas });
   const browser = await chromium.connectOverCDP(process.env["MQB_TEST_CHROMIUM_URL"]!, { timeout: 90_000 });
   onTestFinished(() => browser.close());
   const page = await browser.newPage({ httpCredentials: { username: "any", password } });
@@ -144,4 +145,23 @@ it("disables every change for the read-only token, and explains why", async () =
   await click("link", "Configuration");
   await shows("Valid: 1 route");
   expect(await isDisabled("Reload from file")).toBe(true);
+});
+
+it("lists the replicas, and shows and controls the selected one", async () => {
+  const other = await serve("http://127.0.0.1:1", { token: "test-token" });
+  const address = new URL(other.url).host;
+  const { page, host, click, shows, problems } = await openConsole("test-token", [address, "127.0.0.1:1"]);
+  const replicas = page.getByRole("region", { name: "Replicas" });
+  await replicas.getByRole("row", { name: /127\.0\.0\.1:1 Unreachable/ }).waitFor();
+  await replicas.getByRole("row", { name: /orders Healthy/ }).waitFor();
+
+  await click("link", address);
+  await shows(`This is the replica ${address}`);
+  await click("link", "orders");
+  await click("button", "Pause");
+  await shows(/^Paused$/);
+
+  expect(await other.host.execute(operations.routesList, {})).toMatchObject([{ paused: true }]);
+  expect(await host.execute(operations.routesList, {})).toMatchObject([{ paused: false }]);
+  expect(problems).toEqual([]);
 });

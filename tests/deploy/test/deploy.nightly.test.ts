@@ -103,7 +103,7 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     expect(container.args.at(-1)).toBe("--json");
     expect(container.lifecycle.preStop.exec.command).toEqual(["sleep", "5"]);
     expect(container.env).toContainEqual({ name: "MQB_SHUTDOWN_TIMEOUT", value: "45s" });
-    expect(container.env).toContainEqual({ name: "MQB_UI_REPLICAS", value: serviceName });
+    expect(container.env).toContainEqual({ name: "MQB_UI_REPLICAS", value: `${serviceName}:9091` });
     expect(template.spec.topologySpreadConstraints[0].labelSelector).toEqual({ matchLabels: template.metadata.labels });
     expect(get(`service/${serviceName}`).clusterIP).toBe("None");
     expect(get("service/orders-mqb").ports).toMatchObject([{}, { name: "2" }, { name: "payment-webhooks" }]);

@@ -72,6 +72,7 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
       MQB_UI_TOKEN: token,
       MQB_UI_READ_TOKEN: readToken,
       MQB_UI_ALLOWED_HOSTS,
+      MQB_UI_REPLICAS,
     } = runtime.environment;
     for (const secret of [token, readToken]) if (secret) output.redactor.add(secret);
     const uiAddress = ({ services }: AppSettings): string | undefined => {
@@ -103,6 +104,7 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
             token,
             readToken,
             allowedHosts: MQB_UI_ALLOWED_HOSTS?.split(","),
+            replicas: MQB_UI_REPLICAS?.split(",").filter(Boolean),
             log,
           });
         },

@@ -69,7 +69,7 @@ spec:
             - { name: MQB_SHUTDOWN_TIMEOUT, value: {{ $shutdown }}s }
             {{- if include "mqb.servesConsole" . }}
             - { name: MQB_UI_DEFAULT_ADDR, value: "0.0.0.0:9091" }
-            - { name: MQB_UI_REPLICAS, value: {{ include "mqb.relatedName" (list . "pods") }} }
+            - { name: MQB_UI_REPLICAS, value: "{{ include "mqb.relatedName" (list . "pods") }}:9091" }
             - name: MQB_UI_TOKEN
               valueFrom: { secretKeyRef: { name: {{ quote .Values.console.existingSecret }}, key: token } }
             - name: MQB_UI_READ_TOKEN
