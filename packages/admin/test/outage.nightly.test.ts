@@ -66,7 +66,9 @@ async function inspect(page: Page, name: string): Promise<void> {
     for (const colorScheme of MQB_SCREENSHOTS ? (["dark", "light"] as const) : []) {
       await page.emulateMedia({ colorScheme });
       await page.getByRole("button", { name: colorScheme === "dark" ? "Light theme" : "Dark theme" }).waitFor();
-      await page.screenshot({ path: join(MQB_SCREENSHOTS!, `${name}-${width}-${colorScheme}.png`), fullPage: true });
+      // A full-page screenshot would be cut by the width of the scroll bar.
+      await page.setViewportSize({ width, height: await page.evaluate<number>("document.body.scrollHeight + 1") });
+      await page.screenshot({ path: join(MQB_SCREENSHOTS!, `${name}-${width}-${colorScheme}.png`) });
     }
   }
 }
@@ -102,12 +104,12 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
     ORDERS_URL: reports.proxied,
   });
   await page.goto(`${url}#route=shop-mirror`);
-  const table = (name: string) => page.locator(".mirrored", { hasText: `public.${name}` }).innerText();
-  const copied = async () => numberIn(/([\d,]+) of about 100,000 rows/.exec(await table("customers"))?.[1]);
+  const table = (name: string) => page.locator(".mirrored", { hasText: `public.${name}` }).textContent();
+  const copied = async () => numberIn(/([\d,]+) of about 100,000 rows/.exec(`${await table("customers")}`)?.[1]);
   await expect.poll(copied, WAIT).toBeGreaterThan(0);
   await expect.poll(copied, WAIT).toBeGreaterThan(await copied());
   expect(await table("countries")).toContain("Copied");
-  expect(await table("invoices")).toMatch(/Waiting\s+About 5,000 rows/);
+  expect(await table("invoices")).toMatch(/WaitingAbout 5,000 rows/);
   await inspect(page, "mirror");
   mirror.proxy.slow(undefined);
   await shows("3 of 3 tables copied");
@@ -133,9 +135,9 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
   await shows(/The output has been failing since/);
   await shows(/Next retry in/);
   await shows("delivery is stalled");
-  expect(await page.locator(".step.failing").innerText()).toMatch(/sqlx\s+orders/);
-  const chart = (name: string) => page.getByRole("region", { name, exact: true }).locator("header").innerText();
-  const lag = async () => numberIn(/([\d.]+K?) messages/.exec(await chart("Lag"))?.[1]);
+  expect(await page.locator(".step.failing").textContent()).toMatch(/sqlx.*table: orders/);
+  const chart = (name: string) => page.getByRole("region", { name, exact: true }).locator("header").textContent();
+  const lag = async () => numberIn(/([\d.]+K?) messages/.exec(`${await chart("Lag")}`)?.[1]);
   await expect.poll(lag, WAIT).toBeGreaterThan(100);
   await expect.poll(lag, WAIT).toBeGreaterThan((await lag()) + 300);
   expect(await chart("Oldest undelivered")).toMatch(/\d\d s|min/);

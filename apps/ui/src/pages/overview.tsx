@@ -96,7 +96,7 @@ function Diagram({ steps, failure }: { steps: readonly Step[]; failure: Route["f
 function StepBox({ step: { path, kind, name, text, target }, isFailing }: { step: Step; isFailing: boolean }) {
   const settings = settingsOf(text)
     ?.split(/, (?=\w+: )/)
-    .filter((setting) => target === undefined || !setting.endsWith(`: ${target}`));
+    .filter((setting) => setting !== target);
   return (
     <div className={`step ${kind}${isFailing ? " failing" : ""}`} title={`${path}: ${text}`}>
       <span className="kind">{kind === "middleware" ? `on ${/^\w+/.exec(path)?.[0]}` : kind}</span>

@@ -18,7 +18,7 @@ const stepSchema = z.object({
   name: z.string(),
   kind: z.enum(["source", "middleware", "sink", "nested"]),
   text: z.string(),
-  target: z.string().optional().describe("The table, topic or queue of an endpoint"),
+  target: z.string().optional().describe("The table, topic or queue of an endpoint, such as `table: orders`"),
 });
 type Step = z.output<typeof stepSchema>;
 
@@ -137,9 +137,18 @@ function endpointStep(endpoint: ResolvedEndpoint, kind: Step["kind"]): Step {
   const settings = identifyingSettings(endpoint);
   const text = settings === "" ? definition.description : `${definition.description} (${settings})`;
   const values = (config ?? {}) as Readonly<Record<string, unknown>>;
-  const target = [values[definition.nameField ?? "table"] ?? values["tables"] ?? []].flat();
-  const names = target.filter((name) => typeof name === "string").join(", ");
-  return { path: formatPath(configPath), name: type, kind, text, ...(names !== "" && { target: names }) };
+  const field = [definition.nameField ?? "table", "tables"].find((name) => values[name] != null) ?? "";
+  const names = [values[field]]
+    .flat()
+    .filter((name) => typeof name === "string")
+    .join(", ");
+  return {
+    path: formatPath(configPath),
+    name: type,
+    kind,
+    text,
+    ...(names !== "" && { target: `${field}: ${names}` }),
+  };
 }
 
 /** The required fields and the name field, or else the first string field that is set. Secrets are omitted. */
