@@ -102,9 +102,16 @@ describe("mqb status", () => {
     expect((await folder.mqb(["status"], env)).stdout).toBe("No running mq-bridge instances.\n");
   });
 
-  it("reports that there is no private runtime directory", async () => {
-    const { code, stderr } = await folder.mqb(["status"]);
-    expect([code, stderr]).toEqual([1, expect.stringContaining("neither XDG_RUNTIME_DIR nor TMPDIR is set")]);
+  it("works without XDG_RUNTIME_DIR and TMPDIR", async () => {
+    const route = "without_variables: { input: { memory: { topic: a } }, output: { memory: { topic: b } } }";
+    const run = startMain(["run", "--no-metrics", "--config-str", route], { cwd: folder.path });
+    await run.waitFor(/Started/);
+    const status = async () => (await folder.mqb(["status", "--json"])).stdout;
+    try {
+      await expect.poll(status).toContain('"without_variables"');
+    } finally {
+      await run.stop();
+    }
   });
 
   it("prints one line of JSON per interval with --watch", async () => {

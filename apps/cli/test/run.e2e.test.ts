@@ -1,4 +1,5 @@
-import { appendFileSync, readFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { appendFileSync, readFileSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
@@ -57,6 +58,27 @@ describe("a changed configuration", () => {
   });
 });
 
+it("--watch restarts a route when Kubernetes swaps the link to its secret", async () => {
+  const mount = (version: string): void => {
+    folder.write(`secrets/${version}/key`, randomBytes(32).toString("base64"));
+    symlinkSync(version, join(folder.path, "secrets/next"));
+    renameSync(join(folder.path, "secrets/next"), join(folder.path, "secrets/..data"));
+  };
+  mount("v1");
+  symlinkSync("..data/key", join(folder.path, "secrets/key"));
+  const encryption = (key: string): string => `middlewares: [{ encryption: { key: "\${file:secrets/${key}}" } }],`;
+  const sealing = `  seal: { input: { file: { path: in.txt, format: raw } }, output: { ${encryption("key")} memory: { topic: t } } }\n`;
+  const opening = `  open: { input: { ${encryption("v2/key")} memory: { topic: t } }, output: { file: { path: out.txt, format: raw } } }\n`;
+  folder.write("config.yml", configuration(sealing));
+  await running(["--watch"], async ({ stderr }) => {
+    mount("v2");
+    await stderr(/configuration reloaded added=0 changed=1/);
+    folder.write("config.yml", configuration(sealing, opening));
+    await stderr(/configuration reloaded added=1 changed=0/);
+    await arrives("out.txt", "one");
+  });
+});
+
 describe("the process", () => {
   it.each(["SIGTERM", "SIGINT"] as const)("stops its routes on %s and exits with 0", async (signal) => {
     folder.write("config.yml", configuration(follow("orders")));
@@ -76,7 +98,7 @@ describe("the process", () => {
     run.child.kill("SIGTERM");
     const { code, stderr } = await run.done;
     expect(code).toBe(1);
-    expect(stderr).toMatch(/grace period of 200 ms[^]*MQB_HOST_ABANDONED.*\n +route r: abandoned 1 messages/);
+    expect(stderr).toMatch(/grace period of 200 ms[\s\S]*MQB_HOST_ABANDONED.*\n +route r: abandoned 1 messages/);
   });
 
   it("waits for a signal if there is nothing to run", async () => {

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { scratchFolder } from "./support/cli.ts";
-import { runMain } from "./support/main.ts";
+import { runMain, startMain } from "./support/main.ts";
 
 const LATE = fileURLToPath(new URL("fixtures/late.mjs", import.meta.url));
 
@@ -85,9 +85,7 @@ describe("a configuration", () => {
     );
     const { code, stdout, stderr } = await mqb([]);
     expect([code, stdout]).toEqual([1, ""]);
-    expect(stderr).toMatch(
-      /error\[MQB_HOST_CONFIG_INVALID\]: config\.yml is not valid, nothing was started \(2 problems\)/,
-    );
+    expect(stderr).toMatch(/error\[MQB_HOST_CONFIG_INVALID\]: config\.yml is not valid \(2 problems\)/);
     expect(stderr).toMatch(/ {2}config\.yml:7:\d+ bad\.input\.file\.formt: .*did you mean "format"\?/);
     expect(stderr).toMatch(/ {2}config\.yml:8:\d+ bad\.output\.file\.pth: .*did you mean "path"\?/);
     expect(existsSync(join(scratch.path, "good.txt"))).toBe(false);
@@ -173,9 +171,17 @@ describe("a run", () => {
   const unreachable =
     "a:\n  startup_timeout_ms: 200\n  reconnect_interval_ms: 50\n  input: { memory: { topic: t } }\n  output: { late: {} }\n";
 
-  it("ends with 1 when the only route cannot be reached", async () => {
+  it("waits for the server of its only route, and is ready meanwhile", async () => {
     write("config.yml", `plugins: [${LATE}]\n${unreachable}`);
-    const { code, stderr } = await mqb([]);
+    const run = startMain(["run", "--metrics-addr", "127.0.0.1:0"], { cwd: scratch.path });
+    const url = /metrics at (\S+)\/metrics/.exec(await run.waitFor(/Started 0 of 1 enabled routes connecting=a/))![1];
+    const statuses = await Promise.all(["ready", "health"].map(async (path) => (await fetch(`${url}/${path}`)).status));
+    expect([statuses, (await run.stop()).code]).toEqual([[200, 503], 0]);
+  });
+
+  it("ends with 1 when the only route of a drain cannot be reached", async () => {
+    write("config.yml", `plugins: [${LATE}]\n${unreachable}`);
+    const { code, stderr } = await mqb(["run", "--drain"]);
     expect([code, stderr]).toEqual([
       1,
       expect.stringMatching(/the only enabled route could not be started\n {2}route a: .*ECONNREFUSED/),

@@ -54,7 +54,7 @@ export const hostErrors = defineErrors("MQB_HOST", {
   CONFIG_INVALID: errorRow<{ source: string; problems: readonly string[] }>({
     kind: "config",
     message: (p) =>
-      `${p.source} is not valid, nothing was started (${p.problems.length} problem${p.problems.length === 1 ? "" : "s"})${list(p.problems)}`,
+      `${p.source} is not valid (${p.problems.length} problem${p.problems.length === 1 ? "" : "s"})${list(p.problems)}`,
   }),
   CONFIG_MODULE: errorRow<{ path: string; reason: string }>({
     kind: "config",

@@ -65,7 +65,7 @@ describe("the status directory", () => {
       "/run/user/1/mq-bridge-app/instances",
     );
     expect(instancesFolder({ TMPDIR: "/tmp/x" })).toBe("/tmp/x/mq-bridge-app/instances");
-    expect(instancesFolder({})).toBeUndefined();
+    expect(instancesFolder({})).toBe(`/tmp/mqb-${process.getuid!()}/instances`);
   });
 
   it("is accessible only to its owner", () => {

@@ -2,19 +2,36 @@ import type { RouteStatus } from "@mqb/core";
 import { expect, it } from "vitest";
 import { probe } from "../src/metrics/server.ts";
 
+const RUNNING = { phase: "running", listeners: [] } as const;
+
 it.each([
   ["running", true, [200, 200, 200]],
   ["standby", true, [200, 200, 200]],
-  ["connecting", false, [200, 503, 503]],
+  ["connecting", false, [200, 200, 503]],
   ["reconnecting", false, [200, 200, 503]],
-  ["stopping", true, [200, 503, 200]],
+  ["stopping", true, [200, 200, 200]],
   ["failed", false, [200, 503, 503]],
 ])("liveness, readiness and health of a route that is %s", (state, healthy, expected) => {
   const routes = [{ name: "a", state, healthy } as RouteStatus];
-  expect((["/live", "/ready", "/health"] as const).map((path) => probe(path, routes).status)).toEqual(expected);
+  expect((["/live", "/ready", "/health"] as const).map((path) => probe(path, routes, RUNNING).status)).toEqual(
+    expected,
+  );
 });
 
 it("reports the state and the error code of a route, but not the text of its error", () => {
   const route = { name: "a", state: "reconnecting", healthy: false, error: "http://host/secret", errorCode: "MQB_X" };
-  expect(probe("/health", [route as RouteStatus]).body).toBe("a: reconnecting MQB_X\n");
+  expect(probe("/health", [route as RouteStatus], RUNNING).body).toBe("a: reconnecting MQB_X\n");
+});
+
+it.each(["starting", "stopping"] as const)("a process that is %s is not ready", (phase) => {
+  expect(probe("/ready", [], { phase, listeners: [] })).toEqual({ status: 503, body: `${phase}\n` });
+});
+
+it("a failed route takes the others out of service only if it is a listener", () => {
+  const routes = [
+    { name: "a", state: "failed" },
+    { name: "b", state: "running" },
+  ] as RouteStatus[];
+  expect(probe("/ready", routes, { ...RUNNING, listeners: ["b"] }).status).toBe(200);
+  expect(probe("/ready", routes, { ...RUNNING, listeners: ["a"] }).body).toBe("a: failed\n");
 });

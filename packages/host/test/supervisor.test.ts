@@ -1,6 +1,7 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { recordingLogger } from "@mqb/testkit";
+import { systemClock } from "@mqb/core/plugin";
+import { FakeClock, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { createHost, operations, type RunOptions } from "../src/index.ts";
 import { installation, scratchFolder } from "./support.ts";
@@ -10,7 +11,7 @@ const route = (name: string, target = name, more = ""): string =>
   `  ${name}:\n    input: { file: { path: in.txt, format: raw, mode: group_subscribe, group_id: ${name} } }\n    output: { file: { path: ${target}.txt, format: raw } }\n${more}`;
 const routes = (...entries: string[]): string => `routes:\n${entries.join("")}`;
 
-async function start(configuration: string, options: Partial<RunOptions> = {}) {
+async function start(configuration: string, options: Partial<RunOptions> = {}, clock = systemClock) {
   const folder = scratchFolder();
   const path = (name: string): string => join(folder.path, name);
   const configure = (text: string): void => writeFileSync(path("config.yml"), text);
@@ -19,7 +20,7 @@ async function start(configuration: string, options: Partial<RunOptions> = {}) {
   configure(configuration);
   const log = recordingLogger();
   const lines = (): string[] => log.entries.map(({ message }) => message);
-  const host = createHost({ installation, cwd: folder.path, environment: {}, createLogger: () => log });
+  const host = createHost({ installation, cwd: folder.path, environment: {}, clock, createLogger: () => log });
   const controller = new AbortController();
   const done = host.supervisor.run({ signal: controller.signal, metrics: false, ...options });
   const stop = (): Promise<void> => {
@@ -89,6 +90,35 @@ describe("a reload", () => {
     await arrives("a.txt", "one\n");
   });
 
+  const follow = (input = "", more = ""): string =>
+    routes(
+      `  r:\n    input: { file: { path: in.txt, format: raw${input} } }\n    output: { file: { path: r.txt, format: raw } }\n${more}`,
+    );
+
+  it("keeps the position in a file unless the input changes, and then warns", async () => {
+    const { configure, reload, send, arrives, lines } = await start(follow());
+    const warnings = () => lines().filter((line) => line.includes("may deliver messages again"));
+    send("one");
+    await arrives("r.txt", "one\n");
+    configure(follow("", "    batch_size: 7\n"));
+    expect(await reload()).toMatchObject({ changed: ["r"] });
+    send("two");
+    await arrives("r.txt", "one\ntwo\n");
+    expect(warnings()).toEqual([]);
+    configure(follow(", source_metadata: true"));
+    await reload();
+    await arrives("r.txt", "one\ntwo\none\ntwo\n");
+    expect(warnings()).toHaveLength(1);
+  });
+
+  it("keeps a route paused", async () => {
+    const { host, configure, reload } = await start(follow());
+    await host.execute(operations.routePause, { name: "r" });
+    configure(follow("", "    batch_size: 7\n"));
+    expect(await reload()).toMatchObject({ changed: ["r"] });
+    expect(await host.execute(operations.routeStatus, { name: "r" })).toMatchObject({ paused: true });
+  });
+
   it("warns about settings that require a restart, and can add the first route", async () => {
     const { configure, reload, lines } = await start("routes: {}\n");
     configure(`log_level: debug\n${routes(route("r"))}`);
@@ -151,6 +181,26 @@ describe("a run", () => {
     const { lines, send, arrives } = await start(routes(route("a", "a", DRAIN), route("b")));
     await expect.poll(lines).toContain("route a completed");
     send("one");
+    await arrives("b.txt", "one\n");
+  });
+
+  it("restarts a failed route with backoff while another one runs", async () => {
+    const restarts = new FakeClock();
+    const timer = (ms: number, callback: () => void) => (ms >= 30_000 ? restarts : systemClock).timer(ms, callback);
+    const { path, configure, reload, lines, send, arrives } = await start(
+      routes(route("a")),
+      {},
+      { ...systemClock, timer },
+    );
+    mkdirSync(path("b.txt"));
+    configure(routes(route("a"), route("b")));
+    await reload();
+    await expect.poll(lines).toContain("route b restarts in 30 s");
+    await restarts.advance(30_000);
+    await expect.poll(lines).toContain("route b restarts in 60 s");
+    rmSync(path("b.txt"), { recursive: true });
+    send("one");
+    await restarts.advance(60_000);
     await arrives("b.txt", "one\n");
   });
 

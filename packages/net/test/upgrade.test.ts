@@ -1,15 +1,13 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { fakeContext } from "@mqb/testkit";
+import { fakeContext, freePort } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
-import { openListener, respond } from "../src/http-listener/index.ts";
+import { openListener, reserveMount, respond } from "../src/http-listener/index.ts";
 import { parseAddress } from "../src/index.ts";
 
 it("routes upgrade requests by path", async () => {
-  const listener = await openListener(
-    { url: "127.0.0.1:0", path: "input", tls: undefined, protocol: "auto" },
-    fakeContext(),
-  );
+  const [url, context] = [`127.0.0.1:${await freePort()}`, fakeContext()];
+  const listener = await openListener({ url, path: "input", tls: undefined, protocol: "auto" }, context);
   onTestFinished(() => listener.release());
   const mount = listener.value.mount(
     {
@@ -28,6 +26,7 @@ it("routes upgrade requests by path", async () => {
   };
   expect(await status("/ws")).toBe("101");
   expect(await status("/other")).toBe("404");
-  mount.suspend();
+  reserveMount(url, { path: "/ws", method: "GET" }, context);
+  mount.remove();
   expect(await status("/ws")).toBe("503");
 });

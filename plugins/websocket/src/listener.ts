@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { formatAddress, type MemoryBudget, messageLimits } from "@mqb/net";
+import { formatAddress, holdPort, type MemoryBudget, messageLimits } from "@mqb/net";
 import {
   BASIC_CHALLENGE,
   basicAuth,
@@ -47,6 +47,8 @@ import { Peer } from "./peer.ts";
 
 /** Grace period for clients to complete the closing handshake. */
 const CLOSE_TIMEOUT_MS = 700;
+/** In a reload, how long connections stay open for the replies to their messages. */
+const REPLY_TIMEOUT_MS = 2000;
 const GOING_AWAY = 1001;
 const PROTOCOL_ERROR = 1002;
 
@@ -88,7 +90,14 @@ export function listenerClient(context: OpenContext): ClientDefinition<WebSocket
 
 /** Accepts the clients of one path and passes their messages to `inbox`. */
 export async function serveClients(
-  { client: { value: listener }, config, clock, log, route }: ConnectorContext<WebSocketSettings, Shared<Listener>>,
+  {
+    client: { value: listener },
+    config,
+    clock,
+    log,
+    route,
+    local,
+  }: ConnectorContext<WebSocketSettings, Shared<Listener>>,
   inbox: Inbox<Received>,
 ): Promise<Subscription<Received>> {
   const { WebSocketServer } = await import("ws");
@@ -98,6 +107,7 @@ export async function serveClients(
   const heartbeat = new Heartbeat(clock, config.ping_interval_ms);
   const peers = new Set<Peer>();
   let paused = false;
+  let isHandedOver = false;
   let rejected = 0;
   let evicted = 0;
   let undeliveredReplies = 0;
@@ -157,6 +167,14 @@ export async function serveClients(
     for (const peer of peers) peer.setPaused(value);
   }
 
+  async function disconnectPeers(): Promise<void> {
+    const closed = Array.from(peers, ({ socket }) => once(socket, "close").catch(() => {}));
+    const budget = { bytes: MAX_BUFFERED_BYTES };
+    for (const peer of peers) peer.close(GOING_AWAY, "the route is closed", budget);
+    await bestEffort(clock, CLOSE_TIMEOUT_MS, () => Promise.all(closed));
+    for (const { socket } of peers) socket.terminate();
+  }
+
   const mount = listener.mount(
     {
       route,
@@ -178,7 +196,7 @@ export async function serveClients(
       maxMessages: config.routed_queue_capacity,
       maxBytes: MAX_BUFFERED_BYTES,
       pause: () => setPaused(true),
-      resume: () => setPaused(false),
+      resume: () => setPaused(isHandedOver),
     },
     reply({ peer }, message) {
       if (!peer.reply(message)) undeliveredReplies += 1;
@@ -197,13 +215,18 @@ export async function serveClients(
       ...(evicted > 0 && { evicted }),
       ...(undeliveredReplies > 0 && { undelivered_replies: undeliveredReplies }),
     }),
-    async close() {
+    // The clients get their pending replies, and the route delivers everything that they send before the closing handshake.
+    async handOver(successor, release, settled) {
+      mount.hold(successor);
+      holdPort({ local }, listener.port, successor, release);
+      isHandedOver = true;
+      setPaused(true);
+      await bestEffort(clock, REPLY_TIMEOUT_MS, settled);
+      await disconnectPeers();
+    },
+    close() {
       mount.remove();
-      const closed = Array.from(peers, ({ socket }) => once(socket, "close").catch(() => {}));
-      const budget = { bytes: MAX_BUFFERED_BYTES };
-      for (const peer of peers) peer.close(GOING_AWAY, "the route is closed", budget);
-      await bestEffort(clock, CLOSE_TIMEOUT_MS, () => Promise.all(closed));
-      for (const { socket } of peers) socket.terminate();
+      return disconnectPeers();
     },
   };
 }

@@ -27,15 +27,15 @@ const DEFAULT_UI_ADDRESS = "127.0.0.1:9091";
 export const run = defineCommand<RunOptions>({
   name: "run",
   summary: "Run the routes of a configuration",
-  description: `The whole configuration is validated before anything is opened. A route whose plugin is not installed fails on its own, and a route that cannot connect keeps trying as long as another one runs. Relative paths are resolved against the working directory, except for those under \`plugins\`, which are relative to the file.
+  description: `The whole configuration is validated before anything is opened. A route whose plugin is not installed fails on its own. A route that cannot connect keeps trying, unless it is a drain. Relative paths are resolved against the working directory, except for those under \`plugins\`, which are relative to the file.
 
-mqb exits when all routes have ended. SIGINT or SIGTERM stops reading and finishes the batches in flight. After --shutdown-timeout it abandons them, closes the endpoints within 5 s and exits with 1. A second signal exits immediately.
+mqb exits when all routes have ended; until then, a route that fails is restarted with backoff. SIGINT or SIGTERM stops reading and finishes the batches in flight. After --shutdown-timeout it abandons them, closes the endpoints within 5 s and exits with 1. A second signal exits immediately.
 
-SIGHUP (without a terminal) and --watch reload the configuration and restart only the routes that changed. An invalid configuration is ignored.`,
+SIGHUP (without a terminal) and --watch reload the configuration and restart only the routes whose configuration or files changed. Listeners stay open, and load renewed certificates by themselves. An invalid configuration is ignored.`,
   options: [
     ...CONFIG_OPTIONS,
     new Option("--drain", "end each route when its source is empty; run a scheduled route once, now"),
-    new Option("--watch", "reload the configuration when the file changes").conflicts("dryRun"),
+    new Option("--watch", "reload the configuration when its file or a file that it names changes").conflicts("dryRun"),
     SHUTDOWN_OPTION,
     new Option(
       "--metrics-addr <host:port>",

@@ -57,7 +57,7 @@ export async function openConsumer(
     return guard(one.definition.restoresMetadata ? markReceived(guard(outer)) : outer);
   };
   const consumer = await wrapped(transport, resolved, middlewares.toReversed(), scope, wrap);
-  if (consumer === opened || !(describe || opened.describe || opened.stopReceiving)) return consumer;
+  if (consumer === opened || !(describe || opened.describe || opened.stopReceiving || opened.handOver)) return consumer;
   return {
     finite: opened.finite,
     receive: (max, signal) => consumer.receive(max, signal),
@@ -65,6 +65,7 @@ export async function openConsumer(
     ...(consumer.status && { status: () => consumer.status!() }),
     ...(describe && { describe }),
     ...(opened.stopReceiving && { stopReceiving: () => opened.stopReceiving!() }),
+    ...(opened.handOver && { handOver: (successor: Promise<void>) => opened.handOver!(successor) }),
   };
 }
 

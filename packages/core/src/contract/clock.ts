@@ -4,6 +4,8 @@ export interface Clock {
   now(): number;
   /** Monotonic time in fractional milliseconds. */
   monotonic(): number;
+  /** The milliseconds that the event loop has spent running instead of waiting. */
+  busy?(): number;
   /** Calls `fn` once after `ms` milliseconds unless cancelled. Returns the cancel function. */
   timer(ms: number, fn: () => void): () => void;
 }
@@ -11,6 +13,7 @@ export interface Clock {
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
+  busy: () => performance.eventLoopUtilization().active,
   timer: (ms, fn) => {
     const handle = setTimeout(fn, ms);
     return () => clearTimeout(handle);

@@ -40,6 +40,11 @@ export interface Consumer {
    * redeliver after a restart. Deliveries are still committed afterward.
    */
   stopReceiving?(): Promise<void>;
+  /**
+   * For a listener whose route a reload replaces: keep the socket open, and let new requests wait for the next route, until
+   * `successor` resolves. `receive` returns the requests that have already arrived and then throws `endOfInput()`.
+   */
+  handOver?(successor: Promise<void>): void;
   /** Releases resources, unblocks a pending `receive` and requeues unacked messages. Idempotent. */
   close(): Promise<void>;
   status?(): EndpointStatus;

@@ -17,6 +17,7 @@ export function sessionKey<T = true>(name: string): SessionKey<T> {
 /** The state of one component of a route that survives reconnects. */
 export class Session {
   private readonly entries = new Map<symbol, unknown>();
+  private position: symbol | undefined;
 
   get<T>(key: SessionKey<T>): T | undefined {
     return this.entries.get(key) as T | undefined;
@@ -47,10 +48,22 @@ export class Session {
     return true;
   }
 
-  /** Empties the session and returns the values that need disposing. The runtime calls it when the route ends. */
+  /**
+   * Marks the value for `key` as the position of an input that stores none. It outlives the route, so that a route that
+   * replaces it with the same input continues there. The value must not need disposing.
+   */
+  keepAsPosition<T>(key: SessionKey<T>): void {
+    this.position = key;
+  }
+
+  get keepsPosition(): boolean {
+    return this.position !== undefined;
+  }
+
+  /** Empties the session, except for the position, and returns the values that need disposing. The runtime calls it when the route ends. */
   clear(): AsyncDisposable[] {
     const values = [...this.entries.values()];
-    this.entries.clear();
+    for (const key of this.entries.keys()) if (key !== this.position) this.entries.delete(key);
     return values.filter((value): value is AsyncDisposable => Symbol.asyncDispose in Object(value));
   }
 }

@@ -15,6 +15,7 @@ import { AckGate } from "./ack-gate.ts";
 import { HandlerRunner, type RouteHandler } from "./handler.ts";
 import { Injector } from "./injector.ts";
 import { RouteLoad } from "./load.ts";
+import { idleTimer } from "./open-timeout.ts";
 import { isFailure, Pump, type PumpEnd, type PumpSettings } from "./pump.ts";
 import type { FailureLocation, RouteStatus } from "./status.ts";
 
@@ -138,15 +139,19 @@ export class Connection {
     const { name: route, options } = plan;
     let step: keyof typeof ENDPOINT_OF_STEP = "input";
     const expire = (): void => {
-      const params = { route, ms: options.startupTimeoutMs, waitingFor: ENDPOINT_OF_STEP[step] };
+      const params = {
+        route,
+        ms: Math.max(Math.round(ms), options.startupTimeoutMs),
+        waitingFor: ENDPOINT_OF_STEP[step],
+      };
       this.lifetime.abort(coreErrors.START_TIMEOUT(params, lastError === undefined ? {} : { cause: lastError }));
     };
-    let cancel = bridge.clock.timer(Math.max(1, ms), expire);
+    let cancel = idleTimer(bridge.clock, Math.max(1, ms), expire);
     this.standby = (reason) => {
       cancel();
       onStandby(reason);
       return () => {
-        if (this.standby) cancel = bridge.clock.timer(Math.max(1, ms, options.startupTimeoutMs), expire);
+        if (this.standby) cancel = idleTimer(bridge.clock, Math.max(1, ms, options.startupTimeoutMs), expire);
       };
     };
     try {
@@ -228,8 +233,8 @@ export class Connection {
   }
 
   /** Cancels opening, or stops reading and lets the batches in flight finish. See `Pump.windDown`. */
-  stop(windDownMs: number): void {
-    if (this.pump) this.pump.windDown(windDownMs);
+  stop(windDownMs: number, successor?: Promise<void>): void {
+    if (this.pump) this.pump.windDown(windDownMs, successor);
     else this.lifetime.abort(coreErrors.STOPPED({ route: this.settings.plan.name }));
   }
 

@@ -177,18 +177,20 @@ export class Pump {
     } else this.flushPendingSends();
   }
 
-  /** Like `stop`, but first reads for up to `ms` what the source has received, if closing it would lose that. */
-  windDown(ms: number): void {
+  /** Like `stop`, but first reads for up to `ms` what the source has received, if closing it would lose or reject that. */
+  windDown(ms: number, successor?: Promise<void>): void {
     const { consumer, settings } = this;
+    const handsOver = successor !== undefined && consumer.handOver !== undefined;
+    if (handsOver) consumer.handOver!(successor);
     const isLossy = consumer.stopReceiving !== undefined && settings.plan.input.input!.redelivery !== "durable";
     const canDeliver = ms > 0 && !settings.isPaused?.() && this.progress.backoffMs === 0;
-    if (!isLossy || !canDeliver || this.state.end) {
+    if (!(isLossy || handsOver) || !canDeliver || this.state.end) {
       this.stop();
       return;
     }
     this.isWindingDown = true;
     this.startTimer(ms, () => this.stop());
-    consumer.stopReceiving!().catch(() => this.stop());
+    if (!handsOver) consumer.stopReceiving!().catch(() => this.stop());
   }
 
   wake(): void {

@@ -4,6 +4,7 @@ import type { BridgeScope } from "../bridge/scope.ts";
 import type { RouteCode, RoutePlan } from "../config/check-route.ts";
 import { sleep } from "../contract/abort.ts";
 import type { Injection } from "./injector.ts";
+import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError, findMqbError } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
@@ -18,6 +19,7 @@ import { describeGuarantee } from "./guarantee.ts";
 import { type HandlerOptions, toRouteHandler } from "./handler.ts";
 import { HealthMonitor } from "./health.ts";
 import { LagTracker } from "./lag.ts";
+import { OpenTimeout } from "./open-timeout.ts";
 import { type PumpEnd, toPumpEnd } from "./pump.ts";
 import {
   HEALTHY_STATES,
@@ -49,11 +51,15 @@ export interface RouteRunOptions extends Omit<RouteCode, "handler">, HandlerOpti
   readonly interactive?: boolean;
   /** A route with a `schedule` runs once, as soon as no replica runs it, and ends with the result. */
   readonly runOnce?: boolean;
+  /** The session of the input. Pass that of an ended route with the same input to continue at its position. */
+  readonly inputSession?: Session | undefined;
 }
 
 export interface StopOptions {
   /** Milliseconds to wait for batches in flight before abandoning them. Default: the bridge's `graceMs`. */
   readonly graceMs?: number;
+  /** Resolves when the routes that replace this one have started or failed. See `Consumer.handOver`. */
+  readonly successor?: Promise<void>;
 }
 
 /** The share of the grace period in which a route that stops still reads the messages that a live subscription has buffered. */
@@ -62,8 +68,6 @@ const MAX_DRAIN_RECONNECTS = 10;
 /** Bounds for the retry interval during startup. */
 const START_BACKOFF_MS = { min: 10, max: 250 };
 const DEFAULT_GRACE_MS = 5000;
-/** The reopen timeout if `startup_timeout_ms` is 0. */
-const REOPEN_MS = 5000;
 
 type StartOutcome = "running" | "standby" | "connecting" | { readonly error: unknown };
 
@@ -122,7 +126,7 @@ export class RouteRun {
       plan,
       bridge,
       accounting,
-      sessions: new Map(),
+      sessions: new Map(run.inputSession && [["input", run.inputSession]]),
       fieldChecks: run.requireFields ? { checks: new Set(), onlyTypos: run.requireFields === "typos" } : undefined,
       requireColumns: run.requireColumns ?? false,
       interactive: run.interactive ?? false,
@@ -181,7 +185,7 @@ export class RouteRun {
       if (first) {
         this.current = "stopping";
         this.stopping.abort();
-        this.connection?.stop(graceMs * WIND_DOWN_SHARE);
+        this.connection?.stop(graceMs * WIND_DOWN_SHARE, options.successor);
       }
     }
     return await this.done;
@@ -298,6 +302,7 @@ export class RouteRun {
     const startPause = Math.max(START_BACKOFF_MS.min, Math.min(reconnectIntervalMs, START_BACKOFF_MS.max));
     log.info(`route ${this.name}: ${guarantee.level} (${guarantee.reason})`);
     const deadline = clock.monotonic() + startupTimeoutMs;
+    const openTimeout = new OpenTimeout(startupTimeoutMs);
     let starting = true;
     const reportOnce = (startOutcome: StartOutcome): void => {
       starting = false;
@@ -311,9 +316,10 @@ export class RouteRun {
         if (this.unreachable !== "keep") break;
         reportOnce("connecting");
       }
-      end = await this.connectOnce(starting ? remainingMs : startupTimeoutMs || REOPEN_MS, reportOnce);
+      end = await this.connectOnce(starting ? remainingMs : openTimeout.ms, reportOnce);
       if (end.reason !== "connection") break;
       const { error } = end;
+      openTimeout.failed(error);
       end = { reason: "stopped" };
       if (this.stopping.signal.aborted) break;
       const final = this.limitsRetries ? this.drainFailure(error) : undefined;

@@ -1,4 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { sleep } from "../../src/contract/abort.ts";
+import type { OpenContext } from "../../src/contract/context.ts";
 import { MqbError } from "../../src/errors/mqb-error.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { deferred, never } from "../fakes/deferred.ts";
@@ -202,6 +204,31 @@ describe("a start that may keep an unreachable route", () => {
     expect(await starting).toBe("connecting");
     await clock.run(route.stop());
     expect(route.state).toBe("stopped");
+  });
+});
+
+describe("a slow start", () => {
+  it("succeeds eventually if every open takes longer than the timeout", async () => {
+    const consumer = async ({ clock }: OpenContext) => {
+      await sleep(clock, 18_000);
+      return new FakeConsumer();
+    };
+    const { route, clock } = harness({ consumer, run: { unreachable: "keep" } });
+    expect(await clock.run(route.start())).toBe("connecting");
+    await clock.advance(60_000);
+    expect(route.state).toBe("running");
+    await clock.run(route.stop());
+  });
+
+  it.each([
+    [0.75, 4000],
+    [1, 10_000],
+  ])("does not count the time in which the process is busy (%d of it)", async (share, expectedMs) => {
+    const { route, clock } = harness({ consumer: () => never<FakeConsumer>(), route: { startup_timeout_ms: 1000 } });
+    Object.assign(clock, { busy: () => clock.time * share });
+    await expect(clock.run(route.start())).rejects.toMatchObject({ code: "MQB_CORE_START_TIMEOUT" });
+    expect(clock.time).toBeGreaterThanOrEqual(expectedMs * 0.9);
+    expect(clock.time).toBeLessThanOrEqual(expectedMs);
   });
 });
 

@@ -22,16 +22,18 @@ export function registerReferences({ document }: Configuration, context: HostCon
     if (Array.isArray(value)) for (const item of value) visit(item, key);
     else if (isMap(value)) for (const [name, member] of Object.entries(value)) visit(member, name);
     if (typeof value !== "string" || value === "") return;
-    if (FILE_OPTION.test(key) && !SPOOL_OPTION.test(key)) protectedPaths.add(resolve(cwd, value));
+    for (const file of filesNamedBy(key, value)) protectedPaths.add(resolve(cwd, file));
     for (const [, kind, name = ""] of value.matchAll(TOKEN)) {
-      if (kind === "env") redactor.add(environment[name] ?? "");
-      else {
-        protectedPaths.add(resolve(cwd, name));
-        redactor.add(readSecret(resolve(cwd, name)));
-      }
+      redactor.add(kind === "env" ? (environment[name] ?? "") : readSecret(resolve(cwd, name)));
     }
   };
   visit(document, "");
+}
+
+/** The files that an option names: as its value, or in `${file:…}` tokens. */
+export function filesNamedBy(key: string, value: string): string[] {
+  const tokens = [...value.matchAll(TOKEN)].filter(([, kind]) => kind === "file").map(([, , name]) => name!);
+  return value !== "" && FILE_OPTION.test(key) && !SPOOL_OPTION.test(key) ? [value, ...tokens] : tokens;
 }
 
 /** The plugin reports a file that cannot be read. A pipe is skipped, because it can be read only once. */

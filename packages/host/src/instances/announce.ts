@@ -113,7 +113,7 @@ export function announceRoutes(
 ): Announcement | undefined {
   const folder = instancesFolder(environment);
   if (folder === undefined) {
-    log.debug("mqb status will not show this process: neither XDG_RUNTIME_DIR nor TMPDIR is set");
+    log.debug("mqb status will not show this process: LOCALAPPDATA is not set");
     return undefined;
   }
   try {

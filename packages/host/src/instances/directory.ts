@@ -13,11 +13,15 @@ import { dirname, join } from "node:path";
 import { hasExited } from "@mqb/sdk";
 import { EXPIRES_MS, type InstanceRecord, instanceSchema, isFresh, MAX_RECORD_BYTES } from "./record.ts";
 
-/** The directory of this user's status files, if the system has a private location for it. */
+/**
+ * The directory of this user's status files. mq-bridge shares it if one of the variables is set. The fallback in /tmp is
+ * named after the user, and is used only if that user owns it.
+ */
 export function instancesFolder(environment: NodeJS.ProcessEnv): string | undefined {
   const { LOCALAPPDATA, XDG_RUNTIME_DIR, TMPDIR } = environment;
   const base = process.platform === "win32" ? LOCALAPPDATA : XDG_RUNTIME_DIR || TMPDIR;
-  return base ? join(base, "mq-bridge-app", "instances") : undefined;
+  if (base) return join(base, "mq-bridge-app", "instances");
+  return process.getuid && join("/tmp", `mqb-${process.getuid()}`, "instances");
 }
 
 /**
@@ -25,8 +29,10 @@ export function instancesFolder(environment: NodeJS.ProcessEnv): string | undefi
  * @throws If it is a link or belongs to another user.
  */
 export function claimFolder(folder: string): void {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  checkFolder(folder);
+  // Nothing is created behind another user's link.
+  mkdirSync(dirname(folder), { recursive: true, mode: 0o700 });
+  checkPrivate(dirname(folder), 0o022);
+  claimPrivateFolder(folder);
 }
 
 /** Throws if another user could control the directory or its parent. */

@@ -27,7 +27,6 @@ export interface LocalProcess {
   execute<O extends Operation>(operation: O, input: InputOf<O>, signal: AbortSignal): Promise<OutputOf<O>>;
 }
 
-/** Unlike the status directory, which mq-bridge shares, this one also exists in a container without these variables. */
 function socketFolder({ XDG_RUNTIME_DIR, TMPDIR }: NodeJS.ProcessEnv): string {
   if (!process.getuid) throw new Error("Unix sockets are not available on this system");
   return join(XDG_RUNTIME_DIR || TMPDIR || "/tmp", `mqb-${process.getuid()}`);

@@ -5,7 +5,6 @@ import type { RouteStatus } from "@mqb/core";
 import type { Logger } from "@mqb/core/plugin";
 import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
 import { hostErrors } from "../errors.ts";
-import type { Measurements } from "./exposition.ts";
 
 const DEFAULT_ADDRESS = "127.0.0.1:9090";
 const BIND_ERRORS: Readonly<Record<string, string>> = {
@@ -15,7 +14,7 @@ const BIND_ERRORS: Readonly<Record<string, string>> = {
 };
 
 interface MetricsSource {
-  measure(): Measurements;
+  probe(path: ProbePath): ReturnType<typeof probe>;
   metrics(): Promise<{ readonly contentType: string; readonly text: string }>;
 }
 
@@ -75,25 +74,35 @@ async function respond(
     const { text, contentType } = await source.metrics();
     send(200, text, contentType);
   } else if (path === "/health" || path === "/live" || path === "/ready") {
-    const { status, body } = probe(path, source.measure().routes);
+    const { status, body } = source.probe(path);
     send(status, body);
   } else send(404, "not found; use /metrics, /health, /live or /ready\n");
 }
 
-const FAILURE_CONDITIONS = {
-  /** Restarting the process does not repair an endpoint, so liveness ignores the routes. */
-  "/live": () => false,
-  /** A route that is reconnecting stays ready: an outage of a sink affects every replica alike. */
-  "/ready": ({ state }: RouteStatus) => ["idle", "connecting", "stopping", "failed"].includes(state),
-  "/health": ({ healthy }: RouteStatus) => !healthy,
-};
+type ProbePath = "/live" | "/ready" | "/health";
+
+interface ProcessState {
+  readonly phase: "starting" | "running" | "stopping";
+  /** The routes whose input is a listener. */
+  readonly listeners: readonly string[];
+}
 
 /** Evaluates a probe. The body of a 503 has one line per route that fails it. */
 export function probe(
-  path: keyof typeof FAILURE_CONDITIONS,
+  path: ProbePath,
   routes: readonly RouteStatus[],
+  { phase, listeners }: ProcessState,
 ): { status: 200 | 503; body: string } {
-  const lines = routes.filter(FAILURE_CONDITIONS[path]).map((route) => `${route.name}: ${reasonOf(route)}\n`);
+  if (path === "/ready" && phase !== "running") return { status: 503, body: `${phase}\n` };
+  const allFailed = routes.every(({ state }) => state === "failed");
+  const fails = {
+    // Restarting the process does not repair an endpoint, and interrupts the other routes.
+    "/live": () => false,
+    // An outage affects every replica alike, so a route that is connecting stays ready. A failed listener has given up its path.
+    "/ready": ({ name, state }: RouteStatus) => state === "failed" && (allFailed || listeners.includes(name)),
+    "/health": ({ healthy }: RouteStatus) => !healthy,
+  };
+  const lines = routes.filter(fails[path]).map((route) => `${route.name}: ${reasonOf(route)}\n`);
   return lines.length === 0 ? { status: 200, body: "OK\n" } : { status: 503, body: lines.join("") };
 }
 

@@ -12,7 +12,7 @@ export const instances = defineOperation({
   output: z.array(instanceSchema),
   async run(_, { environment, clock }) {
     const folder = instancesFolder(environment);
-    if (folder === undefined) throw hostErrors.STATUS_FOLDER({ reason: "neither XDG_RUNTIME_DIR nor TMPDIR is set" });
+    if (folder === undefined) throw hostErrors.STATUS_FOLDER({ reason: "LOCALAPPDATA is not set" });
     let records: InstanceRecord[];
     try {
       records = listInstances(folder, clock.now());

@@ -3,19 +3,45 @@ import {
   type Bridge,
   coreErrors,
   createBridge,
+  isMap,
   type Registry,
   type Route,
   type RoutePlan,
   type RouteResult,
+  type StopOptions,
   suggest,
 } from "@mqb/core";
-import { codeOf, describeError, type Logger, type Publisher, routeLogger } from "@mqb/core/plugin";
+import {
+  backoffDelay,
+  codeOf,
+  describeError,
+  type Logger,
+  type Publisher,
+  routeLogger,
+  Session,
+  sleep,
+} from "@mqb/core/plugin";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import { errorsOf, type LoadedConfiguration } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
 import { hintOf, hostErrors } from "../errors.ts";
 import { withInstallCommands } from "../plugins/install-command.ts";
+import { RouteFiles } from "./route-files.ts";
 import { boundedMetadata, MAX_PAYLOAD_BYTES, REDACTION_MARGIN, type Sample } from "./tap.ts";
+
+const RESTART_BACKOFF = { initialMs: 30_000, maxMs: 900_000 };
+/** Each attempt redelivers the message that stopped the route, and brokers discard one after too many deliveries. */
+const MAX_MESSAGE_RESTARTS = 10;
+
+interface RouteSetOptions {
+  /** Scheduled routes run once, at once. */
+  readonly drain: boolean | undefined;
+  /** The process continues after all routes have ended. */
+  readonly keepAlive: boolean | undefined;
+  readonly onEnd: () => void;
+  /** Runs a change when no other one is in progress. */
+  readonly serialize: <T>(change: () => Promise<T>) => Promise<T>;
+}
 
 interface RouteSpec extends ConfiguredRoute {
   /** The number of received messages to retain. */
@@ -30,6 +56,11 @@ export interface SupervisedRoute {
   /** Resolves after the end of the run was logged. */
   readonly ended?: Promise<void>;
   readonly capture?: Capture;
+  readonly files?: RouteFiles;
+  /** Holds the position of an input that stores none. Absent for a drain, which always reads its whole input. */
+  readonly inputSession?: Session | undefined;
+  /** The number of consecutive automatic restarts that led to this run. */
+  readonly restarts?: number;
   /** How and when (Unix milliseconds) the run ended. */
   end?: { readonly outcome: RouteResult["outcome"]; readonly at: number };
   /** Why the route could not start, failed or dropped messages. */
@@ -58,20 +89,19 @@ export class RouteSet {
   /** The routes that abandoned messages when the process stopped. */
   readonly abandoned: string[] = [];
   private readonly entries = new Map<string, SupervisedRoute>();
-  private readonly onEnd: () => void;
-  /** Scheduled routes run once, at once. */
-  private readonly drain: boolean;
+  private readonly options: RouteSetOptions;
+  private readonly endpoints: LoadedConfiguration["endpoints"];
   /** The registry of the route that is being created, or of the last one. */
   private registry: Registry;
   /** The registries of the publishers that are open outside a route. */
   private readonly borrowed = new Set<Registry>();
-  private stopping = false;
+  private readonly stopped = new AbortController();
 
-  constructor(initial: LoadedConfiguration, context: HostContext, log: Logger, onEnd: () => void, drain = false) {
-    this.drain = drain;
+  constructor(initial: LoadedConfiguration, context: HostContext, log: Logger, options: RouteSetOptions) {
+    this.options = options;
     this.context = context;
     this.log = log;
-    this.onEnd = onEnd;
+    this.endpoints = initial.endpoints;
     this.registry = initial.registry;
     const registry = layeredRegistry(() => [
       this.registry,
@@ -86,6 +116,10 @@ export class RouteSet {
       endpoints: initial.endpoints,
       log,
     });
+  }
+
+  get stopping(): boolean {
+    return this.stopped.signal.aborted;
   }
 
   list(): SupervisedRoute[] {
@@ -110,8 +144,8 @@ export class RouteSet {
   }
 
   /**
-   * Starts the initial routes. A route that cannot connect keeps trying if another one is running.
-   * @throws A `config` error if none is running.
+   * Starts the initial routes. A route that cannot connect keeps trying, unless it is a drain.
+   * @throws A `config` error if all of them fail.
    */
   async startAll({ routes, registry }: LoadedConfiguration): Promise<void> {
     // A short route can end before its start is logged, so the log line for its end waits.
@@ -122,7 +156,7 @@ export class RouteSet {
       const starts = await this.bridge.start();
       if (this.stopping) return;
       const running = starts.filter(({ state }) => state === "running" || state === "standby").length;
-      if (running === 0) {
+      if (starts.every(({ state }) => state === "failed")) {
         for (const { route, error } of starts) {
           const reason = error === undefined ? this.bridge.get(route).status().error : describeError(error);
           const hint = hintOf(error);
@@ -143,42 +177,67 @@ export class RouteSet {
     }
   }
 
-  /** Restarts the routes whose configuration differs and starts new ones. With `prune`, removes all others. */
+  /**
+   * Restarts the routes whose configuration or files differ and starts new ones. With `prune`, removes all others. Listeners
+   * stay open meanwhile, and their requests wait.
+   */
   async apply({ routes, registry }: LoadedConfiguration, prune: boolean): Promise<Changes> {
     const previous = new Map(this.entries);
     const names = (selected: readonly ConfiguredRoute[]): string[] => selected.map(({ name }) => name);
     const added = routes.filter(({ name }) => !previous.get(name)?.route);
     const existing = routes.filter((route) => !added.includes(route));
-    const changed = existing.filter(
-      ({ name, config }) => fingerprint(config) !== fingerprint(previous.get(name)!.configured.config),
-    );
+    const differs = await Promise.all(existing.map((route) => this.differs(route, previous.get(route.name)!)));
+    const changed = existing.filter((_, index) => differs[index]);
     const removed = prune ? [...previous.keys()].filter((name) => !names(routes).includes(name)) : [];
-    // Stop first, so that files and ports are free for the routes that start.
-    await Promise.all([...removed.map((name) => this.remove(name)), ...changed.map(({ name }) => this.stop(name))]);
     const failed: Changes["failed"] = [];
-    await Promise.all(
-      [...changed, ...added].map(async (route) => {
-        const error = await this.start(route, registry);
-        if (error === undefined) return;
-        failed.push({ name: route.name, error });
-        const before = previous.get(route.name);
-        if (!before?.route) return;
-        this.logOf(route.name).warn(`route ${route.name} continues with its previous configuration`);
-        await this.start(before.configured, before.registry);
-      }),
-    );
+    const replace = async (route: ConfiguredRoute): Promise<void> => {
+      const before = previous.get(route.name);
+      const error = await this.start(route, registry, before);
+      if (error === undefined) return;
+      failed.push({ name: route.name, error });
+      if (!before?.route) return;
+      this.logOf(route.name).warn(`route ${route.name} continues with its previous configuration`);
+      await this.start(before.configured, before.registry, before);
+    };
+    let started = (): void => {};
+    const successor = new Promise<void>((resolve) => void (started = resolve));
+    try {
+      // Stop first, so that files and locks are free for the routes that start.
+      await Promise.all([
+        ...removed.map((name) => this.remove(name, { successor })),
+        ...changed.map(({ name }) => this.stop(name, { successor })),
+      ]);
+      await Promise.all([...changed, ...added].map(replace));
+    } finally {
+      started();
+    }
     const unchanged = names(existing.filter((route) => !changed.includes(route)));
     return { added: names(added), changed: names(changed), removed, unchanged, failed };
   }
 
-  /** @returns Why the route could not start, if so. */
-  async start(configured: RouteSpec, registry: Registry): Promise<string | undefined> {
+  /**
+   * @param before The run that this one replaces. It passes on its paused state and, if the input is the same, its position.
+   * @returns Why the route could not start, if so.
+   */
+  async start(
+    configured: RouteSpec,
+    registry: Registry,
+    before?: SupervisedRoute,
+    restarts = 0,
+  ): Promise<string | undefined> {
     if (this.stopping) return "the process is stopping";
     const { name } = configured;
     let reported = (): void => {};
     try {
-      const { route, failure } = this.create(configured, registry, new Promise((resolve) => void (reported = resolve)));
+      const startReported = new Promise<void>((resolve) => void (reported = resolve));
+      const isSameInput = before?.route && sourceOf(before.configured) === sourceOf(configured);
+      const inherited = isSameInput ? before.inputSession : undefined;
+      const { route, failure, inputSession } = this.create(configured, registry, startReported, inherited, restarts);
       if (!route) throw new Error(failure);
+      if (before?.route?.paused) route.pause();
+      const hasRead = before?.route && before.route.status().accounting.received > 0;
+      if (hasRead && !route.plan.schedule && rereads(route.plan, inputSession))
+        this.logOf(name).warn(`route ${name} may deliver messages again, because its input stores no position`);
       if ((await route.start()) !== "connecting") this.logOf(name).info(`route ${name} started`);
       else this.logOf(name).warn(`route ${name} is not connected yet and keeps trying`);
       return undefined;
@@ -190,9 +249,9 @@ export class RouteSet {
     }
   }
 
-  async stop(name: string): Promise<void> {
+  async stop(name: string, options?: StopOptions): Promise<void> {
     const { route, ended } = this.get(name);
-    await route?.stop();
+    await route?.stop(options);
     await ended;
   }
 
@@ -213,13 +272,13 @@ export class RouteSet {
 
   /** Stops all routes and prevents further starts. */
   async stopAll(graceMs?: number): Promise<void> {
-    this.stopping = true;
+    this.stopped.abort();
     await this.bridge.stop(graceMs === undefined ? {} : { graceMs });
     await Promise.all(this.list().flatMap(({ ended }) => ended ?? []));
   }
 
-  async remove(name: string): Promise<void> {
-    await this.stop(name);
+  async remove(name: string, options?: StopOptions): Promise<void> {
+    await this.stop(name, options);
     this.entries.delete(name);
     this.logOf(name).info(`route ${name} is no longer in the configuration and was stopped`);
   }
@@ -228,7 +287,23 @@ export class RouteSet {
     return routeLogger(this.log, route);
   }
 
-  private create(configured: RouteSpec, registry: Registry, startReported: Promise<void>): SupervisedRoute {
+  private async differs({ name, config }: ConfiguredRoute, { configured, files }: SupervisedRoute): Promise<boolean> {
+    if (fingerprint(config) !== fingerprint(configured.config)) return true;
+    try {
+      return (await files?.haveChanged()) === true;
+    } catch (error) {
+      this.logOf(name).warn(`route ${name} continues with the previous content of its files: ${describeError(error)}`);
+      return false;
+    }
+  }
+
+  private create(
+    configured: RouteSpec,
+    registry: Registry,
+    startReported: Promise<void>,
+    inherited?: Session,
+    restarts = 0,
+  ): SupervisedRoute {
     const { name, config, plan } = configured;
     const errors = errorsOf(configured);
     let entry: SupervisedRoute;
@@ -240,15 +315,18 @@ export class RouteSet {
       for (const problem of configured.problems)
         if (problem.level === "warning" && problem.code.startsWith("MQB_LINT_"))
           this.logOf(name).warn(`route ${name}: ${renderProblem(problem)}`, { code: problem.code });
+      const files = new RouteFiles(configured, this.endpoints, this.context.cwd);
+      const inputSession = plan.options.exitOnEmpty ? undefined : (inherited ?? new Session());
       // A continuous route waits for an unreachable server, but a drain fails promptly.
       const route = this.bridge.route(name, config, {
         unreachable: plan.options.exitOnEmpty ? "fail" : "keep",
         interactive: true,
-        runOnce: this.drain,
+        runOnce: this.options.drain === true,
+        inputSession,
       });
       const ended = Promise.all([route.done, startReported]).then(([result]) => this.reportEnd(entry, result));
       const capture = configured.captureLast ? { capture: new Capture(route, configured.captureLast) } : {};
-      entry = { configured, registry, route, ended, ...capture };
+      entry = { configured, registry, route, ended, files, inputSession, restarts, ...capture };
     }
     this.entries.set(name, entry);
     return entry;
@@ -276,8 +354,43 @@ export class RouteSet {
     // The route has already logged why it failed.
     if (outcome === "failed" || !lost) log.info(message, counts);
     else log.error(`${message}: ${lost}`, counts);
-    this.onEnd();
+    if (outcome === "failed" && entry.inputSession) void this.restartLater(entry).catch(() => {});
+    this.options.onEnd();
   }
+
+  /** Restarts a continuous route that has failed, unless the process ends or something else replaces the route first. */
+  private async restartLater(entry: SupervisedRoute): Promise<void> {
+    const { configured, registry, route, inputSession, end } = entry;
+    const { serialize, keepAlive } = this.options;
+    const isDue = (): boolean => this.entries.get(configured.name) === entry && !entry.held && !this.stopping;
+    if (!(await serialize(async () => isDue() && (keepAlive || !this.allEnded)))) return;
+    const log = this.logOf(configured.name);
+    const { accounting, startedAt = 0 } = route!.status();
+    const restarts = end!.at - startedAt > RESTART_BACKOFF.maxMs ? 0 : (entry.restarts ?? 0);
+    const giveUp = (reason: string): void =>
+      log.error(`route ${configured.name} is not restarted: ${reason}`, {
+        hint: "remove the cause, then start the route in the console or restart mqb",
+      });
+    if (accounting.received > 0 && (route!.plan.input.input!.isPipe || rereads(route!.plan, inputSession)))
+      return giveUp("its input cannot continue where it stopped");
+    if (accounting.received > 0 && restarts >= MAX_MESSAGE_RESTARTS)
+      return giveUp(`it failed after ${restarts} restarts`);
+    const delayMs = backoffDelay(RESTART_BACKOFF, restarts);
+    log.warn(`route ${configured.name} restarts in ${delayMs / 1000} s`);
+    await sleep(this.context.clock, delayMs, this.stopped.signal);
+    if (isDue()) await serialize(async () => isDue() && (await this.start(configured, registry, entry, restarts + 1)));
+  }
+}
+
+/** Identifies the input of a route, regardless of its middlewares. */
+function sourceOf({ config }: ConfiguredRoute): string {
+  const { input } = config as { readonly input: unknown };
+  return fingerprint(isMap(input) ? { ...input, middlewares: undefined } : input);
+}
+
+/** Whether a new run of a route can read the messages of the previous one again. */
+function rereads({ input }: RoutePlan, session: Session | undefined): boolean {
+  return !input.input!.advances && input.input!.redelivery !== "none" && !session?.keepsPosition;
 }
 
 /** Looks names up in several registries, because each configuration imports only the plugins that it uses. */

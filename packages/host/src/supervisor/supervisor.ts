@@ -1,7 +1,8 @@
-import { existsSync, type Stats, unwatchFile, watchFile } from "node:fs";
+import { existsSync } from "node:fs";
 import { type AppSettings, parseFilter, renderProblem } from "@mqb/config";
 import type { Bridge, Route, RoutePlan } from "@mqb/core";
-import { type Clock, describeError, type Logger, within } from "@mqb/core/plugin";
+import { describeError, type Logger, within } from "@mqb/core/plugin";
+import { renewCertificates } from "@mqb/net";
 import { METRICS, MetricsRegistry, Mutex, Notifier, withTimeout } from "@mqb/sdk";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import {
@@ -16,6 +17,7 @@ import { hostErrors } from "../errors.ts";
 import { announceRoutes } from "../instances/announce.ts";
 import type { Measurements } from "../metrics/exposition.ts";
 import { probe, startMetricsServer } from "../metrics/server.ts";
+import { versionOf, type WatchedFile, watchFiles } from "./file-watcher.ts";
 import { type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
 import { CLOSE_MS, DEFAULT_SHUTDOWN_MS } from "./shutdown.ts";
 import { MAX_TAPS_PER_ROUTE, Tap, type TapFilter } from "./tap.ts";
@@ -27,7 +29,7 @@ export interface RunOptions {
   readonly signal: AbortSignal;
   /** Ends each route when its source is empty. A scheduled route runs once, without waiting for its time. */
   readonly drain?: boolean | undefined;
-  /** Reloads the configuration when its file changes. */
+  /** Reloads the configuration when its file, or a file that it names, changes. */
   readonly watch?: boolean | undefined;
   /** Starts without routes instead of reading the configuration. */
   readonly empty?: boolean | undefined;
@@ -47,6 +49,8 @@ interface Session {
   /** The configuration file, if it existed at startup. */
   readonly file: string | undefined;
   loaded: LoadedConfiguration;
+  /** Each initial route has connected, failed or used up its startup timeout. */
+  hasStarted: boolean;
 }
 
 /**
@@ -87,9 +91,15 @@ export class Supervisor {
     const log = context.createLogger({ filter: parseFilter(settings.logLevel)!, format: settings.logger });
     // The warnings about a route are logged when it starts.
     for (const problem of problems) if (problem.level === "warning") log.warn(renderProblem(problem));
-    const routes = new RouteSet(loaded, context, log, () => this.changed.notify(), options.drain);
+    const routes = new RouteSet(loaded, context, log, {
+      drain: options.drain,
+      keepAlive: options.keepAlive,
+      onEnd: () => this.changed.notify(),
+      serialize: (change) => this.serialize(change),
+    });
     const file = loaded.file !== undefined && existsSync(loaded.file) ? loaded.file : undefined;
-    this.session = { routes, loaded, file, drain: options.drain };
+    const session: Session = { routes, loaded, file, drain: options.drain, hasStarted: false };
+    this.session = session;
 
     const cleanups: (() => unknown)[] = [];
     try {
@@ -98,11 +108,15 @@ export class Supervisor {
         cleanups.push(await startMetricsServer(address, this, log));
       const announcement = announceRoutes(loaded.file ?? context.cwd, () => this.activeRoutes(), context, log);
       cleanups.push(() => announcement?.close());
-      if (options.watch && loaded.file !== undefined)
-        cleanups.push(watchForChanges(loaded.file, context.clock, () => this.requestReload()));
+      if (options.watch) {
+        const main: WatchedFile[] = loaded.file === undefined ? [] : [[loaded.file, versionOf(loaded.file)]];
+        const watched = () => [...main, ...routes.list().flatMap(({ files }) => files?.watched ?? [])];
+        cleanups.push(watchFiles(watched, context.clock, () => this.requestReload()));
+      }
       await this.supervise(routes, options, async () => {
         await options.onLoaded?.(settings, log);
         await this.startRoutes(routes, loaded, options);
+        session.hasStarted = true;
         announcement?.renew();
       });
     } finally {
@@ -222,6 +236,7 @@ export class Supervisor {
       // An editor may have removed the file and not yet written its replacement.
       if (file !== undefined && !existsSync(file))
         throw hostErrors.RELOAD_REJECTED({ reason: `${file} no longer exists`, hint: "restore the file" });
+      await renewCertificates(routes.bridge);
       const next = await loadRunnable(this.context, { drain });
       if (next.configuration.routes.length === 0 && routes.list().length > 0) {
         const hint = "to stop a route and keep the process running, set enabled: false";
@@ -278,7 +293,12 @@ export class Supervisor {
 
   /** Evaluates a health probe. */
   probe(path: Parameters<typeof probe>[0]): ReturnType<typeof probe> {
-    return probe(path, this.measure().routes);
+    const { routes, hasStarted } = this.current;
+    const all = this.activeRoutes();
+    const listeners = all.filter(({ plan }) => plan.input.input!.listener).map(({ name }) => name);
+    const phase = hasStarted ? "running" : "starting";
+    const statuses = all.map((route) => route.status());
+    return probe(path, statuses, { phase: routes.stopping ? "stopping" : phase, listeners });
   }
 
   private get current(): Session {
@@ -362,27 +382,4 @@ function changedSettings(before: AppSettings, after: AppSettings): string[] {
   });
   const [a, b] = [flatten(before), flatten(after)];
   return Object.keys({ ...a, ...b }).filter((key) => fingerprint(a[key]) !== fingerprint(b[key]));
-}
-
-const POLL_MS = 500;
-/** Longer than the poll interval, so that consecutive saves count as one change. */
-const DEBOUNCE_MS = 600;
-
-/**
- * Calls `onChange` after a file was written, replaced, removed or created. Polling also detects an editor's rename and
- * works on network file systems.
- * @returns A function that stops watching.
- */
-function watchForChanges(path: string, clock: Clock, onChange: () => void): () => void {
-  let cancel = (): void => {};
-  const listener = (now: Stats, before: Stats): void => {
-    if (now.mtimeMs === before.mtimeMs && now.ino === before.ino && now.size === before.size) return;
-    cancel();
-    cancel = clock.timer(DEBOUNCE_MS, onChange);
-  };
-  watchFile(path, { interval: POLL_MS, persistent: false }, listener);
-  return () => {
-    unwatchFile(path, listener);
-    cancel();
-  };
 }

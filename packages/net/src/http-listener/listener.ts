@@ -1,10 +1,12 @@
 import type { Clock } from "@mqb/core/plugin";
 import { errors } from "@mqb/sdk";
 import { type Address, formatAddress } from "../address.ts";
+import { MAX_WAITING_REQUESTS } from "../handover.ts";
+import type { TlsMaterial } from "../material.ts";
 import { MemoryBudget } from "../memory-budget.ts";
-import type { Mounts } from "./mounts.ts";
+import type { MountMatch, Mounts } from "./mounts.ts";
 import type { Mount, MountHandle, Request, Response, UpgradeHandler } from "./protocol.ts";
-import { respondEarly } from "./respond.ts";
+import { isDisconnected, respondEarly } from "./respond.ts";
 import { HttpServer, type ServerSettings } from "./server.ts";
 
 export interface ListenerSettings extends ServerSettings {
@@ -25,6 +27,9 @@ export class Listener {
   private readonly mounts: Mounts;
   private readonly server: HttpServer;
   private readonly watchers = new Set<(error: unknown) => void>();
+  /** Dispatches the requests again that wait for the next route of their path. Their bodies are not read. */
+  private readonly waiting: (() => void)[] = [];
+  private isClosed = false;
 
   private constructor(settings: ListenerSettings, route: string, context: { clock: Clock }) {
     this.settings = settings;
@@ -66,33 +71,64 @@ export class Listener {
     }
     this.watchers.add(failed);
     if (mount.upgrade) this.server.enableUpgrades();
-    let removePlaceholder: (() => void) | undefined;
-    const suspend = (): void => {
-      this.watchers.delete(failed);
-      removePlaceholder ??= this.mounts.remove(mount);
-    };
+    // The caller is not ready for requests before this method returns.
+    queueMicrotask(() => this.dispatchWaiting());
     const remove = (): void => {
-      suspend();
-      removePlaceholder?.();
+      this.watchers.delete(failed);
+      this.mounts.remove(mount);
     };
-    return { suspend, remove };
+    const hold = (successor: Promise<void>): void => {
+      const endHold = this.mounts.claim(mount, "holds");
+      remove();
+      void successor.then(() => {
+        endHold();
+        this.dispatchWaiting();
+      });
+    };
+    return { hold, remove };
+  }
+
+  /** The port that was actually bound. */
+  get port(): number {
+    return this.server.port;
+  }
+
+  /** Uses other certificates for new connections. */
+  renew(tls: TlsMaterial): void {
+    this.server.renew(tls);
   }
 
   close(): Promise<void> {
+    this.isClosed = true;
+    this.dispatchWaiting();
     return this.server.close();
+  }
+
+  private mustWait(found: MountMatch): boolean {
+    const isHeld = found !== undefined && "holds" in found && found.holds > 0 && !found.mount;
+    return isHeld && !this.isClosed && this.waiting.length < MAX_WAITING_REQUESTS;
+  }
+
+  private dispatchWaiting(): void {
+    for (const dispatch of this.waiting.splice(0)) dispatch();
   }
 
   private readonly upgrade: UpgradeHandler = (request, socket, head) => {
     const found = this.mounts.find(request.method ?? "GET", pathOf(request.url ?? "/"));
-    if (found && "mount" in found && found.mount.upgrade) found.mount.upgrade(request, socket, head);
+    if (found && "mount" in found && found.mount?.upgrade) found.mount.upgrade(request, socket, head);
+    else if (this.mustWait(found)) this.waiting.push(() => socket.destroyed || this.upgrade(request, socket, head));
     else this.server.declineUpgrade(request, socket, head);
   };
 
   private readonly dispatch = (request: Request, response: Response, expectsContinue: boolean): void => {
     const { method = "GET" } = request;
     const found = this.mounts.find(method, pathOf(request.url ?? "/"));
-    if (found && "mount" in found) {
+    if (found && "mount" in found && found.mount) {
       found.mount.request(request, response, expectsContinue);
+      return;
+    }
+    if (this.mustWait(found)) {
+      this.waiting.push(() => isDisconnected(response) || this.dispatch(request, response, expectsContinue));
       return;
     }
     if (!found) respondEarly(request, response, 404, "No HTTP consumer registered for this path");

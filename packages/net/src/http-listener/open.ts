@@ -2,7 +2,9 @@ import type { OpenContext, Shared } from "@mqb/core/plugin";
 import { errors, sessionKey } from "@mqb/sdk";
 import { type Address, formatAddress } from "../address.ts";
 import type { TlsConfig } from "../config.ts";
+import { releasePort } from "../handover.ts";
 import { readTls } from "../material.ts";
+import { watchTls } from "../renewal.ts";
 import { parseListenAddress } from "./address.ts";
 import { Listener } from "./listener.ts";
 import { type MountKey, Mounts } from "./mounts.ts";
@@ -44,52 +46,49 @@ export async function openListener(options: ListenOptions, context: ListenContex
     server_protocol: options.protocol,
     header_read_timeout_ms: headTimeoutMs,
   };
-  const create = async (): Promise<Listener> => {
-    const tls = await readTls(options.tls, { baseDir: context.baseDir, path: `${options.path}.tls`, role: "listener" });
+  const create = async () => {
+    const location = { baseDir: context.baseDir, path: `${options.path}.tls`, role: "listener" } as const;
+    const tls = await readTls(options.tls, location);
     const reusePort = options.reusePortVariable !== undefined && sharesPort(options.reusePortVariable);
     const { protocol } = options;
-    return Listener.open(
-      {
-        address,
-        sharedSettings,
-        tls,
-        protocol,
-        headTimeoutMs,
-        reusePort,
-        backlog,
-        mounts: mountsAt(address, context),
-      },
-      context.route,
-      context,
-    );
+    const mounts = mountsAt(address, context);
+    await releasePort(context, address.port);
+    const settings = { address, sharedSettings, tls, protocol, headTimeoutMs, reusePort, backlog, mounts };
+    const listener = await Listener.open(settings, context.route, context);
+    const unwatch = tls && watchTls(options.tls!, location, tls, context, (renewed) => listener.renew(renewed));
+    return { listener, unwatch };
   };
-  const shared = await context.share(keyOf(formatAddress(address), address.port, context), create, (listener) =>
-    listener.close(),
-  );
-  const { settings, route: other } = shared.value;
+  const shared = await context.share(keyOf(formatAddress(address), address.port, context), create, (opened) => {
+    opened.unwatch?.();
+    return opened.listener.close();
+  });
+  const { listener } = shared.value;
+  const { settings, route: other } = listener;
   for (const [field, value] of Object.entries(sharedSettings)) {
     if (JSON.stringify(value) === JSON.stringify(settings.sharedSettings[field])) continue;
     await shared.release();
+    // A reload has changed the settings of the listener.
+    if (await releasePort(context, address.port)) return await openListener(options, context);
     const reason = `the routes "${other}" and "${context.route}" share the listener and differ in ${field}`;
     const hint = "use the same value in both routes, or different ports";
     throw errors.INVALID_CONFIG({ target: formatAddress(address), reason }, { hint });
   }
-  return shared;
+  return { value: listener, release: () => shared.release() };
 }
 
 const RESERVATION = sessionKey<AsyncDisposable>("http reservation");
 
 /**
- * Makes the listener at `url` respond to the route's path with 503 instead of 404 until the route mounts it or ends. Opens no
- * socket. Only the first call of a session has an effect.
+ * Makes the listener at `url` respond to the route's path with 503 instead of 404 while it is not mounted, until the route
+ * ends. Opens no socket. Only the first call of a session has an effect.
  */
 export function reserveMount(
   url: string,
-  { path, method }: Omit<MountKey, "route">,
-  context: Pick<OpenContext, "local" | "route" | "session">,
+  { path, method }: MountKey,
+  context: Pick<OpenContext, "local" | "session">,
 ): void {
   context.session.ensure(RESERVATION, () => {
-    const cancel = mountsAt(parseListenAddress(url), context).reserve({ route: context.route, path, method });
+    const cancel = mountsAt(parseListenAddress(url), context).claim({ path, method }, "reservations");
     return { [Symbol.asyncDispose]: async () => cancel() };
   });
 }

@@ -13,8 +13,8 @@ export type ServerProtocol = "auto" | "http1_only" | "http2_only";
 
 /** Controls a registered mount. */
 export interface MountHandle {
-  /** Responds with 503 until the path is mounted again or removed. */
-  suspend(): void;
+  /** Like `remove`, but requests wait until the path is mounted again or `successor` resolves. */
+  hold(successor: Promise<void>): void;
   /** Unregisters the path. */
   remove(): void;
 }

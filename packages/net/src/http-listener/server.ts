@@ -4,7 +4,7 @@ import { createServer as createH2c, createSecureServer, type Http2Server, type S
 import { createServer as createSecure } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { TLSSocket } from "node:tls";
+import type { TLSSocket, Server as TlsServer } from "node:tls";
 import type { Clock } from "@mqb/core/plugin";
 import { errors } from "@mqb/sdk";
 import { type Address, formatAddress } from "../address.ts";
@@ -110,6 +110,10 @@ export class HttpServer {
       if (!/^(?:connection|upgrade)$/i.test(rawHeaders[i]!)) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}`);
     socket.unshift(Buffer.concat([Buffer.from(`${lines.join("\r\n")}\r\n\r\n`, "latin1"), head]));
     this.server.emit(this.settings.tls ? "secureConnection" : "connection", socket);
+  }
+
+  renew(tls: TlsMaterial): void {
+    (this.server as unknown as TlsServer).setSecureContext(tls);
   }
 
   close(): Promise<void> {

@@ -32,6 +32,8 @@ export type ConnectorContext<Config, Client> = OpenContext & ClientContext<Confi
 /** Passed to `ClientOptions.connect`. */
 export interface ConnectContext extends ProbeContext, Pick<OpenContext, "assertWritable" | "storesDeadLetters"> {
   readonly target: string;
+  /** Absent in a probe. */
+  readonly local?: OpenContext["local"];
   /** Reports that the client is permanently unusable. Its sources and sinks fail, and the next one gets a new client. */
   readonly fail: (error: unknown) => void;
 }

@@ -72,6 +72,15 @@ export interface AckHandlers<Item> extends StatusHandlers {
    */
   stopReceiving?(): MaybePromise<unknown>;
   /**
+   * For a listener: see `Consumer.handOver`. Resolves when no further item arrives. The SDK then no longer releases the
+   * client: call `release` once `successor` has resolved. `settled` waits until the route has committed every item.
+   */
+  handOver?(
+    successor: Promise<void>,
+    release: () => Promise<void>,
+    settled: () => Promise<unknown>,
+  ): MaybePromise<unknown>;
+  /**
    * While a sink defers acks, as with a rolling file: tells whether the server delivers nothing more until some are acked, in
    * which case the sink stores what it has. Called when the buffer is empty, and then every second until a message arrives.
    * Default: `unacked` has reached `capacity`.
@@ -121,6 +130,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   /** Set once the source has started to unsubscribe. */
   private unsubscribing: Promise<void> | undefined;
   private isUnsubscribed = false;
+  private handover: "started" | "done" | undefined;
   /** The number of delivered messages at which the route reaches its limit. */
   private limitAt = Infinity;
 
@@ -209,7 +219,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       await Promise.all([this.quiesce(), this.renewal]);
       await this.handlers.close?.(this.handlers.ack ? this.buffer.take(Infinity).map(({ item }) => item) : []);
     });
-    await this.connection.release();
+    if (!this.handover) await this.connection.release();
   });
 
   /** Takes over the messages that a failed source without acks had already received. */
@@ -233,6 +243,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     return {
       receive: (max, signal) => this.receive(max, signal, () => closed),
       ...(this.handlers.stopReceiving && { stopReceiving: () => this.unsubscribe() }),
+      ...(this.handlers.handOver && { handOver: (successor: Promise<void>) => void this.handOver(successor) }),
       status: (): EndpointStatus => ({
         // Without acks, the buffer is the whole backlog.
         ...(!this.handlers.ack && { pending: this.buffer.length }),
@@ -251,6 +262,10 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     };
   }
 
+  private get isHandedOver(): boolean {
+    return this.handover === "done";
+  }
+
   private get redelivers(): boolean {
     return (this.capabilities.redelivery ?? "none") !== "none";
   }
@@ -263,11 +278,12 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     if (isWaiting()) this.ackWindow?.onIdle();
     if (this.backlog?.isReceived) void this.unsubscribe();
     while (isWaiting()) {
+      if (this.isHandedOver) throw endOfInput();
       if (this.backlog?.isReceived || this.isUnsubscribed) {
         await this.endAtBacklog(signal);
         continue;
       }
-      if (!(await this.fill(max, signal)) || !isWaiting()) continue;
+      if (!(await this.fill(max, signal)) || !isWaiting() || this.isHandedOver) continue;
       if (draining && this.capabilities.bounded) {
         const drained = await this.checkDrained(signal);
         if (!isWaiting()) break;
@@ -284,6 +300,22 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     // Ack handles are invalid after a failure, and the server redelivers those messages.
     if (this.failure && (this.handlers.ack || this.buffer.length === 0)) throw this.failure;
     return this.buffer.length === 0 ? EMPTY_DELIVERY : this.deliver(max);
+  }
+
+  private async handOver(successor: Promise<void>): Promise<void> {
+    this.handover = "started";
+    const isSettled = (): boolean => this.stopped || this.buffer.length + this.unsettled.size === 0;
+    try {
+      await this.handlers.handOver!(
+        successor,
+        () => this.connection.release(),
+        () => this.changed.until(isSettled),
+      );
+    } catch (error) {
+      this.fail(error);
+    }
+    this.handover = "done";
+    this.changed.notify();
   }
 
   private unsubscribe(): Promise<void> {

@@ -90,6 +90,7 @@ class FileSource {
     }));
     if (this.mode === "group_subscribe")
       this.offsets = new OffsetFile(`${path}.${config.group_id}.offset`, context.log);
+    else if (!deletes(config)) context.session.keepAsPosition(STATE);
   }
 
   async open(): Promise<Consumer> {

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import * as grpc from "@grpc/grpc-js";
-import { formatAddress, messageLimits } from "@mqb/net";
+import { formatAddress, MAX_WAITING_REQUESTS, messageLimits, releasePort } from "@mqb/net";
 import { type Clock, type ConnectContext, describeError, errors, REJECTION_PREFIX } from "@mqb/sdk";
 import { transportOptions } from "../client.ts";
 import { type Config, DEFAULT_TOPIC, parseUrl, TOPIC_KEY, topicName } from "../config.ts";
@@ -39,7 +39,9 @@ export interface Topic {
   readonly isImplicit: boolean;
   readonly method: Method | undefined;
   readonly subscribers: Subscribers;
-  /** Streams that wait for `isBlocked` to become false. */
+  /** A reload is replacing the route, so calls wait for the next one. */
+  isHeld: boolean;
+  /** Calls that wait for `isBlocked` to become false. */
   readonly waiting: Set<() => void>;
   isBlocked(): boolean;
   receive(message: BridgeMessage, respond: Respond): void;
@@ -47,6 +49,12 @@ export interface Topic {
 
 export function nacked(id: string, reason: string): PublishResponse {
   return { result: { case: "ack", value: { id, status: NACKED, reason } } };
+}
+
+export function resumeAll(waiting: Topic["waiting"]): void {
+  const calls = [...waiting];
+  waiting.clear();
+  for (const resume of calls) resume();
 }
 
 function topicOf({ metadata }: BridgeMessage): string {
@@ -65,10 +73,14 @@ export class Listener {
   private readonly sockets = new Set<Socket>();
   private readonly topics = new Map<string, Topic>();
   private readonly streams = new Set<grpc.ServerDuplexStream<BridgeMessage, PublishResponse>>();
+  private readonly handlers = new Map<string, grpc.handleUnaryCall<never, never>>();
+  private unwatch: (() => void) | undefined;
 
   static async create(config: Config, context: ConnectContext): Promise<Listener> {
     const { host, port } = parseUrl(config);
-    const listener = new Listener(config, await credentialsOf(config, context), context.clock);
+    const credentials = await credentialsOf(config, context);
+    await releasePort(context, port);
+    const listener = new Listener(config, credentials.value, context.clock);
     try {
       await once(listener.tcp.listen(port, host), "listening");
     } catch (error) {
@@ -77,6 +89,7 @@ export class Listener {
       throw errors.INVALID_CONFIG({ target: context.target, reason: describeError(error) }, { hint });
     }
     listener.tcp.on("error", context.fail);
+    listener.unwatch = credentials.watch?.();
     return listener;
   }
 
@@ -96,9 +109,13 @@ export class Listener {
       this.sockets.add(socket.on("close", () => this.sockets.delete(socket)));
       injector.injectConnection(socket);
     });
-    this.register(bridgePath("Publish"), "unary", wire.message, wire.response, this.publish);
+    this.register(bridgePath("Publish"), "unary", wire.message, wire.response, this.publish, (message) =>
+      this.find(topicOf(message)),
+    );
     this.register(bridgePath("PublishBatch"), "bidi", wire.message, wire.response, this.publishBatch);
-    this.register(bridgePath("Subscribe"), "serverStream", wire.subscribe, wire.raw, this.subscribe);
+    this.register(bridgePath("Subscribe"), "serverStream", wire.subscribe, wire.raw, this.subscribe, ({ topic }) =>
+      this.find(topicName(topic)),
+    );
     this.register(bridgePath("Acknowledge"), "unary", wire.ack, wire.ackResponse, this.acknowledge);
     for (const path of REFLECTION_PATHS) {
       this.register(path, "bidi", wire.reflectionRequest, wire.reflectionResponse, this.reflect);
@@ -110,27 +127,40 @@ export class Listener {
     return bound ? formatAddress({ host: bound.address, port: bound.port }) : "";
   }
 
-  /** Returns the function that removes the topic. */
-  mount(topic: Topic, target: string): () => void {
+  get port(): number {
+    return (this.tcp.address() as AddressInfo | null)?.port ?? 0;
+  }
+
+  /** Serves a topic, in place of a held one with its name or method. */
+  mount(topic: Topic, target: string): void {
     const { name, method } = topic;
     const conflict = (what: string) =>
       errors.INVALID_CONFIG(
         { target, reason: `another route on this address serves ${what}` },
         { hint: "give each route its own topic and method" },
       );
+    for (const other of this.topics.values())
+      if (other.isHeld && (other.name === name || (method && other.method?.path === method.path))) this.unmount(other);
     if (this.topics.has(name)) throw conflict(`the topic "${name}"`);
-    if (method && !this.register(method.path, "unary", wire.raw, wire.raw, unaryHandler(topic, method))) {
+    if (method && !this.register(method.path, "unary", wire.raw, wire.raw, unaryHandler(topic, method), () => topic)) {
       throw conflict("this method");
     }
     this.topics.set(name, topic);
-    return () => {
-      this.topics.delete(name);
-      if (method) this.server.unregister(method.path);
-    };
+  }
+
+  /** Removes a topic if it is still mounted, and resumes the calls that waited for its successor. */
+  unmount(topic: Topic): void {
+    const { name, method, waiting } = topic;
+    if (this.topics.get(name) !== topic) return;
+    this.topics.delete(name);
+    if (method && this.handlers.delete(method.path)) this.server.unregister(method.path);
+    topic.isHeld = false;
+    queueMicrotask(() => resumeAll(waiting));
   }
 
   /** Sends the responses that are already written, then disconnects. */
   async close(): Promise<void> {
+    for (const topic of this.topics.values()) if (topic.isHeld) this.unmount(topic);
     this.tcp.close();
     for (const call of this.streams)
       call.emit("error", { code: grpc.status.UNAVAILABLE, details: "the route has stopped" });
@@ -139,6 +169,7 @@ export class Listener {
   }
 
   destroy(): void {
+    this.unwatch?.();
     this.tcp.close();
     this.server.forceShutdown();
     for (const socket of this.sockets) socket.destroy();
@@ -150,12 +181,24 @@ export class Listener {
     input: Codec<In>,
     output: Codec<Out>,
     handler: unknown,
+    topicFor?: (request: In) => Topic | undefined,
   ): boolean {
     const metered: grpc.handleUnaryCall<In, Out> = (call, done) => {
+      const topic = topicFor?.(call.request);
+      if (topic?.isHeld && topic.waiting.size < MAX_WAITING_REQUESTS) {
+        topic.waiting.add(() => {
+          const next = this.handlers.get(path) as typeof metered | undefined;
+          if (!next) done({ code: grpc.status.UNIMPLEMENTED, details: "no route serves this method" });
+          else if (!call.cancelled) next(call, done);
+        });
+        return;
+      }
       if (type !== "bidi") this.meter.consumed(call);
       (handler as grpc.handleUnaryCall<In, Out>)(call, done);
     };
-    return this.server.register(path, metered, output.encode, input.decode, type);
+    if (!this.server.register(path, metered, output.encode, input.decode, type)) return false;
+    this.handlers.set(path, metered as never);
+    return true;
   }
 
   private find(name: string): Topic | undefined {

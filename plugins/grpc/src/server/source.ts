@@ -1,3 +1,4 @@
+import { holdPort } from "@mqb/net";
 import {
   type ConnectorContext,
   type Inbox,
@@ -9,7 +10,7 @@ import {
 import { type Config, isDynamic, topicName } from "../config.ts";
 import { loadMethod } from "../method.ts";
 import { ACKED, fromMessage, toMessage } from "../protocol.ts";
-import { type Listener, nacked, type Respond, type Topic } from "./listener.ts";
+import { type Listener, nacked, type Respond, resumeAll, type Topic } from "./listener.ts";
 import { Subscribers } from "./subscribers.ts";
 
 const SUBSCRIBERS = sessionKey<Subscribers>("grpc subscribers");
@@ -38,7 +39,8 @@ export async function serve(
     method: isDynamic(config) ? await loadMethod(context) : undefined,
     subscribers,
     waiting: new Set(),
-    isBlocked: () => paused || subscribers.blocked,
+    isHeld: false,
+    isBlocked: () => paused || topic.isHeld || subscribers.blocked,
     receive(received, respond) {
       const { id } = received;
       const item: Published = {
@@ -59,11 +61,9 @@ export async function serve(
   };
   const setPaused = (value: boolean): void => {
     paused = value;
-    const waiting = [...topic.waiting];
-    topic.waiting.clear();
-    for (const update of waiting) update();
+    resumeAll(topic.waiting);
   };
-  const unmount = listener.mount(topic, target);
+  listener.mount(topic, target);
   subscribers.onProgress = () => setPaused(paused);
   return {
     flow: { pause: () => setPaused(true), resume: () => setPaused(false) },
@@ -81,8 +81,13 @@ export async function serve(
     nack(items) {
       for (const { id, respond } of items) respond(nacked(id, "Downstream processing failed"));
     },
+    handOver(successor, release) {
+      topic.isHeld = true;
+      void successor.then(() => listener.unmount(topic));
+      holdPort(context, listener.port, successor, release);
+    },
     close() {
-      unmount();
+      if (!topic.isHeld) listener.unmount(topic);
       for (const { id, respond } of unanswered) respond(nacked(id, "Internal queue closed"));
       subscribers.disconnectAll();
       setPaused(false);

@@ -57,6 +57,15 @@ export class Admission implements Owner {
     return this.open.size;
   }
 
+  /** Whether requests are waiting for a slot. */
+  get hasWaiting(): boolean {
+    return this.waiting.size > 0;
+  }
+
+  areAllIn(requests: ReadonlySet<unknown>): boolean {
+    return [...this.open].every((request) => requests.has(request));
+  }
+
   handle(request: Request, response: Response, expectsContinue: boolean): void {
     const { context } = this;
     const encoding = request.headers["content-encoding"];

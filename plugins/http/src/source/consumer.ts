@@ -8,6 +8,7 @@ import {
   describeError,
   EMPTY_DELIVERY,
   type EndpointStatus,
+  endOfInput,
   errors,
   type MessageBatch,
   Notifier,
@@ -16,10 +17,16 @@ import { Admission } from "./admission.ts";
 import type { SourceContext } from "./context.ts";
 import type { Entry, EntryQueue } from "./entry.ts";
 
+/** In a handover, how long a request can take to arrive completely, while new ones wait; and how often that is checked. */
+const HANDOVER_MS = 5000;
+const HANDOVER_CHECK_MS = 10;
+
 /** The source's registration on a listener. */
 export interface Registration {
   readonly target: string;
   readonly address: string;
+  /** Lets new requests wait for the next route. */
+  hold(successor: Promise<void>): void;
   /** Stops accepting requests. */
   release(): Promise<void>;
 }
@@ -44,6 +51,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
   private readonly changed: Notifier;
   private gathering: NodeJS.Immediate | undefined;
   private failure: unknown;
+  private handedOverAt: number | undefined;
   private closing: Promise<void> | undefined;
 
   constructor(context: SourceContext) {
@@ -74,10 +82,17 @@ export class HttpConsumer implements Consumer, EntryQueue {
     while (this.failure === undefined) {
       const delivery = this.gather(max);
       if (delivery) return delivery;
-      await this.changed.wait(signal);
+      if (this.isHandoverDone()) throw endOfInput();
+      await this.changed.wait(signal, this.handedOverAt === undefined ? undefined : HANDOVER_CHECK_MS);
       if (signal.aborted || this.closing) return EMPTY_DELIVERY;
     }
     throw this.failure;
+  }
+
+  handOver(successor: Promise<void>): void {
+    this.handedOverAt = this.clock.monotonic();
+    this.registration?.hold(successor);
+    this.changed.notify();
   }
 
   enqueue(entry: Entry): void {
@@ -140,6 +155,13 @@ export class HttpConsumer implements Consumer, EntryQueue {
     this.delivered.clear();
     this.admission.close(text);
     await this.registration?.release();
+  }
+
+  /** Whether no open request will be queued any more. */
+  private isHandoverDone(): boolean {
+    if (this.handedOverAt === undefined || this.admission.hasWaiting) return false;
+    if (this.clock.monotonic() - this.handedOverAt > HANDOVER_MS) return true;
+    return this.admission.areAllIn(new Set([...this.delivered].flatMap(({ entries }) => entries)));
   }
 
   private gather(max: number): HttpDelivery | undefined {

@@ -1,4 +1,5 @@
 import { Codings } from "@mqb/codecs/content-encoding";
+import { holdPort } from "@mqb/net";
 import { openListener, reserveMount } from "@mqb/net/http-listener";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import { checkStreamable } from "../check.ts";
@@ -10,7 +11,7 @@ import { TlsInfoCache } from "./context.ts";
 import { Responder } from "./responder.ts";
 import { sourceSettings } from "./settings.ts";
 
-const MOUNT = sessionKey<AsyncDisposable>("http mount");
+const CALLERS = sessionKey<AsyncDisposable>("http waiting callers");
 const SIGNATURE_HINT =
   "if it was genuine, check the secret and name the sender's format: hmac_header=NAME, or hmac_scheme=stripe, slack or standard (webhook_signature in a configuration)";
 
@@ -60,18 +61,20 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
     const unregister =
       context.path === "input" && !config.fire_and_forget ? registerWaitingCallers(context) : undefined;
     // While the route reconnects, its path responds with 503 instead of 404.
-    context.session.set(MOUNT, {
-      async [Symbol.asyncDispose]() {
-        unregister?.();
-        mount.remove();
-      },
-    });
+    reserveSource(config, context);
+    context.session.set(CALLERS, { [Symbol.asyncDispose]: async () => unregister?.() });
+    let isHeld = false;
     consumer.attach({
       target: targetOf(listener.address, path, method),
       address: listener.address,
+      hold(successor) {
+        isHeld = true;
+        mount.hold(successor);
+        holdPort(context, listener.port, successor, () => shared.release());
+      },
       async release() {
-        mount.suspend();
-        await shared.release();
+        mount.remove();
+        if (!isHeld) await shared.release();
       },
     });
   } catch (error) {

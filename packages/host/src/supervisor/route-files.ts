@@ -1,0 +1,71 @@
+import { createHash } from "node:crypto";
+import { readFileSync, statSync } from "node:fs";
+import { resolve } from "node:path";
+import type { ConfiguredRoute } from "@mqb/config";
+import { isMap } from "@mqb/core";
+import { readTls, type TlsConfig } from "@mqb/net";
+import { filesNamedBy } from "../configuration/references.ts";
+import { versionOf, type WatchedFile } from "./file-watcher.ts";
+
+const MAX_HASHED_BYTES = 1024 * 1024;
+
+/** The files that a route reads when it starts, such as secrets, schemas and the certificates of clients. */
+export class RouteFiles {
+  readonly watched: WatchedFile[] = [];
+  /** By absolute path. */
+  private readonly digests = new Map<string, string>();
+  private readonly tlsBlocks: TlsConfig[] = [];
+  private readonly baseDir: string;
+
+  constructor({ config, plan }: ConfiguredRoute, endpoints: Readonly<Record<string, unknown>>, baseDir: string) {
+    this.baseDir = baseDir;
+    const visit = (value: unknown, key: string, isListener: boolean): void => {
+      // Code is fixed at startup, and a listener renews its certificate without a restart.
+      if (key === "handler" || (key === "tls" && isListener)) return;
+      if (key === "tls" && isMap(value)) this.tlsBlocks.push(value as TlsConfig);
+      if (Array.isArray(value)) for (const item of value) visit(item, key, isListener && key !== "middlewares");
+      else if (isMap(value)) for (const [name, member] of Object.entries(value)) visit(member, name, isListener);
+      if (typeof value !== "string") return;
+      if (key === "ref" && Object.hasOwn(endpoints, value) && !followed.has(value)) {
+        followed.add(value);
+        visit(endpoints[value], "", isListener);
+      }
+      for (const path of filesNamedBy(key, value).map((file) => resolve(baseDir, file))) {
+        this.watched.push([path, versionOf(path)]);
+        this.digests.set(path, digestOf(path));
+      }
+    };
+    const followed = new Set<string>();
+    if (!plan || !isMap(config)) return;
+    visit(config["output"], "", false);
+    visit(config["input"], "", plan.input.input!.listener);
+  }
+
+  /**
+   * Whether the content of a file has changed.
+   * @throws If so, but a file is missing or a certificate is unusable, so that the route could not start again.
+   */
+  async haveChanged(): Promise<boolean> {
+    const changed = [...this.digests.keys()].filter((path) => digestOf(path) !== this.digests.get(path));
+    if (changed.length === 0) return false;
+    for (const path of changed) statSync(path);
+    for (const tls of this.tlsBlocks) {
+      // A `cert_file` without a key is not PEM.
+      const block = { ...tls, cert_file: tls.key_file && tls.cert_file, required: true, accept_invalid_certs: true };
+      await readTls(block, { baseDir: this.baseDir, path: "tls", role: "client" });
+    }
+    return true;
+  }
+}
+
+/** A pipe is not read, because it can be read only once. */
+function digestOf(path: string): string {
+  try {
+    const stats = statSync(path);
+    if (!stats.isFile()) return "";
+    if (stats.size > MAX_HASHED_BYTES) return versionOf(path);
+    return createHash("sha256").update(readFileSync(path)).digest("hex");
+  } catch {
+    return "";
+  }
+}
