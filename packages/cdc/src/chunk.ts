@@ -73,6 +73,8 @@ export class ChangeChunk {
   readonly ordinals: Float64Array;
   /** Commit positions, set when a row becomes ready. */
   readonly lsns: BigUint64Array;
+  /** Commit times in Unix milliseconds, set with `lsns`; 0 for the rows of a snapshot. */
+  readonly times: Float64Array;
   readonly relations: ChangedTable[] = [];
   extras: Map<number, RowExtras> | undefined;
   /** Set if the rows are COPY text instead of JSON. Such a chunk has no keys, takes no further rows and is never reused. */
@@ -106,6 +108,7 @@ export class ChangeChunk {
     this.relationOf = used?.relationOf ?? new Uint16Array(rows);
     this.ordinals = used?.ordinals ?? new Float64Array(rows);
     this.lsns = used?.lsns ?? new BigUint64Array(rows);
+    this.times = used?.times ?? new Float64Array(rows);
   }
 
   /** Returns a full chunk of inserts that takes over the page. */

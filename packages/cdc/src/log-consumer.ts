@@ -116,6 +116,7 @@ export abstract class LogConsumer implements Consumer {
     this.log.retain(range);
     const batch = batchOfRows(range, this.fields);
     batch.positions = this.fields.partition?.deliver(chunk, from) ?? NO_POSITIONS;
+    batch.sourceTimeMs = chunk.times[from] || undefined;
     const selected = this.selectedRows(range);
     let isRecycled = false;
     return {

@@ -36,6 +36,8 @@ export class ChangeLog {
   private received: bigint;
   /** The size of the undelivered rows, including those of the open transaction. */
   unread = 0;
+  /** The commit time of the open transaction in Unix milliseconds, or 0. A decoder sets it before it releases rows. */
+  timeMs = 0;
   /** Updates and deletes have the old row, if the source has logged it. */
   keepsOldRows = false;
   private readonly chunks: ChangeChunk[] = [new ChangeChunk(0, FIRST_CHUNK_BYTES)];
@@ -144,7 +146,10 @@ export class ChangeLog {
     for (let i = this.chunks.length - 1; i >= 0; i--) {
       const chunk = this.chunks[i]!;
       const from = Math.max(0, this.open - chunk.base);
-      if (from < chunk.rows) chunk.lsns.fill(lsn, from, chunk.rows);
+      if (from < chunk.rows) {
+        chunk.lsns.fill(lsn, from, chunk.rows);
+        chunk.times.fill(this.timeMs, from, chunk.rows);
+      }
       chunk.ready = chunk.rows;
       if (chunk.base <= this.open) break;
     }

@@ -41,6 +41,7 @@ export {
   withBackslashNull,
 } from "./read/options.ts";
 export { createStamp, withOrigin } from "./read/origin.ts";
+export { unreadBytes } from "./read/pass.ts";
 export { DatasetReader } from "./read/reader.ts";
 export { StreamedFile, type StreamedRecords } from "./read/streamed-file.ts";
 export { checkRecordsAt, recordsOfCopy } from "./read/unwrap.ts";

@@ -7,6 +7,7 @@ export * from "./avro-schema.ts";
 export { CellTypes } from "./cell-types.ts";
 export * from "./change-event.ts";
 export * from "./checkpoint.ts";
+export * from "./connector/backlog.ts";
 export { acquireClient, type ClientDefinition, openWith } from "./connector/connection.ts";
 export { type Connector, type ConnectorOptions, defineConnector, probeClient } from "./connector/define.ts";
 export * from "./connector/provision.ts";

@@ -1,4 +1,5 @@
 import type {
+  BacklogProbe,
   Checkpoint,
   CheckpointContext,
   Clock,
@@ -68,6 +69,7 @@ export interface ChangeCapture {
   /** Reports problems under the option names of `sqlx`. Does no I/O. */
   check(settings: ChangeSettings): readonly Diagnostic[];
   open(settings: ChangeSettings, context: OpenContext): Promise<Consumer>;
+  openBacklog(settings: ChangeSettings, context: OpenContext): Promise<BacklogProbe | undefined>;
   pin(settings: ChangeSettings, context: OpenContext): Promise<void>;
   checkpoint(settings: ChangeSettings, context: CheckpointContext): Checkpoint | undefined;
   probe(settings: ChangeSettings, context: ProbeContext): Promise<readonly ProbeResult[]>;
@@ -513,6 +515,8 @@ export interface PreparedPages {
   ): Promise<RowPage>;
   /** Recycles the memory of a page that is no longer referenced. */
   recycle?(slab: Slab): void;
+  /** Counts the rows whose cursor value is greater than `after`, up to `limit`. */
+  count(after: string | undefined, limit: number, signal: AbortSignal): Promise<number>;
   /** Returns the greatest cursor value, or `undefined` for an empty table. */
   last(signal: AbortSignal): Promise<string | undefined>;
   /** Absent if only one transaction writes at a time, so that rows are committed in order. */

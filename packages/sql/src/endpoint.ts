@@ -1,3 +1,4 @@
+import { openBacklog } from "./source/backlog.ts";
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
 import { withLogin } from "@mqb/net";
 import { CHANGE_METADATA, JSON_NULLS, type RawConfig, resumeCursor, withLoadMode } from "@mqb/sdk";
@@ -60,6 +61,10 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   checkpoint(config, context) {
     const changes = changesOf(config, context.service);
     return changes ? changes.capture.checkpoint(changes.settings, context) : openCheckpoint(config, context);
+  },
+  openBacklog(config, context) {
+    const changes = changesOf(config, context.service);
+    return changes ? changes.capture.openBacklog(changes.settings, context) : openBacklog(config, context);
   },
   async pin(config, context) {
     const changes = changesOf(config, context.service);

@@ -22,7 +22,7 @@ export { claimMethods, queueTypes, retryOnDeadlock } from "./source/claims.ts";
 export { followColumns } from "./source/follow-columns.ts";
 export { cursorColumns, isUnique, orderColumns, positionOf, positionValues } from "./source/keyset.ts";
 export { scanClause } from "./source/order.ts";
-export { andWhere } from "./source/selection.ts";
+export { countUpTo, andWhere } from "./source/selection.ts";
 export { aggregateText } from "./state/aggregate-store.ts";
 export { chunks } from "./state/batches.ts";
 export { positionText, positionVersion } from "./state/checkpoint-store.ts";

@@ -78,7 +78,7 @@ export async function openInput(config: SqlxConfig, context: OpenContext): Promi
  * Whether one sorted statement can replace the pages of a cursor. A drain without a stored position needs that: a row that is
  * updated meanwhile moves beyond the end of the cursor, and no later run would copy it.
  */
-function mayScanCursor(config: SqlxConfig, context: OpenContext): boolean {
+export function mayScanCursor(config: SqlxConfig, context: OpenContext): boolean {
   if (config.cursor_id != null || config.source_metadata || context.positions) return false;
   return config.last == null ? context.endsAtBacklog === true && config.cursor_safety == null : context.draining;
 }

@@ -12,6 +12,8 @@ export const MAX_PREFETCH = 65_535;
 /** RabbitMQ's default `consumer_timeout`. A broker reports another value only once it has expired. */
 export const DEFAULT_ACK_TIMEOUT_MS = 30 * 60_000;
 const ACK_TIMEOUT_MS = sessionKey<number>("consumer timeout");
+/** The delivery tags of the open channel. The broker's count of a queue omits these messages. */
+export const UNACKED = sessionKey<ReadonlySet<number>>("unacknowledged deliveries");
 
 /** Has no `nack` handler: each requeue counts toward a quorum queue's delivery limit, which then drops the message. */
 export const consumer = pushSource<Config, Client, ConsumeMessage>({
@@ -25,6 +27,10 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
     const channel = await client.connection.createChannel();
     /** Delivery tags in ascending order. */
     const unacked = new Set<number>();
+    context.session.set(UNACKED, unacked);
+    channel.on("close", () => {
+      if (context.session.get(UNACKED) === unacked) context.session.delete(UNACKED);
+    });
     let ackTimeout: Error | undefined;
     channel.on("error", (error) => {
       if (!isAckTimeout(error)) return inbox.fail(error);
@@ -94,8 +100,10 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
         if (received >= config.prefetch_count && !ackTimeout && !isCanceled) replaceConsumer().catch(inbox.fail);
         return false;
       },
-      // The cancellation deletes an auto-delete queue, and querying it would then close the channel.
-      backlog: async () => (isCanceled ? 0 : (await channel.checkQueue(queue)).messageCount) + unacked.size,
+      // No other connection can query a subscriber's queue. The cancellation deletes it, and a query would then close the channel.
+      ...(config.subscribe_mode && {
+        backlog: async () => (isCanceled ? 0 : (await channel.checkQueue(queue)).messageCount) + unacked.size,
+      }),
       // Deliveries that were in transit during the first query arrive before the response to the second.
       isDrained: async () => (await isEmpty()) && (await isEmpty()),
       reply: replier(context),

@@ -4,7 +4,7 @@ import { type AmqpOptions, check, schema, URL_PARAMETERS } from "./config.ts";
 import { copy, examples } from "./copy.ts";
 import { classify } from "./errors.ts";
 import { sink } from "./sink.ts";
-import { source } from "./source.ts";
+import { source, backlog } from "./source.ts";
 import { describeTarget, probe } from "./topology.ts";
 
 /** The metadata that the endpoint or the broker interprets. */
@@ -95,6 +95,7 @@ const plugin: Plugin = definePlugin({
     target: describeTarget,
     client,
     classify,
+    backlog,
     source,
     sink,
     probe,

@@ -1,11 +1,22 @@
-import { errors, MOVE_HINT, type OpenContext, once, openWith, SELECT_HINT, type Source, sessionKey } from "@mqb/sdk";
+import {
+  errors,
+  MOVE_HINT,
+  type OpenContext,
+  once,
+  openWith,
+  SELECT_HINT,
+  type Source,
+  sessionKey,
+  type BacklogContext,
+  type SourceBacklog,
+} from "@mqb/sdk";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
 import { ANY_QUEUE_OFFSETS, type Config } from "./config.ts";
-import { consumer } from "./consumer.ts";
+import { consumer, UNACKED } from "./consumer.ts";
 import { limitedGet, peek } from "./get.ts";
 import { stream } from "./stream.ts";
-import { declareInput, QUEUE_TYPE, type QueueType, queueType } from "./topology.ts";
+import { declareInput, QUEUE_TYPE, type QueueType, queueType, namesOf, withChannel } from "./topology.ts";
 
 const READER = sessionKey<Source<Config, Client>>("reader");
 
@@ -44,6 +55,16 @@ export const source: Source<Config, Client> = {
     return await reader.open(config, context, connected);
   },
 };
+
+/** Counts the ready messages of the queue and those that this route holds. A stream queue has no backlog per reader. */
+export async function backlog(context: BacklogContext<Config, Client>): Promise<SourceBacklog | undefined> {
+  const { config, session, route } = context;
+  const isStream = session.get(QUEUE_TYPE) === "stream" || !ANY_QUEUE_OFFSETS.includes(config.stream_offset);
+  if (config.subscribe_mode || config.peek || isStream) return undefined;
+  const { client } = await context.connect();
+  const { messageCount } = await withChannel(client, (channel) => channel.checkQueue(namesOf(config, route).queue));
+  return { messages: messageCount + (session.get(UNACKED)?.size ?? 0) };
+}
 
 /** The broker logs the request that reveals the type as an error, so a plain route does not send it. */
 function dependsOnType(config: Config, { draining, messageLimit }: OpenContext): boolean {

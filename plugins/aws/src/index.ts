@@ -4,7 +4,7 @@ import { type AwsConfig, type Config, check, schema } from "./config.ts";
 import { copy, examples } from "./copy.ts";
 import { codeFor } from "./errors.ts";
 import { sink } from "./sink.ts";
-import { source } from "./source.ts";
+import { source, backlog } from "./source.ts";
 import { configOfUri } from "./uri.ts";
 
 /** The metadata that the endpoint or the service interprets. */
@@ -63,6 +63,7 @@ const plugin: Plugin = definePlugin({
       [queue_url && `SQS queue ${queue_url}`, topic_arn && `SNS topic ${topic_arn}`].filter(Boolean).join(" and "),
     client: { connect, close },
     classify: codeFor,
+    backlog,
     // A queue keeps its own position.
     source: { ...source, resume: (written) => written },
     sink,

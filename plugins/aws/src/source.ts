@@ -1,5 +1,13 @@
 import type { SQS, Message as SqsMessage } from "@aws-sdk/client-sqs";
-import { type ConnectorContext, findMqbError, type Poller, pollSource, sessionKey } from "@mqb/sdk";
+import {
+  type ConnectorContext,
+  findMqbError,
+  type Poller,
+  pollSource,
+  sessionKey,
+  type BacklogContext,
+  type SourceBacklog,
+} from "@mqb/sdk";
 import { Backlog } from "./backlog.ts";
 import { type Client, sumAttributes, takeSnapshot } from "./client.ts";
 import { type Config, MAX_ENTRIES } from "./config.ts";
@@ -48,6 +56,14 @@ export const source = pollSource<Config, Client, SqsMessage>({
     return holds ? openPeek(poller, snapshot, context) : poller;
   },
 });
+
+/** Counts the visible messages and those in flight at any consumer. SQS only approximates both. */
+export async function backlog(context: BacklogContext<Config, Client>): Promise<SourceBacklog | undefined> {
+  const { client, signal } = await context.connect();
+  const counts = ["ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible"] as const;
+  const messages = await sumAttributes(client.sqs!, client.queueUrl!, [...counts], signal);
+  return messages === undefined ? undefined : { messages };
+}
 
 function unwrapIfEnabled(received: SqsMessage, context: ConnectorContext<Config, Client>): SqsMessage {
   const { config, session, log, target } = context;
@@ -191,18 +207,22 @@ class QueuePoller implements Poller<SqsMessage> {
     return this.setVisibility(unsettled, 0);
   }
 
-  backlog(): Promise<number | undefined> {
+  timeOf({ Attributes }: SqsMessage): number | undefined {
+    return Number(Attributes?.SentTimestamp) || undefined;
+  }
+
+  private countVisible(): Promise<number | undefined> {
     return sumAttributes(this.sqs, this.queueUrl, ["ApproximateNumberOfMessages"]);
   }
 
   /** A FIFO queue withholds the messages of a group that has some in flight, and every queue limits those in flight. */
   async isBlocked(_unacked: number, idleMs: number): Promise<boolean> {
-    return idleMs > 0 && ((await this.backlog()) ?? Number(this.queueUrl.endsWith(".fifo"))) > 0;
+    return idleMs > 0 && ((await this.countVisible()) ?? Number(this.queueUrl.endsWith(".fifo"))) > 0;
   }
 
   /** An empty response does not prove that the queue is empty. */
   async isDrained(): Promise<boolean> {
-    return !(await this.backlog());
+    return !(await this.countVisible());
   }
 
   details(): Record<string, unknown> {

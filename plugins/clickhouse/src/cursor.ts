@@ -18,6 +18,9 @@ import {
   storedCheckpoint,
   TiedCursor,
   withNullRows,
+  type BacklogContext,
+  type SourceBacklog,
+  MAX_COUNTED,
 } from "@mqb/sdk";
 import { type Client, quoteName } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -70,7 +73,7 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
       () => context.clock.now(),
     );
   },
-  async open(context, restored) {
+  async open(context) {
     const { client, config, log, signal: opening, target } = context;
     const name = config.cursor_column!;
     const column = quoteName(name);
@@ -85,26 +88,12 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
       return new RowConverter(client, selection.columns, binary);
     });
     const isInteger = type.name.includes("Int");
-    const isTime = type.name.startsWith("DateTime");
     const mode = config.cursor_nulls ?? (context.endsAtBacklog && config.last == null ? "auto" : "skip");
     if (type.nullable && mode === "skip" && config.cursor_nulls == null)
       log.warn(`rows of ${target} whose cursor column "${name}" is NULL are not read; set cursor_nulls`);
     if (type.name.startsWith("Date"))
       log.warn(`rows that are added to ${target} with a "${name}" before the cursor's position are not read`);
-    // The server converts a string constant to the column's type.
-    const bound = (param: string): string =>
-      isTime
-        ? `parseDateTime64BestEffort({${param}:String}, ${(type.name === "DateTime" ? ["0", ...type.args] : type.args).join()})`
-        : `{${param}:String}`;
-    const rowsFrom = (start: PassStart | undefined, end?: string) => {
-      const lower = start ? `${start.inclusive ? ">=" : ">"} ${bound("after")}` : "IS NOT NULL";
-      const upper = end === undefined ? "" : ` AND ${column} <= ${bound("end")}`;
-      const params = {
-        ...(start && { after: parseTypedPosition(start.position, name).value }),
-        ...(end !== undefined && { end: parseTypedPosition(end, name).value }),
-      };
-      return { from: `FROM ${selection.from} WHERE ${column} ${lower}${upper}`, params };
-    };
+    const rowsFrom = rowRange(name, { type, selection });
     const greatest = async (condition: string): Promise<string | undefined> => {
       const query = `SELECT ${column} FROM ${selection.from} WHERE ${column} ${condition} ORDER BY ${column} DESC LIMIT 1`;
       const [row] = await client.rows(query, { settings: (await loadConverter()).settings, signal: closed.signal });
@@ -153,26 +142,14 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
     };
     // ClickHouse has no unique constraints.
     const tied = new TiedCursor(openPass, context);
-    let position = restored;
     const ordered: CursorReader = {
       intervalMs: config.polling_interval_ms,
       maxIntervalMs: config.max_polling_interval_ms ?? undefined,
-      async read(after, max, signal) {
-        position = after ?? (await loadTail());
-        return tied.read(position, max, signal);
-      },
+      read: async (after, max, signal) => tied.read(after ?? (await loadTail()), max, signal),
       describe: async () => [
         { columns: (await loadConverter()).columns, primaryKey: selection.primaryKey, layout: selection.layout },
       ],
       close: () => closed.abort(),
-      async backlog() {
-        const start =
-          position === undefined ? undefined : { position: splitPosition(position).value, inclusive: false };
-        const { from, params } = rowsFrom(start);
-        return Number(
-          (await client.objects<{ _rows: number }>(`SELECT count() AS _rows ${from}`, { params }))[0]?._rows,
-        );
-      },
     };
     if (!type.nullable || mode === "skip") return ordered;
     const nulls = { select: selection.select, from: `${selection.from} WHERE ${column} IS NULL` };
@@ -190,6 +167,38 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
     );
   },
 });
+
+/** Returns a function that gives the FROM clause and its parameters for the rows between two positions. */
+function rowRange(name: string, { type, selection }: Awaited<ReturnType<typeof describeCursor>>) {
+  const column = quoteName(name);
+  // The server converts a string constant to the column's type.
+  const bound = (param: string): string =>
+    type.name.startsWith("DateTime")
+      ? `parseDateTime64BestEffort({${param}:String}, ${(type.name === "DateTime" ? ["0", ...type.args] : type.args).join()})`
+      : `{${param}:String}`;
+  return (start: PassStart | undefined, end?: string) => {
+    const lower = start ? `${start.inclusive ? ">=" : ">"} ${bound("after")}` : "IS NOT NULL";
+    const upper = end === undefined ? "" : ` AND ${column} <= ${bound("end")}`;
+    const params = {
+      ...(start && { after: parseTypedPosition(start.position, name).value }),
+      ...(end !== undefined && { end: parseTypedPosition(end, name).value }),
+    };
+    return { from: `FROM ${selection.from} WHERE ${column} ${lower}${upper}`, params };
+  };
+}
+
+/** Counts the rows after the position of a cursor. */
+export async function backlog(context: BacklogContext<Config, Client>): Promise<SourceBacklog | undefined> {
+  const { config, session, signal } = context;
+  if (config.cursor_column == null) return undefined;
+  const after = (await context.position()) || session.get(TAIL);
+  if (after === undefined && config.last != null && !session.has(TAIL)) return undefined;
+  const { client } = await context.connect();
+  const rowsFrom = rowRange(config.cursor_column, await describeCursor(client, config, signal));
+  const { from, params } = rowsFrom(after ? { position: splitPosition(after).value, inclusive: false } : undefined);
+  const query = `SELECT count() AS _rows FROM (SELECT 1 ${from} LIMIT ${MAX_COUNTED})`;
+  return { messages: Number((await client.objects<{ _rows: number }>(query, { params, signal }))[0]!._rows) };
+}
 
 /** Checks that the selected columns exist and include a usable cursor. */
 export async function describeCursor(client: Client, config: Config, signal: AbortSignal) {

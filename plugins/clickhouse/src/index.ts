@@ -12,7 +12,7 @@ import {
 import { Client } from "./client.ts";
 import { type ClickHouseConfig, type Config, check, schema, targetOf } from "./config.ts";
 import { copy } from "./copy.ts";
-import { cursor, describeCursor } from "./cursor.ts";
+import { cursor, describeCursor, backlog } from "./cursor.ts";
 import { classify } from "./errors.ts";
 import { lookup } from "./lookup.ts";
 import { scanSource } from "./scan.ts";
@@ -69,6 +69,7 @@ const plugin: Plugin = definePlugin({
     target: targetOf,
     client: { connect: (config, context) => Client.connect(config, context), close: (client) => client.close() },
     classify,
+    backlog,
     source: {
       ...cursor,
       capabilities: (config, context) => input(config).capabilities(config, context),

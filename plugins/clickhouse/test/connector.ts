@@ -43,6 +43,7 @@ export function connectorOn(
     endpoint: "clickhouse",
     config: sides(server, "t", "file:///cursors.json"),
     fixture: {
+      reportsBacklog: true,
       async fresh() {
         const table = uniqueName();
         const dir = await TempDir.create();

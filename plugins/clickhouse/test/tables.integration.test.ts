@@ -164,14 +164,6 @@ describe("source", () => {
     expect(() => endpoint.resume!({ cursor_column: "id" }, "c")).toThrow(/needs a checkpoint_store/);
     expect(() => endpoint.resume!({}, "c")).toThrow(/only a cursor/);
   });
-
-  it("reports the backlog", async () => {
-    const table = await createTable("c UInt8");
-    await sql(`INSERT INTO ${table} VALUES (1), (2), (3)`);
-    const consumer = await testBridge().bridge.openConsumer({ clickhouse: { url, table, cursor_column: "c" } });
-    await expect.poll(() => consumer.status?.().pending).toBe(3);
-    await consumer.close();
-  });
 });
 
 describe("lookup", () => {

@@ -14,7 +14,7 @@ import { type Config, check, type DirSpoolConfig, schema } from "./config.ts";
 import { classify, ignoreMissing } from "./errors.ts";
 import { readHolder } from "./lock.ts";
 import { sink } from "./sink.ts";
-import { copy, source } from "./source.ts";
+import { copy, source, backlog } from "./source.ts";
 import { Spool } from "./spool.ts";
 
 export type { DirSpoolConfig };
@@ -69,6 +69,7 @@ const plugin: Plugin = definePlugin({
       { description: "Print them and leave them in place", command: "mqb copy spool:queue - --peek" },
       { description: "Take them out", command: "mqb copy spool:queue taken.jsonl --drain" },
     ],
+    backlog,
     source,
     sink,
     destination: { option: "path", validate: pathProblem },

@@ -8,6 +8,8 @@ import {
   type Poller,
   pollSource,
   sessionKey,
+  type BacklogContext,
+  type SourceBacklog,
 } from "@mqb/sdk";
 import type { Config } from "./config.ts";
 import { decodeSidecar, type Sidecar } from "./convert.ts";
@@ -28,8 +30,6 @@ const MAX_LISTING = 65_536;
 const POLL_BYTES = 16 * 1024 * 1024;
 const MAX_READ_ATTEMPTS = 3;
 const WAIT_WARNING_MS = 30_000;
-/** The pause after counting the backlog, as a multiple of the time that the count took. */
-const COUNT_PAUSE_FACTOR = 20;
 /** Errors that are not specific to one chunk. */
 const ENVIRONMENT_FAULTS = new Set(["EMFILE", "ENFILE", "ENOMEM", "ENOTDIR", "ESTALE"]);
 const READ = { flag: constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK };
@@ -67,13 +67,19 @@ export const source = pollSource<Config, Spool, Chunk>({
     if (context.readOnly) return new SpoolReader(context, undefined);
     await spool.provision(context);
     // `stop_on_done` asks to wait for the producer.
-    const backlog = context.endsAtBacklog && !config.stop_on_done ? await spool.count() : undefined;
-    if (config.drain_on_read) return new SpoolReader(context, await claimRole(context, config.consumer_file), backlog);
+    const size = context.endsAtBacklog && !config.stop_on_done ? await spool.count() : undefined;
+    if (config.drain_on_read) return new SpoolReader(context, await claimRole(context, config.consumer_file), size);
     const holder = await readHolder(spool.path(config.consumer_file));
     if (holder?.isAlive) log.warn(`${target} is being drained by ${holder.description}; this reader will miss chunks`);
-    return new SpoolReader(context, undefined, backlog);
+    return new SpoolReader(context, undefined, size);
   },
 });
+
+/** Counts the chunks on disk, except those that are acknowledged and retained. */
+export async function backlog({ connect, session }: BacklogContext<Config, Spool>): Promise<SourceBacklog> {
+  const { client: spool } = await connect();
+  return { messages: Math.max(0, (await spool.count()) - (session.get(RETAINED)?.size ?? 0)) };
+}
 
 /**
  * Reads chunks in name order. A chunk on disk is undelivered, in flight, retained or unreadable; a scan lists only the
@@ -97,10 +103,9 @@ class SpoolReader implements Poller<Chunk> {
   private scanWasEmpty = false;
   private warnedAboutShards = false;
   private nextWaitWarningAt: number | undefined;
-  private counted = { backlog: 0, validUntil: -Infinity };
 
-  constructor(context: Context, lock: RoleLock | undefined, backlog?: number) {
-    this.backlogEnd = backlog;
+  constructor(context: Context, lock: RoleLock | undefined, size?: number) {
+    this.backlogEnd = size;
     this.context = context;
     this.spool = context.client;
     this.lock = lock;
@@ -149,16 +154,6 @@ class SpoolReader implements Poller<Chunk> {
         this.inFlight.delete(name);
       }
     }
-  }
-
-  async backlog(): Promise<number> {
-    const { clock } = this.context;
-    const startedAt = clock.monotonic();
-    if (startedAt >= this.counted.validUntil) {
-      const backlog = Math.max(0, (await this.spool.count()) - this.retained.size);
-      this.counted = { backlog, validUntil: startedAt + (clock.monotonic() - startedAt) * COUNT_PAUSE_FACTOR };
-    }
-    return this.counted.backlog;
   }
 
   details(): Record<string, number> {

@@ -1,3 +1,4 @@
+import { openBacklog } from "./source/backlog.ts";
 import { localCheckpointStore, writeCapabilities } from "@mqb/dataset";
 import { FORMAT_CONTROL_KEYS, formatOf, isEnvelope } from "@mqb/formats";
 import { defineEndpoint, definePlugin, findMqbError, isTemplate, type RetainedLog } from "@mqb/sdk";
@@ -30,6 +31,7 @@ export const file = defineEndpoint<FileConfig>({
   schema: fileConfig,
   check: checkFile,
   probe: probeFile,
+  openBacklog,
   copy,
   examples: [
     { description: "Convert a file", command: "mqb copy orders.csv orders.parquet" },

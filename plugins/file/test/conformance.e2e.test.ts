@@ -78,6 +78,7 @@ for (const { name, input, both, fixture } of variants) {
       fixture: {
         environmentFaults: both ? { none: "tested with the default format" } : faults,
         invalidConfigs,
+        ...(!both && { reportsBacklog: "bytes" as const }),
         ...fixture,
         async fresh() {
           const dir = await TempDir.create();

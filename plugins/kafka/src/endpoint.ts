@@ -1,3 +1,4 @@
+import { openBacklog } from "./source/backlog.ts";
 import {
   codeOf,
   defineEndpoint,
@@ -31,6 +32,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
   nameField: "topic",
   check: checkKafka,
   probe: probeKafka,
+  openBacklog,
   retainedLog,
   copy,
   examples,

@@ -374,6 +374,7 @@ class CaptureReader implements CursorReader {
     this.streamPosition = JSON.stringify({ _data, invalidated, ...(keepsOrdinals && { time, ordinal }) });
     const positionBefore = (index: number): string => JSON.stringify(positions[index - 1]);
     const batch = batchOf(messages);
+    if (selected[0]) batch.sourceTimeMs = selected[0].clusterTime.t * 1000;
     if (offsets.length > 0) batch.positions = (index) => offsets[index];
     return { batch, position: this.streamPosition, positionBefore };
   }

@@ -27,7 +27,7 @@ import {
 import { copy } from "./copy.ts";
 import { classify, ignore } from "./errors.ts";
 import { sink } from "./sink.ts";
-import { source } from "./source.ts";
+import { source, backlog } from "./source.ts";
 import { stateStore, store } from "./store.ts";
 import { parseUrl, URL_PARAMETERS } from "./url.ts";
 
@@ -78,6 +78,7 @@ const plugin: Plugin = definePlugin({
         };
       },
     },
+    backlog,
     source,
     sink,
     probe,

@@ -1,4 +1,4 @@
-import { type ConnectorContext, freshId, type Message, type Poller, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, freshId, type Message, type Poller, sessionKey, MAX_COUNTED } from "@mqb/sdk";
 import type { Collection, Document, MongoClient } from "mongodb";
 import { provisionCollection } from "./collection.ts";
 import { type Config, collectionOf, unwrapOf } from "./config.ts";
@@ -20,6 +20,7 @@ const CLAIM_TOKEN = sessionKey<string>("claim token");
 /** Larger polls are no faster, and their documents outlive the young generation of the heap. */
 const MAX_POLL_DOCUMENTS = 1024;
 const MAX_POLL_BYTES = 16 << 20;
+const COUNT_TIMEOUT_MS = 2000;
 const ORDER = { insert_order: 1, _id: 1 } as const;
 /** Locks are epoch seconds by the server's clock, so that the clocks of the consumers do not matter. */
 const NOW_SECONDS = { $divide: [{ $toLong: "$$NOW" }, 1000] };
@@ -135,13 +136,20 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
       const waiting = clock.monotonic() < drainDeadline ? { $or: [lockedByOthers, AVAILABLE] } : AVAILABLE;
       return !(await collection.findOne(where(waiting, ...backlog), { projection: { _id: 1 } }));
     },
-    backlog: () =>
-      config.receive_query
-        ? collection.countDocuments(where(), { maxTimeMS: 500 })
-        : collection.estimatedDocumentCount(),
     details: () => ({ database: config.database, mode: "delete" }),
     close: unlockAll,
   };
+}
+
+/** Counts the documents of a queue, locked or not. */
+export function countQueue(context: ConnectorContext<Config, MongoClient>): Promise<number> {
+  const { config, client } = context;
+  const collection = client
+    .db(config.database, { readPreference: "primary" })
+    .collection(collectionOf(config, context));
+  if (!config.receive_query) return collection.estimatedDocumentCount();
+  const selected = [toFields(parseFilter(config.receive_query)), withoutCounter(collection.collectionName)];
+  return collection.countDocuments({ $and: selected }, { limit: MAX_COUNTED, maxTimeMS: COUNT_TIMEOUT_MS });
 }
 
 /** Matches the documents that are not after the current last one. */

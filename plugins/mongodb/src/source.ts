@@ -7,6 +7,8 @@ import {
   SOURCE_PREFIX,
   SOURCE_SNAPSHOT,
   type Source,
+  type BacklogContext,
+  type SourceBacklog,
 } from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
 import { type Config, capturesChanges, isAggregation, modeOf, usesChangeStream } from "./config.ts";
@@ -71,6 +73,15 @@ const aggregation: Source<Config, MongoClient> = {
 function adapterOf(config: Config): Source<Config, MongoClient> {
   if (isAggregation(config)) return aggregation;
   return modeOf(config) === "delete" ? queue : capture();
+}
+
+/** Only a queue has a backlog that can be counted. */
+export async function backlog({
+  config,
+  connect,
+}: BacklogContext<Config, MongoClient>): Promise<SourceBacklog | undefined> {
+  if (isAggregation(config) || modeOf(config) !== "delete") return undefined;
+  return { messages: await (await import("./queue.ts")).countQueue(await connect()) };
 }
 
 export const source: Source<Config, MongoClient> = {

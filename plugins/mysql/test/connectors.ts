@@ -108,6 +108,7 @@ export function connectorOn(
     config: { input: { url: server, table: "t", ...input }, output: { url: server, table: "t", ...output("t") } },
     fixture: {
       environmentFaults: missingTable(sql),
+      reportsBacklog: true,
       server: { host: url.hostname, port: Number(url.port) },
       silence: SHORT_POOL_DEADLINES,
       sharesConnection: ["input", "output"],

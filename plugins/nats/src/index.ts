@@ -1,3 +1,4 @@
+import { backlog } from "./source/backlog.ts";
 import { API_VERSION, type ControlKey, defineConnector, definePlugin } from "@mqb/sdk";
 import { check } from "./check.ts";
 import { client, type NatsClient } from "./client.ts";
@@ -90,6 +91,7 @@ export default definePlugin({
     probe,
     copy,
     examples,
+    backlog,
     source,
     sink,
   }),

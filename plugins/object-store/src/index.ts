@@ -16,7 +16,7 @@ import { copy, withLoadMode } from "./copy.ts";
 import { classify } from "./errors.ts";
 import { constantPrefix, directoryOf, PROVIDERS, parseLocation } from "./location.ts";
 import { sink } from "./sink.ts";
-import { probeSource, source } from "./source.ts";
+import { probeSource, source, backlog } from "./source.ts";
 import { store, storeOfOutput } from "./store.ts";
 
 export type { ObjectStoreConfig };
@@ -83,6 +83,7 @@ const plugin: Plugin = definePlugin({
       { description: "Add records to a folder", command: 'mqb copy orders.csv "$S3/archive/?extension=jsonl"' },
       { description: "Download the objects of a pattern", command: 'mqb copy "$S3/archive/*.jsonl" archive.csv' },
     ],
+    backlog,
     source,
     sink,
     stateStore: storeOfOutput,

@@ -1,6 +1,15 @@
-import { type Dataset, DatasetReader, listFiles } from "@mqb/dataset";
+import { type Dataset, DatasetReader, listFiles, unreadBytes } from "@mqb/dataset";
 import { formatOf, isEnvelope } from "@mqb/formats";
-import { checkpointKey, cursorSource, errors, type ProbeResult, stateStorage, storedCheckpoint } from "@mqb/sdk";
+import {
+  checkpointKey,
+  cursorSource,
+  errors,
+  type ProbeResult,
+  stateStorage,
+  storedCheckpoint,
+  type BacklogContext,
+  type SourceBacklog,
+} from "@mqb/sdk";
 import { omissions } from "./check.ts";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -48,6 +57,14 @@ export const source = cursorSource<Config, Client>({
     return DatasetReader.open(dataset, config, selection, context, position);
   },
 });
+
+/** Lists the objects, and sums the sizes of those that are not read completely. */
+export async function backlog(context: BacklogContext<Config, Client>): Promise<SourceBacklog> {
+  const { client, config, baseDir, signal } = await context.connect();
+  const dataset = { ...datasetOf(client, baseDir), output: outputFolder(context, config, client).prefix };
+  const { files } = await listFiles({ ...dataset, isWhole: config.whole_files }, signal);
+  return { bytes: unreadBytes(files, await context.position()) };
+}
 
 /** An empty prefix passes, because a route waits for its objects. */
 export async function probeSource(

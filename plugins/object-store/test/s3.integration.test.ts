@@ -29,6 +29,7 @@ testConnector(
     fixture: {
       fresh,
       server,
+      reportsBacklog: "bytes",
       environmentFaults: [missingBucket("output"), missingBucket("input")],
       invalidConfigs: [
         { name: "another scheme", side: "output", config: { url: "ftp://host/p" } },

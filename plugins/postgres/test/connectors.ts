@@ -116,6 +116,7 @@ export function connectorOn(server: string, kind: Kind, more: Partial<ConnectorF
     },
     fixture: {
       environmentFaults: missingTable(sql),
+      reportsBacklog: true,
       invalidConfigs: invalidConfigsFor(server),
       server: { host: url.hostname, port: Number(url.port) },
       silence: SHORT_POOL_DEADLINES,

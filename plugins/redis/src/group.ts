@@ -6,7 +6,7 @@ import { groupInfo } from "./client.ts";
 import { type Config, groupOf, streamOf } from "./config.ts";
 import type { Entry } from "./convert.ts";
 import { ignore } from "./errors.ts";
-import { compareIds, newestId, START, startPosition } from "./position.ts";
+import { compareIds, newestId, START, startPosition, timeOfId } from "./position.ts";
 import { type RawEntry, Readers, read } from "./reader.ts";
 
 type Context = ConnectorContext<Config, Redis>;
@@ -179,9 +179,8 @@ class GroupConsumer implements Poller<Entry> {
     return pages.some((page) => page.length > 0);
   }
 
-  async backlog(): Promise<number | undefined> {
-    const info = await groupInfo(this.client, this.stream, this.group);
-    return info?.lag === undefined ? undefined : info.lag + info.pending;
+  timeOf({ id }: Entry): number | undefined {
+    return timeOfId(id);
   }
 
   details(): Record<string, unknown> {

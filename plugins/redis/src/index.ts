@@ -22,7 +22,7 @@ import { listSink, listSource } from "./list.ts";
 import { probe } from "./probe.ts";
 import { restoreSink } from "./restore-sink.ts";
 import { sink } from "./sink.ts";
-import { source } from "./source.ts";
+import { source, backlog } from "./source.ts";
 import { store } from "./store.ts";
 import { configOfUri, parseUrl, URL_PARAMETERS } from "./url.ts";
 
@@ -97,6 +97,7 @@ const plugin: Plugin = definePlugin({
     },
     client: { connect: (config, context) => connect(parseUrl(config.url), config, context), close },
     classify,
+    backlog,
     source: {
       ...source,
       capabilities: (config, context) => sourceOf(config).capabilities(config, context),

@@ -45,3 +45,12 @@ function partsOf(id: string): [ms: bigint, sequence: bigint] {
   const [ms = "0", sequence = "0"] = id.split("-");
   return [BigInt(ms), BigInt(sequence)];
 }
+
+/** An id that a client chose is often a small counter instead of a time. */
+const MIN_ID_TIME_MS = Date.UTC(2017, 0);
+
+/** The time at which the server added an entry, in Unix milliseconds. */
+export function timeOfId(id: string): number | undefined {
+  const time = Number.parseInt(id, 10);
+  return time >= MIN_ID_TIME_MS ? time : undefined;
+}

@@ -1,10 +1,19 @@
-import { type ConnectorContext, errors, type Poller, pollSource, type Source, sessionKey } from "@mqb/sdk";
+import {
+  type ConnectorContext,
+  errors,
+  type Poller,
+  pollSource,
+  type Source,
+  sessionKey,
+  type BacklogContext,
+  type SourceBacklog,
+} from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { groupInfo } from "./client.ts";
-import { type Config, groupOf, joinsGroup, streamOf } from "./config.ts";
+import { type Config, groupOf, joinsGroup, streamOf, kindOf } from "./config.ts";
 import { type Entry, toMessage } from "./convert.ts";
 import { DRAIN_POLL_MS, openGroup } from "./group.ts";
-import { compareIds, newestId, predecessor, startPosition } from "./position.ts";
+import { compareIds, newestId, predecessor, startPosition, timeOfId } from "./position.ts";
 import { Readers, read } from "./reader.ts";
 import { streamExists } from "./stream-key.ts";
 
@@ -62,6 +71,17 @@ export const source: Source<Config, Redis> = {
   },
 };
 
+/** Counts the undelivered and pending entries of a consumer group, or those that it will start with. */
+export async function backlog(context: BacklogContext<Config, Redis>): Promise<SourceBacklog | undefined> {
+  const { config } = context;
+  if (kindOf(config) !== "stream" || !joinsGroup(config)) return undefined;
+  const { client } = await context.connect();
+  const stream = streamOf(config, context);
+  const group = await groupInfo(client, stream, groupOf(config, context));
+  if (group) return group.lag === undefined ? undefined : { messages: group.lag + group.pending };
+  return config.start_from == null ? { messages: config.read_from_start ? await client.xlen(stream) : 0 } : undefined;
+}
+
 /** Whether the source can start before the end of the stream. */
 function hasBacklog({ subscriber_mode, read_from_start, start_from }: Config): boolean {
   return !subscriber_mode || read_from_start || start_from != null;
@@ -110,6 +130,7 @@ async function openSubscriber(context: ConnectorContext<Config, Redis>): Promise
       return entries.filter(({ id }) => compareIds(id, end) <= 0);
     },
     locate: ({ id }) => `entry ${id} of stream ${stream}`,
+    timeOf: ({ id }) => timeOfId(id),
     close: () => readers.close(),
   };
 }

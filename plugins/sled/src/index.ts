@@ -14,7 +14,7 @@ import {
 } from "@mqb/sdk";
 import { type Config, type SledConfig, schema } from "./config.ts";
 import { DATABASE_FILE, loadSqlite, type NewRow, openDatabase, rejectNativeSled } from "./database.ts";
-import { copy, source } from "./source.ts";
+import { copy, source, backlog } from "./source.ts";
 
 export type { SledConfig };
 
@@ -74,6 +74,7 @@ const plugin: Plugin = definePlugin({
       { description: "Add messages", command: "mqb copy orders.jsonl sled:queue" },
       { description: "Take them out", command: "mqb copy 'sled:queue?delete_after_read=true' taken.jsonl --drain" },
     ],
+    backlog,
     source,
     sink,
     destination: { option: "tree", validate: (name) => (name === "" ? "it is empty" : undefined) },

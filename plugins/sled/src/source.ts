@@ -1,4 +1,11 @@
-import { type CopyDefinition, Message, pollSource, sessionKey } from "@mqb/sdk";
+import {
+  type CopyDefinition,
+  Message,
+  pollSource,
+  sessionKey,
+  type BacklogContext,
+  type SourceBacklog,
+} from "@mqb/sdk";
 import type { Config } from "./config.ts";
 import { type Context, Cursor, type Database, openDatabase, type Row } from "./database.ts";
 
@@ -6,6 +13,7 @@ const POLL_BYTES = 16 * 1024 * 1024;
 /** Writes wake the reader; this interval only detects a database that was removed. */
 const IDLE_CHECK_MS = 500;
 const TOPIC_POSITION = sessionKey<{ databaseId: number; cursor: Cursor }>("topic position");
+const READER = sessionKey<{ database: Database; unsettled: ReadonlySet<number> }>("open reader");
 
 export const copy: CopyDefinition = {
   source: (written, { peek }) => ({
@@ -44,6 +52,7 @@ export const source = pollSource<Config, string, Row>({
     }
     /** The keys that this reader has taken from the cursor and not acknowledged. */
     const unsettled = new Set<number>();
+    context.session.set(READER, { database, unsettled });
     return {
       intervalMs: 0,
       backlogEnd: context.endsAtBacklog ? database.count(tree, isQueue ? undefined : cursor.after) : undefined,
@@ -63,19 +72,35 @@ export const source = pollSource<Config, string, Row>({
           unsettled.delete(key);
         }
       },
-      backlog: async () => (isQueue ? database.count(tree) : database.count(tree, cursor.after) + unsettled.size),
       details: () => ({ inflight: cursor.inFlight.size }),
       close() {
         for (const key of unsettled) {
           cursor.inFlight.delete(key);
           cursor.after = Math.min(cursor.after, key - 1);
         }
+        context.session.delete(READER);
         database.changed.notify();
         return shared.release();
       },
     };
   },
 });
+
+/** Counts the messages of a queue, or those after the acknowledged ones of a topic. */
+export async function backlog({ config, session, connect }: BacklogContext<Config, string>): Promise<SourceBacklog> {
+  const reader = session.get(READER);
+  const opened = reader ? undefined : await openDatabase(await connect());
+  const database = reader?.database ?? opened!.value;
+  try {
+    if (config.delete_after_read) return { messages: database.count(config.tree) };
+    const position = session.get(TOPIC_POSITION);
+    if (position?.databaseId !== database.id)
+      return { messages: position || config.read_from_start ? database.count(config.tree) : 0 };
+    return { messages: database.count(config.tree, position.cursor.after) + (reader?.unsettled.size ?? 0) };
+  } finally {
+    await opened?.release();
+  }
+}
 
 /** Returns the position of a topic reader, which survives reconnects but not the end of the route. */
 function topicCursor({ session, config }: Context, database: Database): Cursor {

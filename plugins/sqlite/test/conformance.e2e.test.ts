@@ -59,6 +59,7 @@ for (const { name, input, output, create, fixture } of kinds) {
       fixture: {
         environmentFaults: missingTable((statement, url) => sql(url.slice("sqlite://".length), statement)),
         invalidConfigs: INVALID_CONFIGS,
+        reportsBacklog: true,
         ...fixture,
         async fresh() {
           const dir = await TempDir.create();

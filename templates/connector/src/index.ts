@@ -32,6 +32,7 @@ export default definePlugin({
         deletes: true,
       }),
     },
+    backlog: async ({ connect }) => ({ messages: (await (await connect()).client.list()).length }),
     source,
     sink,
   }),

@@ -31,7 +31,6 @@ export const source = pollSource<PigeonholeConfig, PigeonholeClient, Entry>({
         await Promise.all(entries.map(({ name }) => client.remove(name)));
         for (const { name } of entries) unacked.delete(name);
       },
-      backlog: async () => (await client.list()).length,
     };
   },
 });

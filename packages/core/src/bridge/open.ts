@@ -1,3 +1,4 @@
+import { silentLogger } from "../contract/log.ts";
 import type { RoutePlan } from "../config/check-route.ts";
 import { formatPath, type Path, splitPath } from "../config/path.ts";
 import { Problems } from "../config/problem.ts";
@@ -125,12 +126,18 @@ export function standaloneScope(own: Pick<OpenScope, "bridge" | "route" | "signa
 
 /** Calls `EndpointDefinition.openBacklog` of a route's input with a read-only context. */
 export async function openBacklog(
-  { name: route, input }: RoutePlan,
+  { name: route, input, options, positions }: RoutePlan,
   bridge: BridgeScope,
   sessions: OpenScope["sessions"],
   signal: AbortSignal,
 ): Promise<BacklogProbe | undefined> {
-  const scope = standaloneScope({ bridge: { ...bridge, readOnly: true }, route, signal, sessions });
+  const { exitOnEmpty: draining, drainEnd } = options;
+  const scope = {
+    ...standaloneScope({ bridge: { ...bridge, log: silentLogger, readOnly: true }, route, signal, sessions }),
+    draining,
+    endsAtBacklog: draining && drainEnd === "backlog",
+    positions,
+  };
   return await input.definition.openBacklog?.(input.config, contextFor(input, "input", scope));
 }
 

@@ -13,7 +13,8 @@ export interface BacklogProbe {
   /**
    * Calls never overlap. After a rejection or a timeout, the route closes the probe and later opens another one.
    * @param signal Aborts at the deadline and when the route ends.
+   * @returns `undefined` if the backlog is unknown. The route then reports the `pending` of its open consumer, if any.
    */
-  measure(signal: AbortSignal): Promise<SourceBacklog>;
+  measure(signal: AbortSignal): Promise<SourceBacklog | undefined>;
   close(): Promise<void>;
 }

@@ -177,8 +177,8 @@ export interface EndpointDefinition<C = unknown> {
   /**
    * Opens a probe for the backlog of a route's input, or returns `undefined` if this configuration cannot know it. The route
    * opens it when its lag is requested, also while the sink is down or before the source has ever opened. It must have no
-   * side effects: it joins no group, takes no lease and creates nothing. `context.readOnly` is set, `context.session` is
-   * that of the source, and `context.signal` aborts just before `close`.
+   * side effects: it joins no group, takes no lease and creates nothing. `context.readOnly` is set, `context.log` is silent,
+   * `context.session` is that of the source, and `context.signal` aborts just before `close`.
    */
   openBacklog?(config: C, context: OpenContext): MaybePromise<BacklogProbe | undefined>;
   /**

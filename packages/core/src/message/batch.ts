@@ -107,11 +107,12 @@ export function fieldsFrom(batch: MessageBatch, kept?: Uint32Array): SlabFields 
 }
 
 /**
- * Gives `batch` the source positions of `source`, and returns it.
+ * Gives `batch` the source positions and the source time of `source`, and returns it.
  * @param origins For each message, its index in `source`. No index may repeat. Default: the same index.
  */
 export function inheritPositions(batch: MessageBatch, source: MessageBatch, origins?: ArrayLike<number>): MessageBatch {
-  const { positions } = source;
+  const { positions, sourceTimeMs } = source;
+  if (sourceTimeMs !== undefined && batch.length > 0) batch.sourceTimeMs = sourceTimeMs;
   if (positions && batch.length > 0) batch.positions = origins ? (index) => positions(origins[index]!) : positions;
   return batch;
 }
@@ -124,6 +125,7 @@ class ListBatch implements MessageBatch {
   readonly shared?: Metadata;
   locate: MessageBatch["locate"];
   positions: MessageBatch["positions"];
+  sourceTimeMs: number | undefined;
   private readonly messages: readonly Message[];
   private bytes = -1;
 
@@ -182,6 +184,7 @@ class SlabBatch implements MessageBatch, MessageSource {
   readonly length: number;
   locate: MessageBatch["locate"];
   positions: MessageBatch["positions"];
+  sourceTimeMs: number | undefined;
   private readonly fields: SelectedFields | undefined;
   private cache: (Message | undefined)[] | undefined;
   private ids: (MessageId | undefined)[] | undefined;

@@ -20,14 +20,13 @@ export class BacklogPoller {
   /** The latest result, unless that measurement failed. */
   latest: SourceBacklog | undefined;
   private readonly settings: Settings;
-  private readonly onMeasured: (backlog: SourceBacklog, startedAt: number) => void;
+  private readonly onMeasured: (backlog: SourceBacklog) => void;
   private readonly ended = new AbortController();
   private open: { readonly probe: Promise<BacklogProbe | undefined>; readonly lifetime: AbortScope } | undefined;
   private measuring: Promise<void> | undefined;
   private nextAt = -Infinity;
   private cancelIdle: (() => void) | undefined;
 
-  /** @param onMeasured Receives each result with the monotonic time at which its measurement began. */
   constructor(settings: Settings, onMeasured: BacklogPoller["onMeasured"]) {
     this.settings = settings;
     this.onMeasured = onMeasured;
@@ -66,7 +65,7 @@ export class BacklogPoller {
       }
       const probe = await orAborted(this.open.probe, deadline.signal);
       this.latest = probe && (await orAborted(probe.measure(deadline.signal), deadline.signal));
-      if (this.latest) this.onMeasured(this.latest, startedAt);
+      if (this.latest) this.onMeasured(this.latest);
       this.cancelIdle = clock.timer(IDLE_MS, () => void this.release());
     } catch (error) {
       log.debug(`route ${plan.name}: cannot measure the backlog: ${describeError(error)}`, { route: plan.name });

@@ -24,7 +24,8 @@ export class LagTracker {
   private readonly clock: Clock;
   private readonly redelivers: boolean;
   private readonly inFlight = new Set<TrackedBatch>();
-  private waiting: { readonly since: number; readonly confirmedAt: number } | undefined;
+  /** `wasReceived` is false if only a probe has seen the messages. */
+  private waiting: { readonly since: number; readonly confirmedAt: number; readonly wasReceived: boolean } | undefined;
   /** Set while the route is connected and not paused. */
   private readingSince: number | undefined;
 
@@ -60,7 +61,7 @@ export class LagTracker {
     if (!this.inFlight.has(batch)) return;
     if (batch.hasSourceTime && delivered > 0)
       this.latency.observe((this.clock.monotonic() - batch.since) / 1000, delivered);
-    if (nacked > 0 && this.redelivers) this.wait(batch.since);
+    if (nacked > 0 && this.redelivers) this.wait(batch.since, true);
     this.inFlight.delete(batch);
   }
 
@@ -72,21 +73,25 @@ export class LagTracker {
   /** The connection has closed, and the source will redeliver the batches in flight. */
   disconnected(): void {
     this.setReading(false);
-    if (this.redelivers) for (const { since } of this.inFlight) this.wait(since);
+    if (this.redelivers) for (const { since } of this.inFlight) this.wait(since, true);
     this.inFlight.clear();
   }
 
-  /** Applies the result of a probe that began at the monotonic time `startedAt`. */
-  measured({ messages, bytes }: SourceBacklog, startedAt: number): void {
+  /** Applies the result of a probe. An empty one may miss messages that the route has received, such as rows of a snapshot. */
+  measured({ messages, bytes }: SourceBacklog): void {
     const size = messages ?? bytes;
     // While the route reads, a backlog may belong to the partitions of other replicas.
-    if (size && this.readingSince === undefined) this.wait(this.clock.monotonic());
-    else if (size === 0 && this.waiting && this.waiting.confirmedAt < startedAt) this.clearWaiting();
+    if (size && this.readingSince === undefined) this.wait(this.clock.monotonic(), false);
+    else if (size === 0 && !this.waiting?.wasReceived) this.clearWaiting();
   }
 
-  private wait(since: number): void {
+  private wait(since: number, wasReceived: boolean): void {
     const now = this.clock.monotonic();
-    this.waiting = { since: Math.min(since, this.waitingSince(now) ?? since), confirmedAt: now };
+    this.waiting = {
+      since: Math.min(since, this.waitingSince(now) ?? since),
+      confirmedAt: now,
+      wasReceived: wasReceived || this.waiting?.wasReceived === true,
+    };
   }
 
   private waitingSince(now: number): number | undefined {

@@ -139,7 +139,7 @@ export class RouteRun {
       onBatch: (batch) => this.notifyObservers(batch),
       onProgress,
     };
-    this.backlog = new BacklogPoller(this.settings, (backlog, startedAt) => lag.measured(backlog, startedAt));
+    this.backlog = new BacklogPoller(this.settings, (backlog) => lag.measured(backlog));
     this.done = new Promise((resolve) => void (this.resolveDone = resolve));
   }
 

@@ -165,3 +165,8 @@ export class Pass<Item extends ObjectInfo> {
     };
   }
 }
+
+/** The size of the objects that are not read completely at a position. */
+export function unreadBytes(objects: readonly ObjectInfo[], position: string | undefined): number {
+  return new Pass(position, objects, Number.MAX_SAFE_INTEGER).pending.reduce((sum, { size }) => sum + size, 0);
+}

@@ -56,7 +56,7 @@ export class Snapshots {
     return {
       running: ["running", "standby", "scheduled", "stopping"].includes(state),
       healthy: status.healthy,
-      pending: status.input?.pending ?? null,
+      pending: status.lag?.messages ?? status.input?.pending ?? null,
       capacity: status.input?.capacity ?? null,
       error: shownError ?? null,
       throughput: rate,

@@ -158,7 +158,7 @@ export function toStatus(entry: SupervisedRoute, clock: Clock): z.input<typeof r
       next_retry_at_ms: status.failure.nextRetryAt,
     },
     recent_errors: status.recentErrors?.map((one) => ({ ...one, first_at_ms: one.firstAt, last_at_ms: one.lastAt })),
-    input: endpoint(route.plan.input.type, status.input),
+    input: { ...endpoint(route.plan.input.type, status.input), pending: status.lag?.messages },
     output: endpoint(route.plan.output.type, status.output),
     schedule: status.schedule && toSchedule(status.schedule),
   };

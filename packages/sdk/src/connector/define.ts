@@ -1,3 +1,4 @@
+import { type BacklogDefinition, backlogProbe } from "./backlog.ts";
 import {
   type Checkpoint,
   type CheckpointContext,
@@ -35,6 +36,7 @@ type Passthrough =
 /** The argument of {@link defineConnector}. */
 export interface ConnectorOptions<Config, Client>
   extends ClientDefinition<Config, Client>,
+    Partial<Pick<BacklogDefinition<Config, Client>, "backlog">>,
     Pick<EndpointDefinition<Config>, Passthrough> {
   readonly uri?: UriOptions;
   readonly source?: Source<Config, Client>;
@@ -77,7 +79,7 @@ export type Connector = Required<Pick<PluginDefinition, "endpoints" | "schemes">
  */
 export function defineConnector<Config, Client>(options: ConnectorOptions<Config, Client>): Connector {
   const { name, uri, source, sink, target: _target, client: _client, classify: _classify, ...rest } = options;
-  const { destination, ...passthrough } = rest;
+  const { destination, backlog, ...passthrough } = rest;
   const side = <Capabilities, End>(
     role: Role<Config, Client, Capabilities, End>,
   ): EndpointSide<Config, Capabilities, End> => ({
@@ -92,6 +94,7 @@ export function defineConnector<Config, Client>(options: ConnectorOptions<Config
     ...(sink && { output: side(sink) }),
     ...(source?.resume && { resume: source.resume }),
     ...(source?.checkpoint && { checkpoint: (config, context) => checkpoint(options, config, context) }),
+    ...(backlog && { openBacklog: (config, context) => backlogProbe({ ...options, backlog }, config, context) }),
     probe: (config, context) => probeClient(options, config, context),
   });
   const schemes = uri ? defineSchemes(name, uri) : {};

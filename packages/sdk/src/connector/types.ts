@@ -97,7 +97,10 @@ export type Sink<Config, Client> = Role<Config, Client, OutputCapabilities, Publ
 
 /** The optional status methods of an open source or sink. */
 export interface StatusHandlers {
-  /** Queries the number of messages waiting at the server. Called at most once a second; failures are ignored. */
+  /**
+   * The `pending` in the status, for a number that only the open endpoint can know; a source should prefer the connector's
+   * `backlog`. Called at most once a second; failures are ignored.
+   */
   backlog?(): Promise<number | undefined>;
   /** The `capacity` in the status, such as the prefetch window. */
   readonly capacity?: number | undefined;

@@ -49,6 +49,8 @@ export interface AckHandlers<Item> extends StatusHandlers {
   locate?(item: Item): string;
   /** For a source that declares `tracksPositions`. Called for each delivery. */
   positionOf?(item: Item): SourcePosition | undefined;
+  /** When an item was produced or stored, in Unix milliseconds. Called for the first item of each delivery. */
+  timeOf?(item: Item): number | undefined;
   /** Sends a reply to the sender of an item. Called before `ack`. */
   reply?(item: Item, message: Message): MaybePromise<unknown>;
   /** Extends the visibility timeout or lock of all unsettled items periodically. A failure is logged. */
@@ -385,6 +387,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     // batch alive until the next full garbage collection.
     const locate = (index: number) => handlers.locate!(entries[index]!.item);
     if (handlers.locate) batch.locate = locate;
+    batch.sourceTimeMs = handlers.timeOf?.(entries[0]!.item);
     if (handlers.positionOf) {
       const positions = entries.map(({ item }) => handlers.positionOf!(item));
       const positionAt = (index: number) => positions[index];

@@ -6,6 +6,7 @@ import {
   type OpenContext,
   sessionKey,
   sleep,
+  type Session,
 } from "@mqb/core/plugin";
 import { checkpointErrors } from "../errors.ts";
 
@@ -119,4 +120,11 @@ export class Checkpointer {
 function isTransient(error: unknown): boolean {
   const kind = kindOf(error, "retryable");
   return kind !== "permanent" && kind !== "config";
+}
+
+/** Returns the position after which a source would continue, without opening it. */
+export async function ackedPosition(checkpoint: Checkpoint | undefined, session: Session): Promise<string | undefined> {
+  if (!checkpoint) return session.get(SESSION_KEY)?.acked;
+  const stored = await checkpoint.read();
+  return stored && joinPosition(stored.value, stored.detail);
 }

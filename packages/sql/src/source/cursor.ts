@@ -10,6 +10,9 @@ import {
   sessionKey,
   splitPosition,
   TiedCursor,
+  type BacklogContext,
+  MAX_COUNTED,
+  type SourceBacklog,
 } from "@mqb/sdk";
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
@@ -110,6 +113,21 @@ async function openCursor(
     }),
   };
   return includingNulls(ordered, context, info ?? (await client.describe(table)), cursor.cursor);
+}
+
+/** Returns the function with which one probe counts the rows after the position. */
+export function cursorBacklog(): (
+  context: BacklogContext<SqlxConfig, SqlDatabase>,
+) => Promise<SourceBacklog | undefined> {
+  let pages: PreparedPages | undefined;
+  return async ({ config, positions, session, signal, connect, position }) => {
+    const after = (await position()) || session.get(TAIL);
+    if (after === undefined && config.last != null && !session.has(TAIL)) return undefined;
+    const table = parseTableName(config.table, "table");
+    pages ??= (await preparePages(await connect(), table, positions || config.source_metadata === true)).pages;
+    const value = after && splitPosition(after).value.slice(pages.kind.length + 1);
+    return { messages: await pages.count(value, MAX_COUNTED, signal) };
+  };
 }
 
 /** Implements `last` for a cursor that keeps polling. Rows that share a value are never separated, so it may precede more rows. */

@@ -11,6 +11,11 @@ export function andWhere(where: string | null | undefined): string {
   return where == null ? "" : ` AND (${where}\n)`;
 }
 
+/** Returns a query that counts the rows of a FROM clause, and reads no more than `limit` of them. */
+export function countUpTo(from: string, limit: number): string {
+  return `SELECT count(*) FROM (SELECT 1 AS mqb_one ${from} LIMIT ${limit}) AS mqb_rows`;
+}
+
 /** @throws A `config` error if the database rejects the condition. */
 export async function checkWhere(config: SqlxConfig, database: SqlDatabase, { sql }: TableInfo): Promise<void> {
   if (config.where == null) return;

@@ -11,6 +11,8 @@ import {
   type RouteConfig,
   type Session,
   type Side,
+  type BacklogProbe,
+  type MaybePromise,
 } from "@mqb/core/plugin";
 import type { RecordingLogger } from "../fakes/logger.ts";
 import { fakePlugin } from "../fakes/plugin.ts";
@@ -40,6 +42,8 @@ export interface RouteFromInput extends Options {
 export class RouteLab {
   /** The number of times routes opened the tested endpoint. */
   openCount = 0;
+  /** Opens another backlog probe like the latest one of a route. Its measurements are not rate-limited. */
+  openProbe: (() => MaybePromise<BacklogProbe | undefined>) | undefined;
   private readonly tested: ConnectorUnderTest;
   private readonly target: TestTarget;
   private readonly scope: FakeScope;
@@ -70,6 +74,11 @@ export class RouteLab {
   fromDeferring(open: (context: OpenContext) => Publisher, options: RouteFromInput): Route {
     const output = { confirms: true, defersAcks: true };
     return this.fromInput(fakePlugin({ testkit_sink: { publisher: (_, context) => open(context), output } }), options);
+  }
+
+  /** A route from the tested source into a fake sink that is opened for each connection. */
+  fromReopening(open: () => Publisher, options: RouteFromInput): Route {
+    return this.fromInput(fakePlugin({ testkit_sink: { publisher: open } }), options);
   }
 
   private fromInput(fakes: Plugin, options: RouteFromInput): Route {
@@ -118,12 +127,23 @@ export class RouteLab {
    */
   private scoped(plugin: Plugin, newSession: boolean): Plugin {
     const endpoints = Object.entries(plugin.endpoints ?? {}).map(([name, definition]) => {
-      const { input, output } = definition;
-      const bind = (context: OpenContext): OpenContext => this.openContext(name, context, newSession);
+      const { input, output, openBacklog } = definition;
+      const bind = (context: OpenContext): OpenContext => {
+        if (name === this.tested.endpoint) this.openCount++;
+        return this.openContext(context, newSession);
+      };
       const scoped: EndpointDefinition = {
         ...definition,
         ...(input && {
           input: { ...input, open: (config, context) => input.open(config, bind(context)) },
+        }),
+        ...(openBacklog && {
+          openBacklog: (config, context) =>
+            (this.openProbe = () =>
+              openBacklog(config, {
+                ...this.openContext(context, newSession),
+                signal: new AbortController().signal,
+              }))(),
         }),
         ...(output && {
           output: { ...output, open: (config, context) => output.open(config, bind(context)) },
@@ -134,8 +154,7 @@ export class RouteLab {
     return Object.freeze({ ...plugin, endpoints: Object.fromEntries(endpoints), [PLUGIN_BRAND]: true as const });
   }
 
-  private openContext(endpoint: string, context: OpenContext, newSession: boolean): OpenContext {
-    if (endpoint === this.tested.endpoint) this.openCount++;
+  private openContext(context: OpenContext, newSession: boolean): OpenContext {
     const session = context.path === context.side && !newSession ? this.sessions[context.side] : context.session;
     const local: OpenContext["local"] = (key, create) => this.scope.local(key, create);
     const memory = this.tested.plugins?.find(({ stores }) => stores?.["memory"])?.stores?.["memory"];

@@ -93,8 +93,11 @@ export interface ConnectorFixture<T extends TestTarget = TestTarget> {
   readonly withKey?: (message: Message, key: string) => Message;
   /** The sides on which endpoints with equal settings share one connection. Default: none. */
   readonly sharesConnection?: readonly Side[];
-  /** The source's `status().pending` is the number of unacknowledged messages. Default: false. */
-  readonly reportsBacklog?: boolean;
+  /**
+   * `true`: the endpoint's backlog probe, or else the source's `status().pending`, counts the unacknowledged messages.
+   * `bytes`: the probe reports their size. `log`: it reports the bytes of a log that others write too. Default: false.
+   */
+  readonly reportsBacklog?: boolean | "bytes" | "log";
   /** Timeout for one step, such as a send or a redelivery, in milliseconds. Default: 60,000. */
   readonly waitTimeoutMs?: number;
   /** Timeout for one test in milliseconds. Default: 300,000. */

@@ -20,7 +20,7 @@ import { openConsumer } from "./open.ts";
 import { isStdin } from "./stream-input.ts";
 
 /** A reconnect continues in the same listing. */
-const FILES = sessionKey<readonly DataFile[]>("listed files");
+export const FILES = sessionKey<readonly DataFile[]>("listed files");
 
 const folderSource = cursorSource<FileConfig, readonly DataFile[]>({
   capabilities: () => ({}),

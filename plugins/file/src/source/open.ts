@@ -36,7 +36,7 @@ interface SourceState {
   readonly kernelBuffers: KernelBuffers;
 }
 
-const STATE = sessionKey<SourceState>("file source");
+export const STATE = sessionKey<SourceState>("file source");
 const WAIT_FOR_FILE_MS = 250;
 
 export async function openConsumer(config: FileConfig, context: OpenContext): Promise<Consumer> {

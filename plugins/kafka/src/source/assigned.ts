@@ -152,7 +152,7 @@ export function toBatch(segments: readonly Segment[], options: FieldOptions): Me
     }
   }
   const runs = segments.flatMap((segment) => segment.runs);
-  return slabBatch(toSlab(runs, sources.length), {
+  const batch = slabBatch(toSlab(runs, sources.length), {
     id(index) {
       const { fields, chunk, shift } = sources[index]!;
       return fields.id(chunk, index + shift);
@@ -166,6 +166,11 @@ export function toBatch(segments: readonly Segment[], options: FieldOptions): Me
       return fields.metadata(chunk, index + shift);
     },
   });
+  for (const { chunk, from } of runs) {
+    const time = chunk.timestamps[from]!;
+    if (time > 0 && time < (batch.sourceTimeMs ?? Infinity)) batch.sourceTimeMs = time;
+  }
+  return batch;
 }
 
 /** Copies only if there are several runs. */

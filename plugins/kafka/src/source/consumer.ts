@@ -1,3 +1,4 @@
+import { ASSIGNED, SUBSCRIBER_POSITIONS } from "./backlog.ts";
 import {
   type Consumer,
   type Delivery,
@@ -30,8 +31,6 @@ import { resetOffset } from "./start-offsets.ts";
 import { Subscription } from "./subscription.ts";
 import { TransactionCommits } from "./transaction-commits.ts";
 
-/** A subscriber's positions across reconnects. Its group stores no offsets. */
-const SUBSCRIBER_POSITIONS = sessionKey<Map<string, number>>("kafka subscriber positions");
 const WARNED_ABOUT_TOMBSTONES = sessionKey("kafka tombstone warning");
 const LEAVE_TIMEOUT_MS = 1000;
 const FLUSH_TIMEOUT_MS = 800;
@@ -119,6 +118,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     const subscriberPositions = isSubscriber
       ? context.session.ensure(SUBSCRIBER_POSITIONS, () => new Map())
       : undefined;
+    context.session.set(ASSIGNED, assigned.partitions);
     const parts = { client, settings, assigned, subscriberPositions, commits: this.commits };
     this.settler = new Settler({
       ...parts,

@@ -1,3 +1,4 @@
+import { startOf } from "./start-offsets.ts";
 import { type Consumer, errors, freshId, type OpenContext, onAbort, sessionKey, stageConsumer } from "@mqb/sdk";
 import { createClient } from "../client/open.ts";
 import { type KafkaConfig, newestCount, topicsOf } from "../config.ts";
@@ -21,9 +22,6 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
   const hasGroup = config.group_id != null;
   const keyFields = config.key_field?.split(",").map((name) => name.trim());
   const newest = newestCount(config);
-  const configured = config.offset == null ? config.start_from : { offset: config.offset };
-  // With `newest`, only partitions that are added later have no start offset.
-  const start = newest ? "earliest" : configured;
   const settings: ConsumerSettings = {
     topics: topicsOf(config, context.route),
     groupId: config.group_id ?? context.session.ensure(SUBSCRIBER_GROUP, () => `event-sub-${freshId()}`),
@@ -39,7 +37,7 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
       context.positions ||
       sourceLink(context).needsPositions === true,
     exposesPositions: config.source_metadata === true,
-    start: start ?? options.reset ?? (!hasGroup && !context.draining ? "latest" : "earliest"),
+    start: startOf(config, options, context.draining),
     options,
     drainJoinMs: drainJoinMs(options.sessionTimeoutMs),
   };

@@ -1,3 +1,5 @@
+import type { ConsumerOptions } from "../options/consumer.ts";
+import { type KafkaConfig, newestCount } from "../config.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";
 import { partitionKey } from "../wire/produce.ts";
@@ -6,6 +8,13 @@ import type { Partition } from "./partition.ts";
 
 /** Where reading starts in a partition without an offset. A number is a time in milliseconds since the epoch. */
 export type Start = "earliest" | "latest" | "error" | number | { readonly offset: number };
+
+export function startOf(config: KafkaConfig, options: ConsumerOptions, draining: boolean): Start {
+  // With `newest`, only partitions that are added later have no start offset.
+  if (newestCount(config)) return "earliest";
+  const configured = config.offset == null ? config.start_from : { offset: config.offset };
+  return configured ?? options.reset ?? (config.group_id == null && !draining ? "latest" : "earliest");
+}
 
 export interface StartOffset extends TopicPartition {
   /** The first offset to read. */

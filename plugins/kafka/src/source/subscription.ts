@@ -28,8 +28,7 @@ export class Subscription {
   /** @throws `MQB_KAFKA_NO_TOPIC` if a named topic is missing, or if a drain has no topic to read. */
   async open(): Promise<void> {
     const { session, draining, log } = this.context;
-    const counts = await this.match();
-    for (const name of this.names) counts.set(name, (await findTopic(this.client, name, "input")).leaders.length);
+    const counts = await this.partitionCounts();
     this.topics = [...counts.keys()];
     if (counts.size === 0) {
       const topic = this.patterns.join(", ");
@@ -38,6 +37,13 @@ export class Subscription {
     }
     session.ensure(INITIAL_PARTITIONS, () => counts);
     this.share(counts);
+  }
+
+  /** Looks up the topics, and changes no state. */
+  async partitionCounts(): Promise<Map<string, number>> {
+    const counts = await this.match();
+    for (const name of this.names) counts.set(name, (await findTopic(this.client, name, "input")).leaders.length);
+    return counts;
   }
 
   /** Matches the patterns again. `topics` is replaced only if the set changed. */

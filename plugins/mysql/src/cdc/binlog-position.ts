@@ -43,3 +43,12 @@ export function parsePosition(text: string): { readonly base: string; readonly p
 export function metadataNames(base: string): ChangeNames {
   return changeNames("mysql", "position", "source", (position) => formatPosition(base, position));
 }
+
+/** The size of the log after a position, given the sizes of its files by number. */
+export function bytesAfter(files: ReadonlyMap<number, number>, position: bigint): number {
+  let bytes = 0;
+  for (const [file, size] of files)
+    if (file > fileOf(position)) bytes += size;
+    else if (file === fileOf(position)) bytes += Math.max(0, size - byteOf(position));
+  return bytes;
+}

@@ -1,9 +1,9 @@
+import { checkpointCdc } from "./checkpoint.ts";
+import { openBacklog } from "./backlog.ts";
 import {
-  type ChangeCheckpoint,
   captureCapabilities,
   captureCopy,
   cdcErrors,
-  checkpointValue,
   consumeOf,
   OptionReport,
   type ProbeReport,
@@ -11,24 +11,16 @@ import {
   selectsChangedTables,
 } from "@mqb/cdc";
 import { checkTls } from "@mqb/net";
-import {
-  type Checkpoint,
-  type CheckpointContext,
-  checkpointErrors,
-  type Diagnostic,
-  defineEndpoint,
-  type ProbeContext,
-  type ProbeResult,
-} from "@mqb/sdk";
+import { type Diagnostic, defineEndpoint, type ProbeContext, type ProbeResult } from "@mqb/sdk";
 import { splitTableList, TablePatterns } from "@mqb/sql";
 import type { MysqlPool } from "../client/pool.ts";
 import { parseAddress, target as targetOf } from "../client/url.ts";
 import { errors } from "../errors.ts";
-import { formatPosition, parsePosition } from "./binlog-position.ts";
+import { formatPosition } from "./binlog-position.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
 import { openCdc, pinCdc } from "./open.ts";
-import { connectCdc, openCheckpoint, sourceOf } from "./resources.ts";
-import { checkPosition, checkServer, endOfLog, logFiles, withSession } from "./server.ts";
+import { connectCdc } from "./resources.ts";
+import { checkServer, endOfLog, logFiles, withSession } from "./server.ts";
 import { findSelectedTables, tablePatterns } from "./tables.ts";
 
 export const mysqlCdc = defineEndpoint<CdcConfig>({
@@ -57,6 +49,7 @@ export const mysqlCdc = defineEndpoint<CdcConfig>({
   checkpoint: checkpointCdc,
   pin: pinCdc,
   probe: probeCdc,
+  openBacklog,
   resumesByDefault: selectsChangedTables,
   resume: (written, id, store) =>
     id === undefined ? written : { cursor_id: id, ...(store !== undefined && { checkpoint_store: store }), ...written },
@@ -86,43 +79,6 @@ function urlProblem({ url, tables }: CdcConfig): string | undefined {
   if (!/^(?:mysql|mariadb):/i.test(url)) return "it must start with mysql:// or mariadb://";
   const needsDatabase = !splitTableList(tables ?? "*").every((table) => table.includes("."));
   return needsDatabase && address.database === undefined ? "neither it nor tables names a database" : undefined;
-}
-
-/** The stored log position, or `undefined` if the configuration stores none. */
-export function checkpointCdc(config: CdcConfig, context: CheckpointContext): Checkpoint | undefined {
-  const { checkpoint_store: store, cursor_id: id } = config;
-  if (store == null || id == null) return undefined;
-  let opened: Promise<ChangeCheckpoint> | undefined;
-  const checkpoint = (): Promise<ChangeCheckpoint> => (opened ??= openCheckpoint(config, store, context));
-  return {
-    source: sourceOf(config),
-    async read() {
-      const stored = await (await checkpoint()).readPosition(parsePosition);
-      return stored && checkpointValue(stored.text, stored);
-    },
-    async write(value) {
-      const parsed = parsePosition(value);
-      if (!parsed) throw checkpointErrors.INVALID({ id, reason: `"${value}" is not a log position (file:offset)` });
-      const signal = new AbortController().signal;
-      const pool = await connectCdc(config, { path: "input.mysql_cdc", baseDir: context.baseDir, signal });
-      try {
-        const server = await withSession(pool, (session) => checkServer(session, pool.target));
-        const problem = await withSession(pool, (session) => checkPosition(session, parsed.base, parsed.position));
-        if (problem)
-          throw checkpointErrors.INVALID({ id, reason: `${pool.target} has no such position: ${problem.reason}` });
-        await (await checkpoint()).endIncarnation();
-        await (await checkpoint()).writePosition(value, server.identity);
-      } finally {
-        await pool.close();
-      }
-    },
-    async clear() {
-      await (await checkpoint()).clear();
-    },
-    async close() {
-      await (await opened)?.close();
-    },
-  };
 }
 
 /** Checks the connection, the server's settings, the privileges and the tables. */

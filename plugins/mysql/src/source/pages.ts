@@ -9,6 +9,7 @@ import {
   positionOf,
   positionValues,
   sqlErrors,
+  countUpTo,
 } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
@@ -58,6 +59,10 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
       const bytes = new JsonRows(table.columns, source, new GrowingBuffer(FIRST_BYTES, buffers));
       await pool.use((session) => session.rows(sql, bytes), signal);
       return bytes.slab();
+    },
+    async count(after, limit, signal) {
+      const select = countUpTo(`FROM ${table.sql} WHERE ${hasKey}${bound(cursors, ">", after)}`, limit);
+      return Number((await pool.use((session) => session.query(select), signal)).rows[0]![0]);
     },
     last: (signal) => readPosition(` ORDER BY ${orderBy(cursors, " DESC")} LIMIT 1`, signal),
     prepareFences: (preparing) =>

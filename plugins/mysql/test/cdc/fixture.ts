@@ -64,6 +64,7 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
     server: { host: hostname, port: Number(port) },
     redeliversWholeBatches: true,
     silence: SHORT_DEADLINE,
+    reportsBacklog: "log",
     ...RECORD_FIXTURE,
     async fresh() {
       const table = freshName("cdc");

@@ -232,8 +232,13 @@ class StreamPoller implements Poller<Received> {
     return unacked >= this.capacity || (idleMs > 0 && (await this.info()).num_ack_pending >= this.capacity);
   }
 
-  async backlog(): Promise<number> {
-    return (await this.info()).num_pending + this.puller.length;
+  /** Only this reader knows its ephemeral consumer. */
+  async backlog(): Promise<number | undefined> {
+    return this.consumer.config.durable_name ? undefined : (await this.info()).num_pending + this.puller.length;
+  }
+
+  timeOf({ storedAt }: Received): number {
+    return Number(storedAt / 1_000_000n);
   }
 
   details(): Record<string, unknown> {

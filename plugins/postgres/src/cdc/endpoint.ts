@@ -1,3 +1,4 @@
+import { openBacklog } from "./backlog.ts";
 import { captureCapabilities, captureCopy, consumeOf, OptionReport, selectsChangedTables } from "@mqb/cdc";
 import { checkTls } from "@mqb/net";
 import { type Diagnostic, defineEndpoint, type RawConfig } from "@mqb/sdk";
@@ -39,6 +40,7 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
   checkpoint: checkpointCdc,
   pin: pinCdc,
   probe: probeCdc,
+  openBacklog,
   resumesByDefault: (written) => selectsChangedTables(written) && written["temporary_slot"] !== true,
   resume(written, id, store) {
     if (written["temporary_slot"] === true)

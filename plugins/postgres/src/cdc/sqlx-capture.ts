@@ -1,3 +1,4 @@
+import { openBacklog } from "./backlog.ts";
 import type { Diagnostic } from "@mqb/sdk";
 import { type ChangeCapture, type ChangeSettings, invalidConfig } from "@mqb/sql";
 import { checkpointCdc } from "./checkpoint.ts";
@@ -18,6 +19,7 @@ export const changeCapture: ChangeCapture = {
     });
   },
   open: async (settings, context) => openCdc(configOf(settings), context, settings.table),
+  openBacklog: async (settings, context) => openBacklog(configOf(settings), context),
   pin: async (settings, context) => pinCdc(configOf(settings), context),
   checkpoint: (settings, context) => checkpointCdc(configOf(settings), context),
   probe: async (settings, context) => probeCdc(configOf(settings), context),

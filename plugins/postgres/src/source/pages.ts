@@ -16,6 +16,7 @@ import {
   sqlErrors,
   type TableInfo,
   type ValueOptions,
+  countUpTo,
 } from "@mqb/sql";
 import { columnTypes, describeQuery } from "../catalog.ts";
 import { copyOut } from "../client/copy.ts";
@@ -70,6 +71,11 @@ export async function preparePages(pool: Connections, source: PageSource, table:
       // After a partial page the source is polling, and the next page is probably small.
       pageBytes = page.starts.length === limit ? page.bytes.length : 0;
       return page;
+    },
+    async count(after, limit, signal) {
+      const select = countUpTo(`FROM ${table.sql} AS mqb_row WHERE ${hasKey}${compare(key, ">", after)}`, limit);
+      const [row] = await pool.use((client) => rawRows(client, select), signal);
+      return Number(row![0]);
     },
     async last(signal) {
       const each = (suffix: string): string => cursor.map((name) => name + suffix).join(", ");

@@ -57,6 +57,7 @@ function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFi
   const { hostname, port, password } = new URL(server);
   return {
     redeliversWholeBatches: true,
+    reportsBacklog: "log",
     environmentFaults: faultsAt(server),
     invalidConfigs: INVALID_CONFIGS,
     server: { host: hostname, port: Number(port) },

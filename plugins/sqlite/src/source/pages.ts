@@ -16,6 +16,7 @@ import {
   scanClause,
   sqlErrors,
   type TableInfo,
+  countUpTo,
 } from "@mqb/sql";
 import { isTransient } from "../client/classify.ts";
 import type { Access } from "../client/session.ts";
@@ -62,6 +63,11 @@ export async function preparePages(session: Access, source: PageSource, table: T
       const range = conditions.map(({ sql }) => sql).join("");
       const bound = [...conditions.flatMap(({ values }) => values), BigInt(limit)];
       return readRows(`${from}${range} ORDER BY ${ordered.join(", ")} LIMIT ?`, bound);
+    },
+    async count(after, limit) {
+      const [{ sql = "", values = [] } = {}] = compare(cursor, ">", after);
+      const select = countUpTo(from + sql, limit);
+      return Number(((await session.use(() => session.prepare(select).get(...values))) as [bigint])[0]);
     },
     async last() {
       const greatest = `SELECT ${cursor.join(", ")} ${from} ORDER BY ${cursor.join(" DESC, ")} DESC LIMIT 1`;

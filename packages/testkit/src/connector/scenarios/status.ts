@@ -1,5 +1,5 @@
 import { equal, ok } from "node:assert/strict";
-import type { EndpointStatus } from "@mqb/core/plugin";
+import { type EndpointStatus, MqbError, type Publisher, type SourceBacklog } from "@mqb/core/plugin";
 import { eventually } from "../../wait.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { startProxy, via } from "../proxy.ts";
@@ -61,7 +61,9 @@ const BACKLOG = 20;
 export const statusReporting: readonly ConnectorScenario[] = [
   {
     name: "the status of a source reports the backlog, and zero after the last commit",
-    skipReason: requires(acknowledges, reportsBacklog, stored),
+    skipReason: requires(acknowledges, reportsBacklog, stored, (subject) =>
+      subject.definition.openBacklog ? "the endpoint has a backlog probe" : undefined,
+    ),
     async run(lab) {
       await lab.seed(lab.messages(BACKLOG));
       const reader = lab.reader();
@@ -71,6 +73,13 @@ export const statusReporting: readonly ConnectorScenario[] = [
       await reader.commit(await reader.take(BACKLOG));
       await eventually(pending(0), "an empty backlog in the status", lab.waitTimeoutMs);
     },
+  },
+  {
+    name: "a route reports its backlog before its sink has opened and while it is down, and none once it has caught up",
+    skipReason: requires(acknowledges, reportsBacklog, stored, (subject) =>
+      subject.definition.openBacklog ? undefined : "the endpoint has no backlog probe",
+    ),
+    run: backlogDuringOutage,
   },
   {
     name: "the status of a sink reports a lost connection",
@@ -87,3 +96,61 @@ export const statusReporting: readonly ConnectorScenario[] = [
     },
   },
 ];
+
+async function backlogDuringOutage(lab: ConnectorLab): Promise<void> {
+  const unit = lab.tested.fixture.reportsBacklog;
+  const sizeOf = (backlog: SourceBacklog | undefined) => (unit === true ? backlog?.messages : backlog?.bytes);
+  const isWaiting = (backlog: SourceBacklog | undefined, count: number): boolean =>
+    unit === true ? sizeOf(backlog) === count : (sizeOf(backlog) ?? 0) > 0;
+  const waitFor = (condition: () => unknown, what: string) => eventually(condition, what, lab.waitTimeoutMs);
+  const down = new MqbError("MQB_TEST_SINK_DOWN", "connection", "the sink is down");
+  let sink: "down" | "failing" | "up" = "down";
+  const delivered = new Set<number>();
+  const publisher: Publisher = {
+    async send(batch) {
+      if (sink !== "up") {
+        sink = "down";
+        throw down;
+      }
+      for (const message of batch) delivered.add(lab.numberOf(message));
+      return undefined;
+    },
+    close: async () => {},
+  };
+  const openSink = (): Publisher => {
+    if (sink === "down") throw down;
+    return publisher;
+  };
+  await lab.seed(lab.messages(BACKLOG));
+  const route = lab.routes.fromReopening(openSink, {
+    reconnect_interval_ms: 20,
+    startup_timeout_ms: 2 * lab.waitTimeoutMs,
+  });
+  route.start().catch(() => {});
+  await waitFor(async () => {
+    await route.measureLag();
+    const { lag } = route.status();
+    return isWaiting(lag, BACKLOG) && lag!.oldestAgeMs! > 0;
+  }, "a backlog and its age before the source has opened");
+  equal(lab.routes.openCount, 0, "the source was opened to measure its backlog");
+
+  const probe = (await lab.routes.openProbe!())!;
+  const measure = () => probe.measure(new AbortController().signal);
+  try {
+    sink = "failing";
+    await waitFor(() => sink === "down" && route.state === "reconnecting", "the failure of the sink");
+    const before = sizeOf(await measure()) ?? 0;
+    await lab.seed(lab.messages(BACKLOG, BACKLOG));
+    await waitFor(async () => {
+      const backlog = await measure();
+      return isWaiting(backlog, 2 * BACKLOG) && sizeOf(backlog)! > before;
+    }, "a growing backlog while the sink is down");
+    ok(route.status().lag!.oldestAgeMs! > 0, "the undelivered messages have no age");
+
+    sink = "up";
+    await waitFor(() => delivered.size >= 2 * BACKLOG && route.status().lag?.oldestAgeMs === 0, "an age of zero");
+    if (unit !== "log") await waitFor(async () => sizeOf(await measure()) === 0, "an empty backlog");
+  } finally {
+    await probe.close();
+  }
+}

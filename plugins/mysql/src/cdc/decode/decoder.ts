@@ -165,6 +165,7 @@ export class Decoder {
     if (end - at < HEADER_BYTES) throw new DecodeError("truncated event");
     const type = bytes[at + 4]!;
     const time = bytes.readUInt32LE(at);
+    this.log.timeMs = time * 1000;
     if (bytes.readUInt32LE(at + 9) !== end - at) throw new DecodeError("wrong event size");
     const flags = bytes.readUInt16LE(at + 17);
     if (type === FORMAT_DESCRIPTION) {

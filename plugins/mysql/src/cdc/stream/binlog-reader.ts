@@ -3,7 +3,7 @@ import { errors as commonErrors, type EndpointStatus, isMqbError, type OpenConte
 import type { TablePatterns, ValueOptions } from "@mqb/sql";
 import type { MysqlPool } from "../../client/pool.ts";
 import { errors } from "../../errors.ts";
-import { byteOf, fileName, fileOf, formatPosition } from "../binlog-position.ts";
+import { byteOf, fileName, fileOf, formatPosition, bytesAfter } from "../binlog-position.ts";
 import { Columns } from "../columns.ts";
 import { Decoder, type DecoderHost, type MirrorHooks } from "../decode/decoder.ts";
 import type { Table } from "../decode/rows.ts";
@@ -220,11 +220,7 @@ export class BinlogReader implements LogReader, DecoderHost {
   /** The unacked bytes of the log, based on the last known file sizes. */
   private lag(): number {
     const { confirmed, position } = this.host.log;
-    let bytes = 0;
-    for (const [file, size] of this.files)
-      if (file > fileOf(confirmed)) bytes += size;
-      else if (file === fileOf(confirmed)) bytes += Math.max(0, size - byteOf(confirmed));
     const read = fileOf(position) === fileOf(confirmed) ? byteOf(position) - byteOf(confirmed) : 0;
-    return Math.max(bytes, read);
+    return Math.max(bytesAfter(this.files, confirmed), read);
   }
 }

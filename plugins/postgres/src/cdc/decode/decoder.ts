@@ -22,6 +22,9 @@ const STREAM_START = 83;
 const STREAM_STOP = 69;
 const STREAM_ABORT = 65;
 const STREAM_COMMIT = 99;
+/** The offsets of the commit time in these messages. */
+const BEGIN_TIME = 9;
+const STREAM_COMMIT_TIME = 22;
 
 /** A committed transaction with spooled messages. */
 export interface Replay {
@@ -84,6 +87,7 @@ export class Decoder {
         readBegin(new FieldReader(bytes, at + 1, end));
         if (this.log.isOpen) throw new DecodeError("nested transaction");
         this.log.begin();
+        this.log.timeMs = timeAt(bytes, at + BEGIN_TIME);
         this.ordinal = 0;
         this.unreadAtBegin = this.log.unread;
         return;
@@ -103,7 +107,9 @@ export class Decoder {
         this.streamedXid = 0;
         return;
       case STREAM_COMMIT:
-        return void this.commitStreamed(new FieldReader(bytes, at + 1, end));
+        this.commitStreamed(new FieldReader(bytes, at + 1, end));
+        this.log.timeMs = timeAt(bytes, at + STREAM_COMMIT_TIME);
+        return;
       case STREAM_ABORT:
         return void this.abort(new FieldReader(bytes, at + 1, end));
       default:
@@ -262,4 +268,9 @@ function readCommit(fields: FieldReader): bigint {
   const lsn = fields.long();
   fields.long();
   return lsn;
+}
+
+/** Reads microseconds since 2000 as Unix milliseconds. */
+function timeAt(bytes: Buffer, at: number): number {
+  return (bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)) / 1000 + Date.UTC(2000, 0);
 }

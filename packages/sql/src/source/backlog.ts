@@ -1,0 +1,45 @@
+import { countUpTo } from "./selection.ts";
+import {
+  type BacklogContext,
+  type BacklogProbe,
+  backlogProbe,
+  MAX_COUNTED,
+  type OpenContext,
+  type SourceBacklog,
+} from "@mqb/sdk";
+import type { SqlxConfig } from "../config.ts";
+import type { SqlDatabase } from "../contract.ts";
+import { driverFor, settingsOf } from "../database.ts";
+import { mayScanCursor } from "../open-input.ts";
+import { isQueue } from "../statement/select.ts";
+import { parseTableName } from "../table-name.ts";
+import { cursorBacklog, tableCursorSource } from "./cursor.ts";
+
+/** Counts the rows after a cursor or in a queue table, on one connection of its own. A scan has no backlog. */
+export function openBacklog(config: SqlxConfig, context: OpenContext): BacklogProbe | undefined {
+  const isCursor = config.cursor_column != null;
+  // Only a custom statement knows which rows are waiting.
+  if (isCursor ? mayScanCursor(config, context) : !isQueue(config) || config.select_query != null || config.peek)
+    return undefined;
+  const driver = driverFor(config.url, context.service);
+  const settings = { ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 };
+  return backlogProbe<SqlxConfig, SqlDatabase>(
+    {
+      name: "sqlx",
+      target: () => `${driver.target(config.url)} ${config.table}`,
+      client: { connect: () => driver.connect(settings, context), close: (database) => database.close() },
+      source: tableCursorSource,
+      backlog: isCursor ? cursorBacklog() : queueBacklog,
+    },
+    config,
+    context,
+  );
+}
+
+async function queueBacklog(context: BacklogContext<SqlxConfig, SqlDatabase>): Promise<SourceBacklog | undefined> {
+  const { client, config, signal } = await context.connect();
+  const table = await client.describe(parseTableName(config.table, "table"), signal);
+  if (!table) return undefined;
+  const [row] = await client.execute(countUpTo(`FROM ${table.sql}`, MAX_COUNTED), []);
+  return { messages: Number(row![0]) };
+}
