@@ -76,6 +76,12 @@ export function createApp(
 
   app.use(`${API}/*`, checkOrigin);
   app.use(checkToken(policy, log));
+  // Before forwarding, because a replica may have other tokens or none.
+  for (const { name } of exposed.filter(({ mutates }) => mutates)) {
+    app.post(`${API}/${name}`, async (c, next) =>
+      c.var.readOnly ? reject(c, 403, adminErrors.READ_ONLY({ operation: name })) : await next(),
+    );
+  }
   app.use(`${API}/*`, async (c, next) => {
     const replica = c.req.query("replica");
     if (replica === undefined) return await next();
@@ -89,8 +95,6 @@ export function createApp(
     const path = `${API}/${operation.name}`;
     if (allowsGet(operation)) app.get(path, (c) => execute(c, operation, {}));
     app.post(path, async (c) => {
-      if (operation.mutates && c.var.readOnly)
-        return reject(c, 403, adminErrors.READ_ONLY({ operation: operation.name }));
       const body = await readBody(c.req.raw);
       if (body === undefined) return invalid(c, 413, "the request body exceeds 2 MiB");
       if (body === "") return await execute(c, operation, {});
@@ -117,7 +121,7 @@ export function createApp(
   app.notFound((c) => {
     const methods = app.routes.filter(({ path }) => path === c.req.path).map(({ method }) => method);
     if (methods.length === 0) return invalid(c, 404, "there is no such resource");
-    const allowed = methods.join(", ").replace("GET", "GET, HEAD");
+    const allowed = [...new Set(methods)].join(", ").replace("GET", "GET, HEAD");
     c.header("allow", allowed);
     return invalid(c, 405, `the method is not allowed; use ${allowed}`);
   });

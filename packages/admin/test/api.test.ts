@@ -90,6 +90,7 @@ describe("access", () => {
     for (const { name, mutates } of host.operations.filter(({ privileged }) => !privileged))
       expect((await call(name, { unknown_field: 1 }, as("read"))).status, name).toBe(mutates ? 403 : 400);
     expect((await send("/api/v1/config_reload", as("read"), "")).body).toContain("MQB_ADMIN_READ_ONLY");
+    expect((await send("/api/v1/config_reload?replica=127.0.0.1:9", as("read"), "")).status).toBe(403);
     expect((await send("/api/v1/session", as("read"))).body).toBe('{"read_only":true}');
     expect((await send("/api/v1/session", as("full"))).body).toBe('{"read_only":false}');
     expect((await call("route_pause", { name: "orders" }, as("full"))).status).toBe(200);

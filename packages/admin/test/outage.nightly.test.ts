@@ -93,8 +93,8 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
   const click = (role: "link" | "button", name: string) => page.getByRole(role, { name, exact: true }).click();
   const shows = (text: string | RegExp) => page.getByText(text).first().waitFor();
 
-  // The copy takes several minutes at this rate.
-  mirror.proxy.slow(20_000);
+  // The copy takes more than a minute at this rate.
+  mirror.proxy.slow(40_000);
   const { url } = await serveConfiguration(CONFIGURATION, {
     KAFKA_URL: MQB_TEST_KAFKA_URL,
     TOPIC: `orders-${id}`,
@@ -132,6 +132,7 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
 
   await click("link", "Overview");
   await reports.proxy.refuse();
+  reports.proxy.disconnect();
   await shows(/The output has been failing since/);
   await shows(/Next retry in/);
   await shows("delivery is stalled");
