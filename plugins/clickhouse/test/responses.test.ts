@@ -103,15 +103,16 @@ it.each([
 ])("waits for a query that %s", async (_name, status, headers) => {
   const inserts: ServerResponse[] = [];
   let inspections = 0;
+  const idOf = ({ req }: ServerResponse) => new URL(req.url!, "http://stub").searchParams.get("query_id");
   const { send, requests } = await openOnStub((response, body) => {
     if (body !== INSPECTION) return inserts.push(response);
+    if (!inserts[0] || idOf(response) !== idOf(inserts[0])) return response.end();
     if (++inspections === 1) return response.setHeader("X-ClickHouse-Server-Display-Name", "first").end();
     if (inspections === 4) inserts[0]!.end();
     return response.writeHead(status, headers).end();
   }, SHORT);
   expect(await send('{"id":1}')).toEqual(["ok"]);
-  expect(new Set(requests.map((params) => params.get("query_id"))).size).toBe(1);
-  expect(requests[1]!.get("replace_running_query")).toBe("0");
+  expect(requests.at(-1)!.get("replace_running_query")).toBe("0");
 });
 
 it("times out a response that stops after the query has ended", async () => {

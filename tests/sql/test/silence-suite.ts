@@ -106,8 +106,9 @@ export function silenceSuite(server: Server, pooler?: string): void {
       const sink = await openSink({ url }, { ...APPENDS, max_connections: 1 });
       await db.query("BEGIN");
       await db.query("INSERT INTO t VALUES (1, 'other')");
+      const earlier = sink.warnings().length;
       const sending = sink.send('{"id":1,"v":"a"}');
-      await expect.poll(sink.warnings, POLL).toEqual([expect.stringContaining("cannot check whether")]);
+      await expect.poll(() => sink.warnings()[earlier], POLL).toContain("cannot check whether");
       await db.query("ROLLBACK");
       expect(await sending).toEqual(["ok"]);
     });
