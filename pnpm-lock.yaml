@@ -1817,6 +1817,9 @@ importers:
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk

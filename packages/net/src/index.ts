@@ -9,3 +9,4 @@ export * from "./memory-budget.ts";
 export { transferredBytes } from "./transferred.ts";
 export * from "./watchdog.ts";
 export { renewCertificates, watchTls } from "./renewal.ts";
+export { watchAgent, watchSockets } from "./silence.ts";

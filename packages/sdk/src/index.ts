@@ -52,7 +52,7 @@ export type { AckHandlers } from "./source/buffered-source.ts";
 export { Checkpointer, joinPosition, splitPosition } from "./source/checkpointer.ts";
 export { type CursorReader, type CursorSourceOptions, cursorSource, type Page, resumeCursor } from "./source/cursor.ts";
 export { declareUpserts, type NullRows, withNullRows } from "./source/null-rows.ts";
-export { type Poller, type PollInterval, type PollSourceOptions, pollSource } from "./source/poll.ts";
+export { idleBackoff, type Poller, type PollInterval, type PollSourceOptions, pollSource } from "./source/poll.ts";
 export * from "./source/push.ts";
 export { declareEmptiness, RESTART_IF_EMPTY, restartDefault } from "./source/restart.ts";
 export { openScan, type ScanPage, type ScanReader } from "./source/scan.ts";

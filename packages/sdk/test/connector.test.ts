@@ -89,3 +89,23 @@ describe("the URI form", () => {
     expect(scheme.uri!(config, "input")).toEqual(uri);
   });
 });
+
+describe("the ping of a client", () => {
+  it("fails and destroys a client that stops responding, and evicts it from the shared ones", async () => {
+    const ping = vi.fn(async () => {});
+    const destroy = vi.fn();
+    const { openSink, clients, clock } = withClient({ shareBy: ["url"], ping, destroy });
+    const stale = await openSink();
+    await clock.advance(100_000);
+    ping.mockImplementation(() => new Promise(() => {}));
+    await clock.advance(34_999);
+    expect(stale.status!().healthy).toBe(true);
+    await clock.advance(1);
+    expect(stale.status!().error).toContain("no response to a ping");
+    const fresh = await openSink();
+    await stale.close();
+    expect([clients.length, clients[0]!.closed, destroy.mock.calls]).toEqual([2, false, [[clients[0]]]]);
+    await fresh.close();
+    expect(clock.pending).toBe(0);
+  });
+});

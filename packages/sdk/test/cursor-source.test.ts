@@ -88,7 +88,7 @@ describe("cursorSource", () => {
   });
 
   it("finishes only when everything is acked", async () => {
-    const { openSource, storage, clock } = setup({ isFinished: () => true }, false);
+    const { openSource, storage, clock } = setup({ intervalMs: 100, isFinished: () => true }, false);
     storage.value = "2";
     const consumer = await openSource();
     const last = await consumer.receive(1, never);

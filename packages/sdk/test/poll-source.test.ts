@@ -23,6 +23,26 @@ describe("pollSource", () => {
     expect(times).toEqual([0, 100, 300, 650, 1000]);
   });
 
+  it.each([
+    ["backs off to one second by default, until data arrives", {}, 1000],
+    ["keeps a configured interval", { intervalMs: 100 }, 100],
+  ])("%s", async (_name, interval, idleMs) => {
+    const items: string[] = [];
+    const poll = vi.fn(async () => items.splice(0));
+    const { openSource, clock } = setup({ poll, ...interval });
+    const consumer = await openSource();
+    const receiving = consumer.receive(1, never);
+    await clock.advance(10_000);
+    poll.mockClear();
+    await clock.advance(10_000);
+    expect(poll).toHaveBeenCalledTimes(10_000 / idleMs);
+    items.push("a");
+    await clock.runUntil(receiving, idleMs);
+    void consumer.receive(1, never);
+    await clock.advance(0);
+    expect(clock.nextIn).toBeCloseTo(100);
+  });
+
   it("keeps the result of a poll that outlasts its receive", async () => {
     let respond!: (items: string[]) => void;
     const poll = vi.fn(() => new Promise<string[]>((resolve) => (respond = resolve)));

@@ -255,8 +255,8 @@ export const sqlxSchema = z
     }),
     polling_interval_ms: millis.meta({
       ...input,
-      default: 100,
-      description: "The delay after a poll without rows, in milliseconds.",
+      description:
+        "The delay after a poll without rows, in milliseconds. Default: 100, growing to 1,000 after ten seconds without rows.",
     }),
     max_polling_interval_ms: millis.meta({
       ...input,

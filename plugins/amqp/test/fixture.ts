@@ -23,6 +23,7 @@ export function fixture(url: string, queueArguments = {}): ConnectorFixture<Targ
   });
   return {
     server: addressOf(url),
+    silence: { shorten: (config) => ({ ...config, url: `${config["url"]}?heartbeat=1` }) },
     reportsBacklog: true,
     sendAsClient: ({ queue }, messages) =>
       withChannel(async (channel) => {

@@ -1,12 +1,11 @@
 import type { SNS } from "@aws-sdk/client-sns";
 import type { QueueAttributeName, SQS } from "@aws-sdk/client-sqs";
+import { watchAgent } from "@mqb/net";
 import { createAgent } from "@mqb/net/http-client";
 import { type ConnectContext, errors, hasTokens } from "@mqb/sdk";
 import { type Config, QUEUE_URL } from "./config.ts";
 import { codeFor } from "./errors.ts";
 
-/** Longer than the longest long poll. */
-const SOCKET_TIMEOUT_MS = 30_000;
 /** The `Date` header is rounded down to seconds, and a server may cache it for another one. */
 const DATE_PRECISION_MS = 2000;
 /** The default of the AWS SDK. */
@@ -29,6 +28,8 @@ export interface Client {
   readonly visibilityTimeout: number | undefined;
   /** For an input: the number of receives after which the queue's redrive policy moves a message, if it has one. */
   readonly maxReceiveCount: number | undefined;
+  /** Stop the timers that watch the connections. */
+  readonly watches: (() => void)[];
 }
 
 /** Creates the service clients and verifies that the queue and the topic exist. */
@@ -39,6 +40,7 @@ export async function connect(config: Config, context: ConnectContext): Promise<
   let queueUrl = config.queue_url ?? undefined;
   let sqs: SQS | undefined;
   let sns: SNS | undefined;
+  const watches: Client["watches"] = [];
   try {
     let visibilityTimeout: number | undefined;
     let maxReceiveCount: number | undefined;
@@ -46,7 +48,7 @@ export async function connect(config: Config, context: ConnectContext): Promise<
       const { SQS } = await import("@aws-sdk/client-sqs");
       const region = /[/.]sqs(?:-fips)?\.([a-z]+(?:-[a-z]+)+-\d+)\./.exec(queueUrl)?.[1];
       const account = QUEUE_URL.exec(queueUrl)?.[1];
-      const options = await clientOptions(config, context, region, account ?? "https://sqs.amazonaws.com");
+      const options = await clientOptions(config, context, watches, region, account ?? "https://sqs.amazonaws.com");
       // The SDK would prefer the queue's host to the environment, and so reach AWS instead of an emulator.
       const useQueueUrlAsEndpoint = !process.env["AWS_ENDPOINT_URL"] && !process.env["AWS_ENDPOINT_URL_SQS"];
       sqs = new SQS({ ...options, useQueueUrlAsEndpoint, logger });
@@ -57,13 +59,13 @@ export async function connect(config: Config, context: ConnectContext): Promise<
     if (topicArn && side === "output") {
       const { SNS } = await import("@aws-sdk/client-sns");
       const region = topicArn.split(":")[3];
-      sns = new SNS(await clientOptions(config, context, region, `https://sns.${region}.amazonaws.com`));
+      sns = new SNS(await clientOptions(config, context, watches, region, `https://sns.${region}.amazonaws.com`));
       if (!hasTokens(topicArn))
         await sns.getTopicAttributes({ TopicArn: topicArn }, { abortSignal: signal }).catch(ignoreDenied);
     }
-    return { sqs, sns, queueUrl, visibilityTimeout, maxReceiveCount };
+    return { sqs, sns, queueUrl, visibilityTimeout, maxReceiveCount, watches };
   } catch (cause) {
-    close({ sqs, sns });
+    close({ sqs, sns, watches });
     // The variable applies to every service, but is often set for an S3 server, which responds with XML.
     if (cause instanceof SyntaxError && isSharedEndpoint(config))
       throw errors.CONNECT_FAILED(
@@ -79,7 +81,8 @@ function isSharedEndpoint({ endpoint_url }: Config): boolean {
   return Boolean(process.env["AWS_ENDPOINT_URL"]) && !endpoint_url && !process.env["AWS_ENDPOINT_URL_SQS"];
 }
 
-export function close({ sqs, sns }: Pick<Client, "sqs" | "sns">): void {
+export function close({ sqs, sns, watches }: Pick<Client, "sqs" | "sns" | "watches">): void {
+  for (const stop of watches) stop();
   sqs?.destroy();
   sns?.destroy();
 }
@@ -144,7 +147,8 @@ function ignoreDenied(error: unknown): undefined {
 
 async function clientOptions(
   config: Config,
-  { path, baseDir }: ConnectContext,
+  { path, baseDir, clock, target }: ConnectContext,
+  watches: Client["watches"],
   regionOfDestination: string | undefined,
   serviceUrl: string,
 ) {
@@ -153,6 +157,8 @@ async function clientOptions(
     { origin: origin.origin, path, proxy: config.proxy, maxSockets: MAX_SOCKETS },
     baseDir,
   );
+  // The timeout exceeds the longest long poll. The SDK would hide its own socket timeout behind three attempts.
+  watches.push(watchAgent(agent, { clock, target }));
   const { access_key: accessKeyId, secret_key: secretAccessKey, session_token: sessionToken } = config;
   // The AWS CLI also reads AWS_DEFAULT_REGION, but the SDK does not.
   const region = config.region ?? regionOfDestination ?? process.env["AWS_REGION"] ?? process.env["AWS_DEFAULT_REGION"];
@@ -163,7 +169,6 @@ async function clientOptions(
       secretAccessKey && { credentials: { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } }),
     requestHandler: {
       connectionTimeout: 10_000,
-      socketTimeout: SOCKET_TIMEOUT_MS,
       [origin.protocol === "https:" ? "httpsAgent" : "httpAgent"]: agent,
     },
   };

@@ -95,7 +95,7 @@ const receiveCount = ({ Attributes }: SqsMessage): number => Number(Attributes?.
  * made visible again. A message whose id is in `rejected` never enters the route again.
  */
 class QueuePoller implements Poller<SqsMessage> {
-  readonly intervalMs: number;
+  readonly intervalMs: number | undefined;
   readonly lease: Poller<SqsMessage>["lease"];
   private readonly context: ConnectorContext<Config, Client>;
   private readonly sqs: SQS;
@@ -115,7 +115,7 @@ class QueuePoller implements Poller<SqsMessage> {
     this.sqs = client.sqs!;
     this.queueUrl = client.queueUrl!;
     this.waitSeconds = clamp(config.wait_time_seconds, 0, draining ? 1 : 20);
-    this.intervalMs = this.waitSeconds > 0 ? 0 : 100;
+    this.intervalMs = this.waitSeconds > 0 ? 0 : undefined;
     this.visibilitySeconds =
       config.visibility_timeout_seconds ??
       Math.max(client.visibilityTimeout ?? DEFAULT_VISIBILITY_SECONDS, MIN_VISIBILITY_SECONDS);

@@ -131,7 +131,13 @@ const options = z.strictObject({
     description:
       "The string columns that an input or a lookup reads as hex digits. Default: an input that stores no position first searches for columns that are not UTF-8; `[]` skips that.",
   }),
-  polling_interval_ms: field(milliseconds(), 100, { ...INPUT, description: "The delay after a poll without rows." }),
+  polling_interval_ms: milliseconds()
+    .nullish()
+    .meta({
+      ...INPUT,
+      description:
+        "The delay after a poll without rows. Default: 100, growing to 1,000 after ten seconds without rows.",
+    }),
   max_polling_interval_ms: milliseconds()
     .nullish()
     .meta({ ...INPUT, description: "Double the delay after each poll without rows, up to this value." }),

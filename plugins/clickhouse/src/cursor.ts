@@ -143,7 +143,7 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
     // ClickHouse has no unique constraints.
     const tied = new TiedCursor(openPass, context);
     const ordered: CursorReader = {
-      intervalMs: config.polling_interval_ms,
+      intervalMs: config.polling_interval_ms ?? undefined,
       maxIntervalMs: config.max_polling_interval_ms ?? undefined,
       read: async (after, max, signal) => tied.read(after ?? (await loadTail()), max, signal),
       describe: async () => [

@@ -3,7 +3,7 @@ import { checkServerIdentity } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { formatAddress, readTls } from "@mqb/net";
 import { type ConnectContext, errors, onAbort, orAborted } from "@mqb/sdk";
-import { type Config, parseUrl } from "./config.ts";
+import { type Config, isDynamic, parseUrl } from "./config.ts";
 import { wire } from "./protocol.ts";
 
 const MAX_PARALLEL_CALLS = 64;
@@ -18,12 +18,13 @@ export interface CallOptions {
 
 /** The options that clients and servers have in common. */
 export function transportOptions(config: Config): grpc.ChannelOptions {
+  const pingMs = config.http2_keepalive_interval_ms ?? (isDynamic(config) && !config.server_mode ? 360_000 : 30_000);
   return {
     "grpc.enable_channelz": 0,
     "grpc.max_receive_message_length": config.max_decoding_message_size,
     "grpc.max_send_message_length": config.max_encoding_message_size ?? -1,
     "grpc.keepalive_timeout_ms": config.http2_keepalive_timeout_ms,
-    ...(config.http2_keepalive_interval_ms > 0 && { "grpc.keepalive_time_ms": config.http2_keepalive_interval_ms }),
+    ...(pingMs > 0 && { "grpc.keepalive_time_ms": pingMs }),
   };
 }
 

@@ -90,8 +90,9 @@ const options = z.strictObject({
     description:
       "The deadline for sending one batch. On a dynamic input: the deadline of the call, which fails the route.",
   }),
-  http2_keepalive_interval_ms: field(milliseconds(), 360_000, {
-    description: "The interval of HTTP/2 pings that detect a dead peer; 0 disables them.",
+  http2_keepalive_interval_ms: milliseconds().nullish().meta({
+    description:
+      "The interval of HTTP/2 pings that detect a dead peer; 0 disables them. Default: 30,000, but 360,000 for a client in dynamic mode, because most servers disconnect a client that pings more often than every five minutes.",
   }),
   http2_keepalive_timeout_ms: field(milliseconds(1), 20_000, { description: "The timeout for the reply to a ping." }),
   max_decoding_message_size: field(size, DEFAULT_MAX_MESSAGE_BYTES, {

@@ -46,7 +46,7 @@ const definition: ClientDefinition<Config, Client> = {
     shareBy(config, { side }) {
       if (config.server_mode) return TRANSPORT_OPTIONS;
       return side === "output" && config.shared
-        ? [...TRANSPORT_OPTIONS, "connect_timeout_ms", "timeout_ms"]
+        ? [...TRANSPORT_OPTIONS, "connect_timeout_ms", "timeout_ms", "service_name"]
         : undefined;
     },
     async connect(config, context) {

@@ -96,7 +96,7 @@ afterAll(server.stop);
 describe("a subscriber and a Bridge output as clients of a queue", () => {
   type Target = TestTarget & { queue: Queue };
   const sides = (url: string, topic: string) => ({
-    input: { url, topic, consumer_id: topic, http2_keepalive_interval_ms: 1000, http2_keepalive_timeout_ms: 10_000 },
+    input: { url, topic, consumer_id: topic },
     output: { url, topic },
   });
   const fault = (name: "UNAUTHENTICATED" | "PERMISSION_DENIED" | "UNIMPLEMENTED"): EnvironmentFault<Target> => ({
@@ -115,6 +115,9 @@ describe("a subscriber and a Bridge output as clients of a queue", () => {
       fixture: {
         server: { host: "127.0.0.1", port: server.port },
         sharesConnection: ["output"],
+        silence: {
+          shorten: (config) => ({ ...config, http2_keepalive_interval_ms: 200, http2_keepalive_timeout_ms: 1000 }),
+        },
         rejectedMessage: () => new Message(Buffer.alloc(5 << 20)),
         environmentFaults: [fault("UNAUTHENTICATED"), fault("PERMISSION_DENIED"), fault("UNIMPLEMENTED")],
         async fresh() {

@@ -201,7 +201,7 @@ export const commonFields = {
     }),
   max_request_bytes: field(integer(1), 10_485_760, { description: "Larger batches are split.", ...OUTPUT }),
   compression: field(z.enum(CODEC_NAMES), "none", { description: "Codec of upsert and delete bodies." }),
-  request_timeout_ms: field(milliseconds(), 300_000, {
+  request_timeout_ms: field(milliseconds(), 60_000, {
     description: "Longest wait for the response or its next part; 0 disables it.",
   }),
   connect_timeout_ms: field(milliseconds(1), 10_000, { description: "Connection timeout." }),
@@ -217,7 +217,7 @@ const options = z.strictObject({
   ...commonFields,
   request_timeout_ms: milliseconds().nullish().meta({
     description:
-      "Longest wait for the response or its next part; 0 disables it. Default: 300000, and none for a stream.",
+      "Longest wait for the response or its next part; 0 disables it. Default: 60000, after which a silent stream is reopened without an error.",
   }),
   headers: z
     .record(z.string(), headerValue.meta({ secret: true }))

@@ -1,12 +1,15 @@
 import type { JsonValue } from "@mqb/json";
 import { createSplitter, type HttpClient, type HttpStream, type Splitter, type StreamItem } from "@mqb/net/http-client";
-import { batchOf, type ConnectorContext, type CursorReader, errors, Message, type Page } from "@mqb/sdk";
+import { batchOf, type ConnectorContext, type CursorReader, errors, Message, type Page, withTimeout } from "@mqb/sdk";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
 import { advance, cursorOf, formatPosition, invalidResponse, readRequest } from "./cursor.ts";
 import { textOf, tryParse } from "./json.ts";
 
 const MAX_ITEM_BYTES = 64 * 1024 * 1024;
+/** Without `request_timeout_ms`. An idle stream cannot be told from a dead one, except by opening it again. */
+const SILENCE_MS = 60_000;
+const SILENT = new Error("the stream is silent");
 
 interface Connection {
   readonly body: HttpStream["body"];
@@ -30,15 +33,29 @@ export class StreamReader implements CursorReader {
   }
 
   async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
-    const { client } = this.context;
+    for (;;) {
+      try {
+        return await this.readPage(after, max, signal);
+      } catch (error) {
+        if (error !== SILENT) throw error;
+        this.close();
+      }
+    }
+  }
+
+  private async readPage(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
+    const { client, clock, config } = this.context;
     const { rewinds } = this;
     const cursor = cursorOf(after, this.rules);
     const connection = (this.connection ??= await this.connect(cursor, signal));
     if (rewinds !== this.rewinds) return void this.close();
     while (connection.pending.length === 0 && !connection.ended) {
-      const { value } = await connection.chunks.next().catch((error: unknown) => {
+      const next = connection.chunks.next().catch((error: unknown) => {
         throw client.classify(error);
       });
+      const { value } = await (config.request_timeout_ms == null
+        ? withTimeout(clock, SILENCE_MS, next, () => SILENT)
+        : next);
       connection.ended = value === undefined;
       connection.pending = this.split(connection.splitter, value).map(toMessage);
     }
@@ -79,7 +96,7 @@ export class StreamReader implements CursorReader {
   }
 
   private async connect(cursor: JsonValue, signal: AbortSignal): Promise<Connection> {
-    const { client, config } = this.context;
+    const { client, clock, config, target } = this.context;
     const isSse = this.rules.stream === "sse";
     const request = readRequest(this.rules, cursor, 0);
     const lastId = this.usesEventIds && cursor !== null && Buffer.from(textOf(cursor)).toString("latin1");
@@ -88,7 +105,11 @@ export class StreamReader implements CursorReader {
       ...(isSse && { accept: "text/event-stream" }),
       ...(lastId && { "last-event-id": lastId }),
     };
-    const response = await client.stream({ ...request, headers, signal, timeoutMs: config.request_timeout_ms ?? 0 });
+    const opening = client.stream({ ...request, headers, signal, timeoutMs: config.request_timeout_ms ?? 0 });
+    const timeout = () => errors.TIMEOUT({ target, reason: `no response for ${SILENCE_MS} ms` });
+    const response = await (config.request_timeout_ms == null
+      ? withTimeout(clock, SILENCE_MS, opening, timeout)
+      : opening);
     if (response.status >= 300) throw client.errorFor(await client.read(response));
     const { body } = response;
     // A login page or an error document would otherwise be read as lines, or as a stream without events.

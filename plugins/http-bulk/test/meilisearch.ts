@@ -76,6 +76,7 @@ export function connectorOn(url: string): ConnectorUnderTest<Target> {
       rejectedMessage: () => new Message('{"id":"no spaces"}'),
       preserves: { metadata: false, ids: false },
       server,
+      silence: { shorten: (config) => ({ ...config, request_timeout_ms: 2000 }) },
       environmentFaults: [revoked("input"), revoked("output")],
       invalidConfigs: [
         { name: "another scheme", side: "output", config: { url: "tcp://localhost", index: "a" } },

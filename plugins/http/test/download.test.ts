@@ -1,9 +1,10 @@
 import { gzipSync } from "node:zlib";
 import { createBridge, createRegistry } from "@mqb/core";
-import { describeError } from "@mqb/sdk";
+import { describeError, systemClock } from "@mqb/sdk";
 import {
   CollectingPublisher,
   eventually,
+  fakeContext,
   fakePlugin,
   httpStub,
   recordingLogger,
@@ -434,6 +435,30 @@ describe("a stream", () => {
     const rows = follow({ url: server.url, polling_interval_ms: 1 });
     await eventually(() => rows().length >= 3, "three events are delivered");
     expect(rows().slice(0, 3)).toEqual(["1", "2", "3"]);
+  });
+
+  it("makes the input unhealthy while its requests fail", async () => {
+    let isDown = false;
+    await using server = await httpStub(() =>
+      isDown ? { status: 503, headers: { "retry-after": "0" }, body: "" } : { json: [{ id: 1 }] },
+    );
+    const { schema, input } = plugin.endpoints!["download"]!;
+    const { value } = (await schema["~standard"].validate({ url: server.url, polling_interval_ms: 1 })) as {
+      value: never;
+    };
+    const context = fakeContext({ side: "input", clock: systemClock });
+    const consumer = await input!.open(value, context);
+    const stop = new AbortController();
+    const reading = (async () => {
+      while (!stop.signal.aborted) await (await consumer.receive(10, stop.signal)).commit();
+    })();
+    isDown = true;
+    await eventually(() => !consumer.status!().healthy, "an unhealthy input");
+    isDown = false;
+    await eventually(() => consumer.status!().healthy, "a healthy input");
+    stop.abort();
+    await reading;
+    await consumer.close();
   });
 
   it("is required by reconnect", async () => {

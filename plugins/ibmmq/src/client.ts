@@ -48,11 +48,24 @@ export class Client {
   private readonly target: string;
   private readonly pending: ((response: Response) => void)[] = [];
   private lastResponse: Response | undefined;
+  private readonly startDeadline: () => () => void;
+  /** Set while a call is pending. The C client itself waits for the channel's heartbeat interval, by default five minutes. */
+  private cancelDeadline: (() => void) | undefined;
 
-  private constructor(start: StartHelper, { target, fail }: ConnectContext) {
+  private constructor(start: StartHelper, { call_timeout_ms: ms }: Config, { target, fail, clock }: ConnectContext) {
     this.target = target;
+    this.startDeadline = () =>
+      clock.timer(ms, () => {
+        const hint = "raise call_timeout_ms if batches need more time";
+        fail(errors.TIMEOUT({ target, reason: `no response for ${ms} ms` }, { hint }));
+        this.destroy();
+      });
     this.helper = start(
-      (response) => this.pending.shift()?.(response),
+      (response) => {
+        this.pending.shift()?.(response);
+        this.cancelDeadline?.();
+        this.cancelDeadline = this.pending.length > 0 ? this.startDeadline() : undefined;
+      },
       (cause) => {
         this.end(cause.message);
         fail(errors.CONNECTION_LOST({ target }, { cause }));
@@ -61,7 +74,7 @@ export class Client {
   }
 
   static async connect(start: StartHelper, config: Config, context: ConnectContext): Promise<Client> {
-    const client = new Client(start, context);
+    const client = new Client(start, config, context);
     try {
       await orAborted(client.call("connect", settingsOf(config, context)), context.signal);
       return client;
@@ -76,6 +89,7 @@ export class Client {
       this.lastResponse ??
       (await new Promise<Response>((settle) => {
         this.pending.push(settle);
+        this.cancelDeadline ??= this.startDeadline();
         this.helper.send({ method, args });
       }));
     if (failure) throw callError(failure, this.target);
@@ -94,6 +108,7 @@ export class Client {
   }
 
   private end(message: string): void {
+    this.cancelDeadline?.();
     this.lastResponse ??= { failure: { reason: "MQRC_CONNECTION_BROKEN", message } };
     for (const settle of this.pending.splice(0)) settle(this.lastResponse);
   }

@@ -44,6 +44,9 @@ export const schema = z
       description: "How long to wait for a message before the queue counts as empty.",
       "x-mqb-side": "input",
     }),
+    call_timeout_ms: field(milliseconds(1000), 60_000, {
+      description: "Reconnect if the queue manager does not complete a get, a put or a commit within this time.",
+    }),
     max_connections: field(integer(1, 64), 4, {
       description: "The maximum number of batches in flight; each needs its own connection. Use 1 for strict order.",
       "x-mqb-side": "input",
@@ -54,7 +57,7 @@ export const schema = z
   .meta({
     "x-mqb-groups": {
       common: "url queue_manager channel queue topic",
-      connection: "max_connections",
+      connection: "max_connections call_timeout_ms",
     },
     "x-mqb-source": { identifiedBy: ["url", "queue_manager", "queue", "topic"] },
   });

@@ -41,6 +41,14 @@ export function connectorOn(
       ],
       sharesConnection: ["output"],
       reportsBacklog: true,
+      silence: {
+        shorten: (config, side) => {
+          const timeout = ["socket.timeout.ms", "2000"];
+          const options =
+            side === "input" ? { consumer_options: [...FAST_OPTIONS!, timeout] } : { producer_options: [timeout] };
+          return { ...config, ...options };
+        },
+      },
       async sendAsClient({ input }, messages) {
         const kafka = new Kafka({ brokers: [url], logLevel: logLevel.NOTHING, retry: { retries: 20 } });
         const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });

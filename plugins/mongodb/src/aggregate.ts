@@ -1,4 +1,4 @@
-import { batchOf, errors, Message, openScan, type ScanReader, type Source } from "@mqb/sdk";
+import { batchOf, errors, Message, openScan, orAborted, type ScanReader, type Source } from "@mqb/sdk";
 import type { Collection, Document, MongoClient } from "mongodb";
 import { collectionType } from "./collection.ts";
 import { type Config, collectionOf } from "./config.ts";
@@ -29,7 +29,10 @@ export const openAggregation: Source<Config, MongoClient>["open"] = async (confi
           { hint: "check the names of the database and the collection" },
         );
       const reader = readerOf(client.db(config.database).collection(name), config, explain);
-      return { ...reader, target, close: () => connection.release() };
+      const failed = new AbortController();
+      connection.onFailure((error) => failed.abort(error));
+      const run: ScanReader["run"] = (onPage, signal) => orAborted(reader.run(onPage, signal), failed.signal);
+      return { ...reader, run, target, close: () => connection.release() };
     } catch (error) {
       await connection.release();
       throw connection.classify(error);

@@ -1,16 +1,17 @@
+import { randomUUID } from "node:crypto";
 import { readTls, tlsFailure } from "@mqb/net";
-import { errors } from "@mqb/sdk";
-import type { MongoClient, MongoClientOptions } from "mongodb";
+import { type Clock, errors } from "@mqb/sdk";
+import type { MongoClient, MongoClientOptions, TopologyDescription } from "mongodb";
+import { watchCommands } from "./command-watch.ts";
 import { type Config, tlsOf } from "./config.ts";
 import type { MongoUrl } from "./url.ts";
 
 /** Each applies unless the connection string sets it. */
 const DEFAULTS = { appName: "mqb", w: "majority", connectTimeoutMS: 10_000, serverSelectionTimeoutMS: 10_000 } as const;
 
-const COMMAND_TIMEOUT_MS = 120_000;
-
 export interface ConnectOptions {
   readonly baseDir: string;
+  readonly clock: Clock;
   /** The config path, for errors about TLS files. */
   readonly path: string;
   /** Called when no server is reachable any more. While one is, the driver follows a failover by itself. */
@@ -33,7 +34,11 @@ export async function connect(url: MongoUrl, login: Login, options: ConnectOptio
   }
 }
 
-async function connectTo(url: MongoUrl, login: Login, { baseDir, path, fail }: ConnectOptions): Promise<MongoClient> {
+async function connectTo(
+  url: MongoUrl,
+  login: Login,
+  { baseDir, clock, path, fail }: ConnectOptions,
+): Promise<MongoClient> {
   const block = tlsOf(login.tls);
   const tls = await readTls(block && url.secure ? { ...block, required: true } : block, {
     baseDir,
@@ -41,10 +46,12 @@ async function connectTo(url: MongoUrl, login: Login, { baseDir, path, fail }: C
     role: "client",
   });
   const { MongoClient } = await import("mongodb");
+  const clientId = randomUUID();
   const options: MongoClientOptions = {
     ...Object.fromEntries(Object.entries(DEFAULTS).filter(([name]) => !url.options.has(name.toLowerCase()))),
     ...(tls && { tls: true, secureContext: tls.secureContext!, rejectUnauthorized: tls.rejectUnauthorized }),
     forceServerObjectId: true,
+    driverInfo: { name: "mqb", platform: clientId },
   };
   let client: MongoClient;
   try {
@@ -53,7 +60,9 @@ async function connectTo(url: MongoUrl, login: Login, { baseDir, path, fail }: C
     throw errors.INVALID_URL({ target: `MongoDB at ${url.hosts}` }, { cause });
   }
   let onUnreachable: ((error: unknown) => void) | undefined;
+  let servers: TopologyDescription["servers"] | undefined;
   client.on("topologyDescriptionChanged", ({ newDescription }) => {
+    ({ servers } = newDescription);
     const failures = [...newDescription.servers.values()].map(({ error }) => error);
     if (failures.length > 0 && failures.every((error) => error?.name.startsWith("MongoNetwork")))
       onUnreachable?.(failures[0]);
@@ -71,28 +80,9 @@ async function connectTo(url: MongoUrl, login: Login, { baseDir, path, fail }: C
     throw tlsFailure(cause, url.hosts, login.tls) ?? unreachable;
   }
   onUnreachable = fail;
-  if (fail) watchCommands(client, `MongoDB at ${url.hosts}`, fail);
+  const isPrimary = (address: string) => ["Standalone", "RSPrimary"].includes(servers?.get(address)?.type ?? "");
+  if (fail) watchCommands(client, { clientId, isPrimary, clock, target: `MongoDB at ${url.hosts}`, fail });
   return client;
-}
-
-/**
- * Fails the client if a command exceeds `socketTimeoutMS` (default: two minutes). The driver never settles a command
- * whose socket closes just before it is written, and its own socket timeout does not fire on a closed socket.
- */
-function watchCommands(client: MongoClient, target: string, fail: (error: unknown) => void): void {
-  const timeoutMs = client.options.socketTimeoutMS || COMMAND_TIMEOUT_MS;
-  const timers = new Map<string, NodeJS.Timeout>();
-  const onTimeout = (): void => {
-    const hint = "raise socketTimeoutMS in the URL if commands need more time";
-    fail(errors.TIMEOUT({ target, reason: `a command took longer than ${timeoutMs} ms` }, { hint }));
-  };
-  client.on("connectionCheckedOut", ({ address, connectionId }) => {
-    timers.set(`${address} ${connectionId}`, setTimeout(onTimeout, timeoutMs).unref());
-  });
-  client.on("connectionCheckedIn", ({ address, connectionId }) => {
-    clearTimeout(timers.get(`${address} ${connectionId}`));
-    timers.delete(`${address} ${connectionId}`);
-  });
 }
 
 function withLogin(url: string, { username, password }: Pick<Config, "username" | "password">): string {

@@ -118,7 +118,13 @@ const options = z.strictObject({
       description:
         "Also deliver the events that keep a copy equal: a delete for each deleted or updated document that `receive_query` does not match, and a truncate and a new snapshot when the collection is replaced. Default: on if the output applies change events.",
     }),
-  polling_interval_ms: field(milliseconds(1), 100, { ...INPUT, description: "The delay after an empty queue poll." }),
+  polling_interval_ms: milliseconds(1)
+    .nullish()
+    .meta({
+      ...INPUT,
+      description:
+        "The delay after an empty queue poll. Default: 100, growing to 1,000 after ten seconds without documents.",
+    }),
   lock_timeout_ms: field(milliseconds(1000), 60_000, {
     ...INPUT,
     description: "How long the queue documents of a crashed consumer remain locked. A live consumer renews its locks.",

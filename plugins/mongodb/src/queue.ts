@@ -102,7 +102,7 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
   }
 
   return {
-    intervalMs: config.polling_interval_ms,
+    intervalMs: config.polling_interval_ms ?? undefined,
     async poll(max, signal) {
       // Repeats if other consumers locked all candidates first.
       while (!signal.aborted) {

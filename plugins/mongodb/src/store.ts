@@ -16,9 +16,10 @@ import {
   type StoreDefinition,
   type StoreOptions,
   type WriteResult,
+  withTimeout,
 } from "@mqb/sdk";
 import type { Binary, Collection, Document } from "mongodb";
-import { connect } from "./client.ts";
+import { type ConnectOptions, connect } from "./client.ts";
 import { writeUnordered } from "./collection.ts";
 import { classify, codeOf, DUPLICATE_KEY, IMMUTABLE_FIELD, ignore, UNAUTHORIZED } from "./errors.ts";
 import { collectionProblem, parseUrl } from "./url.ts";
@@ -37,6 +38,7 @@ interface StateDocument {
 }
 
 const KEYS_PER_COMMAND = 5000;
+const COMMAND_TIMEOUT_MS = 60_000;
 const MAX_DATE = 8.64e15;
 const INDEX_CONFLICT = 85;
 /** The value with which the deduplication middleware marks a key that is in flight. */
@@ -47,7 +49,7 @@ export const store: StoreDefinition = {
   durable: true,
   readOnly: true,
   async open(text, { baseDir, clock, readOnly }, options) {
-    const { client, db, name, target } = await connectStore(text, baseDir, options);
+    const { client, db, name, target } = await connectStore(text, { baseDir, clock }, options);
     try {
       const collection = db.collection(name);
       const opened = new MongoStore(collection, options?.purpose, clock, () => client.close());
@@ -62,9 +64,9 @@ export const store: StoreDefinition = {
       throw classifyError(error, target, classify);
     }
   },
-  async probe(text, { baseDir }) {
+  async probe(text, context) {
     try {
-      const { client, db, name, target } = await connectStore(text, baseDir, undefined);
+      const { client, db, name, target } = await connectStore(text, context, undefined);
       try {
         await db.listCollections({ name }, { nameOnly: true, authorizedCollections: true }).toArray();
       } finally {
@@ -88,14 +90,18 @@ export function stateStore({ url, database, username, password, tls }: RawConfig
   return `${origin}/${encodeURIComponent(database)}/mqb_state${params && `?${params}`}`;
 }
 
-async function connectStore(text: string, baseDir: string, options: StoreOptions | undefined) {
+async function connectStore(
+  text: string,
+  { baseDir, clock }: Pick<ConnectOptions, "baseDir" | "clock">,
+  options: StoreOptions | undefined,
+) {
   const url = parseUrl(text);
   const target = `the MongoDB store at ${url.hosts}`;
   const name = url.collection ?? defaultCollection(options);
   const reason = url.database ? collectionProblem(name) : "it names no database";
   if (reason) throw errors.INVALID_URL({ target, reason }, { hint: "use mongodb://host/database[/collection]" });
   try {
-    const client = await connect(url, {}, { baseDir, path: "store" });
+    const client = await connect(url, {}, { baseDir, clock, path: "store" });
     return { client, db: client.db(url.database), name, target };
   } catch (error) {
     throw classifyError(error, target, classify, "CONNECT_FAILED");
@@ -212,9 +218,17 @@ export class MongoStore implements StateStore {
     const target = `the MongoDB store "${this.collection.namespace}"`;
     if (this.closed) throw errors.CLOSED({ target });
     const results: R[] = [];
+    const timeout = () => errors.TIMEOUT({ target, reason: `no response for ${COMMAND_TIMEOUT_MS} ms` });
     try {
       for (let i = 0; i < items.length; i += KEYS_PER_COMMAND)
-        results.push(...(await command(items.slice(i, i + KEYS_PER_COMMAND))));
+        results.push(
+          ...(await withTimeout(
+            this.clock,
+            COMMAND_TIMEOUT_MS,
+            command(items.slice(i, i + KEYS_PER_COMMAND)),
+            timeout,
+          )),
+        );
     } catch (error) {
       throw classifyError(error, target, classify);
     }

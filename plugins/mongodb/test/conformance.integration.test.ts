@@ -51,6 +51,11 @@ const replacedByView: EnvironmentFault<Target> = {
   },
 };
 
+/** Tests the default deadline, which `socketTimeoutMS` replaces. */
+const silence = {
+  shorten: (config: Record<string, unknown>) => ({ ...config, url: String(config["url"]).replace("=8000", "=0") }),
+};
+
 describe("work queue", () => {
   const options = { consume: "delete", polling_interval_ms: 20, lock_timeout_ms: 9000 };
   const { input, output } = target(options);
@@ -63,6 +68,7 @@ describe("work queue", () => {
       fixture: {
         fresh: async () => target(options),
         server,
+        silence,
         reportsBacklog: true,
         async sendAsClient({ collection }, messages) {
           const envelopes = messages.map(({ id, payload, metadata }) => {
@@ -86,8 +92,12 @@ describe("work queue", () => {
 describe("capture_all", () => {
   const options = { consume: "capture_all", cursor_id: "c" };
   const fresh = (): Target => {
-    const { input, output, collection } = target(options);
-    return { collection, input, output: { ...(output as object), format: "raw" } };
+    const plain = target(options);
+    const via = (address: Address) => {
+      const { input, output } = plain.via!(address);
+      return { input, output: { ...(output as object), format: "raw" } };
+    };
+    return { collection: plain.collection, via, ...via(server) };
   };
   const { input, output } = fresh();
   const fixture = {
@@ -97,4 +107,9 @@ describe("capture_all", () => {
     preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
   };
   testConnector({ describe, it }, { plugin, endpoint: "mongodb", config: { input, output }, fixture, subset: "smoke" });
+  const proxied = { ...fixture, server, silence };
+  testConnector(
+    { describe, it },
+    { plugin, endpoint: "mongodb", config: { input, output }, fixture: proxied, subset: "silence" },
+  );
 });

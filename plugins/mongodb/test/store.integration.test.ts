@@ -11,7 +11,16 @@ const urlOf = (suffix = "") => `${MONGODB_URL}/${db.databaseName}${suffix}?authS
 
 testStateStore(
   { describe, it },
-  { plugin, scheme: "mongodb", manyKeys: 6000, fresh: () => ({ url: urlOf(`/${uniqueName()}`) }) },
+  {
+    plugin,
+    scheme: "mongodb",
+    manyKeys: 6000,
+    server: { host: new URL(MONGODB_URL).hostname, port: Number(new URL(MONGODB_URL).port) },
+    silence: {
+      shorten: (url) => (url.search += "&directConnection=true&heartbeatFrequencyMS=500&connectTimeoutMS=3000"),
+    },
+    fresh: () => ({ url: urlOf(`/${uniqueName()}`) }),
+  },
 );
 
 describe("the documents of mq-bridge", () => {

@@ -28,6 +28,7 @@ function conformance(settings: Record<string, unknown>, subset?: "smoke"): void 
   const fixture: ConnectorFixture<Topic> = {
     fresh: async () => withRequests(await freshTopic(main, settings), settings["protocol"] === "v3"),
     server: addressOf(main),
+    silence: { shorten: (config) => ({ ...config, keep_alive_seconds: 1 }) },
     async sendAsClient({ topic }, messages) {
       const client = await peer(main);
       for (const message of messages) {

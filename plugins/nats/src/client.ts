@@ -17,8 +17,7 @@ import { classify } from "./errors.ts";
 import { identityCheck, parseServers, type Servers } from "./servers.ts";
 
 const CONNECT_TIMEOUT_MS = 4000;
-/** A dead server is detected after at most three intervals. */
-const PING_INTERVAL_MS = 3000;
+const PING_TIMEOUT_MS = 10_000;
 
 /** An operation that the server's permissions do not allow. */
 export interface Denial {
@@ -34,6 +33,7 @@ export function permissionDenied(target: string, { operation, subject }: Denial)
 export class NatsClient {
   readonly nats: typeof Nats;
   readonly connection: Nats.NatsConnection;
+  private readonly target: string;
   private readonly failure = new AbortScope();
   private readonly denialListeners = new Set<(denial: Denial) => void>();
   private nextFlush: Promise<void> | undefined;
@@ -41,6 +41,7 @@ export class NatsClient {
   constructor(nats: typeof Nats, connection: Nats.NatsConnection, { target, fail }: ConnectContext) {
     this.nats = nats;
     this.connection = connection;
+    this.target = target;
     const lost = (cause: unknown): void => {
       this.failure.abort(
         classifyError(cause ?? errors.CONNECTION_LOST({ target }), target, classify, "CONNECTION_LOST"),
@@ -48,7 +49,7 @@ export class NatsClient {
       fail(this.failure.signal.reason);
     };
     void connection.closed().then(lost);
-    void this.watchStatus(() => lost(errors.CONNECTION_LOST({ target, reason: "the server does not respond" })));
+    void this.watchStatus();
   }
 
   /** Aborts with the cause when the connection ends. */
@@ -78,10 +79,14 @@ export class NatsClient {
     return this.nextFlush;
   }
 
-  private async watchStatus(onStale: () => void): Promise<void> {
-    for await (const { type, permissionContext: denied } of this.connection.status()) {
-      // The library closes a stale connection only after its pending writes, which may never finish.
-      if (type === this.nats.DebugEvents.StaleConnection) onStale();
+  destroy(): void {
+    // The library closes a connection only after its pending writes, which may never finish.
+    this.failure.abort(errors.CLOSED({ target: this.target }));
+    this.connection.close().catch(() => {});
+  }
+
+  private async watchStatus(): Promise<void> {
+    for await (const { permissionContext: denied } of this.connection.status()) {
       if (!denied) continue;
       const operation = denied.operation === "publish" ? "publish" : "subscribe";
       for (const listener of this.denialListeners) listener({ operation, subject: denied.subject });
@@ -93,11 +98,13 @@ export const client: ClientOptions<NatsConfig, NatsClient> = {
   shareBy: ({ shared }) =>
     shared === false ? undefined : ["url", "username", "password", "token", "nkey_seed", "creds_file", "tls"],
   connect,
+  ping: (open) => open.flush(),
+  pingTimeoutMs: PING_TIMEOUT_MS,
   async close(open) {
     await open.flush();
     await open.connection.close();
   },
-  destroy: ({ connection }) => void connection.close().catch(() => {}),
+  destroy: (open) => open.destroy(),
 };
 
 async function connect(config: NatsConfig, context: ConnectContext): Promise<NatsClient> {
@@ -116,8 +123,6 @@ async function connect(config: NatsConfig, context: ConnectContext): Promise<Nat
       // Otherwise the library removes two servers from its list for each failed attempt.
       maxReconnectAttempts: -1,
       timeout: CONNECT_TIMEOUT_MS,
-      pingInterval: PING_INTERVAL_MS,
-      maxPingOut: 2,
       noAsyncTraces: true,
       ignoreClusterUpdates: true,
       ...(authenticator && { authenticator }),

@@ -1,5 +1,7 @@
 import { type Bucket, type BucketOptions, openLocal } from "@mqb/dataset";
+import type { Clock } from "@mqb/sdk";
 import { openAzure } from "./buckets/azure.ts";
+import { withDeadlines } from "./buckets/deadlines.ts";
 import { openGcs } from "./buckets/gcs.ts";
 import { openS3 } from "./buckets/s3.ts";
 import type { Location } from "./location.ts";
@@ -9,7 +11,17 @@ export interface Client {
   readonly location: Location;
 }
 
-export async function connect(location: Location, options: BucketOptions, signal?: AbortSignal): Promise<Client> {
-  const open = { s3: openS3, gs: openGcs, az: openAzure, local: async () => openLocal(options) }[location.provider];
-  return { bucket: await open(location, options, signal), location };
+export async function connect(
+  location: Location,
+  options: BucketOptions,
+  { clock, signal }: { readonly clock: Clock; readonly signal?: AbortSignal },
+): Promise<Client> {
+  const deadlines = { clock, target: `the bucket ${location.bucket}` };
+  const open = {
+    s3: () => openS3(location, options, clock, signal),
+    gs: () => withDeadlines(openGcs(location, options), deadlines),
+    az: () => withDeadlines(openAzure(location, options, signal), deadlines),
+    local: () => openLocal(options),
+  }[location.provider];
+  return { bucket: await open(), location };
 }

@@ -71,7 +71,7 @@ const plugin: Plugin = definePlugin({
     target: ({ url }) => url,
     client: {
       connect: (config, context) =>
-        connect(parseLocation(config.url, context.baseDir), { ...config, local: context }, context.signal),
+        connect(parseLocation(config.url, context.baseDir), { ...config, local: context }, context),
       close: ({ bucket }) => bucket.close?.(),
     },
     classify,

@@ -19,7 +19,7 @@ export const store: StoreDefinition = {
   description: "Checkpoints in an object store, one object each",
   durable: true,
   readOnly: true,
-  async open(url, { baseDir, assertWritable }, options) {
+  async open(url, { baseDir, clock, assertWritable }, options) {
     const [address = "", ...query] = url.split("?");
     const location = parseLocation(address, baseDir);
     const target = location.root + location.prefix;
@@ -31,7 +31,7 @@ export const store: StoreDefinition = {
     const rethrow = (error: unknown): never => {
       throw classifyError(error, target, classify);
     };
-    const client = await connect(location, { endpoint, region, local: { assertWritable } }).catch(rethrow);
+    const client = await connect(location, { endpoint, region, local: { assertWritable } }, { clock }).catch(rethrow);
     const { bucket } = client;
     const keyOf = (key: string): string => directoryOf(location.prefix) + objectName(key, options);
     const get = async (key: string): Promise<StateEntry | undefined> => {

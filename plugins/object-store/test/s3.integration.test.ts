@@ -4,7 +4,7 @@ import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { checkpointKey, describeError } from "@mqb/sdk";
 import standard from "@mqb/standard";
-import { type EnvironmentFault, fakeContext, testConnector } from "@mqb/testkit";
+import { type EnvironmentFault, fakeContext, testConnector, testStateStore } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import plugin from "../src/index.ts";
 import { minio, rows, setUp, sides } from "./helpers.ts";
@@ -36,6 +36,21 @@ testConnector(
         { name: "credentials in the URL", side: "output", config: { url: "s3://key:secret@bucket/p" } },
         { name: "a template", side: "input", config: { url: "s3://bucket/${metadata:a}" } },
       ],
+    },
+  },
+);
+
+// The store holds only checkpoints, so the scenarios about expiry and many keys do not apply.
+testStateStore(
+  { describe, it: (name, options, body) => name.includes("silent connection") && it(name, options, body) },
+  {
+    plugin,
+    scheme: "s3",
+    server,
+    async fresh() {
+      const { bucket, cleanup } = await fresh();
+      const via = ({ host, port }: typeof server) => `s3://${bucket}/state/?endpoint=http://${host}:${port}`;
+      return { url: via(server), via, cleanup };
     },
   },
 );

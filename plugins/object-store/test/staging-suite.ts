@@ -1,4 +1,5 @@
 import { text } from "node:stream/consumers";
+import { systemClock } from "@mqb/core/plugin";
 import { ABANDONED_MS } from "@mqb/dataset";
 import { expect, it, onTestFinished } from "vitest";
 import { connect } from "../src/client.ts";
@@ -12,7 +13,7 @@ export function testStaging(name: string, create: () => Promise<{ url: string; e
   const { signal } = new AbortController();
   const open = async () => {
     const { url, endpoint } = await create();
-    const { bucket, location } = await connect(parseLocation(url, "."), { endpoint });
+    const { bucket, location } = await connect(parseLocation(url, "."), { endpoint }, { clock: systemClock });
     onTestFinished(() => bucket.close?.());
     const root = `${location.prefix}/`;
     return { bucket, root, key: `${root}k=a%2Fb/${NAME}` };

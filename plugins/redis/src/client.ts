@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
-import { readTls, type TlsConfig, tlsFailure } from "@mqb/net";
+import { readTls, type TlsConfig, tlsFailure, watchSockets } from "@mqb/net";
+import type { Clock } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { ignore } from "./errors.ts";
 import type { RedisUrl } from "./url.ts";
@@ -13,6 +14,7 @@ export interface Login {
 
 export interface ConnectOptions {
   readonly baseDir: string;
+  readonly clock: Clock;
   /** The config path, for errors about TLS files. */
   readonly path: string;
   /** Called when the established connection fails or closes. */
@@ -41,12 +43,14 @@ export async function connect(url: RedisUrl, login: Login, options: ConnectOptio
     retryStrategy: null,
     enableOfflineQueue: false,
     enableReadyCheck: false,
-    socketTimeout: options.timeoutMs ?? 30_000,
     disconnectTimeout: 200,
   });
   // `connect` rejects without the cause, and resolves even if SELECT fails. Only this event reports both.
   let failure: unknown;
   client.on("error", (error) => (failure ??= error));
+  const waiting = () =>
+    client.stream && (client.status !== "ready" || client.commandQueue.length > 0) ? [client.stream] : [];
+  client.once("end", watchSockets(waiting, { ...options, target: `Redis at ${url.label}` }));
   try {
     await client.connect();
     await client.ping().catch(ignore("NOPERM"));

@@ -19,7 +19,6 @@ const ERRORS: readonly (readonly [RegExp, ErrorCode, hint?: string])[] = [
   [/^(?:MOVED|ASK|CROSSSLOT)/, "UNAVAILABLE", NO_CLUSTER],
   [/^ERR DB index/, "INVALID_URL", "use a database number that the server has"],
   [TOO_LARGE, "MESSAGE_TOO_LARGE"],
-  [/^Socket timeout/, "TIMEOUT"],
   [/^(?:Connection is closed|Stream isn't writeable|Command aborted)/, "CONNECTION_LOST"],
 ];
 

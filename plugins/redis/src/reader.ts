@@ -33,9 +33,12 @@ export class Readers {
     this.blockMs = config.block_ms || DEFAULT_BLOCK_MS;
   }
 
-  static async open({ config, baseDir, path }: ConnectorContext<Config, Redis>, count: number): Promise<Readers> {
+  static async open(
+    { config, baseDir, clock, path }: ConnectorContext<Config, Redis>,
+    count: number,
+  ): Promise<Readers> {
     const readers = new Readers(config);
-    const options = { baseDir, path, timeoutMs: readers.blockMs + RESPONSE_GRACE_MS };
+    const options = { baseDir, clock, path, timeoutMs: readers.blockMs + RESPONSE_GRACE_MS };
     try {
       while (readers.clients.length < count) readers.clients.push(await connect(parseUrl(config.url), config, options));
     } catch (error) {

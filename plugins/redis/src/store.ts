@@ -60,13 +60,13 @@ export const store: StoreDefinition = {
     if (eviction) context.log.warn(`${eviction}; ${EVICTION_HINT}`);
     return opened;
   },
-  async probe(url, { baseDir }) {
+  async probe(url, context) {
     let client: Redis | undefined;
     let target = "Redis";
     try {
       const parsed = parseStoreUrl(url);
       target = targetOf(parsed);
-      client = await connectStore(parsed, baseDir);
+      client = await connectStore(parsed, context);
       const eviction = await evictionRisk(client);
       return [
         { check: "reachable", ok: true, detail: `connected to ${target}` },
@@ -85,12 +85,12 @@ const EVICTION_HINT = "set maxmemory-policy to noeviction";
 const parseStoreUrl = (url: string): RedisUrl => parseUrl(url, ["prefix", ...TLS_PARAMS]);
 const targetOf = (url: RedisUrl): string => `the Redis store at ${url.label}`;
 
-function connectStore(url: RedisUrl, baseDir: string): Promise<Redis> {
+function connectStore(url: RedisUrl, { baseDir, clock }: Pick<StoreContext, "baseDir" | "clock">): Promise<Redis> {
   const files = [...url.params].filter(([name]) => TLS_PARAMS.includes(name));
   return connect(
     url,
     { tls: { ...Object.fromEntries(files), required: files.length > 0 } },
-    { baseDir, path: "store" },
+    { baseDir, clock, path: "store" },
   );
 }
 
@@ -164,7 +164,7 @@ class RedisStore implements StateStore {
   async run<T>(commands: (client: Redis) => Promise<T>): Promise<T> {
     const target = targetOf(this.url);
     if (this.closed) throw errors.CLOSED({ target });
-    const connection = (this.connection ??= connectStore(this.url, this.context.baseDir));
+    const connection = (this.connection ??= connectStore(this.url, this.context));
     let client: Redis | undefined;
     try {
       client = await connection;

@@ -35,6 +35,7 @@ testStateStore(
   {
     plugin,
     scheme: "redis",
+    server: { host: new URL(REDIS_URL).hostname, port: Number(new URL(REDIS_URL).port) },
     fresh() {
       const prefix = uniqueName();
       return { url: `${REDIS_URL}?prefix=${prefix}`, cleanup: () => deleteKeys(`${prefix}*`) };

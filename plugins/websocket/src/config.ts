@@ -109,7 +109,7 @@ const options = z.strictObject({
     description: "A larger incoming message closes the connection with code 1009.",
   }),
   max_buffered_bytes: maxBufferedBytesSchema,
-  ping_interval_ms: field(milliseconds(), 30_000, {
+  ping_interval_ms: field(milliseconds(), 20_000, {
     description:
       "Interval between pings. A peer that is silent for a whole interval is disconnected. 0 disables pings.",
   }).meta({ advanced: true }),

@@ -1,3 +1,4 @@
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { transferredBytes } from "@mqb/net";
 import type { Message } from "@mqb/sdk";
@@ -7,6 +8,8 @@ import type { Heartbeat, Monitored } from "./heartbeat.ts";
 
 /** Reading from a peer pauses while more than this many bytes of its replies are unsent. */
 const MAX_UNSENT_BYTES = 1024 * 1024;
+/** The number of pings without a reply after which writes no longer prove that a peer is alive. */
+const MAX_UNANSWERED_PINGS = 2;
 
 /** An open connection to a client or server, with keepalive and backpressure. */
 export class Peer implements Monitored {
@@ -18,12 +21,16 @@ export class Peer implements Monitored {
   private readonly onTimeout: (() => void) | undefined;
   private bufferIsFull = false;
   private repliesAreQueued = false;
+  /** Counted only for a peer that has replied to a ping before. */
+  private unansweredPings: number | undefined;
+  private bytesRead = 0;
 
   constructor(socket: WebSocket, stream: Duplex, heartbeat: Heartbeat, onTimeout?: () => void) {
     this.socket = socket;
     this.stream = stream;
     this.onTimeout = onTimeout;
     for (const event of ["ping", "pong", "message"]) socket.on(event, () => (this.active = true));
+    socket.once("pong", () => (this.unansweredPings = 0));
     // `ws` reports a protocol error to the peer in its close code.
     socket.on("error", () => {});
     socket.on("close", () => heartbeat.remove(this));
@@ -64,8 +71,14 @@ export class Peer implements Monitored {
     return true;
   }
 
+  /** A hung proxy accepts every write at once, whereas a slow peer, whose pongs are late, applies backpressure. */
   ping(): void {
-    this.socket.ping();
+    const { bytesRead = 0, writableLength } = this.stream as Partial<Socket> & Duplex;
+    const isExcused = bytesRead > this.bytesRead || writableLength > 0 || this.paused;
+    this.bytesRead = bytesRead;
+    if (this.unansweredPings !== undefined) this.unansweredPings = isExcused ? 0 : this.unansweredPings + 1;
+    if (this.unansweredPings === MAX_UNANSWERED_PINGS) this.timedOut();
+    else this.socket.ping();
   }
 
   timedOut(): void {

@@ -13,7 +13,15 @@ export async function attach(socket: zeromq.Socket, config: Config): Promise<voi
   const url = address ? config.url.replace(/\/$/, "") : config.url;
   try {
     socket.ipv6 = address?.host.includes(":") ?? false;
+    // Detects an unreachable host within a minute, also under backpressure.
     socket.tcpKeepalive = 1;
+    socket.tcpKeepaliveIdle = 30;
+    socket.tcpKeepaliveInterval = 10;
+    socket.tcpKeepaliveCount = 3;
+    if (config.heartbeat_timeout_ms) {
+      socket.heartbeatInterval = Math.floor(config.heartbeat_timeout_ms / 3);
+      socket.heartbeatTimeout = config.heartbeat_timeout_ms;
+    }
     // libzmq binds to interfaces and addresses, not to host names.
     if (config.bind) await socket.bind(url.replace("tcp://localhost:", "tcp://127.0.0.1:"));
     else socket.connect(url);

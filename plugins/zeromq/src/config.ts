@@ -40,6 +40,10 @@ const options = z.strictObject({
   internal_buffer_size: field(integer(1, 2 ** 31 - 1), 128, {
     description: "The high-water mark: the number of ZeroMQ messages queued per peer before the sender waits.",
   }),
+  heartbeat_timeout_ms: integer(100, 3_600_000).nullish().meta({
+    description:
+      "Send ZMTP heartbeats, and reconnect after this long without traffic. Off by default, because backpressure that lasts this long also disconnects, which loses the messages in transit.",
+  }),
   request_timeout_ms: field(milliseconds(1), 30_000, {
     description: "How long `req` waits for a reply.",
     "x-mqb-side": "output",

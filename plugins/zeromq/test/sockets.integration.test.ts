@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { ACK, Message, NACK, outgoingMetadata, reply } from "@mqb/sdk";
-import { eventually, messages } from "@mqb/testkit";
+import { eventually, FaultProxy, messages } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { Pull, Push, Reply, Request, Router, Subscriber, XPublisher } from "zeromq";
 import { bound, freshUrl, openSink, openSource, probe } from "./sockets.ts";
@@ -205,4 +205,21 @@ it.each([
   const [message] = await take(1);
   peer.close();
   expect([...message!.metadata.keys()]).toEqual(expected);
+});
+
+it("reconnects a silent connection with heartbeat_timeout_ms", async () => {
+  const { peer, url } = await bound(new Push());
+  await using proxy = await FaultProxy.to({ host: "127.0.0.1", port: Number(new URL(url).port) });
+  const { take } = await openSource({
+    url: `tcp://127.0.0.1:${proxy.address.port}`,
+    format: "raw",
+    heartbeat_timeout_ms: 600,
+  });
+  await peer.send("before");
+  await take(1);
+  const { accepted } = proxy;
+  proxy.abandon();
+  await eventually(() => proxy.accepted > accepted, "a new connection", WAIT_MS);
+  await peer.send("after");
+  expect((await take(1))[0]!.text()).toBe("after");
 });

@@ -1,4 +1,4 @@
-import { open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { access, open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 /** One message on disk. */
@@ -21,6 +21,11 @@ export class PigeonholeClient {
   static async connect(directory: string): Promise<PigeonholeClient> {
     await readdir(directory);
     return new PigeonholeClient(directory);
+  }
+
+  /** A cheap round trip. It never settles on a network mount that hangs. */
+  ping(): Promise<void> {
+    return access(this.directory);
   }
 
   /** The names of all entries, oldest first. */

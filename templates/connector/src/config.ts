@@ -1,4 +1,4 @@
-import { field, milliseconds } from "@mqb/sdk";
+import { milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 
 export const pigeonholeSchema = z.strictObject({
@@ -6,8 +6,8 @@ export const pigeonholeSchema = z.strictObject({
     .string()
     .min(1)
     .meta({ description: "An existing directory, relative to the working directory.", examples: ["inbox"] }),
-  poll_ms: field(milliseconds(1), 50, {
-    description: "Delay in milliseconds before an empty directory is polled again.",
+  poll_ms: milliseconds(1).optional().meta({
+    description: "Delay in milliseconds before an empty directory is polled again. Default: 100, growing to 1,000.",
     "x-mqb-side": "input",
   }),
 });

@@ -20,6 +20,7 @@ export default definePlugin({
     target: (config) => `directory ${config.path}`,
     client: {
       connect: (config, context) => PigeonholeClient.connect(resolve(context.baseDir, config.path)),
+      ping: (client) => client.ping(),
       close: () => {},
     },
     classify,

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { Readable } from "node:stream";
+import { Readable } from "node:stream";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import {
@@ -18,19 +18,21 @@ import { tlsFailure } from "../failure.ts";
 import {
   awsSigner,
   type RequestSigner,
-  tokenGrant,
   type TokenPolicy,
   type TokenProvider,
   TokenSource,
+  tokenGrant,
 } from "./auth.ts";
 import type { AuthConfig } from "./config.ts";
 import { Exchange, type ExchangeOptions, type ExchangeResult } from "./exchange.ts";
-import { createPool, type PoolOptions, sharePool } from "./pool.ts";
+import { type ConnectionPool, createPool, type PoolOptions, sharePool } from "./pool.ts";
 import { urlAuthorization } from "./proxy.ts";
 import { type HttpResponse, responseError } from "./status.ts";
 
 const MAX_RESPONSE_BYTES = 500 * 1024 * 1024;
-const TIMEOUT_MS = 300_000;
+const TIMEOUT_MS = 60_000;
+/** A larger body is sent in slices of this size, because each one restarts undici's timeout. */
+const SLICE_BYTES = 256 * 1024;
 const TOKEN_TIMEOUT_MS = 30_000;
 
 const TRANSPORT_ERRORS: ReadonlyMap<unknown, ErrorCode> = new Map([
@@ -52,7 +54,7 @@ export interface HttpClientOptions extends Omit<PoolOptions, "origin"> {
   /** Sent with every request. They take precedence over the headers of a request. */
   readonly headers?: Readonly<Record<string, string>> | null | undefined;
   readonly auth?: AuthConfig | null | undefined;
-  /** The longest wait for the response headers or the next part of the body; 0 disables it. Default: 300,000. */
+  /** The longest wait for an upload to advance, for the response headers or for the next part of the body; 0 disables it. Default: 60,000. */
   readonly timeoutMs?: number | null | undefined;
   /** Shares the connections with other clients that have the same settings, through `context.share`. Default: false. */
   readonly shared?: boolean;
@@ -121,7 +123,7 @@ export class HttpClient {
   private readonly options: HttpClientOptions;
   private readonly context: Context;
   private readonly headers: Readonly<Record<string, string>>;
-  private pool!: Shared<Dispatcher>;
+  private pool!: Shared<ConnectionPool>;
   private sign: RequestSigner | undefined;
 
   private constructor(options: HttpClientOptions, context: Context) {
@@ -170,7 +172,7 @@ export class HttpClient {
     const { signal } = request;
     try {
       return await this.send(await this.prepare(request), async (options, renewsToken) => {
-        const pending = this.pool.value.request({ ...options, signal });
+        const pending = this.pool.value.dispatcher.request({ ...options, signal });
         // undici applies the signal only once the request has a connection.
         const { statusCode: status, headers, body } = await (signal ? orAborted(pending, signal) : pending);
         // An abort between two reads must not become an unhandled error event.
@@ -192,9 +194,9 @@ export class HttpClient {
   exchange(request: ExchangeRequest): Promise<ExchangeResult> {
     const { clock } = this.context;
     return this.send(request, (options, renewsToken) => {
-      if (!renewsToken) return new Exchange(this.pool.value, options, request, clock).result;
+      if (!renewsToken) return new Exchange(this.pool.value.dispatcher, options, request, clock).result;
       const consume: ExchangeOptions["consume"] = (head) => (head.status === 401 ? undefined : request.consume?.(head));
-      const { result } = new Exchange(this.pool.value, options, { ...request, consume }, clock);
+      const { result } = new Exchange(this.pool.value.dispatcher, options, { ...request, consume }, clock);
       return result.then((response) => (response.status === 401 && !response.error ? undefined : response));
     });
   }
@@ -265,19 +267,33 @@ export class HttpClient {
     let renewsToken = tokens !== undefined;
     for (;;) {
       const token = tokens && (await (signal ? orAborted(tokens.token(), signal) : tokens.token()));
-      const headers = token && [...request.headers, "authorization", `Bearer ${token}`];
+      const sent = token ? { ...options, headers: [...request.headers, "authorization", `Bearer ${token}`] } : options;
       try {
-        const response = await attempt(headers ? { ...options, headers } : options, renewsToken);
+        const isSliced = timeoutMs > 0 && body !== null && body.length > SLICE_BYTES;
+        const response = await attempt(isSliced ? { ...sent, ...sliced(body, sent.headers) } : sent, renewsToken);
         if (response) return response;
         tokens!.invalidate(token!);
         renewsToken = false;
       } catch (error) {
+        if (!signal?.aborted && transportCode(error) !== "CONNECTION_LOST") this.pool.value.closeIdle();
         // The server may have closed an idle connection just as it was reused.
         if (!mayRepeat || transportCode(error) !== "CONNECTION_LOST") throw error;
         mayRepeat = false;
       }
     }
   }
+}
+
+function sliced(body: Uint8Array | string, headers: string[]): Pick<Dispatcher.DispatchOptions, "body" | "headers"> {
+  const bytes = typeof body === "string" ? Buffer.from(body) : body;
+  const slices = Array.from({ length: Math.ceil(bytes.length / SLICE_BYTES) }, (_, i) =>
+    bytes.subarray(i * SLICE_BYTES, (i + 1) * SLICE_BYTES),
+  );
+  const hasLength = headers.some((name, i) => i % 2 === 0 && name === "content-length");
+  return {
+    body: Readable.from(slices),
+    headers: hasLength ? headers : [...headers, "content-length", String(bytes.length)],
+  };
 }
 
 async function decompress(response: HttpResponse): Promise<HttpResponse> {

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { type MqbError, type OpenContext, orAborted, type ProbeContext, type Shared } from "@mqb/core/plugin";
 import { bestEffort, once } from "../async.ts";
 import { type Classifier, classifyError, errors } from "../errors.ts";
+import { startPings } from "./ping.ts";
 import type { ClientOptions, Connect, Connection, ConnectorContext } from "./types.ts";
 
 /** The limit for each step of closing. The route waits two seconds for an endpoint and its client together. */
@@ -43,12 +44,27 @@ export async function connectClient<Config, Client>(
     onFailure?.();
     for (const listener of listeners) listener(state.failure);
   };
+  let stopPings: (() => void) | undefined;
+  let isSilent = false;
   const close = async (client: Client): Promise<void> => {
+    stopPings?.();
+    if (isSilent && options.destroy) return options.destroy(client);
     if (!(await bestEffort(context.clock, CLOSE_STEP_MS, () => options.close(client)))) options.destroy?.(client);
   };
   const connecting = (async () => await options.connect(config, { ...context, target, fail }))();
   try {
     const client = await orAborted(connecting, context.signal);
+    if (options.ping) {
+      const settings = { clock: context.clock, target, timeoutMs: options.pingTimeoutMs };
+      stopPings = startPings(
+        async () => await options.ping!(client),
+        settings,
+        (error) => {
+          isSilent = true;
+          fail(error);
+        },
+      );
+    }
     return { client, state, listeners, close: once(() => close(client)) };
   } catch (error) {
     connecting.then(close).catch(() => {});

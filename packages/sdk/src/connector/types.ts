@@ -45,9 +45,16 @@ export interface ClientOptions<Config, Client> {
    * stops waiting when `context.signal` aborts, and closes a client that connects later.
    */
   connect(config: Config, context: ConnectContext): Promise<Client>;
+  /**
+   * A round trip on the client's connection, called every five seconds. If it rejects, or has no response for `pingTimeoutMs`,
+   * the client fails and the route reconnects. Omit it only if the protocol has heartbeats, or every request has a deadline.
+   */
+  ping?(client: Client): Promise<unknown>;
+  /** Rounded up to a multiple of five seconds. Default: 30,000. */
+  readonly pingTimeoutMs?: number;
   /** Disconnects gracefully. */
   close(client: Client): unknown;
-  /** Disconnects immediately. Called if `close` fails or takes longer than 900 ms. */
+  /** Disconnects immediately. Called if `close` fails or takes longer than 900 ms, and instead of it after a failed `ping`. */
   destroy?(client: Client): void;
   /**
    * The fields that identify a connection. Endpoints that agree in all of them share one reference-counted client. A

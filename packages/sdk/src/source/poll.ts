@@ -6,7 +6,7 @@ import { type AckHandlers, BufferedSource } from "./buffered-source.ts";
 
 /** The delay after a poll that found nothing. */
 export interface PollInterval {
-  /** Milliseconds. Use 0 if `poll` blocks at the server. Default: 100. */
+  /** Milliseconds. Use 0 if `poll` blocks at the server. Default: 100, growing to 1,000 after ten seconds without data. */
   readonly intervalMs?: number | undefined;
   /** If set, the delay doubles after each empty poll, up to this value. */
   readonly maxIntervalMs?: number | undefined;
@@ -28,8 +28,22 @@ export interface PollSourceOptions<Config, Client, Item> extends RoleOptions<Con
   toMessage(item: Item, context: ConnectorContext<Config, Client>): Message;
 }
 
-export function pollBackoff({ intervalMs = 100, maxIntervalMs }: PollInterval): Backoff {
-  return new Backoff({ initialMs: intervalMs, maxMs: Math.max(intervalMs, maxIntervalMs ?? 0), minBaseMs: 0.5 });
+const DEFAULT_INTERVAL_MS = 100;
+const DEFAULT_MAX_INTERVAL_MS = 1000;
+
+/**
+ * The delays of an idle source. Each exceeds `initialMs` by a tenth of the time without data, so a busy source keeps its
+ * latency. Reset it when data arrives.
+ */
+export function idleBackoff(initialMs: number, maxMs: number): Backoff {
+  return new Backoff({ initialMs, maxMs, multiplier: 1.1 });
+}
+
+export function pollBackoff({ intervalMs, maxIntervalMs }: PollInterval): Backoff {
+  if (intervalMs === undefined && maxIntervalMs === undefined)
+    return idleBackoff(DEFAULT_INTERVAL_MS, DEFAULT_MAX_INTERVAL_MS);
+  const initialMs = intervalMs ?? DEFAULT_INTERVAL_MS;
+  return new Backoff({ initialMs, maxMs: Math.max(initialMs, maxIntervalMs ?? 0), minBaseMs: 0.5 });
 }
 
 /**

@@ -31,6 +31,8 @@ export interface ScanReader {
    * the result is complete.
    */
   run(onPage: (page: ScanPage) => Promise<void>, signal: AbortSignal): Promise<void>;
+  /** The failure that a reader retries by itself, while it lasts. It makes the route unhealthy. */
+  readonly retriedError?: unknown;
   /** Additional status fields. */
   details?(): Readonly<Record<string, unknown>>;
   close(): Promise<void>;
@@ -150,7 +152,7 @@ class Scan {
   }
 
   private status(): EndpointStatus {
-    const error = this.end?.error;
+    const error = this.end?.error ?? this.reader.retriedError;
     return {
       healthy: error === undefined,
       target: this.target,

@@ -63,7 +63,7 @@ async function openLab(
   const scope = new FakeScope();
   return {
     subject,
-    url: target.url,
+    target,
     clock,
     manyKeys: store.manyKeys ?? 10_000,
     async open(options, overrides) {

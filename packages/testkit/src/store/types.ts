@@ -14,7 +14,7 @@ export interface StateStoreUnderTest {
   readonly fresh: () => MaybePromise<StoreTarget>;
   /** Only one handle per URL can be open; a second `open` fails with a coded error. Default: false. */
   readonly exclusive?: boolean;
-  /** The server's address. It enables the silent connection scenario, which replaces the host and port of the URL. */
+  /** The server's address. It enables the silent connection scenario. */
   readonly server?: Address;
   /** As for a connector. `shorten` modifies the URL. */
   readonly silence?: Silence<(url: URL) => void>;
@@ -27,6 +27,8 @@ export interface StateStoreUnderTest {
 /** The store owned by one test. */
 export interface StoreTarget {
   readonly url: string;
+  /** Returns the URL with the address of a proxy. Default: replaces its host and port. */
+  via?(address: Address): string;
   cleanup?(): MaybePromise<void>;
 }
 
@@ -38,7 +40,7 @@ export interface StoreSubject extends Pick<StateStoreUnderTest, "server" | "sile
 /** The setup of one test: an empty store whose handles are closed afterwards. */
 export interface StoreLab extends AsyncDisposable {
   readonly subject: StoreSubject;
-  readonly url: string;
+  readonly target: StoreTarget;
   readonly clock: FakeClock;
   readonly manyKeys: number;
   /** Opens a new handle to the store. */

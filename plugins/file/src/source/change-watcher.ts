@@ -1,9 +1,11 @@
 import { type FSWatcher, watch } from "node:fs";
 import type { Clock } from "@mqb/sdk";
-import { Notifier } from "@mqb/sdk";
+import { idleBackoff, Notifier } from "@mqb/sdk";
 
 /** Poll interval, because not every file system reports changes. */
 export const POLL_MS = 250;
+/** The interval for a file that has been idle for about a minute. */
+const MAX_POLL_MS = 5000;
 
 /** Waits until a file may have changed. */
 export class ChangeWatcher {
@@ -12,6 +14,7 @@ export class ChangeWatcher {
   private readonly onRenamed: () => void;
   private watcher: FSWatcher | undefined;
   private changed = false;
+  private readonly backoff = idleBackoff(POLL_MS, MAX_POLL_MS);
 
   /** `onRenamed` is called immediately when the file may have been renamed or deleted. */
   constructor(path: string, clock: Clock, onRenamed: () => void) {
@@ -41,13 +44,19 @@ export class ChangeWatcher {
 
   /** Resolves on a change since the last call, after the poll interval, or on abort. */
   async wait(signal: AbortSignal): Promise<void> {
-    if (!this.changed) await this.notifier.wait(signal, POLL_MS);
+    if (!this.changed) await this.notifier.wait(signal, this.watcher ? this.backoff.next() : POLL_MS);
     this.changed = false;
+  }
+
+  /** Returns to the shortest interval, because the file has changed. */
+  reset(): void {
+    this.backoff.reset();
   }
 
   /** Resolves the current or next `wait`. */
   signal(): void {
     this.changed = true;
+    this.reset();
     this.notifier.notify();
   }
 

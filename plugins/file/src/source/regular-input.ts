@@ -85,6 +85,8 @@ export class RegularInput implements ByteInput {
   private fd: number;
   /** Offset of the next byte in the generation. */
   private offset: number;
+  /** The offset at the last wait. */
+  private idleOffset = 0;
   private size: number;
   /** Whether the file reports size 0 despite having contents, as in /proc. */
   private sizeless = false;
@@ -134,6 +136,8 @@ export class RegularInput implements ByteInput {
     }
     if (result !== "nothing" || this.options.draining || this.closed) return result;
     if (!this.watcher.listening) this.watcher.listen();
+    if (this.offset !== this.idleOffset || this.successors.length > 0) this.watcher.reset();
+    this.idleOffset = this.offset;
     await this.watcher.wait(signal);
     return "nothing";
   }

@@ -77,7 +77,7 @@ const downloadOptions = z.strictObject({
   oauth2: oauth2Schema.nullish().meta({ description: "OAuth2 client credentials." }),
   tls: tlsSchema.nullish().meta({ description: "TLS settings for an https URL." }),
   proxy: proxySchema,
-  request_timeout_ms: field(milliseconds(1), 300_000, {
+  request_timeout_ms: field(milliseconds(1), 60_000, {
     description: "The longest wait for a response or its next part.",
   }),
   max_message_bytes: field(integer(1, 1024 ** 3), 64 * 1024 ** 2, {

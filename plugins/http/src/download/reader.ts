@@ -55,6 +55,7 @@ interface Page {
  */
 export class Download implements ScanReader {
   readonly target: string;
+  retriedError: unknown;
   private readonly config: DownloadConfig;
   private readonly context: OpenContext;
   private readonly closing = new AbortController();
@@ -106,9 +107,12 @@ export class Download implements ScanReader {
     let first: Page | undefined = this.first;
     do {
       try {
-        await this.read(first ?? (await this.start()), onPage);
+        const page = first ?? (await this.start());
+        this.retriedError = undefined;
+        await this.read(page, onPage);
       } catch (error) {
         if (signal.aborted || kindOf(error, "connection") === "permanent") throw error;
+        this.retriedError = error;
         context.log.warn(`${describeError(error)}; requesting it again`);
       }
       first = undefined;

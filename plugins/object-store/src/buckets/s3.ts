@@ -1,15 +1,21 @@
+import { Agent as HttpAgent } from "node:http";
+import { Agent as HttpsAgent } from "node:https";
 import type { Readable } from "node:stream";
 import { type Bucket, type BucketOptions, IDLE_TIMEOUT_MS, ignoring, statusOf } from "@mqb/dataset";
-import { errors } from "@mqb/sdk";
+import { watchAgent } from "@mqb/net";
+import { type Clock, errors } from "@mqb/sdk";
 import type { Location } from "../location.ts";
 import { s3Staging } from "./s3-staging.ts";
 
 const DEFAULT_REGION = "us-east-1";
+/** The defaults of the AWS SDK. */
+const POOL = { keepAlive: true, maxSockets: 50 };
 
 /** Connects with the AWS SDK's default credential chain. */
 export async function openS3(
   { bucket: Bucket }: Location,
   options: BucketOptions,
+  clock: Clock,
   signal?: AbortSignal,
 ): Promise<Bucket> {
   const { env } = process;
@@ -21,6 +27,7 @@ export async function openS3(
     env["AWS_REGION"] ||
     env["AWS_DEFAULT_REGION"] ||
     (endpoint ? DEFAULT_REGION : await new S3().config.region().catch(() => DEFAULT_REGION));
+  const agents = { httpAgent: new HttpAgent(POOL), httpsAgent: new HttpsAgent(POOL) };
   const client = new S3({
     region,
     ...(endpoint && { endpoint, forcePathStyle: true }),
@@ -28,14 +35,20 @@ export async function openS3(
     // The signature already covers the body, and many compatible servers reject the newer checksums.
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
-    requestHandler: { connectionTimeout: 10_000, socketTimeout: IDLE_TIMEOUT_MS },
+    requestHandler: { connectionTimeout: 10_000, ...agents },
   });
+  const silence = { clock, target: `the bucket ${Bucket}`, timeoutMs: IDLE_TIMEOUT_MS };
+  const watches = Object.values(agents).map((agent) => watchAgent(agent, silence));
+  const close = (): void => {
+    for (const stop of watches) stop();
+    client.destroy();
+  };
   const abortable = (abortSignal: AbortSignal | undefined) => (abortSignal ? { abortSignal } : {});
   try {
     // A role that may only write, or only use a prefix, is denied this request.
     await client.headBucket({ Bucket }, abortable(signal)).catch(ignoring(403));
   } catch (error) {
-    client.destroy();
+    close();
     // The response to a HEAD request has no error message.
     throw statusOf(error) === 404 ? errors.NOT_FOUND({ target: `the bucket ${Bucket}` }) : error;
   }
@@ -65,6 +78,6 @@ export async function openS3(
     },
     delete: async (Key) => void (await client.deleteObject({ Bucket, Key })),
     staging: (root) => s3Staging(client, Bucket, root),
-    close: () => client.destroy(),
+    close,
   };
 }

@@ -14,6 +14,7 @@ import type { ConnectorSubject } from "../types.ts";
 /** The number of messages before the silence, and during each silence. */
 const ROUND = 5;
 const RESEND_MS = 100;
+const MAX_UNCONFIRMED = 1000;
 
 const notExempt = ({ fixture }: ConnectorSubject) => silenceExemption(fixture.silence);
 
@@ -46,7 +47,7 @@ export const silence: readonly ConnectorScenario[] = [
       await using proxy = await startProxy(lab);
       const { fixture, output: capabilities } = lab.subject;
       const clock = new SkippingClock();
-      const source = new ReplayingSource(lab.messages(3 * ROUND));
+      const source = new ReplayingSource(lab.messages(capabilities!.confirms ? 3 * ROUND : MAX_UNCONFIRMED));
       source.allow(0);
       const options = routeOptions(lab, proxy, "output");
       const route = lab.routes.into(source, { ...options, clock });
@@ -63,7 +64,11 @@ export const silence: readonly ConnectorScenario[] = [
         // A sink that does not confirm accepts messages on a silent connection too.
         hasPassed: () => source.acked >= offered && (capabilities!.confirms || proxy.accepted > acceptedBefore),
       };
-      await assertRecovers(lab, { proxy, clock, route, traffic });
+      // Steady traffic must not hide the silence from such a sink.
+      const trickle = capabilities!.confirms
+        ? undefined
+        : setInterval(() => source.allow(Math.max(offered, source.acked + 1)), RESEND_MS);
+      await assertRecovers(lab, { proxy, clock, route, traffic }).finally(() => clearInterval(trickle));
       if (!capabilities!.confirms || (fixture.ephemeral && !lab.target.read)) return;
       deepEqual(
         [...new Set(await lab.stored(offered))],

@@ -12,8 +12,8 @@ export const silence: StoreScenario = {
   async run(lab) {
     const { server, silence: settings } = lab.subject;
     await using proxy = await FaultProxy.to(server!);
-    const url = new URL(lab.url);
-    url.host = `${proxy.address.host}:${proxy.address.port}`;
+    const url = new URL(lab.target.via?.(proxy.address) ?? lab.target.url);
+    if (!lab.target.via) url.host = `${proxy.address.host}:${proxy.address.port}`;
     if (settings && "shorten" in settings) settings.shorten(url);
     const clock = new SkippingClock();
     const store = await lab.open(undefined, { url: url.href, clock });
