@@ -10,7 +10,9 @@ const run = (how: string, env: Readonly<Record<string, string>> = {}) => {
     "config.yml",
     `routes:\n  r: { startup_timeout_ms: 50, input: { crashing: { password: geheim-4711, how: ${how} } } }\n`,
   );
-  return folder.mqb(["run", "--plugin", CRASHING, "--no-metrics"], env);
+  // Only a drain ends if its input cannot be opened.
+  const flags = how === "opens badly" ? ["--drain"] : [];
+  return folder.mqb(["run", "--plugin", CRASHING, "--no-metrics", ...flags], env);
 };
 
 describe("an uncaught error", () => {
@@ -64,6 +66,6 @@ describe("logs", () => {
     const { stderr } = await run("opens badly", { RUST_LOG: "off,crashing=debug" });
     const lines = stderr.split("\n").filter((line) => /^\d{4}-/.test(line));
     expect(lines.length).toBeGreaterThan(0);
-    for (const line of lines) expect(line).toMatch(/DEBUG of the endpoint$/);
+    for (const line of lines) expect(line).toMatch(/DEBUG of the endpoint route=r$/);
   });
 });
