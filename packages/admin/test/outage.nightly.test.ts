@@ -135,7 +135,7 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
   reports.proxy.disconnect();
   await shows(/The output has been failing since/);
   await shows(/Next retry in/);
-  await shows("delivery is stalled");
+  await shows("1 route failing");
   expect(await page.locator(".step.failing").textContent()).toMatch(/sqlx.*table: orders/);
   const chart = (name: string) => page.getByRole("region", { name, exact: true }).locator("header").textContent();
   const lag = async () => numberIn(/([\d.]+K?) messages/.exec(`${await chart("Lag")}`)?.[1]);

@@ -1,6 +1,6 @@
 import { useEffect, useRef } from "react";
 import uPlot from "uplot";
-import { formatBytes, formatCompact, formatDuration, formatTime } from "../format.ts";
+import { formatBytes, formatCompact, formatDuration, formatTime, plural } from "../format.ts";
 import type { Series, Values } from "../status.ts";
 import { useTheme } from "../theme.ts";
 
@@ -26,7 +26,7 @@ export function Charts({ series: { times, throughput, errors, lag, lagBytes, age
           unit="messages/s"
           color="--bad"
           values={errors}
-          ifZero={failing.at(-1) ? "delivery is stalled" : undefined}
+          ifZero={failing.at(-1) ? `${plural(failing.at(-1)!, "route")} failing` : undefined}
         />
         {isInBytes ? (
           <Chart {...common} title="Lag" format={formatBytes} color="--warning" values={lagBytes} />
