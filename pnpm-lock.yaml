@@ -2649,6 +2649,13 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+    devDependencies:
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
 
   tests/guarantees:
     dependencies:

@@ -33,6 +33,10 @@ class Pages implements PreparedPages {
     this.recycled.push(bytes.toString());
   }
 
+  async count(after: string | undefined): Promise<number> {
+    return this.rows - Number(after ?? 0);
+  }
+
   async last(): Promise<string> {
     return String(this.rows);
   }

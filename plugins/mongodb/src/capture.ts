@@ -374,7 +374,7 @@ class CaptureReader implements CursorReader {
     this.streamPosition = JSON.stringify({ _data, invalidated, ...(keepsOrdinals && { time, ordinal }) });
     const positionBefore = (index: number): string => JSON.stringify(positions[index - 1]);
     const batch = batchOf(messages);
-    if (selected[0]) batch.sourceTimeMs = selected[0].clusterTime.t * 1000;
+    batch.sourceTimeMs = timeOfFirst(selected);
     if (offsets.length > 0) batch.positions = (index) => offsets[index];
     return { batch, position: this.streamPosition, positionBefore };
   }
@@ -510,4 +510,9 @@ function taggedId(id: BsonValue): string {
   if (id.type === BSONType.int || id.type === BSONType.long) return `int:${id.json("plain")}`;
   if (id.type !== BSONType.objectId && !id.isUuid) return `json:${id.json("canonical")}`;
   return `${id.isUuid ? "uuid" : "oid"}:${id.json("plain").slice(1, -1)}`;
+}
+
+/** In Unix milliseconds, with a resolution of one second. */
+function timeOfFirst([first]: readonly { readonly clusterTime: Timestamp }[]): number | undefined {
+  return first && first.clusterTime.t * 1000;
 }

@@ -27,7 +27,7 @@ function sh(command: string, input = "", cwd = root): string {
 async function scrape(mqb: string, directory: TempDir): Promise<string> {
   await directory.write("in.txt", "a\n");
   const input = { file: { path: "in.txt", format: "raw" }, middlewares: [{ metrics: {} }] };
-  // A memory topic reports a backlog, which a file does not.
+  // A memory topic reports its backlog in messages, and a file in bytes.
   const b = { input: { memory: { topic: "b" } }, output: null };
   const routes = { a: { input, output: { file: { path: "out.txt" } } }, b };
   await directory.write("mqb.yaml", JSON.stringify({ routes }));
@@ -168,6 +168,29 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     for (const selector of selectors) expect(selector).toContain('{namespace="shop",job="a-mqb"');
   });
 
+  it("the KEDA query counts a shared backlog once, and ignores paused and exclusive routes", async () => {
+    await using directory = await TempDir.create();
+    const rendered = sh(`helm template a ${CHART} -n shop --set keda.enabled=true,keda.prometheusAddress=http://p`);
+    const sample = (name: string, labels: string, values: number) => ({
+      series: `${name}{namespace="shop",job="a-mqb",${labels}}`,
+      values: String(values),
+    });
+    const backlog = (labels: string, size: number) =>
+      sample("mqb_endpoint_pending_messages", `side="input",${labels}`, size);
+    const input_series = [
+      backlog('instance="a",route="shared"', 5),
+      backlog('instance="b",route="shared"', 5),
+      backlog('instance="a",route="paused"', 70),
+      backlog('instance="a",route="cursor"', 900),
+      sample("mqb_route_role", 'instance="a",route="shared",role="paused"', 0),
+      sample("mqb_route_role", 'instance="a",route="paused",role="paused"', 1),
+      sample("mqb_route_exclusive", 'instance="a",route="cursor"', 1),
+    ];
+    const check = { expr: /query: (.*)/.exec(rendered)![1], exp_samples: [{ labels: "{}", value: 5 }] };
+    const tests = [{ interval: "1m", input_series, promql_expr_test: [check] }];
+    sh(`promtool test rules ${await directory.write("keda.yaml", JSON.stringify({ tests }))}`);
+  });
+
   it("the chart renders its optional resources", () => {
     const options = "keda.enabled=true,keda.prometheusAddress=http://p,serviceMonitor.enabled=true";
     sh(`helm lint --strict ${CHART} --set ${options}`);
@@ -196,7 +219,10 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     const alerts = readFileSync(`${root}/deploy/monitoring/alerts.yaml`, "utf8");
     // Some metrics exist only after a failure.
     const known = metrics + readFileSync(`${root}/packages/host/test/golden/metrics.txt`, "utf8");
-    for (const name of (dashboard + alerts).match(/mqb_\w+/g)!) expect(known).toContain(`# TYPE ${name} `);
+    // These need a broker or a database; the tests of the alerts scrape them.
+    const external = ["mqb_route_retained_bytes", "mqb_route_delivery_latency_seconds_bucket"];
+    for (const name of (dashboard + alerts).match(/\b(?:mqb|nodejs|process)_\w+/g)!)
+      if (!external.includes(name)) expect(known).toContain(`# TYPE ${name} `);
   });
 
   it("the Compose files and GitHub workflows are valid", () => {

@@ -26,7 +26,9 @@ spec:
     - type: prometheus
       metadata:
         serverAddress: {{ required "set `keda.prometheusAddress` or `keda.triggers`" .Values.keda.prometheusAddress }}
-        query: sum(max by (route) (mqb_endpoint_pending_messages{side="input",namespace="{{ .Release.Namespace }}",job="{{ include "mqb.name" . }}"}))
+        {{- /* Each replica reports the whole backlog. More replicas help neither a paused route nor one with a single reader. */}}
+        {{- $release := printf "namespace=%q,job=%q" .Release.Namespace (include "mqb.name" .) }}
+        query: sum(max by (route) (mqb_endpoint_pending_messages{side="input",{{ $release }}} unless on (instance, route) (mqb_route_role{role="paused",{{ $release }}} == 1 or mqb_route_exclusive{ {{- $release }}} == 1)))
         threshold: {{ int .Values.keda.backlogPerReplica | quote }}
     {{- end }}
 {{- end }}

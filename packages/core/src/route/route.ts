@@ -271,6 +271,7 @@ export class RouteRun {
       name: this.name,
       state: this.current,
       role: roleOf(this),
+      ...(this.plan.input.hints.scaling === "standby" && { isExclusive: true }),
       ...(!this.hasEnded && { lag: this.lag(ends.input?.pending) }),
       ...(latency.count > 0 && { latency }),
       ...(errorCode !== undefined && { errorCode }),

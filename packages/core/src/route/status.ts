@@ -70,6 +70,8 @@ export interface RouteStatus {
   readonly name: string;
   readonly state: RouteState;
   readonly role: RouteRole;
+  /** Set if only one process at a time can read the source, so that more replicas do not reduce the lag. */
+  readonly isExclusive?: true;
   /** Present until the route ends, also while it reconnects. `Route.measureLag` updates the backlog; a standby has none. */
   readonly lag?: RouteLag;
   /** Seconds from the source's time of a message to its delivery. Present once a message with such a time was delivered. */

@@ -177,6 +177,12 @@ export function exposition({ version, routes, sides, retries, now }: Measurement
     routes.flatMap(({ name, latency }) => (latency ? buckets({ route: name }, latency) : [])),
   );
   family(
+    "mqb_route_exclusive",
+    "gauge",
+    "1 if only one process at a time can read the source",
+    perRoute(routes, (one) => Number(one.isExclusive === true)),
+  );
+  family(
     "mqb_route_role",
     "gauge",
     "1 for the current role of this process in the route",
