@@ -4,8 +4,9 @@ import file from "@mqb/file";
 import standard from "@mqb/standard";
 import plugin from "../src/index.ts";
 
-// Copies in.jsonl to out.jsonl with counts, resuming from its checkpoint. Its test kills it.
-const [baseDir = "", consistency = "", side = ""] = process.argv.slice(2);
+// Copies in.jsonl to out.jsonl with counts, resuming from its checkpoint. With `killAfter`, it kills itself
+// once that many messages are delivered; a signal from the test could arrive after the end.
+const [baseDir = "", consistency = "", side = "", killAfter] = process.argv.slice(2);
 const aggregate = {
   store: "file:states.json",
   consistency,
@@ -31,6 +32,9 @@ const route = bridge.route("r", {
   },
 } as never);
 await route.start();
-process.stdout.write("started\n");
+if (killAfter !== undefined)
+  setInterval(() => {
+    if (route.status().accounting.delivered >= Number(killAfter)) process.kill(process.pid, "SIGKILL");
+  }, 1).unref();
 const { outcome } = await route.done;
 process.stdout.write(`${outcome}\n`);

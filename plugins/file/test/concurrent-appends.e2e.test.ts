@@ -2,8 +2,9 @@ import { execFile } from "node:child_process";
 import { readdir } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { systemClock } from "@mqb/core";
+import { type Clock, systemClock } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
+import { IDLE_MS } from "../src/source/file-swap.ts";
 import { lines, OpenAppender, Workspace } from "./support.ts";
 
 const writer = fileURLToPath(new URL("fixtures/append-lines.mjs", import.meta.url));
@@ -35,15 +36,19 @@ describe("a source that deletes while another program appends", () => {
     expect(await readdir(workspace.dir.path)).toEqual(["q.txt"]);
   });
 
-  // Depends on real time: the old file is watched for only two seconds.
-  it.runIf(process.env["MQB_TEST_NIGHTLY"])("recovers late writes to the old file", async () => {
+  it("recovers late writes to the old file", async () => {
     await using workspace = await Workspace.create();
     const path = await workspace.dir.write("q.txt", "first\n");
-    const source = await workspace.source(config, workspace.context({ clock: systemClock as never }));
+    // The old file is watched for only two seconds, so the source polls freely while the test controls the time.
+    let now = 0;
+    const clock: Clock = { now: () => now, monotonic: () => now, timer: (_, fn) => systemClock.timer(10, fn) };
+    const source = await workspace.source(config, workspace.context({ clock: clock as never }));
     using before = new OpenAppender(path);
     expect(await source.take()).toEqual(["first"]);
+    now += IDLE_MS;
     await workspace.append("q.txt", "second\n");
     expect(await source.take()).toEqual(["second"]);
+    now += IDLE_MS;
     before.append("late\n");
     expect(await source.take()).toEqual(["late"]);
     before.append("at the end\n");

@@ -35,16 +35,27 @@ const fill = (from: number, to: number) =>
   rows(`INSERT INTO source SELECT seq, CONCAT('row ', seq) FROM ${numbers(from, to)}`);
 const written = async () => Number((await rows("SELECT COUNT(*) FROM sink"))[0]![0]);
 
-/** Repeatedly interrupts a copy with SIGKILL or SIGTERM after its first batch, then lets it finish. */
-async function copyWithInterruptions(source: string, before?: (run: number) => Promise<void>): Promise<void> {
+/** The first and last id of one of `parts` equal parts of the ids after `from`. */
+function part(index: number, parts: number, from = 0): [number, number] {
+  const end = (count: number): number => from + Math.floor(((ROWS - from) * count) / parts);
+  return [end(index) + 1, end(index + 1)];
+}
+
+const addRows = async (run: number): Promise<void> => void (await fill(...part(run, INTERRUPTIONS + 1)));
+
+/**
+ * Repeatedly interrupts a copy with SIGKILL or SIGTERM after its first batch, then lets it finish. Only the last run
+ * drains, and `before` adds rows for each run, so that every run makes progress and none ends before its interruption.
+ */
+async function copyWithInterruptions(source: string, before = addRows): Promise<void> {
   const target = `${database.url}?table=sink&columns=auto&key=id|delay?delay_ms=20`;
-  const flags = ["--drain", "--startup-timeout", "60", "--resume", "--concurrency", "1", "--batch-size", `${BATCH}`];
+  const flags = ["--startup-timeout", "60", "--resume", "--concurrency", "1", "--batch-size", `${BATCH}`];
   const interruptions = await runInterrupted({
     args: [`${ROOT}/apps/cli/dist/mqb.cjs`, "copy", source, target, ...flags, "--plugin", `${ROOT}/plugins/mysql`],
     ...{ cwd: dir.path, env: { HOME: dir.path } },
-    ...{ times: INTERRUPTIONS, random: randomFrom(SEED), progress: written, ...(before && { before }) },
+    ...{ times: INTERRUPTIONS, random: randomFrom(SEED), progress: written, before, finalArgs: ["--drain"] },
   });
-  expect(interruptions).toBeGreaterThan(0);
+  expect(interruptions).toBe(INTERRUPTIONS);
 }
 
 /** Rows in flight may be duplicated. `times` is a SQL expression for how often an id is expected otherwise. */
@@ -62,7 +73,6 @@ describe("a copy that is interrupted at random and resumed", () => {
   it(
     "copies each row from table to table once",
     async () => {
-      await fill(1, ROWS);
       await copyWithInterruptions(`${database.url}?table=source&cursor_column=id`);
       await expectOnce(IN_FLIGHT);
     },
@@ -75,8 +85,10 @@ describe("a copy that is interrupted at random and resumed", () => {
       await fill(1, ROWS / 2);
       // From the second run on, the log position is stored and these arrive as changes.
       const change = async (run: number): Promise<void> => {
-        if (run !== 1) return;
-        for (let from = ROWS / 2; from < ROWS; from += TRANSACTION_ROWS) await fill(from + 1, from + TRANSACTION_ROWS);
+        if (run === 0) return;
+        const [first, last] = part(run - 1, INTERRUPTIONS, ROWS / 2);
+        for (let from = first; from <= last; from += TRANSACTION_ROWS)
+          await fill(from, Math.min(last, from + TRANSACTION_ROWS - 1));
       };
       const query = `tables=["source"]&consume=capture_all&checkpoint_store=file://${dir.file("position.json")}`;
       await copyWithInterruptions(`${database.url.replace(/^mysql/, "mysql-cdc")}?${query}`, change);

@@ -13,6 +13,8 @@ import { createConsumer } from "./system.ts";
 import { TestStream } from "./test-stream.ts";
 
 const url = NATS_URL;
+/** Longer than any test, so that a test fails if it depends on such a timeout. */
+const HOUR_MS = 3_600_000;
 const ack = (): Disposition => ({ type: "ack" });
 
 const range = (count: number): string[] => Array.from({ length: count }, (_, n) => `${n}`);
@@ -123,6 +125,7 @@ await withServer("nats", url, () => {
 
     it("gets its unacked messages back before ack_wait after a disconnect", async () => {
       await using fixture = await TestStream.with(5);
+      await createConsumer(url, fixture.stream, fixture.subject, HOUR_MS);
       await using proxy = await FaultProxy.to(addressOf(url));
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, url: urlOf(proxy.address) });
@@ -217,8 +220,9 @@ await withServer("nats", url, () => {
   });
 
   describe("a route from a stream", () => {
-    const bridge = (sink: CollectingPublisher) =>
+    const bridge = (sink: CollectingPublisher, options: { drainIdleMs?: number } = {}) =>
       createBridge({
+        ...options,
         registry: createRegistry([plugin, standard, fakePlugin({ sink: { publisher: () => sink } })]),
       });
 
@@ -252,10 +256,10 @@ await withServer("nats", url, () => {
       expect(later.filter((text) => sent.includes(text))).toEqual([]);
     });
 
-    it("drains a stream to its end", async () => {
+    it("drains a stream to its end without waiting for the idle timeout", async () => {
       await using fixture = await TestStream.with(10);
       const sink = new CollectingPublisher();
-      const route = bridge(sink).route("r", {
+      const route = bridge(sink, { drainIdleMs: HOUR_MS }).route("r", {
         startup_timeout_ms: 60_000,
         input: { nats: fixture.config },
         output: { sink: {} },

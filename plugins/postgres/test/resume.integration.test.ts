@@ -49,31 +49,34 @@ async function expectOnce(inFlight: number, times = "1"): Promise<void> {
   expect(Number(more)).toBeLessThanOrEqual(INTERRUPTIONS * inFlight);
 }
 
-/** Repeatedly interrupts a copy with SIGKILL or SIGTERM after its first batch, then lets it finish. */
+/** The first and last id of one of `parts` equal parts of the ids after `from`. */
+function part(index: number, parts: number, from = 0): [number, number] {
+  const end = (count: number): number => from + Math.floor(((ROWS - from) * count) / parts);
+  return [end(index) + 1, end(index + 1)];
+}
+
+const fill = (from: number, to: number) =>
+  sql(`INSERT INTO source SELECT i, 'row ' || i FROM generate_series(${from}, ${to}) AS s(i)`, database.url);
+const addRows = async (run: number): Promise<void> => void (await fill(...part(run, INTERRUPTIONS + 1)));
+
+/**
+ * Repeatedly interrupts a copy with SIGKILL or SIGTERM after its first batch, then lets it finish. Only the last run
+ * drains, and `before` adds rows for each run, so that every run makes progress and none ends before its interruption.
+ */
 async function copyWithInterruptions(
   source: string,
   target: string,
   progress: () => Promise<number>,
-  before?: (run: number) => Promise<void>,
+  before = addRows,
 ): Promise<void> {
   const plugins = ["postgres", "sqlite"].flatMap((name) => ["--plugin", `${ROOT}/plugins/${name}`]);
-  const flags = [
-    "--drain",
-    "--startup-timeout",
-    "60",
-    "--resume",
-    "--concurrency",
-    "1",
-    "--batch-size",
-    `${BATCH}`,
-    ...plugins,
-  ];
+  const flags = ["--startup-timeout", "60", "--resume", "--concurrency", "1", "--batch-size", `${BATCH}`, ...plugins];
   const interruptions = await runInterrupted({
     args: [CLI, "copy", source, `${target}|delay?delay_ms=20`, ...flags],
     ...{ cwd: dir.path, env: { HOME: dir.path } },
-    ...{ times: INTERRUPTIONS, random: randomFrom(SEED), progress, ...(before && { before }) },
+    ...{ times: INTERRUPTIONS, random: randomFrom(SEED), progress, before, finalArgs: ["--drain"] },
   });
-  expect(interruptions).toBeGreaterThan(0);
+  expect(interruptions).toBe(INTERRUPTIONS);
 }
 
 const TIMEOUT_MS = 60_000 + 60_000 * INTERRUPTIONS;
@@ -82,11 +85,7 @@ describe("a copy that is interrupted at random and resumed", () => {
   it(
     "copies each row from table to table once",
     async () => {
-      await sql(
-        `CREATE TABLE source (id bigint PRIMARY KEY, text text); ${SINK};
-         INSERT INTO source SELECT i, 'row ' || i FROM generate_series(1, ${ROWS}) AS s(i)`,
-        database.url,
-      );
+      await sql(`CREATE TABLE source (id bigint PRIMARY KEY, text text); ${SINK}`, database.url);
       const at = (table: string, query: string) => `${database.url}?table=${table}&${query}`;
       const written = async () => Number((await sql("SELECT coalesce(max(id), 0) FROM sink", database.url))[0]![0]);
       await copyWithInterruptions(at("source", "cursor_column=id"), at("sink", "columns=auto&key=id"), written);
@@ -98,11 +97,7 @@ describe("a copy that is interrupted at random and resumed", () => {
   it.skipIf(!HAS_SQLITE)(
     "copies each row from PostgreSQL to SQLite once",
     async () => {
-      await sql(
-        `CREATE TABLE source (id bigint PRIMARY KEY, text text);
-         INSERT INTO source SELECT i, 'row ' || i FROM generate_series(1, ${ROWS}) AS s(i)`,
-        database.url,
-      );
+      await sql("CREATE TABLE source (id bigint PRIMARY KEY, text text)", database.url);
       const path = dir.file("sink.db");
       const sqlite = (query: string) =>
         execFileSync("sqlite3", ["-cmd", ".timeout 60000", path, query], { encoding: "utf8" }).trim();
@@ -129,12 +124,10 @@ describe("a copy that is interrupted at random and resumed", () => {
       const written = async () => Number((await sql("SELECT count(*) FROM sink", database.url))[0]![0]);
       // From the second run on, the slot exists and these arrive as changes.
       const change = async (run: number): Promise<void> => {
-        if (run !== 1) return;
-        for (let from = ROWS / 2; from < ROWS; from += TRANSACTION_ROWS)
-          await sql(
-            `INSERT INTO source SELECT i, 'row ' || i FROM generate_series(${from + 1}, ${from + TRANSACTION_ROWS}) AS s(i)`,
-            database.url,
-          );
+        if (run === 0) return;
+        const [first, last] = part(run - 1, INTERRUPTIONS, ROWS / 2);
+        for (let from = first; from <= last; from += TRANSACTION_ROWS)
+          await fill(from, Math.min(last, from + TRANSACTION_ROWS - 1));
       };
       const slot = `slot_name=${freshName("mqb_resume")}&checkpoint_store=file://${dir.file("position.json")}`;
       const query = `publication=rows&consume=capture_all&${slot}`;

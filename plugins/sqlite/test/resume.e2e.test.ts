@@ -20,12 +20,13 @@ it(
   async () => {
     const [from, to] = [dir.file("from.db"), dir.file("to.db")];
     const wal = "PRAGMA journal_mode = WAL";
-    await sql(
-      from,
-      wal,
-      "CREATE TABLE source (id INTEGER PRIMARY KEY, text TEXT)",
-      `INSERT INTO source WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < ${ROWS}) SELECT i, 'row ' || i FROM s`,
-    );
+    await sql(from, wal, "CREATE TABLE source (id INTEGER PRIMARY KEY, text TEXT)");
+    // Only the last run drains and each run has new rows, so none ends before its interruption.
+    const rowsBefore = (run: number): number => Math.floor((ROWS * run) / (INTERRUPTIONS + 1));
+    const addRows = async (run: number): Promise<void> => {
+      const ids = `s(i) AS (SELECT ${rowsBefore(run) + 1} UNION ALL SELECT i + 1 FROM s WHERE i < ${rowsBefore(run + 1)})`;
+      await sql(from, `INSERT INTO source WITH RECURSIVE ${ids} SELECT i, 'row ' || i FROM s`);
+    };
     // Keeps duplicates, so that they can be counted.
     await sql(to, wal, "CREATE TABLE sink (id INTEGER PRIMARY KEY, text TEXT)");
     await sql(to, "CREATE TABLE times (id INTEGER, text TEXT)");
@@ -36,25 +37,18 @@ it(
     );
     const source = `sqlite://${from}?table=source&cursor_column=id`;
     const target = `sqlite://${to}?table=sink&columns=auto&key=id|delay?delay_ms=20`;
-    const flags = [
-      "--drain",
-      "--resume",
-      "--concurrency",
-      "1",
-      "--batch-size",
-      "100",
-      "--plugin",
-      `${ROOT}/plugins/sqlite`,
-    ];
+    const flags = ["--resume", "--concurrency", "1", "--batch-size", "100", "--plugin", `${ROOT}/plugins/sqlite`];
     const interruptions = await runInterrupted({
       args: [`${ROOT}/apps/cli/dist/mqb.cjs`, "copy", source, target, ...flags],
+      finalArgs: ["--drain"],
+      before: addRows,
       cwd: dir.path,
       env: { HOME: dir.path },
       times: INTERRUPTIONS,
       random: randomFrom(SEED),
       progress: async () => Number((await sql(to, "SELECT coalesce(max(id), 0) FROM sink"))[0]![0]),
     });
-    expect(interruptions).toBeGreaterThan(0);
+    expect(interruptions).toBe(INTERRUPTIONS);
     expect(await sql(to, "SELECT count(*), min(id), max(id), count(DISTINCT text) FROM sink")).toEqual([
       [BigInt(ROWS), 1n, BigInt(ROWS), BigInt(ROWS)],
     ]);

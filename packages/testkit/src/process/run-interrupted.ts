@@ -5,6 +5,8 @@ import { type ProcessOptions, runProcess } from "./run-process.ts";
 export interface InterruptOptions extends ProcessOptions {
   /** The number of interruptions before the final run. */
   readonly times: number;
+  /** Appended to `args` in the final run. A program that exits only with them cannot finish before its interruption. */
+  readonly finalArgs?: readonly string[];
   /** Chooses the timing and the signal (SIGKILL or SIGTERM). */
   readonly random: Random;
   /** Polled for a number that changes when the program makes progress. */
@@ -22,12 +24,12 @@ const MAX_DELAY_MS = 60;
  * the number of runs that were actually interrupted.
  */
 export async function runInterrupted(options: InterruptOptions): Promise<number> {
-  const { times, random, progress, before, ...process } = options;
+  const { times, random, progress, before, finalArgs = [], ...process } = options;
   let interrupted = 0;
   for (let run = 0; ; run++) {
     await before?.(run);
     const start = await progress();
-    await using running = runProcess(process);
+    await using running = runProcess(run < times ? process : { ...process, args: [...process.args, ...finalArgs] });
     let exited = false;
     const onExit = (): void => {
       exited = true;

@@ -192,7 +192,12 @@ it("delivers a large transaction incrementally, and advances the position only a
   await pin(options());
   await rows(`INSERT INTO big SELECT seq, REPEAT('x', 500) FROM ${numbers(1, 40000)}`);
   const first = await openCapture(options());
+  // Until the first row arrives, the position may advance over the transactions of other databases.
+  const held = await first.receive(1);
+  const before = first.details()["confirmed_position"];
+  await held.commit();
   expect((await first.take(5000)).length).toBeGreaterThanOrEqual(5000);
+  expect(first.details()["confirmed_position"]).toBe(before);
   await first.close();
   const second = await openCapture(options(), { draining: true });
   expect((await second.drain()).map((message) => (message.json() as { id: number }).id)).toEqual(

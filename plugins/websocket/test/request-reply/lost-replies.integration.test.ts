@@ -1,3 +1,4 @@
+import { FakeClock } from "@mqb/testkit";
 import { connect } from "nats";
 import { describe, expect, it } from "vitest";
 import { addressOf, freshSubject, NATS_URL, Routes, sendRequest, withNats } from "./setup.ts";
@@ -95,7 +96,8 @@ describe("a request over memory", () => {
   });
 
   it("of a disconnected client does not block others", async () => {
-    await using routes = new Routes();
+    const clock = new FakeClock();
+    await using routes = new Routes(clock);
     const waiting: (() => void)[] = [];
     await routes.start(
       "answers",
@@ -111,15 +113,16 @@ describe("a request over memory", () => {
     });
     const address = addressOf(route);
     const leaving = new AbortController();
-    const left = fetch(`http://${address}/`, { method: "POST", body: "leaves", signal: leaving.signal }).catch(
-      () => {},
-    );
+    const left = fetch(`http://${address}/`, { method: "POST", body: "leaves", signal: leaving.signal });
     await expect.poll(() => waiting.length).toBe(1);
     leaving.abort();
-    await left;
-    expect((await sendRequest(address, "leaves")).status).toBe(504);
-    // On a slow machine this request can time out too.
-    await expect.poll(() => sendRequest(address, "stays")).toEqual({ status: 200, text: "stays" });
+    await expect(left).rejects.toThrow();
+    const timedOut = sendRequest(address, "leaves");
+    await expect.poll(() => waiting.length).toBe(2);
+    // Past the HTTP timeout and its next check, but not the timeout of the memory request.
+    await clock.advance(1200);
+    expect((await timedOut).status).toBe(504);
+    expect(await sendRequest(address, "stays")).toEqual({ status: 200, text: "stays" });
     for (const resume of waiting) resume();
   });
 });

@@ -5,7 +5,7 @@ import type { Handler, Publisher } from "@mqb/core/plugin";
 import http from "@mqb/http";
 import nats from "@mqb/nats";
 import standard from "@mqb/standard";
-import { recordingLogger, within } from "@mqb/testkit";
+import { type FakeClock, recordingLogger, within } from "@mqb/testkit";
 import { describe } from "vitest";
 import plugin from "../../src/index.ts";
 
@@ -32,11 +32,15 @@ export function freshSubject(): string {
 /** Routes of one bridge, stopped at the end of the test. */
 export class Routes implements AsyncDisposable {
   readonly log = recordingLogger();
-  private readonly bridge: Bridge = createBridge({
-    registry: createRegistry([plugin, http, nats, standard]),
-    log: this.log,
-  });
+  private readonly bridge: Bridge;
+  private readonly clock: FakeClock | undefined;
   private readonly routes: Route[] = [];
+
+  constructor(clock?: FakeClock) {
+    this.clock = clock;
+    const registry = createRegistry([plugin, http, nats, standard]);
+    this.bridge = createBridge({ registry, log: this.log, ...(clock && { clock }) });
+  }
 
   async start(name: string, config: object, handler?: Handler): Promise<Route> {
     const route = this.bridge.route(name, { startup_timeout_ms: 60_000, ...config }, handler ? { handler } : {});
@@ -52,7 +56,10 @@ export class Routes implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     // Stop requesters before responders.
-    for (const route of this.routes.reverse()) await route.stop({ graceMs: 0 });
+    for (const route of this.routes.reverse()) {
+      const stopped = route.stop({ graceMs: 0 });
+      await (this.clock?.runUntil(stopped) ?? stopped);
+    }
   }
 }
 

@@ -29,7 +29,7 @@
 - what: "a second consumer on a live socket (given: another process listens on it)"
   yaml: '{input: {memory: {url: "ipc:///tmp/q.sock"}}}'
   error: ["another consumer is listening on the socket"]
-  start: plugins/standard/test/memory/ipc/processes.nightly.test.ts
+  start: plugins/standard/test/memory/ipc/processes.e2e.test.ts
 - what: ".. in an ipc:// name"
   yaml: '{input: {memory: {url: "ipc://../q"}}}'
   error: ["ipc://../q"]

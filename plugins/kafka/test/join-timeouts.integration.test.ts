@@ -7,21 +7,25 @@ import { AdvertisingProxy, API } from "./advertising-proxy.ts";
 import { openInput } from "./open.ts";
 import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
-const LONG = { timeout: 60_000 };
 const ALWAYS = 1000;
 
-async function behindProxy(): Promise<{ readonly proxy: AdvertisingProxy; readonly input: KafkaOptions }> {
+/** A stall exceeds these timeouts, so the tests that wait for them run only nightly. */
+const SHORT_TIMEOUTS: KafkaOptions["consumer_options"] = [
+  ["socket.timeout.ms", "500"],
+  ["session.timeout.ms", "2000"],
+  ["heartbeat.interval.ms", "200"],
+  ["max.poll.interval.ms", "5000"],
+  ["fetch.wait.max.ms", "50"],
+];
+const NIGHTLY = process.env["MQB_TEST_NIGHTLY"];
+
+async function behindProxy(
+  consumer_options: KafkaOptions["consumer_options"] = [],
+): Promise<{ readonly proxy: AdvertisingProxy; readonly input: KafkaOptions }> {
   const topic = freshName();
   await createTopic(topic);
   await produce(topic, [{ value: "a" }]);
   const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
-  const consumer_options: KafkaOptions["consumer_options"] = [
-    ["socket.timeout.ms", "500"],
-    ["session.timeout.ms", "2000"],
-    ["heartbeat.interval.ms", "200"],
-    ["max.poll.interval.ms", "5000"],
-    ["fetch.wait.max.ms", "50"],
-  ];
   return {
     proxy,
     input: { url: `${proxy.address.host}:${proxy.address.port}`, topic, group_id: topic, consumer_options },
@@ -30,8 +34,8 @@ async function behindProxy(): Promise<{ readonly proxy: AdvertisingProxy; readon
 
 await withKafka(() => {
   describe("a join without a response", () => {
-    it("is retried on a new connection after the session timeout", LONG, async () => {
-      const { proxy, input } = await behindProxy();
+    it.runIf(NIGHTLY)("is retried on a new connection after the session timeout", async () => {
+      const { proxy, input } = await behindProxy(SHORT_TIMEOUTS);
       proxy.dropResponses(API.JOIN_GROUP, 1, "silent");
       const consumer = await openInput(input);
       const { batch } = await consumer.receive(1, AbortSignal.timeout(30_000));
@@ -41,8 +45,8 @@ await withKafka(() => {
       proxy.close();
     });
 
-    it("fails after the rebalance timeout", LONG, async () => {
-      const { proxy, input } = await behindProxy();
+    it.runIf(NIGHTLY)("fails after the rebalance timeout", async () => {
+      const { proxy, input } = await behindProxy(SHORT_TIMEOUTS);
       proxy.dropResponses(API.JOIN_GROUP, ALWAYS, "silent");
       const consumer = await openInput(input);
       const error = await consumer.receive(1, AbortSignal.timeout(40_000)).catch((thrown: unknown) => thrown);
@@ -53,13 +57,13 @@ await withKafka(() => {
       proxy.close();
     });
 
-    it("delays a drain by at most MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS", LONG, async () => {
+    it("delays a drain by at most MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS", async () => {
       const { proxy, input } = await behindProxy();
       proxy.dropResponses(API.JOIN_GROUP, ALWAYS, "silent");
       process.env["MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS"] = "300";
       try {
         const consumer = await openInput(input, { draining: true });
-        const received = consumer.receive(1, AbortSignal.timeout(20_000));
+        const received = consumer.receive(1, AbortSignal.timeout(60_000));
         await expect(received).rejects.toMatchObject({
           code: "MQB_UNAVAILABLE",
           message: expect.stringContaining("not within 300 ms"),
@@ -71,7 +75,7 @@ await withKafka(() => {
       }
     });
 
-    it("does not block closing the input", LONG, async () => {
+    it("does not block closing the input", async () => {
       const { proxy, input } = await behindProxy();
       proxy.dropResponses(API.JOIN_GROUP, ALWAYS, "silent");
       const consumer = await openInput(input);

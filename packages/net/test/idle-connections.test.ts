@@ -4,16 +4,25 @@ import { systemClock } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
 import { HttpServer } from "../src/http-listener/server.ts";
 
+const KEEP_ALIVE_MS = 3_600_000;
+
 it("closes an idle HTTP/2 session even if its timeout first fired during a stream", async () => {
   const settings = { tls: undefined, protocol: "http2_only", headTimeoutMs: 1000, reusePort: false } as const;
   let timedOut = false;
-  const server = new HttpServer({ ...settings, keepAliveMs: 150 }, systemClock, {
+  let configuredMs: unknown;
+  const server = new HttpServer({ ...settings, keepAliveMs: KEEP_ALIVE_MS }, systemClock, {
     request(_, response) {
       if (!("stream" in response)) return;
-      response.stream.session!.once("timeout", () => {
-        timedOut = true;
+      // The timeout is shortened twice: during the stream, and after it.
+      const session = response.stream.session!;
+      configuredMs = Reflect.get(session, "timeout");
+      session.once("timeout", () => {
+        timedOut = !session.destroyed;
+        session.setTimeout(KEEP_ALIVE_MS);
+        response.stream.once("close", () => session.setTimeout(1));
         response.end();
       });
+      session.setTimeout(1);
     },
     failed: () => {},
     upgrade: () => {},
@@ -23,6 +32,6 @@ it("closes an idle HTTP/2 session even if its timeout first fired during a strea
   const closed = once(session, "close");
   session.request().resume();
   await closed;
-  expect(timedOut).toBe(true);
+  expect({ timedOut, configuredMs }).toEqual({ timedOut: true, configuredMs: KEEP_ALIVE_MS });
   await server.close();
 });

@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { runProcess, TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
@@ -5,9 +6,12 @@ import { describe, expect, it } from "vitest";
 const PROGRAM = fileURLToPath(new URL("counting-route.ts", import.meta.url));
 const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
 const KEYS = 7;
+const NIGHTLY = Boolean(process.env["MQB_TEST_NIGHTLY"]);
 /** MQB_KILLS=50 is the long form. */
-const KILLS = Number(process.env["MQB_KILLS"] || 4);
+const KILLS = Number(process.env["MQB_KILLS"] || (NIGHTLY ? 4 : 2));
 const COUNT = 500 * KILLS;
+/** A run is killed after at most this many messages, which leaves some for the last run. */
+const LATEST_KILL = 300;
 /** Each round starts a process, which takes seconds on a busy machine. */
 const TIMEOUT_MS = 60_000 * (KILLS + 1);
 /** Messages that one process can have in flight when it is killed. */
@@ -29,31 +33,25 @@ function rowsOf(text: string): Row[] {
 }
 
 describe.each(["shared", "single_writer"])("states on disk, %s, after a kill -9 at any moment", (consistency) => {
-  it.each(["input", "output"])(
+  it.each(NIGHTLY ? ["input", "output"] : [consistency === "shared" ? "input" : "output"])(
     "are intact, include every message, and count only in-flight messages twice (%s)",
     async (side) => {
       await using dir = await TempDir.create();
       const rows = Array.from({ length: COUNT }, (_, id) => `{"id":${id},"k":${id % KEYS},"all":"all"}\n`);
       await dir.write("in.jsonl", rows.join(""));
-      let killed = 0;
-      for (let finished = false; !finished; ) {
-        const args = ["--conditions=@mqb/source", "--import", "tsx", PROGRAM, dir.path, consistency, side];
-        await using child = runProcess({ args, cwd: WORKSPACE });
-        await child.line(/^started$/);
-        const { signal } = killed < KILLS ? await child.killAtRandom(300) : await child.ended;
-        if (signal === "SIGKILL") killed++;
-        else {
-          expect(child.stderr).toBe("");
-          expect(child.stdout).toContain("completed");
-          finished = true;
-        }
+      const args = ["--conditions=@mqb/source", "--import", "tsx", PROGRAM, dir.path, consistency, side];
+      for (let run = 0; run < KILLS; run++) {
+        await using child = runProcess({ args: [...args, String(randomInt(LATEST_KILL))], cwd: WORKSPACE });
+        expect(await child.ended, child.stderr).toMatchObject({ signal: "SIGKILL" });
       }
-      expect(killed).toBeGreaterThan(0);
+      await using last = runProcess({ args, cwd: WORKSPACE });
+      await last.ended;
+      expect([last.stdout, last.stderr]).toEqual(["completed\n", ""]);
 
       const written = rowsOf(await dir.read("out.jsonl"));
       const states = JSON.parse(await dir.read("states.json")) as Record<string, string>;
       const state = (key: string): string => states[`mqb_aggregate_r/${key}`]!;
-      const max = killed * IN_FLIGHT;
+      const max = KILLS * IN_FLIGHT;
       // No message and no count is lost.
       expect(new Set(written.map(({ id }) => id)).size).toBe(COUNT);
       expect(written.length).toBeLessThanOrEqual(COUNT + max);

@@ -16,4 +16,4 @@ it("a drain fails if the broker discards the packet that follows the retained me
     .done;
   expect(outcome).toBe("failed");
   expect(describeError(error)).toContain("the copy is incomplete");
-}, 60_000);
+});

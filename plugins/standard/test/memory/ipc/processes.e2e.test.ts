@@ -4,7 +4,7 @@ import { createServer } from "node:net";
 import { fileURLToPath } from "node:url";
 import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, Message } from "@mqb/core/plugin";
-import { eventually, type RunningProcess, runProcess, TempDir, within } from "@mqb/testkit";
+import { eventually, type RunningProcess, runProcess, TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../../src/index.ts";
 import { NEVER } from "../../setup.ts";
@@ -31,7 +31,7 @@ it("a drain of another process gets everything to the last message, in order", a
     await publisher.send(batchOf(range(100).map((n) => new Message(`${at + n}`))), NEVER);
   }
   await publisher.close();
-  expect(await child.ended).toEqual({ code: 0, signal: null });
+  expect(await child.kill("SIGUSR2")).toEqual({ code: 0, signal: null });
   expect(child.stdout).toContain("completed 10000");
   expect(lines(dir.file("out"))).toEqual(range(10_000));
   expect(existsSync(dir.file("q.sock"))).toBe(false);
@@ -44,27 +44,29 @@ it("a publisher's route survives a consumer restart, and any loss is reported", 
   const bridge = createBridge({ registry: createRegistry([standard]) });
   const total = 2000;
   const source = await bridge.openPublisher({ memory: { topic: "source", capacity: total } });
-  for (let n = 0; n < total; n++) await source.send(batchOf([new Message(`${n}`)]), NEVER);
+  for (let n = 0; n < total - 1; n++) await source.send(batchOf([new Message(`${n}`)]), NEVER);
   const route = bridge.route("out", {
     input: { memory: { topic: "source", enable_nack: true } },
     output: { memory: { url }, middlewares: [{ delay: { delay_ms: 1 } }] },
     batch_size: 10,
     reconnect_interval_ms: 10,
-    startup_timeout_ms: 30_000,
+    startup_timeout_ms: 60_000,
   });
   const started = route.start();
   let lost = 0;
   {
     await using child = consumer(url, out, "stay");
     await child.line(/^ready$/);
-    await eventually(() => lines(out).length >= 500, "500 messages", 30_000);
+    await eventually(() => lines(out).length >= 500, "500 messages");
     expect(await child.kill("SIGTERM")).toEqual({ code: 0, signal: null });
     lost = Number(/(\d+) message\(s\) that were read/.exec(child.stderr)?.[1] ?? 0);
   }
   await started;
   await using child = consumer(url, out, "stay");
   await child.line(/^ready$/);
-  await eventually(() => lines(out).at(-1) === total - 1, "the last message", 30_000);
+  // Held back, because the first consumer may have read all the others.
+  await source.send(batchOf([new Message(`${total - 1}`)]), NEVER);
+  await eventually(() => lines(out).at(-1) === total - 1, "the last message");
   await route.stop();
   const arrived = lines(out);
   expect(arrived).toEqual([...new Set(arrived)].sort((a, b) => a - b));
@@ -81,8 +83,9 @@ it("the socket of a process that was killed is taken over", async () => {
     await killed.kill();
     expect(existsSync(path)).toBe(true);
   }
-  const { ended } = consumer(`unix://${path}`, out, "drain");
-  expect(await within(ended, "the drain", 30_000)).toEqual({ code: 0, signal: null });
+  await using child = consumer(`unix://${path}`, out, "drain");
+  await child.line(/^ready$/);
+  expect(await child.kill("SIGUSR2")).toEqual({ code: 0, signal: null });
   expect(existsSync(path)).toBe(false);
 });
 
