@@ -2619,6 +2619,24 @@ importers:
 
   tests/dead-letters:
     dependencies:
+      '@aws-sdk/client-s3':
+        specifier: 'catalog:'
+        version: 3.1169.0
+      '@mqb/admin':
+        specifier: workspace:*
+        version: link:../../packages/admin
+      '@mqb/amqp':
+        specifier: workspace:*
+        version: link:../../plugins/amqp
+      '@mqb/aws':
+        specifier: workspace:*
+        version: link:../../plugins/aws
+      '@mqb/clickhouse':
+        specifier: workspace:*
+        version: link:../../plugins/clickhouse
+      '@mqb/dir-spool':
+        specifier: workspace:*
+        version: link:../../plugins/dir-spool
       '@mqb/expression':
         specifier: workspace:*
         version: link:../../plugins/expression
@@ -2631,9 +2649,30 @@ importers:
       '@mqb/kafka':
         specifier: workspace:*
         version: link:../../plugins/kafka
+      '@mqb/mongodb':
+        specifier: workspace:*
+        version: link:../../plugins/mongodb
+      '@mqb/mysql':
+        specifier: workspace:*
+        version: link:../../plugins/mysql
+      '@mqb/nats':
+        specifier: workspace:*
+        version: link:../../plugins/nats
+      '@mqb/object-store':
+        specifier: workspace:*
+        version: link:../../plugins/object-store
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
       '@mqb/redis':
         specifier: workspace:*
         version: link:../../plugins/redis
+      '@mqb/sled':
+        specifier: workspace:*
+        version: link:../../plugins/sled
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../../plugins/sqlite
       '@mqb/standard':
         specifier: workspace:*
         version: link:../../plugins/standard
@@ -2643,6 +2682,15 @@ importers:
       '@mqb/transform':
         specifier: workspace:*
         version: link:../../plugins/transform
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.66.1
 
   tests/deploy:
     dependencies:

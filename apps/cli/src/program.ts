@@ -31,7 +31,7 @@ export const EXIT_CODES = Object.entries(EXIT_MEANINGS).map(
 const GROUPS: Readonly<Record<string, string>> = {
   config: "Inspect the configuration",
   plugins: "List and inspect plugins",
-  dlq: "Inspect and replay dead letters",
+  dlq: "Inspect, replay and discard dead letters",
   checkpoint: "Show or change the position of a source",
   state: "Check or repair state on disk",
 };

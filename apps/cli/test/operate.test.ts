@@ -21,7 +21,9 @@ describe("mqb dlq", () => {
     folder.write("mqb.yaml", configuration("{ transform: { schema: { type: object } } },"));
     await folder.mqb(["run", "--drain", "--no-metrics"]);
     const { stdout } = await folder.mqb(["dlq", "list", "orders"]);
-    expect(stdout).toMatch(/^COUNT +REASON\n1 +MQB_\w+\n\nID .*\n.* not \\u001b\[2J JSON\n$/);
+    expect(stdout).toMatch(
+      /^COUNT +REASON +CAUSE +ERROR\n1 +MQB_\w+ +[0-9a-f]{8} .+\n\nID .*\n.* not \\u001b\[2J JSON\n$/,
+    );
     const id = /^[0-9a-f]{16}/m.exec(stdout)![0];
     expect((await folder.mqb(["dlq", "show", "orders", id])).stdout).toMatch(
       /attempts: +1\n.*not \\u001b\[2J JSON\n$/s,
@@ -37,6 +39,21 @@ describe("mqb dlq", () => {
     expect(await folder.mqb(["dlq", "replay", "orders", id])).toMatchObject({ code: 1 });
     expect(readFileSync(join(folder.path, "out.txt"), "utf8")).toBe('{"id":1}\nnot \x1b[2J JSON\n');
     expect((await folder.mqb(["dlq", "list", "orders"])).stdout).toBe("no dead letters\n");
+  });
+
+  it("pages, searches, discards and edits", async () => {
+    const dlq = (command: string, ...args: string[]) => folder.mqb(["dlq", command, "orders", ...args]);
+    folder.write("in.txt", "first\nsecond\nthird\n");
+    folder.write("mqb.yaml", configuration("{ transform: { schema: { type: object } } },"));
+    await folder.mqb(["run", "--drain", "--no-metrics"]);
+    const after = /--after (\S+)/.exec((await dlq("list", "--limit", "2")).stdout)![1]!;
+    const [, id] = /PAYLOAD\n(\w+) .* third\n$/.exec((await dlq("list", "--after", after)).stdout)!;
+    expect(await dlq("discard", "--search", "second")).toMatchObject({ code: 2 });
+    expect(await dlq("discard", "--search", "second", "--yes")).toMatchObject({ stdout: "discarded 1 dead letter\n" });
+    folder.write("edited.json", '{"id":3}');
+    expect(await dlq("replay", id!, "--payload-file", "edited.json")).toMatchObject({ code: 0 });
+    expect(readFileSync(join(folder.path, "out.txt"), "utf8")).toBe('{"id":3}\n');
+    expect((await dlq("list")).stdout).toMatch(/PAYLOAD\n.* first\n$/);
   });
 });
 

@@ -6,10 +6,12 @@ export type Route = Result<"routeStatus">;
 
 export class ApiError extends Error {
   readonly hint: string | undefined;
+  readonly code: string | undefined;
 
-  constructor(message: string, hint?: string) {
+  constructor(message: string, hint?: string, code?: string) {
     super(message);
     this.hint = hint;
+    this.code = code;
   }
 }
 
@@ -49,5 +51,9 @@ async function fetchJson<T>(url: string, request: RequestInit): Promise<T> {
   });
   if (response.ok) return await response.json();
   const body = await response.json().catch(() => undefined);
-  throw new ApiError(body?.error?.message ?? `The server responded with status ${response.status}.`, body?.error?.hint);
+  throw new ApiError(
+    body?.error?.message ?? `The server responded with status ${response.status}.`,
+    body?.error?.hint,
+    body?.error?.code,
+  );
 }

@@ -74,12 +74,22 @@ export const hostErrors = defineErrors("MQB_HOST", {
   DEAD_LETTERS_UNREADABLE: errorRow<{ route: string; type: string; reason: string }>({
     kind: "config",
     message: (p) => `cannot read the dead letters of route ${p.route} from "${p.type}": ${p.reason}`,
-    hint: "use a file with the default format, a Kafka topic or a Redis stream, or move the messages with mqb copy",
+    hint: "use an endpoint that retains messages, such as a file with the default format, or move them with mqb copy",
+  }),
+  DEAD_LETTERS_NEED_PEEK: errorRow<{ route: string; type: string; effect: string }>({
+    kind: "config",
+    message: (p) => `listing the dead letters of route ${p.route} in "${p.type}" has a side effect: ${p.effect}`,
+    hint: "no letter is lost; to accept that, pass --peek or call dlq_peek",
+  }),
+  DEAD_LETTERS_BUSY: errorRow<{ route: string; holder: string }>({
+    kind: "config",
+    message: (p) => `the dead letters of route ${p.route} are in use by ${p.holder}`,
+    hint: "try again when that operation has ended",
   }),
   NO_DEAD_LETTER: errorRow<{ route: string; ids: readonly string[] }>({
     kind: "config",
     message: (p) => `route ${p.route} has no dead letter ${p.ids.join(", ")}`,
-    hint: (p) => `it may have been replayed; see mqb dlq list ${p.route}`,
+    hint: (p) => `it may have been replayed or discarded; see mqb dlq list ${p.route}`,
   }),
   CANNOT_REPLAY: errorRow<{ route: string; reason: string }>({
     kind: "config",

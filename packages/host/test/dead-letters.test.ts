@@ -1,8 +1,10 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { createRedactor } from "@mqb/config";
+import { systemClock } from "@mqb/core/plugin";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { createHost, operations } from "../src/index.ts";
+import { createHost, type HostOptions, operations } from "../src/index.ts";
 import { installation, scratchFolder } from "./support.ts";
 
 const PLUGIN = fileURLToPath(new URL("fixtures/picky.mjs", import.meta.url));
@@ -16,6 +18,7 @@ function setUp(
   lines: string[],
   output: object = { picky: { path: "out.txt" }, middlewares: [RETRY, DLQ] },
   input = {},
+  options: Partial<HostOptions> = {},
 ) {
   const folder = scratchFolder();
   const path = (name: string): string => join(folder.path, name);
@@ -29,8 +32,9 @@ function setUp(
   writeFileSync(path("in.txt"), lines.map((line) => `${line}\n`).join(""));
   configure(output);
   setRules({});
-  const newHost = () => createHost({ installation, cwd: folder.path, environment: {}, plugins: [PLUGIN] });
-  const host = newHost();
+  const newHost = (own = {}) =>
+    createHost({ installation, cwd: folder.path, environment: {}, plugins: [PLUGIN], ...own });
+  const host = newHost(options);
   const controller = new AbortController();
   let running: Promise<void> | undefined;
   onTestFinished(async () => {
@@ -42,6 +46,7 @@ function setUp(
   const list = (options = {}) => host.execute(operations.dlqList, { route, ...options });
   return {
     host,
+    newHost,
     path,
     read,
     setRules,
@@ -49,6 +54,7 @@ function setUp(
     list,
     listed: async () => (await list()).letters.map(({ payload }) => payload),
     replay: (options = {}) => host.execute(operations.dlqReplay, { route, ...options }),
+    discard: (options = {}) => host.execute(operations.dlqDiscard, { route, ...options }),
     drain: () => newHost().supervisor.run({ signal, metrics: false, drain: true }),
     async start() {
       running = host.supervisor.run({ signal, metrics: false });
@@ -57,7 +63,84 @@ function setUp(
   };
 }
 
+interface Stored {
+  readonly payload?: string;
+  readonly error?: string;
+  readonly time?: number;
+  readonly metadata?: object;
+}
+
+/** Starts with these letters in the file. */
+function withLetters(letters: readonly Stored[], options?: Partial<HostOptions>) {
+  const lab = setUp([], undefined, undefined, options);
+  const lines = letters.map(({ payload = "x", error = "failed", time = 1, metadata }, index) => {
+    const failure = { "mq_bridge.dlq.error": error, "mq_bridge.dlq.timestamp_ms": String(time), "mqb.dlq.code": "DB" };
+    const all = { ...metadata, ...failure, "mq_bridge.dlq.route": route };
+    return `${JSON.stringify({ message_id: String(index + 1), payload: [...Buffer.from(payload)], metadata: all })}\n`;
+  });
+  writeFileSync(lab.path("dead.jsonl"), lines.join(""));
+  return lab;
+}
+
+function withSecret(secret: string): Partial<HostOptions> {
+  const redactor = createRedactor();
+  redactor.add(secret);
+  return { redactor };
+}
+
 describe("dlq_list", () => {
+  it("pages by the time of the failure, and a removed letter does not shift the next page", async () => {
+    const { list, discard } = withLetters([7, 3, 9, 1, 8, 2, 6, 4, 5].map((time) => ({ payload: `p${time}`, time })));
+    const payloads = ({ letters }: Awaited<ReturnType<typeof list>>) => letters.map(({ payload }) => payload).join();
+    const first = await list({ limit: 2 });
+    await discard({ ids: [first.letters[0]!.id] });
+    const second = await list({ limit: 2, after: first.next });
+    const last = await list({ limit: 5, after: second.next });
+    expect([first, second, last].map(payloads)).toEqual(["p1,p2", "p3,p4", "p5,p6,p7,p8,p9"]);
+    expect(last).toMatchObject({ total: 8, truncated: false });
+  });
+
+  it("searches the whole payload, the metadata, the error and the ids", async () => {
+    const long = `${"-".repeat(100_000)}Needle`;
+    const { list } = withLetters([{ payload: long }, { metadata: { kind: "needle" } }, { error: "a NEEDLE" }, {}]);
+    expect((await list({ search: "needle" })).total).toBe(3);
+    const { id, message_id } = (await list()).letters[3]!;
+    for (const search of [id, message_id]) expect(await list({ search })).toMatchObject({ letters: [{ id }] });
+  });
+
+  it("does not confirm a guess of a secret", async () => {
+    const secret = "hunter 22 horse";
+    const letters = [{ payload: secret }, { error: secret }, { metadata: { note: secret, authorization: "hunter" } }];
+    const { list, replay, discard } = withLetters(letters, withSecret(secret));
+    for (const search of ["hunter", secret]) {
+      expect((await list({ search })).total).toBe(0);
+      expect(await replay({ search })).toMatchObject({ replayed: 0, failed: 0 });
+      expect(await discard({ search, all: true })).toMatchObject({ discarded: 0 });
+    }
+    expect(JSON.stringify(await list())).not.toContain("hunter");
+  });
+
+  it("groups errors that differ only in their values", async () => {
+    const errors = (word: string, number: number) => [
+      `null value in column "total" violates not-null constraint: Failing row contains (${word}, null) (SQLSTATE 23502)`,
+      `null value in column "owner" violates not-null constraint: Failing row contains (${word}, null) (SQLSTATE 23502)`,
+      `invalid input syntax for type integer: "${word}"`,
+      `Duplicate entry '${word}' for key 'PRIMARY' at row ${number}`,
+      `HTTP 404: no user ${word}@example.org, request 7f-${number}`,
+      `HTTP 422: no user ${word}@example.org, request 7f-${number}`,
+    ];
+    const { list } = withLetters([...errors("ada", 1), ...errors("grace", 20)].map((error) => ({ error })));
+    const { causes } = (await list()).reasons[0]!;
+    expect(causes.map(({ count }) => count)).toEqual([2, 2, 2, 2, 2, 2]);
+    expect(causes[3]!.pattern).toBe("Duplicate entry … for key 'PRIMARY' at row …");
+    expect((await list({ cause: causes[2]!.id })).letters.map(({ error }) => error.at(-2))).toEqual(["a", "e"]);
+  });
+
+  it("does not show one group per message", async () => {
+    const { list } = withLetters([..."abcdefghijkk"].map((letter) => ({ error: `unknown city ${letter}` })));
+    expect((await list()).reasons).toMatchObject([{ count: 12, causes: [{ pattern: "unknown city k", count: 2 }] }]);
+  });
+
   it("reports the code, attempts, position and time of each letter, and consumes nothing", async () => {
     const { setRules, drain, list, read } = setUp(["a", "b", "c", "d"]);
     setRules({ b: "permanent", c: "retryable", d: "permanent" });
@@ -81,7 +164,7 @@ describe("dlq_list", () => {
 
   it("is empty before the route has run, and omits the letters of other routes", async () => {
     const { list, path } = setUp([]);
-    expect(await list()).toEqual({ letters: [], reasons: [], truncated: false });
+    expect(await list()).toEqual({ letters: [], reasons: [], total: 0, truncated: false });
     const letter = { message_id: "1", payload: "x", metadata: { "mq_bridge.dlq.route": "other" } };
     writeFileSync(path("dead.jsonl"), `${JSON.stringify(letter)}\n`);
     expect((await list()).letters).toEqual([]);
@@ -97,7 +180,62 @@ describe("dlq_list", () => {
   });
 });
 
+describe("dlq_discard", () => {
+  it("needs ids or all, spares later letters, and is durable", async () => {
+    const { list, discard, newHost, read } = withLetters([
+      { time: 1000 },
+      { time: 2000 },
+      { payload: "y", time: 3000 },
+    ]);
+    await expect(discard({ search: "x" })).rejects.toThrow("pass ids, or all: true");
+    const { until } = await list({ search: "x" });
+    expect(await discard({ until, all: true })).toEqual({ discarded: 2, missing: [] });
+    expect(await newHost().execute(operations.dlqReplay, { route })).toMatchObject({ replayed: 1 });
+    expect(read("out.txt")).toBe("y\n");
+  });
+});
+
+describe("the pending count", () => {
+  it("includes earlier runs, follows the route and other processes, and is not read for each status", async () => {
+    let now = 0;
+    const clock = { ...systemClock, monotonic: () => now };
+    const { host, newHost, start, list, replay, setRules, path } = withLetters([{}, {}, {}], { clock });
+    const pending = async () => (await host.execute(operations.routeStatus, { name: route })).dead_letters_pending;
+    const pendingLater = async (ms: number, expected: number) => {
+      now += ms;
+      await expect.poll(pending).toBe(expected);
+    };
+    await start();
+    await expect.poll(pending).toBe(3);
+    const ids = (await list()).letters.map(({ id }) => id);
+    await replay({ ids: ids.slice(0, 1) });
+    expect(await pending()).toBe(2);
+    await newHost().execute(operations.dlqDiscard, { route, ids: ids.slice(1, 2) });
+    expect(await pending()).toBe(2);
+    await pendingLater(10_000, 1);
+
+    setRules({ bad: "permanent" });
+    await host.execute(operations.routeSend, { name: route, payload: "bad" });
+    await expect.poll(pending).toBe(2);
+    expect((await host.execute(operations.metrics, {})).text).toContain('mqb_dead_letters_pending{route="orders"} 2');
+    rmSync(path("dead.jsonl"));
+    await pendingLater(60_000, 0);
+  });
+});
+
 describe("dlq_replay", () => {
+  it("sends an edited payload, and keeps the letter if that fails too", async () => {
+    const { list, listed, replay, setRules, read } = withLetters([{ payload: "key hunter22" }], withSecret("hunter22"));
+    const ids = (await list()).letters.map(({ id }) => id);
+    setRules({ wrong: "permanent" });
+    await expect(replay({ payload: "right" })).rejects.toThrow("exactly one id");
+    await expect(replay({ ids, payload: "new key ***" })).rejects.toThrow("stands for a secret");
+    expect(await replay({ ids, payload: "wrong" })).toMatchObject({ failed: 1 });
+    expect(await listed()).toEqual(["key ***"]);
+    await replay({ ids, payload: "right" });
+    expect([await listed(), read("out.txt")]).toEqual([[], "right\n"]);
+  });
+
   it("does not take a sender's metadata for configured", async () => {
     const line = JSON.stringify({ message_id: "1", payload: "a", metadata: { order: "delete" } });
     const { setRules, drain, replay, read } = setUp([line], undefined, { file: { path: "in.txt" } });

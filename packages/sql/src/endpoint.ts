@@ -1,12 +1,20 @@
 import { openBacklog } from "./source/backlog.ts";
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
 import { withLogin } from "@mqb/net";
-import { CHANGE_METADATA, JSON_NULLS, type RawConfig, resumeCursor, withLoadMode } from "@mqb/sdk";
+import {
+  CHANGE_METADATA,
+  codeOf,
+  JSON_NULLS,
+  type RawConfig,
+  type RetainedLog,
+  resumeCursor,
+  withLoadMode,
+} from "@mqb/sdk";
 import { changeCapabilities, changesOf, slotFor } from "./change-capture.ts";
 import { check } from "./check.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 import { copy } from "./copy.ts";
-import { invalidConfig } from "./errors.ts";
+import { errors, invalidConfig } from "./errors.ts";
 import { CURSOR_KEY, TABLE_KEY } from "./metadata.ts";
 import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
@@ -14,7 +22,7 @@ import { probe } from "./probe.ts";
 import { routeSource } from "./route-source.ts";
 import { withPlainValues } from "./sink/extended-json.ts";
 import { replayCapabilities } from "./sink/idempotence.ts";
-import { changeModeOf, isLoad, isMirror, storedPositionsOf } from "./sink/mode.ts";
+import { changeModeOf, isLoad, isMirror, isTemplated, storedPositionsOf } from "./sink/mode.ts";
 import { STATE_TABLE } from "./state/state-store.ts";
 import { isMove, isQueue } from "./statement/select.ts";
 import { outputDefaults } from "./uri.ts";
@@ -75,6 +83,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     return changes ? changes.capture.probe(changes.settings, context) : probe(config, context);
   },
   stateStore,
+  deadLetterStore,
   withLoadMode,
   recoveryFields: [
     "invalid_dates",
@@ -103,6 +112,19 @@ function stateStore({ url, username, password, tls }: RawConfig): string | undef
   // The URL of a store cannot express the TLS settings, and must not connect without them.
   if (typeof url !== "string" || tls != null) return undefined;
   return `${withLogin(url, username, password)}${url.includes("?") ? "&" : "?"}table=${STATE_TABLE}`;
+}
+
+function deadLetterStore(config: SqlxConfig, suffix: string): RetainedLog | string {
+  const { url, username, password, tls, table } = config;
+  if (table == null || isTemplated(config)) return "it does not name one table";
+  const name = table.replace(/"?$/, (quote) => suffix.replace(".", "_") + quote);
+  const input = { url, username, password, tls, table: name };
+  return {
+    input: { ...input, peek: true },
+    output: { ...input, columns: "auto", auto_create_table: true },
+    isMissing: (error) => [errors.NO_TABLE.code, "MQB_SQLITE_NOT_FOUND"].includes(codeOf(error) ?? ""),
+    payloadOnly: true,
+  };
 }
 
 function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Partial<InputCapabilities> {

@@ -2,6 +2,7 @@ import { API_VERSION, type ControlKey, defineConnector, definePlugin, type Plugi
 import { client } from "./client.ts";
 import { type AmqpOptions, check, schema, URL_PARAMETERS } from "./config.ts";
 import { copy, examples } from "./copy.ts";
+import { deadLetterStore } from "./dead-letters.ts";
 import { classify } from "./errors.ts";
 import { sink } from "./sink.ts";
 import { source, backlog } from "./source.ts";
@@ -92,6 +93,7 @@ const plugin: Plugin = definePlugin({
     },
     copy,
     examples,
+    deadLetterStore,
     target: describeTarget,
     client,
     classify,

@@ -22,7 +22,10 @@ const READER = sessionKey<Source<Config, Client>>("reader");
 
 /** Chooses how to read from the options and the type of the queue. */
 export const source: Source<Config, Client> = {
-  readOnly: "a received message is requeued as redelivered, which counts toward a delivery limit",
+  // Only a stream queue accepts an offset.
+  readOnly: ({ stream_offset, no_declare_queue, subscribe_mode }) =>
+    (typeof stream_offset === "number" && no_declare_queue && !subscribe_mode) ||
+    "a received message is requeued as redelivered, which counts toward a delivery limit",
   capabilities,
   hints({ subscribe_mode, checkpoint_store, peek: isPeek }) {
     if (subscribe_mode) return { durableSetting: "subscribe_mode: false", ephemeralSetting: "subscribe_mode: true" };
@@ -76,6 +79,8 @@ function dependsOnType(config: Config, { draining, messageLimit }: OpenContext):
 function readerOf(type: QueueType, config: Config, context: OpenContext, target: string): Source<Config, Client> {
   const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
   if (type === "stream") {
+    if (context.storesDeadLetters && config.stream_offset === "next")
+      throw invalid("it is a stream queue", "add arguments: { x-queue-type: stream } to the endpoint of the dlq");
     if (config.cursor_id == null || config.checkpoint_store != null) return stream;
     const hint = "add checkpoint_store=file:///path/to/cursors.json to the source";
     throw invalid("the broker stores no position for the reader of a stream queue", hint);

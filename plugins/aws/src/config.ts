@@ -16,7 +16,7 @@ import * as z from "zod";
 /** The maximum number of messages in one request. */
 export const MAX_ENTRIES = 10;
 /** SQS allows about 120,000 per queue. */
-const MAX_IN_FLIGHT = 100_000;
+export const MAX_IN_FLIGHT = 100_000;
 const MAX_VISIBILITY_SECONDS = 43_200;
 
 export const schema = z

@@ -1,6 +1,16 @@
-import { API_VERSION, type ControlKey, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
+import {
+  API_VERSION,
+  type ConsumingQueue,
+  type ControlKey,
+  codeOf,
+  defineConnector,
+  definePlugin,
+  errors,
+  hasTokens,
+  type Plugin,
+} from "@mqb/sdk";
 import { type Client, close, connect } from "./client.ts";
-import { type AwsConfig, type Config, check, schema } from "./config.ts";
+import { type AwsConfig, type Config, check, MAX_IN_FLIGHT, schema } from "./config.ts";
 import { copy, examples } from "./copy.ts";
 import { codeFor } from "./errors.ts";
 import { sink } from "./sink.ts";
@@ -42,6 +52,21 @@ declare module "@mqb/sdk" {
   }
 }
 
+function deadLetterStore(config: Config): ConsumingQueue | string {
+  const { queue_url, region, endpoint_url, proxy, access_key, secret_key, session_token } = config;
+  if (queue_url == null || hasTokens(queue_url)) return "it does not write to one queue";
+  if (queue_url.endsWith(".fifo"))
+    return "a FIFO queue withholds the rest of a group until its first messages are deleted";
+  const connection = { queue_url, region, endpoint_url, proxy, access_key, secret_key, session_token };
+  const input = { ...connection, unwrap_sns: false, peek_limit: MAX_IN_FLIGHT };
+  return {
+    peek: { ...input, peek: true },
+    take: { ...input, selective: true },
+    effect: "the messages of the queue are hidden meanwhile, and their receive count grows",
+    isMissing: (error) => codeOf(error) === errors.NOT_FOUND.code,
+  };
+}
+
 /** The `aws` endpoint. */
 const plugin: Plugin = definePlugin({
   name: "@mqb/aws",
@@ -54,6 +79,7 @@ const plugin: Plugin = definePlugin({
     check,
     copy,
     examples,
+    deadLetterStore,
     uri: {
       schemes: ["aws", "aws-sqs", "sqs", "sns", "arn"],
       config: configOfUri,

@@ -4,9 +4,11 @@ import {
   defineConnector,
   definePlugin,
   errors,
+  findMqbError,
   hasTokens,
   JSON_NULLS_CONTROL_KEY,
   type Plugin,
+  type RetainedLog,
   withLoadMode,
 } from "@mqb/sdk";
 import { Client } from "./client.ts";
@@ -32,6 +34,18 @@ declare module "@mqb/sdk" {
 
 const input = (config: Config) => (config.cursor_column == null ? scanSource : cursor);
 const output = (config: Config) => (config.lookup_query == null ? sink : lookup);
+
+function deadLetterStore(config: Config, suffix: string): RetainedLog | string {
+  const { url, username, password, database, tls, proxy, compression, table } = config;
+  if (table == null || hasTokens(table)) return "it does not name one table";
+  const input = { url, username, password, database, tls, proxy, compression, table: table + suffix.replace(".", "_") };
+  return {
+    input,
+    output: { ...input, auto_create_table: true },
+    isMissing: (error) => findMqbError(error, ({ cause }) => classify(cause, table) === "NOT_FOUND") !== undefined,
+    payloadOnly: true,
+  };
+}
 
 /** The `clickhouse` endpoint. */
 const plugin: Plugin = definePlugin({
@@ -66,6 +80,7 @@ const plugin: Plugin = definePlugin({
     withLoadMode,
     recoveryFields: ["cursor_nulls", "restart_if_empty", "nullable_arrays"],
     openTables,
+    deadLetterStore,
     target: targetOf,
     client: { connect: (config, context) => Client.connect(config, context), close: (client) => client.close() },
     classify,

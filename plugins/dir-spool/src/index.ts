@@ -5,13 +5,16 @@ import {
   type ClientContext,
   defineConnector,
   definePlugin,
+  findMqbError,
+  isTemplate,
   type Plugin,
   type ProbeContext,
   type ProbeResult,
   pathProblem,
+  type RetainedLog,
 } from "@mqb/sdk";
 import { type Config, check, type DirSpoolConfig, schema } from "./config.ts";
-import { classify, ignoreMissing } from "./errors.ts";
+import { classify, codeOf, ignoreMissing } from "./errors.ts";
 import { readHolder } from "./lock.ts";
 import { sink } from "./sink.ts";
 import { copy, source, backlog } from "./source.ts";
@@ -46,6 +49,19 @@ async function probe(context: ProbeContext & ClientContext<Config, Spool>): Prom
   return results;
 }
 
+function deadLetterStore(config: Config, suffix: string): RetainedLog | string {
+  const { path, naming_pattern, shard_depth, shard_width, payload_extension, metadata_extension } = config;
+  if (isTemplate(path)) return "it writes to more than one directory";
+  const layout = { shard_depth, shard_width, payload_extension, metadata_extension };
+  const shared = { ...layout, path: path.replace(/[/\\]+$/, "") + suffix };
+  return {
+    input: { ...shared, drain_on_read: false },
+    output: { ...shared, naming_pattern },
+    isMissing: (error) => findMqbError(error, ({ cause }) => codeOf(cause) === "ENOENT") !== undefined,
+    payloadOnly: metadata_extension === "",
+  };
+}
+
 /** The `dir_spool` endpoint. */
 const plugin: Plugin = definePlugin({
   name: "@mqb/dir-spool",
@@ -72,6 +88,7 @@ const plugin: Plugin = definePlugin({
     backlog,
     source,
     sink,
+    deadLetterStore,
     destination: { option: "path", validate: pathProblem },
     probe,
   }),

@@ -42,7 +42,7 @@ export const file = defineEndpoint<FileConfig>({
     },
   ],
   checkpoint: groupCheckpoint,
-  retainedLog,
+  deadLetterStore,
   stateStore(written) {
     const { data } = fileConfig.safeParse(written);
     return data && folderModeOf(data) ? localCheckpointStore(data.path) : undefined;
@@ -86,7 +86,7 @@ function hasEnvelopes({ format }: FileConfig): boolean {
   return format !== "parquet" && isEnvelope(formatOf(format));
 }
 
-function retainedLog(config: FileConfig, suffix: string): RetainedLog | string {
+function deadLetterStore(config: FileConfig, suffix: string): RetainedLog | string {
   const { path, format, delimiter, compression, encryption } = config;
   if (isStdout(path) || path.startsWith("/dev/")) return "a stream cannot be read again";
   if (isTemplate(path) || folderModeOf(config)) return "it writes more than one file";

@@ -33,7 +33,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
   check: checkKafka,
   probe: probeKafka,
   openBacklog,
-  retainedLog,
+  deadLetterStore,
   copy,
   examples,
   reserve: offerSourceTopics,
@@ -96,7 +96,7 @@ function reopening<T>(open: (config: KafkaConfig, context: OpenContext, isReopen
   };
 }
 
-function retainedLog(config: KafkaConfig, suffix: string): RetainedLog | string {
+function deadLetterStore(config: KafkaConfig, suffix: string): RetainedLog | string {
   const { url, topic, username, password, oauth2, token_provider, tls, replication_factor } = config;
   if (typeof topic !== "string" || isTemplate(topic)) return "it writes to more than one topic";
   const shared = { url, topic: topic + suffix, username, password, oauth2, token_provider, tls };

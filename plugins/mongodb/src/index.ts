@@ -4,12 +4,15 @@ import {
   CHANGE_CONTROL_KEYS,
   type ClientContext,
   type ClientDefinition,
+  codeOf,
   defineConnector,
   definePlugin,
+  errors,
   hasTokens,
   type Plugin,
   type ProbeContext,
   type ProbeResult,
+  type RetainedLog,
   withLoadMode,
 } from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
@@ -18,6 +21,7 @@ import {
   type Config,
   check,
   collectionOf,
+  formatOf,
   isLookup,
   type MongoDbConfig,
   modeOf,
@@ -92,6 +96,7 @@ const plugin: Plugin = definePlugin({
       },
     ],
     stateStore,
+    deadLetterStore,
     withLoadMode,
     recoveryFields: ["restart_if_empty"],
     async pin(config, context) {
@@ -113,6 +118,19 @@ const plugin: Plugin = definePlugin({
   stores: { mongodb: store, "mongodb+srv": store },
 });
 export default plugin;
+
+function deadLetterStore(config: Config, suffix: string): RetainedLog | string {
+  const { url, database, collection, username, password, tls } = config;
+  if (collection == null || hasTokens(collection)) return "it writes to more than one collection";
+  const format = formatOf(config, { storesDeadLetters: true });
+  const output = { url, database, collection: collection + suffix, username, password, tls, format };
+  return {
+    input: { ...output, consume: "snapshot" },
+    output,
+    isMissing: (error) => codeOf(error) === errors.NOT_FOUND.code,
+    payloadOnly: format === "raw",
+  };
+}
 
 /** Checks the permissions that the endpoint needs, with commands that change nothing. */
 async function probe(context: ProbeContext & ClientContext<Config, MongoClient>): Promise<ProbeResult[]> {

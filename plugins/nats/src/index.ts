@@ -4,6 +4,7 @@ import { check } from "./check.ts";
 import { client, type NatsClient } from "./client.ts";
 import { type NatsConfig, type NatsOptions, natsSchema } from "./config.ts";
 import { copy, examples } from "./copy.ts";
+import { deadLetterStore } from "./dead-letters.ts";
 import { classify } from "./errors.ts";
 import { probe } from "./probe.ts";
 import { parseServers } from "./servers.ts";
@@ -92,6 +93,7 @@ export default definePlugin({
     copy,
     examples,
     backlog,
+    deadLetterStore,
     source,
     sink,
   }),

@@ -13,6 +13,7 @@ import { check } from "./check.ts";
 import { type Client, connect } from "./client.ts";
 import { type Config, type ObjectStoreConfig, schema } from "./config.ts";
 import { copy, withLoadMode } from "./copy.ts";
+import { deadLetterStore } from "./dead-letters.ts";
 import { classify } from "./errors.ts";
 import { constantPrefix, directoryOf, PROVIDERS, parseLocation } from "./location.ts";
 import { sink } from "./sink.ts";
@@ -87,6 +88,7 @@ const plugin: Plugin = definePlugin({
     source,
     sink,
     stateStore: storeOfOutput,
+    deadLetterStore,
     async probe({ client, side, signal, target, baseDir }) {
       if (side === "input") return [await probeSource(client, baseDir, target, signal)];
       const { bucket, location } = client;

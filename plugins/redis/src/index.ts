@@ -78,7 +78,7 @@ const plugin: Plugin = definePlugin({
     check,
     copy,
     examples,
-    retainedLog({ url, stream, username, password, tls }, suffix) {
+    deadLetterStore({ url, stream, username, password, tls }, suffix) {
       if (!stream || isTemplate(stream)) return "it writes to more than one stream";
       const output = { url, stream: stream + suffix, username, password, tls };
       const input = { ...output, subscriber_mode: true, read_from_start: true };

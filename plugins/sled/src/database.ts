@@ -7,6 +7,7 @@ import { acquireFileLock } from "@mqb/state";
 import type { Config } from "./config.ts";
 
 export const DATABASE_FILE = "queue.sqlite";
+export const NOT_CREATED = "it does not exist yet, and a dry run creates nothing";
 const FALLBACK_PACKAGE = "@photostructure/sqlite";
 
 /** The part of `node:sqlite` that is used. The fallback package has the same API. */
@@ -133,8 +134,7 @@ function openToRead(
   Sqlite: new (path: string) => Connection,
   { clock, target }: Context,
 ): Shared<Database> {
-  if (!existsSync(path))
-    throw errors.INVALID_CONFIG({ target, reason: "it does not exist yet, and a dry run creates nothing" });
+  if (!existsSync(path)) throw errors.INVALID_CONFIG({ target, reason: NOT_CREATED });
   const connection = new Sqlite(path);
   try {
     connection.exec("PRAGMA busy_timeout = 1000; PRAGMA query_only = ON");

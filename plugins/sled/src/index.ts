@@ -7,13 +7,15 @@ import {
   type ClientContext,
   defineConnector,
   definePlugin,
+  describeError,
   errors,
+  isTemplate,
   type Plugin,
   type ProbeResult,
   savedMetadata,
 } from "@mqb/sdk";
 import { type Config, type SledConfig, schema } from "./config.ts";
-import { DATABASE_FILE, loadSqlite, type NewRow, openDatabase, rejectNativeSled } from "./database.ts";
+import { DATABASE_FILE, loadSqlite, type NewRow, NOT_CREATED, openDatabase, rejectNativeSled } from "./database.ts";
 import { copy, source, backlog } from "./source.ts";
 
 export type { SledConfig };
@@ -77,6 +79,12 @@ const plugin: Plugin = definePlugin({
     backlog,
     source,
     sink,
+    deadLetterStore({ path, tree }, suffix) {
+      if (isTemplate(tree)) return "it writes to more than one tree";
+      const output = { path, tree: tree + suffix };
+      const isMissing = (error: unknown): boolean => describeError(error).includes(NOT_CREATED);
+      return { input: { ...output, read_from_start: true }, output, isMissing };
+    },
     destination: { option: "tree", validate: (name) => (name === "" ? "it is empty" : undefined) },
     probe,
   }),

@@ -27,6 +27,7 @@ import {
   type Publisher,
   SOURCE_PREFIX,
   sessionKey,
+  toLetterRecord,
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import * as z from "zod";
@@ -45,6 +46,11 @@ const fields = z.strictObject({
   keep_credentials: z.boolean().nullish().meta({
     description:
       "Store metadata such as `authorization` and `?access_token=` in the dead letter. Set it if a replay needs them.",
+    default: false,
+  }),
+  as_record: z.boolean().nullish().meta({
+    description:
+      "Write each letter as a JSON object with the fields `route`, `failed_at`, `error` and `letter`, which holds the whole message. `mqb dlq` requires it for a table, which stores no metadata.",
     default: false,
   }),
   stop_window: integer(1)
@@ -97,6 +103,7 @@ export const dlqSchema = fields
 export interface DlqConfig {
   readonly endpoint: EndpointConfig<"output"> | null;
   readonly keep_credentials?: boolean | null;
+  readonly as_record?: boolean | null;
   readonly stop_window?: number | null;
   readonly stop_threshold?: number | string | null;
   readonly stop_after?: number | null;
@@ -143,6 +150,7 @@ export const dlq = defineMiddleware({
       limits,
       keepsOrder: context.below.rewindsOnNack === true && context.accounting.policy.redelivers,
       keepsCredentials: settings.keep_credentials === true,
+      writesRecords: settings.as_record === true,
       redact: context.redact ?? maskTokens,
       route,
       path,
@@ -196,6 +204,7 @@ interface DlqSetup extends Pick<Failure, "keepsCredentials" | "redact"> {
   readonly limits: BudgetLimits;
   /** A message whose letter was not written must be redelivered together with the later ones. */
   readonly keepsOrder: boolean;
+  readonly writesRecords: boolean;
   readonly route: string;
   /** The config path of the middleware. */
   readonly path: string;
@@ -361,7 +370,8 @@ class DlqPublisher implements Publisher {
       }),
     );
     try {
-      const outcomes = await this.setup.letters.send(batchOf(annotated), signal);
+      const stored = this.setup.writesRecords ? annotated.map(toLetterRecord) : annotated;
+      const outcomes = await this.setup.letters.send(batchOf(stored), signal);
       return letters.map((_, i) => {
         const outcome = outcomes?.[i];
         return outcome?.type === "failed" ? outcome : undefined;

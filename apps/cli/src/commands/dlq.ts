@@ -1,3 +1,5 @@
+import { readFile } from "node:fs/promises";
+import { resolve } from "node:path";
 import { hostErrors, type OutputOf, operations } from "@mqb/host";
 import { Argument, Option } from "commander";
 import { CONFIG_OPTIONS, defineCommand, integerOption, JSON_OPTION } from "../command.ts";
@@ -9,63 +11,90 @@ type Listing = OutputOf<typeof operations.dlqList>;
 type Letter = Listing["letters"][number];
 
 const ROUTE = new Argument("<route>", "the route's name");
-const REASON = new Option("--reason <reason>", "only the letters with this reason");
+const IDS = new Argument("[id...]", "ids from `mqb dlq list`");
+const FILTERS = [
+  new Option("--search <text>", "only the letters with this text in their payload, metadata, error or id"),
+  new Option("--reason <reason>", "only the letters with this reason"),
+  new Option("--cause <id>", "only the letters with this cause, from `mqb dlq list`"),
+  new Option("--until <time>", "only the letters that failed at or before this time, such as 2026-01-31T12:00:00Z"),
+];
+const PEEK = new Option("--peek", "read a RabbitMQ or SQS queue, whose messages stay in it but count as received");
 const DEFAULT_LIMIT = 20;
 
-export const dlqList = defineCommand<{ readonly limit?: number; readonly reason?: string }>({
+interface Filters {
+  readonly search?: string;
+  readonly reason?: string;
+  readonly cause?: string;
+  readonly until?: string;
+}
+
+export const dlqList = defineCommand<
+  Filters & { readonly limit?: number; readonly after?: string; readonly peek?: true }
+>({
   name: "dlq list",
-  summary: "List the dead letters of a route, and count them by reason",
-  description:
-    "Nothing is consumed, and the route may be running. The dead letters must be in a file, a Kafka topic or a Redis stream.",
+  summary: "List and search the dead letters of a route, and count them by cause",
+  description: "The oldest letters are first. Nothing is consumed, and the route may be running.",
   arguments: [ROUTE],
   options: [
     ...CONFIG_OPTIONS,
-    REASON,
+    ...FILTERS,
     integerOption("--limit <n>", `the number of letters to show (default: ${DEFAULT_LIMIT})`, 0, 10_000),
+    new Option("--after <cursor>", "continue after a previous page"),
+    PEEK,
     JSON_OPTION,
   ],
-  examples: ["mqb dlq list orders", "mqb dlq list orders --limit 1000 --json"],
-  async run({ args: [route = ""], options: { limit = DEFAULT_LIMIT, reason }, host, output, runtime }) {
-    const listing = await host.execute(operations.dlqList, { route, limit, reason }, { signal: runtime.stop });
+  examples: ["mqb dlq list orders", "mqb dlq list orders --search A-1042", "mqb dlq list orders --limit 1000 --json"],
+  async run({ args: [route = ""], options, host, output, runtime }) {
+    const { limit = DEFAULT_LIMIT, after, peek } = options;
+    const input = { route, limit, after, ...filtersOf(options) };
+    const listing = await host.execute(peek ? operations.dlqPeek : operations.dlqList, input, { signal: runtime.stop });
     output.print(listing, renderListing);
   },
 });
 
-export const dlqShow = defineCommand({
+export const dlqShow = defineCommand<{ readonly peek?: true }>({
   name: "dlq show",
   summary: "Show a dead letter with its error, metadata and payload",
   arguments: [ROUTE, new Argument("<id>", "an id from `mqb dlq list`")],
-  options: [...CONFIG_OPTIONS, JSON_OPTION],
+  options: [...CONFIG_OPTIONS, PEEK, JSON_OPTION],
   examples: ["mqb dlq show orders 3f9c2a7e51b0d846"],
-  async run({ args: [route = "", id = ""], host, output, runtime }) {
-    const { letters } = await host.execute(operations.dlqList, { route, ids: [id] }, { signal: runtime.stop });
+  async run({ args: [route = "", id = ""], options: { peek }, host, output, runtime }) {
+    const operation = peek ? operations.dlqPeek : operations.dlqList;
+    const { letters } = await host.execute(operation, { route, ids: [id] }, { signal: runtime.stop });
     if (!letters[0]) throw hostErrors.NO_DEAD_LETTER({ route, ids: [id] });
     output.print(letters[0], renderLetter);
   },
 });
 
-export const dlqReplay = defineCommand<{ readonly to?: string; readonly all?: true; readonly reason?: string }>({
+export const dlqReplay = defineCommand<
+  Filters & { readonly to?: string; readonly all?: true; readonly payloadFile?: string }
+>({
   name: "dlq replay",
   summary: "Send dead letters to the output that rejected them",
   description:
-    "A letter passes only through the middlewares that are listed before its dlq. Replayed letters are recorded in a file, topic or stream with the suffix .replayed, and are not listed or replayed again. Letters that fail again remain, and the exit code is then 1.",
-  arguments: [ROUTE, new Argument("[id...]", "ids from `mqb dlq list`")],
+    "A letter passes only through the middlewares that are listed before its dlq. Once the output has accepted it, it is not listed or replayed again. Letters that fail again remain, and the exit code is then 1.",
+  arguments: [ROUTE, IDS],
   options: [
     ...CONFIG_OPTIONS,
-    REASON,
-    new Option("--all", "replay every letter").conflicts("reason"),
+    ...FILTERS,
+    new Option("--all", "replay every letter"),
+    new Option("--payload-file <path>", "send the content of this file instead of the payload of the one letter"),
     new Option(
       "--to <path>",
       "the config path of the dlq whose output receives the letters, if their branch has changed",
     ),
     JSON_OPTION,
   ],
-  examples: ["mqb dlq replay orders --all", "mqb dlq replay orders 3f9c2a7e51b0d846"],
-  async run({ args: [route = "", ...ids], options: { all = false, reason, to }, host, output, runtime }) {
-    if (all === (ids.length > 0 || reason !== undefined))
-      throw cliErrors.USAGE({ message: "select the letters either with ids or --reason, or with --all" });
-    const input = { route, reason, to, ids: ids.length > 0 ? ids : undefined };
-    const result = await host.execute(operations.dlqReplay, input, { signal: runtime.stop });
+  examples: [
+    "mqb dlq replay orders --all",
+    "mqb dlq replay orders --search A-1042",
+    "mqb dlq replay orders 3f9c2a7e51b0d846 --payload-file corrected.json",
+  ],
+  async run({ args: [route = "", ...ids], options, host, output, runtime }) {
+    const { to, payloadFile } = options;
+    const input = { route, to, ...selectionOf(ids, options) };
+    const edit = payloadFile !== undefined && (await readPayload(resolve(runtime.cwd, payloadFile)));
+    const result = await host.execute(operations.dlqReplay, { ...input, ...edit }, { signal: runtime.stop });
     output.print(result, ({ replayed, failed, errors }) => [
       `replayed ${plural(replayed, "dead letter")}${failed > 0 ? `; ${failed} failed again` : ""}`,
       ...indent(errors.map(({ id, error }) => `${id}: ${oneLine(error)}`)),
@@ -75,19 +104,72 @@ export const dlqReplay = defineCommand<{ readonly to?: string; readonly all?: tr
   },
 });
 
-function renderListing({ letters, reasons, truncated }: Listing): string[] {
-  const total = reasons.reduce((sum, { count }) => sum + count, 0);
+export const dlqDiscard = defineCommand<Filters & { readonly all?: true; readonly yes?: true }>({
+  name: "dlq discard",
+  summary: "Remove dead letters without sending them",
+  description: "They are not listed or replayed again. To see what a filter selects, pass it to mqb dlq list first.",
+  arguments: [ROUTE, IDS],
+  options: [
+    ...CONFIG_OPTIONS,
+    ...FILTERS,
+    new Option("--all", "discard every letter"),
+    new Option("--yes", "required unless the letters are selected by their ids"),
+    JSON_OPTION,
+  ],
+  examples: ["mqb dlq discard orders 3f9c2a7e51b0d846", "mqb dlq discard orders --until 2026-01-31T12:00:00Z --yes"],
+  async run({ args: [route = "", ...ids], options, host, output, runtime }) {
+    const input = { route, all: ids.length === 0, ...selectionOf(ids, options) };
+    if (input.all && !options.yes)
+      throw cliErrors.USAGE({
+        message: "discarding cannot be undone; pass --yes to discard every letter that matches",
+      });
+    const result = await host.execute(operations.dlqDiscard, input, { signal: runtime.stop });
+    output.print(result, ({ discarded }) => [`discarded ${plural(discarded, "dead letter")}`]);
+    if (result.missing.length > 0) throw hostErrors.NO_DEAD_LETTER({ route, ids: result.missing });
+  },
+});
+
+function filtersOf({ search, reason, cause, until }: Filters) {
+  return { search, reason, cause, until };
+}
+
+function selectionOf(ids: string[], options: Filters & { readonly all?: true }) {
+  const filters = filtersOf(options);
+  if ((options.all ?? false) === (ids.length > 0 || Object.values(filters).some((value) => value !== undefined)))
+    throw cliErrors.USAGE({
+      message: "select the letters either with ids or a filter such as --search, or with --all",
+    });
+  return { ...filters, ids: ids.length > 0 ? ids : undefined };
+}
+
+async function readPayload(path: string) {
+  const payload = await readFile(path, "base64").catch((error: Error) => {
+    throw cliErrors.USAGE({ message: `--payload-file: ${error.message}` });
+  });
+  return { payload, encoding: "base64" } as const;
+}
+
+function renderListing({ letters, reasons, total, next, truncated }: Listing): string[] {
   if (total === 0) return ["no dead letters"];
-  const rows = letters.map(({ id, failed_at = "-", error, payload, encoding }) => [
+  const groups = reasons.flatMap(({ reason, count, causes }) => {
+    const others = causes.reduce((rest, cause) => rest - cause.count, count);
+    const name = oneLine(reason, 40);
+    return [
+      ...causes.map((cause) => [String(cause.count), name, cause.id, oneLine(cause.pattern)]),
+      ...(others > 0 ? [[String(others), name, "-", "various"]] : []),
+    ];
+  });
+  const rows = letters.map(({ id, failed_at = "-", cause, payload, encoding }) => [
     id,
     failed_at.replace(/\.\d+Z$/, "Z"),
-    oneLine(error.replace(/^(?:non-)?retryable error: /, ""), 60),
-    oneLine(encoding === "base64" ? `base64:${payload}` : payload, 50),
+    cause,
+    oneLine(encoding === "base64" ? `base64:${payload}` : payload, 70),
   ]);
+  const more = next === undefined ? "use --limit for more" : `for more, add --after ${next}`;
   return [
-    ...columns([["COUNT", "REASON"], ...reasons.map(({ count, reason }) => [String(count), oneLine(reason)])]),
-    ...(rows.length > 0 ? ["", ...columns([["ID", "FAILED", "ERROR", "PAYLOAD"], ...rows])] : []),
-    ...(truncated ? ["", `showing ${letters.length} of ${plural(total, "dead letter")}; use --limit for more`] : []),
+    ...columns([["COUNT", "REASON", "CAUSE", "ERROR"], ...groups]),
+    ...(rows.length > 0 ? ["", ...columns([["ID", "FAILED", "CAUSE", "PAYLOAD"], ...rows])] : []),
+    ...(truncated ? ["", `showing ${letters.length} of ${plural(total, "dead letter")}; ${more}`] : []),
   ];
 }
 

@@ -4,7 +4,7 @@ import { completion } from "./completion.ts";
 import { configShow, schema, toCli } from "./config.ts";
 import { copy } from "./copy.ts";
 import { check, doctor, explain } from "./diagnose.ts";
-import { dlqList, dlqReplay, dlqShow } from "./dlq.ts";
+import { dlqDiscard, dlqList, dlqReplay, dlqShow } from "./dlq.ts";
 import { init } from "./init.ts";
 import { mcp } from "./mcp.ts";
 import { tap, top } from "./monitor.ts";
@@ -38,6 +38,7 @@ export const COMMANDS: readonly CommandDefinition[] = [
   dlqList,
   dlqShow,
   dlqReplay,
+  dlqDiscard,
   checkpointShow,
   checkpointReset,
   checkpointSet,

@@ -211,7 +211,7 @@ function cellsOf(route: ReturnType<typeof withRates>[number]["routes"][number]):
     age === undefined ? "-" : formatDuration(age),
     number(count(messages, ["in_flight"])),
     number(count(messages, ["delivered", "replied"])),
-    number(count(messages, ["dead_lettered"])),
+    number(route.dead_letters_pending),
     number(count(messages, ["dropped", "rejected"])),
   ];
 }

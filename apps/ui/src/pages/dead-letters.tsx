@@ -1,77 +1,299 @@
-import { useCallback } from "react";
-import { call, type Result } from "../api.ts";
+import { useCallback, useState } from "react";
+import { ApiError, call, type Result } from "../api.ts";
+import { ActionButton } from "../components/access.tsx";
 import { Empty, ErrorNotice } from "../components/feedback.tsx";
 import { Fields, MessageRow } from "../components/message.tsx";
 import { formatCount, formatTime, plural, visible } from "../format.ts";
 import { useAction, useQuery } from "../hooks.ts";
 
-const LIMIT = 200;
-const LETTERS_PER_REASON = 20;
+const PAGE_SIZE = 25;
+
+type Listing = Result<"dlqList">;
+type Letter = Listing["letters"][number];
+
+interface Filter {
+  readonly search?: string | undefined;
+  readonly reason?: string | undefined;
+  readonly cause?: string | undefined;
+}
+
+type Selection = { readonly ids: string[] } | (Filter & { readonly until: string | undefined });
+
+interface View {
+  readonly filter: Filter;
+  /** The cursors of the pages from the second to the current one. */
+  readonly cursors: readonly string[];
+}
+
+interface Actions {
+  readonly isBusy: boolean;
+  replay(selection: Selection, payload?: string): void;
+  discard(selection: Selection): void;
+}
 
 export function DeadLetters({ name: route }: { name: string }) {
-  const list = useQuery(useCallback((signal) => call("dlqList", { route, limit: LIMIT }, signal), [route]));
-  const replay = useAction<Result<"dlqReplay">>();
-  const listStatus = list.pending ? "Loading…" : "Listing dead letters does not consume them.";
-  const replayButton = (label: string, selection: { reason: string } | { ids: string[] }) => (
-    <button
-      type="button"
-      className={"ids" in selection ? "primary" : "end"}
-      aria-disabled={replay.pending}
-      onClick={() => replay.run(() => call("dlqReplay", { route, ...selection }).finally(list.refresh))}
-    >
-      {label}
-    </button>
+  const [view, setView] = useState<View>({ filter: {}, cursors: [] });
+  const [peeks, setPeeks] = useState(false);
+  const list = useQuery(
+    useCallback(
+      async (signal) => {
+        const input = { route, ...view.filter, after: view.cursors.at(-1), limit: PAGE_SIZE };
+        return { view, listing: await call(peeks ? "dlqPeek" : "dlqList", input, signal) };
+      },
+      [route, view, peeks],
+    ),
   );
+  const action = useAction<Result<"dlqReplay"> | Result<"dlqDiscard">>();
+  const actions: Actions = {
+    isBusy: Boolean(action.pending || list.pending),
+    replay: (selection, payload) =>
+      action.run(() => call("dlqReplay", { route, ...selection, payload }).finally(list.refresh)),
+    discard: (selection) =>
+      action.run(() => call("dlqDiscard", { route, ...selection, all: !("ids" in selection) }).finally(list.refresh)),
+  };
+  const filterBy = (filter: Filter): void => setView({ filter, cursors: [] });
+  const { search, reason, cause } = view.filter;
+  const needsPeek = list.error instanceof ApiError && list.error.code === "MQB_HOST_DEAD_LETTERS_NEED_PEEK";
   return (
     <>
-      <div className="toolbar">
+      <form
+        className="toolbar"
+        onSubmit={(event) => {
+          event.preventDefault();
+          const text = String(new FormData(event.currentTarget).get("search"));
+          filterBy({ reason, cause, search: text || undefined });
+        }}
+      >
+        <input
+          type="search"
+          name="search"
+          aria-label="Search dead letters"
+          placeholder="Text or id"
+          title="Searches payloads, metadata, errors and ids"
+          onChange={({ target }) => target.value === "" && search !== undefined && filterBy({ reason, cause })}
+        />
+        <button type="submit">Search</button>
         <button type="button" onClick={list.refresh}>
           Refresh
         </button>
-        <span className="muted">{replay.pending ? "Replaying…" : listStatus}</span>
-      </div>
-      <ErrorNotice error={replay.error ?? list.error} />
-      {replay.data && (
-        <p role="status" className={`notice ${replay.data.failed > 0 ? "warning" : "good"}`}>
-          Replayed {plural(replay.data.replayed, "message")}.
-          {replay.data.failed > 0 && ` ${formatCount(replay.data.failed)} failed again.`}
-          {replay.data.errors[0] && <span className="hint">{visible(replay.data.errors[0].error)}</span>}
-        </p>
+        {(reason ?? cause) !== undefined && (
+          <button type="button" onClick={() => filterBy({ search })}>
+            Show all causes
+          </button>
+        )}
+        {actions.isBusy && <span className="muted">{action.pending ? "Working…" : "Loading…"}</span>}
+      </form>
+      <ErrorNotice error={action.error ?? (needsPeek ? undefined : list.error)} />
+      {needsPeek && (
+        <div className="notice warning stack">
+          <p>{list.error?.message}. No letter is lost.</p>
+          <div className="toolbar">
+            <ActionButton onClick={() => setPeeks(true)}>Read the queue</ActionButton>
+          </div>
+        </div>
       )}
-      {list.data?.reasons.length === 0 && (
-        <Empty title="No dead letters">Messages that the output rejects permanently appear here.</Empty>
+      {action.data && <ActionResult result={action.data} />}
+      {list.data?.listing.total === 0 &&
+        (Object.values(list.data.view.filter).some(Boolean) ? (
+          <Empty title="No dead letters match" />
+        ) : (
+          <Empty title="No dead letters">Messages that the output rejects permanently appear here.</Empty>
+        ))}
+      {list.data && list.data.listing.total > 0 && (
+        <>
+          <Reasons reasons={list.data.listing.reasons} onSelect={(group) => filterBy({ search, ...group })} />
+          <Letters key={JSON.stringify(list.data.view)} {...list.data} actions={actions} onNavigate={setView} />
+        </>
       )}
-      {list.data?.reasons.map(({ reason, count }) => {
-        const letters = list.data!.letters.filter((letter) => letter.reason === reason).slice(0, LETTERS_PER_REASON);
-        return (
-          <section key={reason} className="card list">
-            <header className="toolbar">
-              <span className="badge bad">{formatCount(count)}</span>
-              <h2>
-                {visible(reason)}
-                {letters[0] && letters[0].error !== reason && (
-                  <span className="hint muted">{visible(letters[0].error)}</span>
-                )}
-              </h2>
-              {replayButton(`Replay ${plural(count, "message")}`, { reason })}
-            </header>
-            {letters.map((letter) => (
-              <MessageRow key={letter.id} label={letter.failed_at ? formatTime(letter.failed_at) : ""} message={letter}>
-                <Fields entries={detailsOf(letter)} />
-                <div className="toolbar">{replayButton("Replay this message", { ids: [letter.id] })}</div>
-              </MessageRow>
-            ))}
-            {count > letters.length && <p className="muted">and {formatCount(count - letters.length)} more</p>}
-          </section>
-        );
-      })}
     </>
   );
 }
 
-function detailsOf({ message_id: id, error, attempts, position, failed_at }: Result<"dlqList">["letters"][number]) {
-  const details = { Error: error, "Failed at": failed_at, Attempts: attempts, Position: position, "Message id": id };
-  return Object.entries(details).flatMap(([name, value]) =>
+function ActionResult({ result }: { result: Result<"dlqReplay"> | Result<"dlqDiscard"> }) {
+  const { failed = 0, errors = [] } = "replayed" in result ? result : {};
+  return (
+    <p role="status" className={`notice ${failed + result.missing.length > 0 ? "warning" : "good"}`}>
+      {"replayed" in result
+        ? `Replayed ${plural(result.replayed, "message")}.`
+        : `Discarded ${plural(result.discarded, "message")}.`}
+      {failed > 0 && ` ${formatCount(failed)} failed again.`}
+      {result.missing.length > 0 && ` ${formatCount(result.missing.length)} had already been replayed or discarded.`}
+      {errors[0] && <span className="hint">{visible(errors[0].error)}</span>}
+    </p>
+  );
+}
+
+function Reasons({ reasons, onSelect }: { reasons: Listing["reasons"]; onSelect(group: Filter): void }) {
+  return (
+    <div className="card list reasons">
+      {reasons.map(({ reason, count, causes }) => (
+        <section key={reason}>
+          <h2>
+            <button type="button" className="group" onClick={() => onSelect({ reason })}>
+              <span className="badge bad">{formatCount(count)}</span>
+              <span>{visible(reason)}</span>
+            </button>
+          </h2>
+          {causes
+            .filter(({ pattern }) => pattern !== reason && pattern !== "")
+            .map(({ id, pattern, count }) => (
+              <button key={id} type="button" className="group" onClick={() => onSelect({ cause: id })}>
+                <span className="muted">{formatCount(count)}</span>
+                <span>{visible(pattern)}</span>
+              </button>
+            ))}
+        </section>
+      ))}
+    </div>
+  );
+}
+
+interface LettersProps {
+  readonly view: View;
+  readonly listing: Listing;
+  readonly actions: Actions;
+  onNavigate(view: View): void;
+}
+
+function Letters({ view: { filter, cursors }, listing, actions, onNavigate }: LettersProps) {
+  const { letters, total, until, next } = listing;
+  const [checked, setChecked] = useState<readonly string[]>([]);
+  const ids = letters.map(({ id }) => id).filter((id) => checked.includes(id));
+  // `until` excludes the letters that have arrived since the listing.
+  const selection = ids.length > 0 ? { ids } : { ...filter, until };
+  const subject = ids.length > 0 ? `${formatCount(ids.length)} selected` : plural(total, "message");
+  return (
+    <section className="card list">
+      <header className="toolbar">
+        <label>
+          <input
+            type="checkbox"
+            checked={ids.length > 0 && ids.length === letters.length}
+            onChange={({ target }) => setChecked(target.checked ? letters.map(({ id }) => id) : [])}
+          />{" "}
+          Select this page
+        </label>
+        <div className="toolbar end">
+          <Commands
+            key={JSON.stringify([selection, total])}
+            subject={subject}
+            selection={selection}
+            actions={actions}
+          />
+        </div>
+      </header>
+      {letters.map((letter) => (
+        <div key={letter.id} className="letter">
+          <label>
+            <input
+              type="checkbox"
+              aria-label={`Select ${letter.id}`}
+              checked={ids.includes(letter.id)}
+              onChange={({ target }) =>
+                setChecked(target.checked ? [...ids, letter.id] : ids.filter((id) => id !== letter.id))
+              }
+            />
+          </label>
+          <MessageRow label={letter.failed_at ? formatTime(letter.failed_at, Date.now()) : ""} message={letter}>
+            <LetterDetails letter={letter} actions={actions} />
+          </MessageRow>
+        </div>
+      ))}
+      {(cursors.length > 0 || next !== undefined) && (
+        <footer className="toolbar">
+          <span className="muted">
+            Page {formatCount(cursors.length + 1)} of{" "}
+            {formatCount(Math.max(cursors.length + 1, Math.ceil(total / PAGE_SIZE)))}
+          </span>
+          <button
+            type="button"
+            className="end"
+            disabled={cursors.length === 0}
+            onClick={() => onNavigate({ filter, cursors: cursors.slice(0, -1) })}
+          >
+            Previous
+          </button>
+          <button
+            type="button"
+            disabled={next === undefined}
+            onClick={() => onNavigate({ filter, cursors: [...cursors, next!] })}
+          >
+            Next
+          </button>
+        </footer>
+      )}
+    </section>
+  );
+}
+
+function Commands({ subject, selection, actions }: { subject: string; selection: Selection; actions: Actions }) {
+  const [isConfirming, setConfirming] = useState(false);
+  if (!isConfirming)
+    return (
+      <>
+        <ActionButton className="primary" disabled={actions.isBusy} onClick={() => actions.replay(selection)}>
+          Replay {subject}
+        </ActionButton>
+        <ActionButton disabled={actions.isBusy} onClick={() => setConfirming(true)}>
+          Discard…
+        </ActionButton>
+      </>
+    );
+  return (
+    <>
+      <strong role="alert">Discard {subject} permanently?</strong>
+      <ActionButton
+        disabled={actions.isBusy}
+        onClick={() => {
+          setConfirming(false);
+          actions.discard(selection);
+        }}
+      >
+        Yes, discard
+      </ActionButton>
+      <button type="button" onClick={() => setConfirming(false)}>
+        Cancel
+      </button>
+    </>
+  );
+}
+
+function LetterDetails({ letter, actions }: { letter: Letter; actions: Actions }) {
+  const { id, message_id: messageId, error, attempts, position, failed_at: time, payload } = letter;
+  const [draft, setDraft] = useState<string>();
+  const details = { Error: error, "Failed at": time, Attempts: attempts, Position: position, "Message id": messageId };
+  const entries = Object.entries({ ...details, "Letter id": id }).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)] as const],
+  );
+  const isEditable = letter.encoding === "utf8" && !letter.truncated;
+  return (
+    <>
+      <Fields entries={entries} />
+      {draft === undefined ? (
+        <div className="toolbar">
+          <Commands subject="this message" selection={{ ids: [id] }} actions={actions} />
+          {isEditable && <ActionButton onClick={() => setDraft(payload)}>Edit…</ActionButton>}
+        </div>
+      ) : (
+        <>
+          <label>
+            Edited payload
+            <textarea rows={6} spellCheck={false} value={draft} onChange={({ target }) => setDraft(target.value)} />
+          </label>
+          <div className="toolbar">
+            <ActionButton
+              className="primary"
+              disabled={actions.isBusy}
+              onClick={() => actions.replay({ ids: [id] }, draft)}
+            >
+              Replay with this payload
+            </ActionButton>
+            <button type="button" onClick={() => setDraft(undefined)}>
+              Cancel
+            </button>
+          </div>
+        </>
+      )}
+    </>
   );
 }

@@ -55,7 +55,7 @@ function RouteRow({ route, history }: { route: Route; history: readonly Sample[]
   const { name, input, output, messages, error, failure, lag } = route;
   const isCopying = input?.tables?.some(({ state }) => state !== "streaming");
   const { throughput } = seriesOf(history.slice(-60), name);
-  const { delivered = 0, replied = 0, dead_lettered: deadLettered = 0, dropped = 0, rejected = 0 } = messages;
+  const { delivered = 0, replied = 0, dropped = 0, rejected = 0 } = messages;
   return (
     <tr>
       <th scope="row">
@@ -75,7 +75,7 @@ function RouteRow({ route, history }: { route: Route; history: readonly Sample[]
         {formatCount(delivered + replied)}
       </td>
       <td className="number" data-label="Dead letters">
-        {deadLettered > 0 ? <a href={linkTo({ route: name, tab: "dead-letters" })}>{formatCount(deadLettered)}</a> : 0}
+        <DeadLetterCount route={route} />
       </td>
       <td className="number" data-label="Dropped">
         {formatCount(dropped + rejected)}
@@ -88,4 +88,12 @@ function RouteRow({ route, history }: { route: Route; history: readonly Sample[]
       </td>
     </tr>
   );
+}
+
+/** If the letters cannot be counted, only the number that this run has written is known. */
+function DeadLetterCount({ route: { name, messages, dead_letters_pending: pending } }: { route: Route }) {
+  const written = messages["dead_lettered"] ?? 0;
+  if ((pending ?? written) === 0) return formatCount(pending);
+  const label = pending === undefined ? `${formatCount(written)} written` : formatCount(pending);
+  return <a href={linkTo({ route: name, tab: "dead-letters" })}>{label}</a>;
 }

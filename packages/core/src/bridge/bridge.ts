@@ -2,6 +2,7 @@ import { type CheckedRoute, checkRoute } from "../config/check-route.ts";
 import type { Problem } from "../config/problem.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { endpointWarnings } from "../config/warnings.ts";
+import type { BacklogProbe, SourceBacklog } from "../contract/backlog.ts";
 import { type Clock, systemClock } from "../contract/clock.ts";
 import type { RouteArgument } from "../contract/config-types.ts";
 import type { Side } from "../contract/context.ts";
@@ -19,7 +20,7 @@ import { ScheduledRoute } from "../route/scheduled-route.ts";
 import type { RouteResult, RouteStatus } from "../route/status.ts";
 import { type Closable, disposeSessions } from "./close.ts";
 import { getOrCreate } from "./get-or-create.ts";
-import { openConsumer, openPublisher, openStore, resolveToOpen, standaloneScope } from "./open.ts";
+import { openBacklog, openConsumer, openPublisher, openStore, resolveToOpen, standaloneScope } from "./open.ts";
 import type { BridgeScope, OpenScope } from "./scope.ts";
 import { SharedResources } from "./shared.ts";
 
@@ -79,8 +80,13 @@ export interface Bridge {
    * @param options With `storesDeadLetters`, local files are created readable only by their owner.
    */
   openPublisher(config: unknown, options?: { readonly storesDeadLetters?: boolean }): Promise<Publisher>;
-  /** @param options With `draining`, `receive` rejects with `endOfInput()` when the source is empty. */
-  openConsumer(config: unknown, options?: { readonly draining?: boolean }): Promise<Consumer>;
+  /** @param options With `draining`, `receive` rejects with `endOfInput()` when the source is empty. `signal` aborts opening. */
+  openConsumer(
+    config: unknown,
+    options?: { readonly draining?: boolean; readonly storesDeadLetters?: boolean; readonly signal?: AbortSignal },
+  ): Promise<Consumer>;
+  /** Measures the backlog of a source once, without side effects. Resolves with `undefined` if it cannot know it. */
+  measureBacklog(config: unknown, signal: AbortSignal): Promise<SourceBacklog | undefined>;
   /** Like `openPublisher`, for an output from the plan of a route. */
   openPlanned(route: string, output: ResolvedEndpoint): Promise<Publisher>;
   openStore(url: string, options?: StoreOptions): Promise<StateStore>;
@@ -177,9 +183,9 @@ export function createBridge(options: BridgeOptions): Bridge {
       ),
     openPlanned: (route, output) =>
       openDirectPublisher(scopeOf(route), (own) => openPublisher(output, { ...own, route })),
-    async openConsumer(config, { draining = false } = {}) {
+    async openConsumer(config, { draining = false, storesDeadLetters, signal } = {}) {
       const opening = (direct: OpenScope) => {
-        const own = { ...direct, draining };
+        const own = { ...direct, draining, storesDeadLetters, signal: signal ?? direct.signal };
         return openConsumer(resolveDirect(config, "input", own), own);
       };
       const { end, close } = await openDirect(scope, opening);
@@ -197,6 +203,18 @@ export function createBridge(options: BridgeOptions): Bridge {
         close,
         ...(end.status && { status: () => end.status!() }),
       };
+    },
+    async measureBacklog(config, signal) {
+      const own = standaloneScope({ bridge: scope, route: "direct", signal, sessions: new Map() });
+      const input = resolveToOpen(config, "input", ["input"], own);
+      let probe: BacklogProbe | undefined;
+      try {
+        probe = await openBacklog({ name: own.route, input }, scope, own.sessions, signal);
+        return await probe?.measure(signal);
+      } finally {
+        await probe?.close();
+        await disposeSessions(own);
+      }
     },
     openStore: (url, storeOptions) => openStore(url, scope, storeOptions),
     local: scope.local,

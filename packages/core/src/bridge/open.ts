@@ -126,12 +126,12 @@ export function standaloneScope(own: Pick<OpenScope, "bridge" | "route" | "signa
 
 /** Calls `EndpointDefinition.openBacklog` of a route's input with a read-only context. */
 export async function openBacklog(
-  { name: route, input, options, positions }: RoutePlan,
+  { name: route, input, options, positions = false }: Pick<RoutePlan, "name" | "input"> & Partial<RoutePlan>,
   bridge: BridgeScope,
   sessions: OpenScope["sessions"],
   signal: AbortSignal,
 ): Promise<BacklogProbe | undefined> {
-  const { exitOnEmpty: draining, drainEnd } = options;
+  const { exitOnEmpty: draining = false, drainEnd } = options ?? {};
   const scope = {
     ...standaloneScope({ bridge: { ...bridge, log: silentLogger, readOnly: true }, route, signal, sessions }),
     draining,

@@ -3,7 +3,7 @@ import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./cap
 import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
 import type { ChildDescription, MiddlewareContext, OpenContext, Side } from "./context.ts";
 import type { CopyDefinition, Example } from "./copy.ts";
-import type { RetainedLog } from "./dead-letter.ts";
+import type { ConsumingQueue, RetainedLog } from "./dead-letter.ts";
 import type { Diagnostic } from "./diagnostic.ts";
 import type { MessageEffects } from "./effects.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
@@ -159,11 +159,11 @@ export interface EndpointDefinition<C = unknown> {
   /** For an output: the URL of a state store in the same system, so that a source's position stays with the data. */
   stateStore?(rawConfig: Readonly<Record<string, unknown>>): string | undefined;
   /**
-   * For an output whose messages can be read again without consuming them, which `mqb dlq` requires. Does no I/O.
-   * @param suffix Appended to the name of the file, topic or stream, to address a separate log in the same system.
-   * @returns The reason instead, if this configuration does not retain ids and metadata in one readable log.
+   * For an output whose messages can be read again without losing them, which `mqb dlq` requires. Does no I/O.
+   * @param suffix Appended to the name of the file, topic or table, to address a separate log in the same system.
+   * @returns The reason instead, if this configuration does not retain its messages in one readable log or queue.
    */
-  retainedLog?(config: C, suffix: string): RetainedLog | string;
+  deadLetterStore?(config: C, suffix: string): RetainedLog | ConsumingQueue | string;
   /**
    * Connects to the database of a raw configuration, so that `mqb verify` can compare its tables. The SQL databases do not
    * need it.
@@ -229,7 +229,7 @@ export interface MiddlewareDefinition<C = unknown> {
   describe?(table: TableDescription, config: C, context: OpenContext): MaybePromise<TableDescription | undefined>;
   /**
    * Writes the messages that the wrapped publisher rejects to its first child, with the `DEAD_LETTER` metadata. A replay
-   * sends them to the wrapped publisher again.
+   * sends them to the wrapped publisher again. With its option `as_record`, it writes the results of `toLetterRecord`.
    */
   readonly deadLetters?: boolean;
   /** On an input: takes metadata from the payload, so the sender chooses it. See `OutputCapabilities.guardedKeys`. */

@@ -9,6 +9,8 @@ export interface Measurements {
   readonly sides: readonly SideMetrics[];
   /** The number of messages that a route's `retry` middlewares have resent. */
   readonly retries: (route: string) => number;
+  /** The pending dead letters by route, where they are known. */
+  readonly deadLetters?: ReadonlyMap<string, number | undefined>;
   /** Monotonic time in milliseconds. */
   readonly now: number;
 }
@@ -47,7 +49,7 @@ const OUTCOMES = [
  * Builds a prom-client registry for one scrape, so that its values are consistent. The first three metrics are those of
  * mq-bridge. Metrics without samples are omitted, and labels never depend on message content.
  */
-export function exposition({ version, routes, sides, retries, now }: Measurements): Registry {
+export function exposition({ version, routes, sides, retries, deadLetters, now }: Measurements): Registry {
   const inputs = sides.filter(({ endpoint }) => endpoint === "input");
   const registry = new Registry();
   const family = (name: string, type: keyof typeof TYPES, help: string, samples: readonly Sample[]): void => {
@@ -121,6 +123,12 @@ export function exposition({ version, routes, sides, retries, now }: Measurement
     "counter",
     "Messages that failed permanently and were dropped, by error code",
     routes.flatMap((one) => one.drops.map(({ code, count }) => ({ labels: { route: one.name, code }, value: count }))),
+  );
+  family(
+    "mqb_dead_letters_pending",
+    "gauge",
+    "Stored dead letters that were neither replayed nor discarded",
+    [...(deadLetters ?? [])].flatMap(([route, value]) => (value === undefined ? [] : { labels: { route }, value })),
   );
   family(
     "mqb_route_retries_total",

@@ -4,7 +4,7 @@ export { check } from "./check.ts";
 export { checkpointReset, checkpointSet, checkpointShow } from "./checkpoint.ts";
 export { configExport, configSchema, configShow, configSource, toCli } from "./config.ts";
 export { copy } from "./copy/copy.ts";
-export { dlqList, dlqReplay } from "./dlq/dlq.ts";
+export { dlqDiscard, dlqList, dlqPeek, dlqReplay } from "./dlq/dlq.ts";
 export { doctor } from "./doctor.ts";
 export { dryRun } from "./dry-run.ts";
 export { explain, routeExplain } from "./explain.ts";

@@ -45,13 +45,14 @@ export const routeWait = defineOperation({
   mutates: false,
   input: routeInput.extend({ timeout_ms: z.int().min(0).max(18_000_000).default(60_000) }),
   output: routeSchema.extend({ waited_ms: z.number() }),
-  async run({ name, timeout_ms }, { supervisor, clock, signal }) {
+  async run({ name, timeout_ms }, context) {
+    const { supervisor, clock, signal } = context;
     const entry = supervisor.get(name);
     const started = clock.monotonic();
     const done = new AbortController();
     await Promise.race([entry.ended, sleep(clock, timeout_ms, signal, done.signal)]);
     done.abort();
-    return { ...toStatus(entry, clock), waited_ms: Math.round(clock.monotonic() - started) };
+    return { ...toStatus(entry, context), waited_ms: Math.round(clock.monotonic() - started) };
   },
 });
 
@@ -76,8 +77,8 @@ export const routeRemove = defineOperation({
   privileged: true,
   input: routeInput,
   output: routeSchema.extend({ discarded_captured_messages: z.number() }),
-  async run({ name }, { supervisor, clock }) {
-    const entry = await supervisor.remove(name);
-    return { ...toStatus(entry, clock), discarded_captured_messages: entry.capture?.messages.length ?? 0 };
+  async run({ name }, context) {
+    const entry = await context.supervisor.remove(name);
+    return { ...toStatus(entry, context), discarded_captured_messages: entry.capture?.messages.length ?? 0 };
   },
 });

@@ -1,8 +1,8 @@
 import type { RouteLag, ScheduleStatus } from "@mqb/core";
-import { type Clock, describeError, type EndpointStatus, orAborted } from "@mqb/core/plugin";
+import { describeError, type EndpointStatus, orAborted } from "@mqb/core/plugin";
 import * as z from "zod";
 import { hostErrors } from "../errors.ts";
-import { defineOperation, type Operation, verbatim } from "../operation.ts";
+import { defineOperation, type Operation, type OperationContext, verbatim } from "../operation.ts";
 import type { SupervisedRoute } from "../supervisor/route-set.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
 import { MAX_WAIT_MS, type Sample } from "../supervisor/tap.ts";
@@ -96,6 +96,10 @@ export const routeSchema = z.object({
   average_messages_per_second: z.number().optional().describe("Delivered messages"),
   reconnects: z.number(),
   messages: verbatim(z.record(z.string(), z.number())).describe("Messages received, and their counts by outcome"),
+  dead_letters_pending: z
+    .number()
+    .optional()
+    .describe("Stored dead letters that were neither replayed nor discarded. Absent if that is not known yet."),
   drops: z.array(z.object({ code: z.string(), count: z.number(), cause: z.string() })),
   input: endpointSchema.optional(),
   output: endpointSchema.optional(),
@@ -112,7 +116,7 @@ const changesSchema = z.object({
 
 export const routeInput = z.strictObject({ name: z.string().describe("The route's name") });
 
-export function toStatus(entry: SupervisedRoute, clock: Clock): z.input<typeof routeSchema> {
+export function toStatus(entry: SupervisedRoute, { clock, supervisor }: OperationContext): z.input<typeof routeSchema> {
   const {
     configured: { name },
     route,
@@ -151,6 +155,7 @@ export function toStatus(entry: SupervisedRoute, clock: Clock): z.input<typeof r
     lag: status.lag && toLag(status.lag),
     started_at_ms: status.startedAt,
     messages: { ...counts, dead_lettered: deadLettered, in_flight: inFlight },
+    dead_letters_pending: supervisor.deadLetters.get(entry),
     drops: [...status.drops],
     failure: status.failure && {
       ...status.failure,
@@ -187,9 +192,9 @@ function routeAction(
     mutates: true,
     input: routeInput,
     output: routeSchema,
-    async run(input, { supervisor, clock }) {
-      await action(supervisor, input.name);
-      return toStatus(supervisor.get(input.name), clock);
+    async run(input, context) {
+      await action(context.supervisor, input.name);
+      return toStatus(context.supervisor.get(input.name), context);
     },
   };
 }
@@ -200,9 +205,9 @@ export const routesList = defineOperation({
   mutates: false,
   input: z.strictObject({}),
   output: z.array(routeSchema),
-  async run(_, { supervisor, clock }) {
-    await supervisor.measureLag();
-    return supervisor.list().map((entry) => toStatus(entry, clock));
+  async run(_, context) {
+    await context.supervisor.measureLag();
+    return context.supervisor.list().map((entry) => toStatus(entry, context));
   },
 });
 
@@ -212,9 +217,9 @@ export const routeStatus = defineOperation({
   mutates: false,
   input: routeInput,
   output: routeSchema,
-  async run({ name }, { supervisor, clock }) {
-    await supervisor.measureLag(name);
-    return toStatus(supervisor.get(name), clock);
+  async run({ name }, context) {
+    await context.supervisor.measureLag(name);
+    return toStatus(context.supervisor.get(name), context);
   },
 });
 

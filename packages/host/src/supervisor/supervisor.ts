@@ -17,6 +17,7 @@ import { hostErrors } from "../errors.ts";
 import { announceRoutes } from "../instances/announce.ts";
 import type { Measurements } from "../metrics/exposition.ts";
 import { probe, startMetricsServer } from "../metrics/server.ts";
+import { PendingCounts } from "../operations/dlq/pending.ts";
 import { versionOf, type WatchedFile, watchFiles } from "./file-watcher.ts";
 import { type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
 import { CLOSE_MS, DEFAULT_SHUTDOWN_MS } from "./shutdown.ts";
@@ -60,6 +61,7 @@ interface Session {
  * at a time, and `run` does not end on its own while one is pending, so a reload may replace every route.
  */
 export class Supervisor {
+  readonly deadLetters: PendingCounts;
   private readonly context: HostContext;
   /** By route and filter, least recently used first. */
   private readonly taps = new Map<string, Map<string, Tap>>();
@@ -73,6 +75,7 @@ export class Supervisor {
   constructor(context: HostContext) {
     this.context = context;
     this.changed = new Notifier(context.clock);
+    this.deadLetters = new PendingCounts(context);
   }
 
   /**
@@ -122,6 +125,7 @@ export class Supervisor {
     } finally {
       this.session = undefined;
       for (const taps of this.taps.values()) for (const tap of taps.values()) tap.close();
+      await this.deadLetters.stop();
       for (const cleanup of cleanups) await cleanup();
     }
   }
@@ -277,6 +281,7 @@ export class Supervisor {
       routes: this.activeRoutes().map((route) => route.status()),
       sides: registry.list(),
       retries: (route) => registry.retries(route),
+      deadLetters: new Map(this.list().map((entry) => [entry.configured.name, this.deadLetters.get(entry)])),
       now: clock.monotonic(),
     };
   }

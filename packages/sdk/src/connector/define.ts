@@ -25,7 +25,7 @@ type Passthrough =
   | "copy"
   | "examples"
   | "nameField"
-  | "retainedLog"
+  | "deadLetterStore"
   | "check"
   | "pin"
   | "openTables"

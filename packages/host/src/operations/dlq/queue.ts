@@ -1,20 +1,32 @@
 import { createHash } from "node:crypto";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { type Bridge, formatPath, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
 import {
+  ACK,
   batchOf,
   type Consumer,
+  type ConsumingQueue,
   DEAD_LETTER,
+  type Delivery,
+  fromLetterRecord,
   isEndOfInput,
   Message,
   type Publisher,
+  type RawConfig,
   type RetainedLog,
+  reject,
+  toLetterRecord,
 } from "@mqb/core/plugin";
+import { acquireFileLock } from "@mqb/state";
 import { fingerprint } from "../../configuration/fingerprint.ts";
 import { hostErrors } from "../../errors.ts";
 
-/** Names the log, next to the dead letters, that records which of them were replayed. */
+/** Names the log, next to the dead letters, that records which of them were replayed or discarded. */
 const JOURNAL_SUFFIX = ".replayed";
 const BATCH_SIZE = 256;
+/** A reader of a queue hides its messages from the next one, which therefore waits. */
+const QUEUE_LOCK_WAIT_MS = 30_000;
 
 /** A dead-letter middleware of a route. */
 export interface Capture {
@@ -25,111 +37,239 @@ export interface Capture {
 
 export interface Letter {
   readonly id: string;
-  /** The error code, or the error text of a letter without one. */
-  readonly reason: string;
   readonly message: Message;
 }
 
-/** Appends to the record of replayed letters. */
-export interface Journal extends Pick<Publisher, "close"> {
-  record(ids: readonly string[]): Promise<void>;
+/** How the dead letters of a route are reached. */
+export interface Access {
+  /** A read-only bridge. */
+  readonly reader: Bridge;
+  /** Absent in a read-only operation. */
+  readonly writer?: Bridge | undefined;
+  /** The directory that relative paths are resolved against. */
+  readonly baseDir: string;
+  readonly signal: AbortSignal;
 }
 
-/**
- * The letters of one route in one file, topic or stream. The log is never modified, so a route can append to it at any
- * time. A letter is pending until the journal lists its id.
- */
-export class DeadLetterQueue {
-  /** Equal for queues that read the same log. */
+/** Acts on pending letters. It calls `remove` with those that must never be listed again. */
+export type Settler = (letters: Letter[], remove: (settled: readonly Letter[]) => Promise<void>) => Promise<void>;
+
+/** The result of reading a whole log. */
+export interface Tally {
+  readonly pending: number;
+  /** The number of ids in the journal. */
+  readonly journaled: number;
+}
+
+/** The letters of one route in one endpoint. Only one batch of them is in memory, and an index of their ids. */
+export abstract class DeadLetterQueue {
+  /** Equal for queues that read the same endpoint. */
   readonly key: string;
   readonly captures: Capture[] = [];
-  private readonly bridge: Bridge;
-  private readonly route: string;
-  private readonly type: string;
-  private readonly letters: RetainedLog;
-  private readonly journal: RetainedLog;
+  protected readonly access: Access;
+  protected readonly route: string;
+  protected readonly type: string;
 
-  /** @throws A `config` error if the endpoint cannot be read without consuming it. */
-  constructor(bridge: Bridge, route: string, configured: ResolvedEndpoint) {
-    const { type, definition, config } = storageOf(configured, route);
-    const logOf = (suffix: string): RetainedLog => {
-      const log = definition.retainedLog?.(config, suffix) ?? "reading could consume or lose them";
-      if (typeof log === "string") throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, type, reason: log });
-      return log;
-    };
-    this.bridge = bridge;
+  constructor(access: Access, route: string, type: string, input: RawConfig) {
+    this.access = access;
     this.route = route;
     this.type = type;
-    this.letters = logOf("");
-    this.journal = logOf(JOURNAL_SUFFIX);
-    this.key = fingerprint({ [type]: this.letters.input });
+    this.key = fingerprint({ [type]: input });
   }
 
   /** Yields the pending letters in batches. */
-  async *pending(signal: AbortSignal): AsyncGenerator<Letter[]> {
-    const replayed = new Set<string>();
-    for await (const records of this.read(this.journal, signal))
-      for (const record of records) for (const id of record.text().split(" ")) replayed.add(id);
-    const occurrences = new Map<string, number>();
-    for await (const messages of this.read(this.letters, signal)) {
-      const own = messages.filter(({ metadata }) => metadata.get(DEAD_LETTER.route) === this.route);
-      const letters = own.map((message): Letter => {
-        const hash = hashOf(message);
-        const occurrence = (occurrences.get(hash) ?? 0) + 1;
-        occurrences.set(hash, occurrence);
-        const { metadata } = message;
-        const reason = metadata.get(DEAD_LETTER.code) ?? metadata.get(DEAD_LETTER.error) ?? "unknown";
-        return { id: occurrence === 1 ? hash : `${hash}-${occurrence}`, reason, message };
-      });
-      yield letters.filter(({ id }) => !replayed.has(id));
-    }
-  }
+  abstract pending(): AsyncGenerator<Letter[]>;
 
-  async openJournal(): Promise<Journal> {
-    const publisher = await this.bridge.openPublisher(
-      { [this.type]: this.journal.output },
-      { storesDeadLetters: true },
-    );
-    return {
-      async record(ids) {
-        // Not abortable: these letters have been delivered.
-        const sent = await publisher.send(batchOf([new Message(ids.join(" "))]), new AbortController().signal);
-        if (sent?.[0]?.type === "failed") throw sent[0].error;
-      },
-      close: () => publisher.close(),
+  /** Has no side effects. Resolves with `undefined` if the endpoint cannot report the number. */
+  abstract count(): Promise<Tally | undefined>;
+
+  /** Passes the selected pending letters to `settler` in batches, while no other caller on this machine does. */
+  abstract settle(isSelected: (letter: Letter) => boolean, settler: Settler): Promise<void>;
+
+  /** Returns a function that identifies the messages of one pass, or omits those that are not letters of the route. */
+  protected identifier(): (stored: Message) => Letter | undefined {
+    const occurrences = new Map<string, number>();
+    return (stored) => {
+      const message = stored.metadata.has(DEAD_LETTER.route) ? stored : fromLetterRecord(stored);
+      if (message?.metadata.get(DEAD_LETTER.route) !== this.route) return undefined;
+      const hash = hashOf(message);
+      const occurrence = (occurrences.get(hash) ?? 0) + 1;
+      occurrences.set(hash, occurrence);
+      return { id: occurrence === 1 ? hash : `${hash}-${occurrence}`, message };
     };
   }
 
-  private async *read(log: RetainedLog, signal: AbortSignal): AsyncGenerator<Message[]> {
+  protected async *read(
+    bridge: Bridge,
+    input: RawConfig,
+    { isMissing }: Pick<RetainedLog, "isMissing">,
+  ): AsyncGenerator<{ readonly messages: Message[]; readonly delivery: Delivery }> {
+    const { signal } = this.access;
     let consumer: Consumer | undefined;
     let isEmpty = true;
     try {
-      consumer = await this.bridge.openConsumer({ [this.type]: log.input }, { draining: true });
+      signal.throwIfAborted();
+      consumer = await bridge.openConsumer({ [this.type]: input }, { draining: true, storesDeadLetters: true, signal });
       for (;;) {
         signal.throwIfAborted();
         const delivery = await consumer.receive(BATCH_SIZE, signal);
         isEmpty &&= delivery.batch.length === 0;
-        const messages = [...delivery.batch].map((message) => message.detach());
-        await delivery.commit();
-        yield messages;
+        yield { messages: [...delivery.batch].map((message) => message.detach()), delivery };
       }
     } catch (error) {
-      if (!isEndOfInput(error) && !(isEmpty && log.isMissing?.(error))) throw error;
+      if (!isEndOfInput(error) && !(isEmpty && isMissing?.(error))) throw error;
     } finally {
       await consumer?.close();
+    }
+  }
+
+  protected async lock(scope: string, waitMs: number): Promise<{ release(): Promise<void> }> {
+    const name = createHash("sha256")
+      .update(JSON.stringify([this.access.baseDir, scope, this.key]))
+      .digest("hex");
+    const lock = await acquireFileLock(join(tmpdir(), `mqb-replay-${name}`), waitMs);
+    if ("release" in lock) return lock;
+    throw hostErrors.DEAD_LETTERS_BUSY({ route: this.route, holder: lock.holder });
+  }
+}
+
+/**
+ * Letters in a file, topic, table or the like. It is never modified, so a route can append to it at any time. A letter is
+ * pending until the journal lists its id.
+ */
+export class LetterLog extends DeadLetterQueue {
+  /** Set after a complete pass. */
+  tally: Tally | undefined;
+  private readonly letters: RetainedLog;
+  private readonly journal: RetainedLog;
+
+  constructor(access: Access, route: string, type: string, letters: RetainedLog, journal: RetainedLog) {
+    super(access, route, type, letters.input);
+    this.letters = letters;
+    this.journal = journal;
+  }
+
+  async *pending(): AsyncGenerator<Letter[]> {
+    const removed = await this.readJournal();
+    const identify = this.identifier();
+    let pending = 0;
+    for await (const { messages } of this.read(this.access.reader, this.letters.input, this.letters)) {
+      const letters = messages.flatMap((message) => identify(message) ?? []).filter(({ id }) => !removed.has(id));
+      pending += letters.length;
+      yield letters;
+    }
+    this.tally = { pending, journaled: removed.size };
+  }
+
+  async count(): Promise<Tally | undefined> {
+    for await (const _ of this.pending());
+    return this.tally;
+  }
+
+  async settle(isSelected: (letter: Letter) => boolean, settler: Settler): Promise<void> {
+    const lock = await this.lock(this.route, 0);
+    let journal: Publisher | undefined;
+    let removed = 0;
+    const remove = async (letters: readonly Letter[]): Promise<void> => {
+      if (letters.length === 0) return;
+      const entry = new Message(letters.map(({ id }) => id).join(" "));
+      const batch = batchOf([this.journal.payloadOnly ? toLetterRecord(entry) : entry]);
+      // Not abortable: these letters may have been delivered.
+      const sent = await journal!.send(batch, new AbortController().signal);
+      if (sent?.[0]?.type === "failed") throw sent[0].error;
+      removed += letters.length;
+    };
+    try {
+      for await (const pending of this.pending()) {
+        const selected = pending.filter(isSelected);
+        if (selected.length === 0) continue;
+        // Opened first, so that nothing is sent that could not be recorded.
+        const output = { [this.type]: this.journal.output };
+        journal ??= await this.access.writer!.openPublisher(output, { storesDeadLetters: true });
+        await settler(selected, remove);
+      }
+      this.tally = { pending: this.tally!.pending - removed, journaled: this.tally!.journaled + removed };
+    } finally {
+      await Promise.allSettled([journal?.close()]);
+      await lock.release();
+    }
+  }
+
+  /** The ids of the letters that were replayed or discarded. */
+  async readJournal(): Promise<Set<string>> {
+    const ids = new Set<string>();
+    for await (const { messages } of this.read(this.access.reader, this.journal.input, this.journal))
+      for (const stored of messages) {
+        const entry = this.journal.payloadOnly ? fromLetterRecord(stored) : stored;
+        for (const id of entry?.text().split(" ") ?? []) ids.add(id);
+      }
+    return ids;
+  }
+}
+
+/** Letters in a broker's queue. Reading holds them until the pass ends, and an ack removes one. */
+class LetterQueue extends DeadLetterQueue {
+  private readonly queue: ConsumingQueue;
+
+  constructor(access: Access, route: string, type: string, queue: ConsumingQueue) {
+    super(access, route, type, queue.peek);
+    this.queue = queue;
+  }
+
+  async *pending(): AsyncGenerator<Letter[]> {
+    const { route, type, queue } = this;
+    if (!this.access.writer) throw hostErrors.DEAD_LETTERS_NEED_PEEK({ route, type, effect: queue.effect });
+    const lock = await this.lock("", QUEUE_LOCK_WAIT_MS);
+    try {
+      const identify = this.identifier();
+      for await (const { messages, delivery } of this.read(this.access.writer, queue.peek, queue)) {
+        await delivery.commit();
+        yield messages.flatMap((message) => identify(message) ?? []);
+      }
+    } finally {
+      await lock.release();
+    }
+  }
+
+  /** The length of the queue, including the messages of other routes. */
+  async count(): Promise<Tally | undefined> {
+    const { reader, signal } = this.access;
+    const backlog = await reader.measureBacklog({ [this.type]: this.queue.take }, signal);
+    return backlog?.messages === undefined ? undefined : { pending: backlog.messages, journaled: 0 };
+  }
+
+  async settle(isSelected: (letter: Letter) => boolean, settler: Settler): Promise<void> {
+    const lock = await this.lock("", QUEUE_LOCK_WAIT_MS);
+    const keep = reject(new Error("the dead letter stays in its queue"));
+    try {
+      const identify = this.identifier();
+      for await (const { messages, delivery } of this.read(this.access.writer!, this.queue.take, this.queue)) {
+        const letters = messages.map(identify);
+        const removed = new Set<Letter | undefined>();
+        try {
+          const selected = letters.filter((letter): letter is Letter => letter !== undefined && isSelected(letter));
+          await settler(selected, async (settled) => {
+            for (const letter of settled) removed.add(letter);
+          });
+        } finally {
+          await delivery.commit(letters.map((letter) => (removed.has(letter) ? ACK : keep)));
+        }
+      }
+    } finally {
+      await lock.release();
     }
   }
 }
 
 /** @throws A `config` error if the route has no dead-letter middleware, or its letters cannot be read. */
-export function queuesOf(plan: RoutePlan, bridge: Bridge): DeadLetterQueue[] {
+export function queuesOf(plan: RoutePlan, access: Access): DeadLetterQueue[] {
   const queues = new Map<string, DeadLetterQueue>();
   const visit = (endpoint: ResolvedEndpoint): void => {
     const storages = new Set<ResolvedEndpoint>();
-    endpoint.middlewares.forEach(({ definition, children: [storage], path, below }, index) => {
+    endpoint.middlewares.forEach(({ definition, config, children: [storage], path, below }, index) => {
       if (!definition.deadLetters || !storage) return;
       storages.add(storage);
-      const queue = new DeadLetterQueue(bridge, plan.name, storage);
+      const queue = queueOf(storage, (config as RawConfig)["as_record"] === true, plan.name, access);
       if (!queues.has(queue.key)) queues.set(queue.key, queue);
       const inner = {
         middlewares: endpoint.middlewares.slice(0, index),
@@ -142,6 +282,19 @@ export function queuesOf(plan: RoutePlan, bridge: Bridge): DeadLetterQueue[] {
   visit(plan.output);
   if (queues.size === 0) throw hostErrors.NO_DEAD_LETTERS({ route: plan.name });
   return [...queues.values()];
+}
+
+function queueOf(configured: ResolvedEndpoint, hasRecords: boolean, route: string, access: Access): DeadLetterQueue {
+  const { type, definition, config } = storageOf(configured, route);
+  const store = definition.deadLetterStore?.(config, "") ?? "reading could consume or lose them";
+  if (typeof store === "string") throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, type, reason: store });
+  if ("take" in store) return new LetterQueue(access, route, type, store);
+  if (store.payloadOnly && !hasRecords) {
+    const hint = "set as_record: true in the dlq, and use a new table";
+    const reason = "it stores only their payloads, without the route and the error";
+    throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, type, reason }, { hint });
+  }
+  return new LetterLog(access, route, type, store, definition.deadLetterStore!(config, JOURNAL_SUFFIX) as RetainedLog);
 }
 
 /** Follows wrappers, such as a reference, to the endpoint that stores the letters unchanged. */
@@ -160,6 +313,6 @@ function hashOf({ id, metadata, payload }: Message): string {
   return createHash("sha256")
     .update(JSON.stringify([id, failure]))
     .update(payload)
-    .digest("hex")
-    .slice(0, 16);
+    .digest()
+    .toString("hex", 0, 8);
 }

@@ -1,6 +1,3 @@
-import { createHash } from "node:crypto";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Bridge, Route } from "@mqb/core";
 import {
   addressSystem,
@@ -18,9 +15,8 @@ import {
   RECEIVED_PREFIX,
   SENDER_PREFIX,
 } from "@mqb/core/plugin";
-import { acquireFileLock } from "@mqb/state";
 import { hostErrors } from "../../errors.ts";
-import type { Capture, DeadLetterQueue, Journal, Letter } from "./queue.ts";
+import type { Capture, DeadLetterQueue, Letter, Settler } from "./queue.ts";
 
 const MAX_ERRORS = 100;
 const WITHOUT_FAILURE = Object.values(DEAD_LETTER).map((key) => [key, undefined] as const);
@@ -47,15 +43,15 @@ function restore(letter: Message): Message {
 export interface ReplayTarget {
   readonly name: string;
   readonly bridge: Bridge;
-  /** The directory that relative paths are resolved against. */
-  readonly baseDir: string;
   /** The route's latest run in this process. */
   readonly route?: Route | undefined;
   /** Receives every letter, whichever output rejected it. */
   readonly capture?: Capture | undefined;
+  /** Changes a letter before it is sent. The stored one stays as it is. */
+  readonly edit?: ((letter: Message) => Message) | undefined;
 }
 
-/** Sends dead letters to the publishers that rejected them. A letter is journaled only after it was accepted. */
+/** Sends dead letters to the publishers that rejected them. A letter is removed only after it was accepted. */
 export class Replay {
   readonly result = { replayed: 0, failed: 0, errors: [] as { id: string; error: string }[] };
   private readonly target: ReplayTarget;
@@ -69,43 +65,36 @@ export class Replay {
   }
 
   async run(queue: DeadLetterQueue, isSelected: (letter: Letter) => boolean): Promise<void> {
-    const lock = await this.lock(queue);
-    let journal: Journal | undefined;
     try {
       const { name, capture: chosen } = this.target;
       const captures = chosen ? [chosen] : queue.captures;
       const digests = captures.map(({ below }) => outputDigest(name, below));
-      for await (const pending of queue.pending(this.signal)) {
+      await queue.settle(isSelected, async (selected, remove) => {
         const groups = new Map<Capture, Letter[]>(captures.map((capture) => [capture, []]));
-        for (const letter of pending.filter(isSelected)) {
+        for (const letter of selected) {
           const capture = chosen ?? captureOf(letter.message, captures, digests);
           if (capture) groups.get(capture)!.push(letter);
           else this.fail(letter, unknownOutput(captures));
         }
-        for (const [capture, letters] of groups) {
-          if (letters.length === 0) continue;
-          // Opened first, so that nothing is sent that could not be recorded.
-          journal ??= await queue.openJournal();
-          await this.replay(letters, capture, journal);
-        }
-      }
+        for (const [capture, letters] of groups) if (letters.length > 0) await this.replay(letters, capture, remove);
+      });
     } catch (error) {
       if (!this.signal.aborted || error !== this.signal.reason) throw error;
       const reason = `the replay was interrupted after ${this.result.replayed} were replayed, and the others remain`;
       throw hostErrors.CANNOT_REPLAY({ route: this.target.name, reason });
     } finally {
-      const closing = [journal, ...this.opened.values()].map(async (sink) => await sink?.close());
+      const closing = [...this.opened.values()].map(async (sink) => await sink.close());
       this.opened.clear();
       await Promise.allSettled(closing);
-      await lock.release();
     }
   }
 
-  private async replay(letters: readonly Letter[], capture: Capture, journal: Journal): Promise<void> {
-    const batch = batchOf(letters.map(({ message }) => restore(message)));
+  private async replay(letters: readonly Letter[], capture: Capture, remove: Parameters<Settler>[1]): Promise<void> {
+    const { edit } = this.target;
+    const batch = batchOf(letters.map(({ message }) => restore(edit?.(message) ?? message)));
     batch.positions = NO_POSITIONS;
     const outcomes = await this.send(batch, capture);
-    const settled: string[] = [];
+    const settled: Letter[] = [];
     let outputError: unknown;
     for (const [index, letter] of letters.entries()) {
       const outcome = outcomes?.[index];
@@ -115,12 +104,12 @@ export class Replay {
         this.fail(letter, describeError(error));
         continue;
       }
-      settled.push(letter.id);
+      settled.push(letter);
       // An inner dead-letter middleware has written a new letter, which replaces this one.
       if (outcome?.type === "dead_lettered") this.fail(letter, "it was dead-lettered again");
       else this.result.replayed += 1;
     }
-    if (settled.length > 0) await journal.record(settled);
+    await remove(settled);
     if (outputError === undefined) return;
     const reason = `the output failed after ${this.result.replayed} were replayed, and the others remain`;
     throw hostErrors.CANNOT_REPLAY({ route: this.target.name, reason }, { cause: outputError });
@@ -152,17 +141,6 @@ export class Replay {
   private fail({ id }: Letter, error: string): void {
     this.result.failed += 1;
     if (this.result.errors.length < MAX_ERRORS) this.result.errors.push({ id, error });
-  }
-
-  /** Excludes other replays of the same letters on this machine. */
-  private async lock({ key }: DeadLetterQueue): Promise<{ release(): Promise<void> }> {
-    const route = this.target.name;
-    const name = createHash("sha256")
-      .update(JSON.stringify([this.target.baseDir, route, key]))
-      .digest("hex");
-    const lock = await acquireFileLock(join(tmpdir(), `mqb-replay-${name}`), 0);
-    if ("release" in lock) return lock;
-    throw hostErrors.CANNOT_REPLAY({ route, reason: `${lock.holder} is replaying them` });
   }
 }
 

@@ -1,0 +1,19 @@
+import { codeOf, hasTokens, type RetainedLog } from "@mqb/sdk";
+import { type NatsConfig, UNLIMITED } from "./config.ts";
+import { natsErrors } from "./errors.ts";
+import { hasWildcard } from "./subjects.ts";
+
+export function deadLetterStore(config: NatsConfig, suffix: string): RetainedLog | string {
+  const { url, username, password, token, nkey_seed, creds_file, tls, stream_replicas, subject: letters } = config;
+  if (config.no_jetstream || config.request_reply) return "core NATS retains no messages";
+  if (letters == null || hasTokens(letters) || hasWildcard(letters)) return "it writes to more than one subject";
+  // A suffix would be captured by the stream of the letters, and reach its consumers.
+  const subject = suffix ? `mqb${suffix}.${letters}` : letters;
+  const shared = { url, username, password, token, nkey_seed, creds_file, tls, subject };
+  const limits = { stream_max_messages: UNLIMITED, stream_max_bytes: UNLIMITED, stream_replicas };
+  return {
+    input: { ...shared, subscriber_mode: true, peek: true },
+    output: { ...shared, ...limits, stream: (letters + suffix).replace(/\W/g, "_"), stream_subject: subject },
+    isMissing: (error) => codeOf(error) === natsErrors.NO_STREAM.code,
+  };
+}
