@@ -1,11 +1,11 @@
 import { type AddressInfo, connect, createServer } from "node:net";
 import { createBridge, createRegistry } from "@mqb/core";
 import { silentLogger } from "@mqb/core/plugin";
-import { testCertificates } from "@mqb/testkit";
+import { eventually, testCertificates } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { MysqlPool } from "../src/client/pool.ts";
 import plugin from "../src/index.ts";
-import { SERVER, sql } from "./server.ts";
+import { freshName, SERVER, sql } from "./server.ts";
 
 const CA = process.env["MQB_TEST_CA_FILE"];
 const settings = {
@@ -155,3 +155,21 @@ describe("a pool", () => {
     });
   });
 });
+
+it("describes a table that another session is creating", () =>
+  withPool({ maxConnections: 3 }, async (pool) => {
+    const table = freshName();
+    const run = (statement: string) => pool.use((session) => session.query(statement));
+    const states = async () => (await sql(`SELECT STATE FROM information_schema.PROCESSLIST WHERE INFO LIKE '%${table}%'`)).flat();
+    await pool.use(async (gate) => {
+      await gate.query(`SELECT GET_LOCK('${table}', 0)`);
+      const creating = run(`CREATE TABLE ${table} AS SELECT GET_LOCK('${table}', 60) AS n`);
+      await eventually(async () => (await states()).includes("User lock"), "the blocked CREATE TABLE");
+      const describing = run(`SHOW COLUMNS FROM ${table}`);
+      const waiting = eventually(async () => (await states()).includes("Waiting for table metadata lock"), "the wait");
+      await Promise.race([describing, waiting]).finally(() => gate.query(`SELECT RELEASE_LOCK('${table}')`));
+      await creating;
+      expect((await describing).rows).toHaveLength(1);
+    });
+    await sql(`DROP TABLE ${table}`);
+  }));

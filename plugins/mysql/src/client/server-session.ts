@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import type { RowQuery, ServerSession } from "@mqb/sql";
 
 const UNKNOWN_THREAD = 1094;
@@ -12,30 +11,38 @@ export function isServerError(error: unknown): boolean {
   return typeof (error as { readonly sqlState?: unknown }).sqlState === "string";
 }
 
-/** Marks the session of a new connection with a named lock. Its id alone would match another one after a restart. */
+/**
+ * Identifies the session of a new connection by its server and id, which another session can have after a restart.
+ * A named lock would be simpler, but MariaDB omits a table that is being altered from the catalog of a session with a lock.
+ */
 export async function identifySession(query: RowQuery): Promise<ServerSession> {
-  const name = `'mqb_session_${randomBytes(12).toString("hex")}'`;
-  const identity = await query(`SELECT GET_LOCK(${name}, 0), ${SERVER}, @@read_only`).catch((error: unknown) => {
+  const identity = await query(`SELECT CONNECTION_ID(), ${SERVER}, @@read_only, UNIX_TIMESTAMP()`).catch((error: unknown) => {
     if (!isServerError(error)) throw error;
   });
-  const [isLocked, server, readOnly] = identity ?? [];
-  if (isLocked !== "1")
-    return { state: async () => ({ unknown: "the server does not support GET_LOCK" }), terminate: async () => false };
-  const idOn = async (other: RowQuery): Promise<number> => Number((await other(`SELECT IS_USED_LOCK(${name})`))![0]);
+  if (!identity) return { state: async () => ({ unknown: "the server does not identify sessions" }), terminate: async () => false };
+  const [id, server, readOnly, openedAt] = identity;
+  const inspect = async (other: RowQuery) => {
+    const thread = `SELECT ${IS_EXECUTING} FROM information_schema.PROCESSLIST WHERE ID = ${Number(id)}`;
+    const [executes, otherServer, otherReadOnly, now] = (await other(
+      `SELECT (${thread}), ${SERVER}, @@read_only, UNIX_TIMESTAMP()`,
+    ))!;
+    const [, uptime] = (await other("SHOW GLOBAL STATUS LIKE 'Uptime'")) ?? [];
+    const isSameServer = otherServer === server;
+    const hasRestarted = Number(now) - Number(uptime) > Number(openedAt);
+    const exists = isSameServer && !hasRestarted && executes != null;
+    return { isSameServer, exists, executes: exists && executes === "1", otherReadOnly };
+  };
   return {
     async state(other) {
-      const thread = `SELECT ${IS_EXECUTING} FROM information_schema.PROCESSLIST WHERE ID = ${await idOn(other)}`;
-      const [executes, otherServer, otherReadOnly] = (await other(`SELECT (${thread}), ${SERVER}, @@read_only`))!;
-      if (executes === "1") return "executing";
+      const { isSameServer, executes, otherReadOnly } = await inspect(other);
+      if (executes) return "executing";
       // Another primary has replaced the session's server, but a load balancer may choose among replicas.
-      const canTell =
-        otherServer === server || [readOnly, otherReadOnly].every((flag) => flag === "0" || flag === "OFF");
+      const canTell = isSameServer || [readOnly, otherReadOnly].every((flag) => flag === "0" || flag === "OFF");
       return canTell ? "stalled" : { unknown: "a new connection reached another server" };
     },
     async terminate(other) {
-      const id = await idOn(other);
-      if (id === 0) return false;
-      await other(`KILL CONNECTION ${id}`).catch((error: { readonly errno?: number }) => {
+      if (!(await inspect(other)).exists) return false;
+      await other(`KILL CONNECTION ${Number(id)}`).catch((error: { readonly errno?: number }) => {
         if (error.errno !== UNKNOWN_THREAD) throw error;
       });
       return true;

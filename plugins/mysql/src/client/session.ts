@@ -136,7 +136,7 @@ export class Session {
 
   /** Passes the rows of a query to `sink` as bytes, without decoding them. */
   rows(sql: string, sink: RowSink): Promise<void> {
-    return this.request((resolve, reject) => encodeRows(this.connection, sql, sink).then(resolve, reject));
+    return this.request((resolve, reject) => void encodeRows(this.connection, sql, sink).then(resolve, reject));
   }
 
   /** Stops delivering rows until `resume`. */

@@ -106,7 +106,7 @@ export class Binlog {
     });
     this.dump = dump;
     // After the first packet, the reader expects heartbeats.
-    await session.request((resolve) => this.starting.then(resolve, resolve));
+    await session.request((resolve) => void this.starting.then(resolve, resolve));
     await stopped;
     // The connection cannot be reused.
     session.lost ??= new Error("its stream has ended");
