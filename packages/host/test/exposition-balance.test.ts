@@ -20,6 +20,10 @@ function total(text: string, name: string): number {
   );
 }
 
+function seriesOf(text: string): string[] {
+  return text.match(/^\w+\{.*\}/gm) ?? [];
+}
+
 it("received equals settled plus in flight at every scrape, and message content never creates a series", async () => {
   const clock = new FakeClock();
   const [source, sink] = [new ScriptedConsumer(), new CollectingPublisher()];
@@ -70,7 +74,10 @@ it("received equals settled plus in flight at every scrape, and message content 
   }
   const [, early] = scrapes;
   const late = scrapes.at(-1)!;
-  expect(late.split("\n").length).toBe(early!.split("\n").length + (early!.includes("mqb_route_drops_total{") ? 0 : 4));
+  const known = new Set(seriesOf(early!));
+  expect(seriesOf(late).filter((series) => !known.has(series))).toEqual([
+    'mqb_route_drops_total{route="r",code="MQB_TEST_REFUSED"}',
+  ]);
   expect(late).not.toContain("user");
   expect(total(late, "mqb_route_drops_total")).toBe(USERS / 20);
   expect(total(late, "mqb_route_retries_total")).toBe(USERS / 50);

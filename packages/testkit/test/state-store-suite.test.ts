@@ -1,5 +1,7 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { API_VERSION, type Clock, definePlugin, type Plugin, type StateStore } from "@mqb/core/plugin";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { FakeStateStore, type StateStoreUnderTest, testStateStore } from "../src/index.ts";
 import { storeFaults } from "./faults/store-faults.ts";
 import { CapturedRunner } from "./support/captured-runner.ts";
@@ -9,7 +11,7 @@ const DISKS = () => new Map<string, FakeStateStore>();
 
 function storePlugin(
   durable: boolean,
-  injectFault: (store: StateStore, clock: Clock) => StateStore = (store) => store,
+  injectFault: (store: StateStore, clock: Clock, url: string) => StateStore = (store) => store,
 ): Plugin {
   const disks = DISKS();
   return definePlugin({
@@ -20,9 +22,9 @@ function storePlugin(
         description: "A store for tests.",
         durable,
         open(url, { clock }) {
-          if (!durable) return injectFault(new FakeStateStore(clock).view(), clock);
+          if (!durable) return injectFault(new FakeStateStore(clock).view(), clock, url);
           if (!disks.has(url)) disks.set(url, new FakeStateStore(clock));
-          return injectFault(disks.get(url)!.view(), clock);
+          return injectFault(disks.get(url)!.view(), clock, url);
         },
       },
     },
@@ -34,17 +36,31 @@ function underTest(plugin: Plugin): StateStoreUnderTest {
   return { plugin, scheme: "ref", fresh: () => ({ url: `ref:${n++}` }), manyKeys: 1000 };
 }
 
+async function echoServer(): Promise<Pick<StateStoreUnderTest, "server" | "fresh">> {
+  const listener = createServer((socket) => socket.on("error", () => {}).pipe(socket));
+  await once(listener.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void listener.close());
+  const server = { host: "127.0.0.1", port: (listener.address() as AddressInfo).port };
+  return { server, fresh: () => ({ url: `ref://${server.host}:${server.port}` }) };
+}
+
 testStateStore({ describe, it }, underTest(storePlugin(true)));
 testStateStore({ describe, it }, underTest(storePlugin(false)));
 
 describe("the state store suite detects", () => {
-  for (const [name, { scenario, fault, exclusive }] of Object.entries(storeFaults)) {
+  for (const [name, { scenario, fault, exclusive, hasServer, error = /./ }] of Object.entries(storeFaults)) {
     it(`a store that ${name}`, async () => {
       const runner = new CapturedRunner();
-      testStateStore(runner, { ...underTest(storePlugin(true, fault)), exclusive: exclusive ?? false });
+      testStateStore(runner, {
+        ...underTest(storePlugin(true, fault)),
+        exclusive: exclusive ?? false,
+        ...(hasServer && (await echoServer())),
+      });
       const names = runner.named(scenario);
       expect(names).toHaveLength(1);
-      expect(await runner.failure(names[0]!)).toBeInstanceOf(Error);
+      const failure = await runner.failure(names[0]!);
+      expect(failure).toBeInstanceOf(Error);
+      expect((failure as Error).message).toMatch(error);
     });
   }
 });

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { MqbError } from "@mqb/core/plugin";
 import { type ErrorReport, hostErrors } from "../errors.ts";
-import type { Host } from "../host.ts";
 import type { InputOf, Operation, OutputOf } from "../operation.ts";
 import { checkPrivate, claimPrivateFolder } from "./directory.ts";
 
@@ -27,6 +26,13 @@ export interface LocalProcess {
   execute<O extends Operation>(operation: O, input: InputOf<O>, signal: AbortSignal): Promise<OutputOf<O>>;
 }
 
+/** The part of a `Host` that the socket needs. */
+interface ServedHost {
+  readonly operations: readonly Operation[];
+  execute(operation: Operation, input: Record<string, unknown>, options: { signal: AbortSignal }): Promise<unknown>;
+  reportError(error: unknown): ErrorReport;
+}
+
 function socketFolder({ XDG_RUNTIME_DIR, TMPDIR }: NodeJS.ProcessEnv): string {
   if (!process.getuid) throw new Error("Unix sockets are not available on this system");
   return join(XDG_RUNTIME_DIR || TMPDIR || "/tmp", `mqb-${process.getuid()}`);
@@ -38,7 +44,7 @@ function socketFolder({ XDG_RUNTIME_DIR, TMPDIR }: NodeJS.ProcessEnv): string {
  * @returns A function that closes the socket.
  * @throws If there is no private directory for it.
  */
-export async function serveLocalSocket(host: Host, environment: NodeJS.ProcessEnv): Promise<() => void> {
+export async function serveLocalSocket(host: ServedHost, environment: NodeJS.ProcessEnv): Promise<() => void> {
   const folder = socketFolder(environment);
   // Processes in different containers can have the same pid.
   const path = join(folder, `${process.pid}-${randomBytes(4).toString("hex")}.sock`);
@@ -71,7 +77,7 @@ export async function serveLocalSocket(host: Host, environment: NodeJS.ProcessEn
   };
 }
 
-async function respond(host: Host, request: string, signal: AbortSignal): Promise<Response> {
+async function respond(host: ServedHost, request: string, signal: AbortSignal): Promise<Response> {
   try {
     const { name, input } = JSON.parse(request) as { name: string; input: Record<string, unknown> };
     const operation = SERVED_OPERATIONS.includes(name) ? host.operations.find((one) => one.name === name) : undefined;

@@ -1,8 +1,14 @@
-import type { Clock, StateStore } from "@mqb/core/plugin";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { type Clock, type StateStore, sleep } from "@mqb/core/plugin";
 
 interface StoreFault {
   readonly scenario: string;
-  readonly fault: (store: StateStore, clock: Clock) => StateStore;
+  readonly fault: (store: StateStore, clock: Clock, url: string) => StateStore;
+  /** The store's URL names a server that echoes what it receives. */
+  readonly hasServer?: true;
+  /** The expected assertion message. Default: any. */
+  readonly error?: RegExp;
   /** The store claims to be exclusive. */
   readonly exclusive?: true;
 }
@@ -243,6 +249,31 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
       ...store,
       putMany: async (writes) => writes.map((_, n) => ({ type: "written", version: String(n) })),
     }),
+  },
+  "reports a write without a response as written": {
+    scenario: "an operation on a silent connection ends within its deadline",
+    hasServer: true,
+    error: /putMany has resolved/,
+    fault(store, clock, url) {
+      const { hostname, port } = new URL(url);
+      const socket = connect(Number(port), hostname).on("error", () => {});
+      let hasResponded = false;
+      return {
+        ...store,
+        async putMany(writes) {
+          socket.write("put");
+          const response = once(socket, "data").then(
+            () => true,
+            () => false,
+          );
+          const isAnswered = await (hasResponded
+            ? Promise.race([response, sleep(clock, 1000).then(() => false)])
+            : response);
+          hasResponded = true;
+          return isAnswered ? store.putMany(writes) : writes.map(() => ({ type: "written", version: "1" }));
+        },
+      };
+    },
   },
   "cannot be closed twice": {
     scenario: "can be closed repeatedly and concurrently",

@@ -94,6 +94,16 @@ export const systemFaults: Faults = {
       },
     },
   },
+  "measures its backlog only once": {
+    scenario: "a route reports its backlog before its sink has opened and while it is down",
+    error: /an empty backlog|a growing backlog|an age of zero/,
+    fault: {
+      backlog(topic) {
+        const messages = topic.waiting.length;
+        return { measure: async () => ({ messages }), close: async () => {} };
+      },
+    },
+  },
   "never updates its backlog": {
     scenario: "the status of a source reports the backlog, and zero after the last commit",
     fault: {

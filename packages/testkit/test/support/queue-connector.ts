@@ -1,6 +1,7 @@
 import {
   ACCEPTED,
   API_VERSION,
+  type BacklogProbe,
   batchOf,
   type ConfigSchema,
   type Consumer,
@@ -40,6 +41,8 @@ export interface Fault {
   readonly input?: Partial<InputCapabilities>;
   readonly output?: Partial<OutputCapabilities>;
   readonly schema?: ConfigSchema<QueueConfig>;
+  /** Adds a backlog probe. */
+  readonly backlog?: (topic: Topic) => BacklogProbe;
   /** Replaces the result of the probe. */
   readonly probe?: (topic: Topic, config: QueueConfig) => readonly ProbeResult[];
 }
@@ -103,6 +106,7 @@ export function queuePlugin(fault: Fault = {}): Plugin {
         return fault.publisher?.(publisher, context, config) ?? publisher;
       },
     },
+    ...(fault.backlog && { openBacklog: (config, context) => fault.backlog!(topicOf(config, context)) }),
     async probe(config, context) {
       const topic = topicOf(config, context as OpenContext);
       return fault.probe?.(topic, config) ?? [{ check: "exists", ok: true, detail: `${topic.waiting.length} wait` }];
