@@ -43,7 +43,7 @@ async function query(url: string, sql: string): Promise<unknown[]> {
   return await client
     .query(sql)
     .then(({ rows }) => rows)
-    .finally(() => client.end());
+    .finally(() => void client.end());
 }
 
 /** Creates a database, and a proxy in front of it. */

@@ -32,8 +32,8 @@ export interface WatchdogOptions {
   progress(): number | undefined;
   /** Queries the server on a new connection. Rejects if it is unreachable, and settles within `INSPECTION_TIMEOUT_MS`. */
   inspect(): Promise<RequestState>;
-  /** Called at most once, with a `connection` error. */
-  onTimeout(error: MqbError, isReachable: boolean): void;
+  /** Called at most once, with a `connection` error. It must not reject. */
+  onTimeout(error: MqbError, isReachable: boolean): void | Promise<void>;
 }
 
 /**
@@ -115,6 +115,6 @@ export class Watchdog {
     this.stop();
     const reason = `no data for ${timeoutMs} ms (response_timeout_ms), and ${finding}`;
     const hint = "check the server, and any proxy or connection pooler in front of it";
-    this.options.onTimeout(errors.TIMEOUT({ target, reason }, { hint }), isReachable);
+    void this.options.onTimeout(errors.TIMEOUT({ target, reason }, { hint }), isReachable);
   }
 }

@@ -160,14 +160,16 @@ it("describes a table that another session is creating", () =>
   withPool({ maxConnections: 3 }, async (pool) => {
     const table = freshName();
     const run = (statement: string) => pool.use((session) => session.query(statement));
-    const states = async () => (await sql(`SELECT STATE FROM information_schema.PROCESSLIST WHERE INFO LIKE '%${table}%'`)).flat();
+    const states = async () =>
+      (await sql(`SELECT STATE FROM information_schema.PROCESSLIST WHERE INFO LIKE '%${table}%'`)).flat();
     await pool.use(async (gate) => {
       await gate.query(`SELECT GET_LOCK('${table}', 0)`);
       const creating = run(`CREATE TABLE ${table} AS SELECT GET_LOCK('${table}', 60) AS n`);
       await eventually(async () => (await states()).includes("User lock"), "the blocked CREATE TABLE");
       const describing = run(`SHOW COLUMNS FROM ${table}`);
       const waiting = eventually(async () => (await states()).includes("Waiting for table metadata lock"), "the wait");
-      await Promise.race([describing, waiting]).finally(() => gate.query(`SELECT RELEASE_LOCK('${table}')`));
+      await Promise.allSettled([Promise.race([describing, waiting])]);
+      await gate.query(`SELECT RELEASE_LOCK('${table}')`);
       await creating;
       expect((await describing).rows).toHaveLength(1);
     });

@@ -26,7 +26,7 @@ function testRules(file: string): void {
 async function query(url: string, sql: string): Promise<void> {
   const client = new pg.Client(url);
   await client.connect();
-  await client.query(sql).finally(() => client.end());
+  await client.query(sql).finally(() => void client.end());
 }
 
 /** A Kafka topic and a PostgreSQL table, each copied to a table through a proxy. */
