@@ -1,9 +1,10 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import v8 from "node:v8";
 import { createRedactor } from "@mqb/config";
 import { systemClock } from "@mqb/core/plugin";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createHost, type HostOptions, operations } from "../src/index.ts";
 import { installation, scratchFolder } from "./support.ts";
 
@@ -220,6 +221,23 @@ describe("the pending count", () => {
     expect((await host.execute(operations.metrics, {})).text).toContain('mqb_dead_letters_pending{route="orders"} 2');
     rmSync(path("dead.jsonl"));
     await pendingLater(60_000, 0);
+  });
+
+  it("needs no memory for pending letters, while a listing fails before it exhausts the heap", async () => {
+    const { host, start, list, discard, path, read } = withLetters(Array.from({ length: 10 }, () => ({})));
+    const [first] = (await list()).letters;
+    appendFileSync(path("dead.jsonl"), `${read("dead.jsonl").split("\n", 1)[0]}\n`.repeat(2));
+    expect(await discard({ ids: [`${first!.id}-2`] })).toMatchObject({ discarded: 1 });
+    // Enough for five ids.
+    const heap = vi
+      .spyOn(v8, "getHeapStatistics")
+      .mockReturnValue({ ...v8.getHeapStatistics(), heap_size_limit: 2000 });
+    onTestFinished(() => heap.mockRestore());
+
+    await start();
+    const pending = async () => (await host.execute(operations.routeStatus, { name: route })).dead_letters_pending;
+    await expect.poll(pending).toBe(11);
+    await expect(list()).rejects.toThrow("do not fit in the memory");
   });
 });
 

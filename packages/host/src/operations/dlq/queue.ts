@@ -27,6 +27,8 @@ const JOURNAL_SUFFIX = ".replayed";
 const BATCH_SIZE = 256;
 /** A reader of a queue hides its messages from the next one, which therefore waits. */
 const QUEUE_LOCK_WAIT_MS = 30_000;
+/** An id takes about 100 bytes, so an index uses at most a quarter of the heap. The routes of the process need the rest. */
+const HEAP_BYTES_PER_ID = 400;
 
 /** A dead-letter middleware of a route. */
 export interface Capture {
@@ -69,6 +71,7 @@ export abstract class DeadLetterQueue {
   protected readonly access: Access;
   protected readonly route: string;
   protected readonly type: string;
+  private readonly maxIds = process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit / HEAP_BYTES_PER_ID;
 
   constructor(access: Access, route: string, type: string, input: RawConfig) {
     this.access = access;
@@ -86,17 +89,27 @@ export abstract class DeadLetterQueue {
   /** Passes the selected pending letters to `settler` in batches, while no other caller on this machine does. */
   abstract settle(isSelected: (letter: Letter) => boolean, settler: Settler): Promise<void>;
 
-  /** Returns a function that identifies the messages of one pass, or omits those that are not letters of the route. */
-  protected identifier(): (stored: Message) => Letter | undefined {
+  /**
+   * Returns a function that identifies the messages of one pass, or omits those that are not letters of the route.
+   * @param isIndexed Whether identical letters with this hash get distinct ids, which takes memory.
+   */
+  protected identifier(isIndexed = (_hash: string) => true): (stored: Message) => Letter | undefined {
     const occurrences = new Map<string, number>();
     return (stored) => {
       const message = stored.metadata.has(DEAD_LETTER.route) ? stored : fromLetterRecord(stored);
       if (message?.metadata.get(DEAD_LETTER.route) !== this.route) return undefined;
       const hash = hashOf(message);
       const occurrence = (occurrences.get(hash) ?? 0) + 1;
-      occurrences.set(hash, occurrence);
+      if (isIndexed(hash)) this.assertFits(occurrences.set(hash, occurrence));
       return { id: occurrence === 1 ? hash : `${hash}-${occurrence}`, message };
     };
+  }
+
+  protected assertFits(index: { readonly size: number }): void {
+    if (index.size <= this.maxIds) return;
+    const reason = `the ids of more than ${Math.floor(this.maxIds)} letters do not fit in the memory of this process`;
+    const hint = "run mqb dlq with a larger heap, such as NODE_OPTIONS=--max-old-space-size=4096";
+    throw hostErrors.DEAD_LETTERS_UNREADABLE({ route: this.route, type: this.type, reason }, { hint });
   }
 
   protected async *read(
@@ -150,19 +163,14 @@ export class LetterLog extends DeadLetterQueue {
   }
 
   async *pending(): AsyncGenerator<Letter[]> {
-    const removed = await this.readJournal();
-    const identify = this.identifier();
-    let pending = 0;
-    for await (const { messages } of this.read(this.access.reader, this.letters.input, this.letters)) {
-      const letters = messages.flatMap((message) => identify(message) ?? []).filter(({ id }) => !removed.has(id));
-      pending += letters.length;
-      yield letters;
-    }
-    this.tally = { pending, journaled: removed.size };
+    yield* this.scan(await this.readJournal());
   }
 
+  /** Indexes only the letters that the journal names, so that a sender cannot exhaust the memory with invalid messages. */
   async count(): Promise<Tally | undefined> {
-    for await (const _ of this.pending());
+    const removed = await this.readJournal();
+    const repeated = new Set([...removed].filter((id) => id.includes("-")).map((id) => id.split("-")[0]));
+    for await (const _ of this.scan(removed, (hash) => removed.has(hash) || repeated.has(hash)));
     return this.tally;
   }
 
@@ -201,9 +209,20 @@ export class LetterLog extends DeadLetterQueue {
     for await (const { messages } of this.read(this.access.reader, this.journal.input, this.journal))
       for (const stored of messages) {
         const entry = this.journal.payloadOnly ? fromLetterRecord(stored) : stored;
-        for (const id of entry?.text().split(" ") ?? []) ids.add(id);
+        for (const id of entry?.text().split(" ") ?? []) this.assertFits(ids.add(id));
       }
     return ids;
+  }
+
+  private async *scan(removed: ReadonlySet<string>, isIndexed?: (hash: string) => boolean): AsyncGenerator<Letter[]> {
+    const identify = this.identifier(isIndexed);
+    let pending = 0;
+    for await (const { messages } of this.read(this.access.reader, this.letters.input, this.letters)) {
+      const letters = messages.flatMap((message) => identify(message) ?? []).filter(({ id }) => !removed.has(id));
+      pending += letters.length;
+      yield letters;
+    }
+    this.tally = { pending, journaled: removed.size };
   }
 }
 
