@@ -73,12 +73,20 @@ routes:
     "a: 1 # password: hunter2",
     "a: 1\n# url: amqp://u:hunter2@host",
     "a: 1\n# export DB_PASS=hunter2",
+    "a: 1\n# private_key: |\n#   first\n#\n#   hunter2",
+    "a: 1\n# basic_auth:\n# - user\n# - hunter2",
+    "a: 1\n# decrypt_keys:\n  # old: hunter2",
     "password: [hunter2",
   ])("does not reveal a literal secret: %j", async (options) => {
     const text = withOptions(options);
     const { document, masked, as_written, variables } = await sourceOf(text, { A: "variable", SOME_TOKEN: "other" });
     expect(document + JSON.stringify(variables)).not.toContain("hunter2");
     if (as_written) expect([masked, document.split("\n").length]).toEqual([true, text.split("\n").length]);
+  });
+
+  it("keeps the comments after a secret block", async () => {
+    const commented = (secret: string) => withOptions(`a: 1\n# token:\n#   ${secret}\n# tls:\n#   required: true`);
+    expect((await sourceOf(commented("hunter2"))).document).toBe(commented("***"));
   });
 
   it("masks a secret that a variable overrides", async () => {

@@ -30,6 +30,8 @@ const REFERENCE =
   /\$\$|\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}|\$\{(?:env|file|payload|metadata|message|header|gen):[^}]*\}|\$([A-Za-z_]\w*)/g;
 /** What can surround the references of a secret field without being a secret. */
 const PUBLIC_REMAINDER = /^["']?(?:Bearer|Basic)?[\s:/_-]*["']?$/i;
+/** A key whose value, a block scalar or a collection, starts on the next line. */
+const BLOCK_START = /^(?:- )?["']?([\w-]+)["']?:\s*(?:[|>[{][\d+-]*\s*)?(?:#.*)?$/;
 
 /**
  * Returns the text of a configuration's main source, with its literal secrets masked. Returns `undefined` if the source
@@ -113,15 +115,28 @@ function maskScalar({ raw, node: { substitution }, isSecret, value, shown }: Sca
 /** Masks keys and comments. A comment is often an earlier setting, such as `# password: …`. */
 function maskBetweenValues(text: string, redactor: Redactor): string {
   const withoutReferences = (part: string): string => part.replace(/\$\{(?:env:|file:[^}\n]*)?\w*\}/g, MASK);
+  const isSecret = (name: string): boolean => mayBeSecretName(name) || isSecretVariable(name);
   const maskSettings = (comment: string): string => {
     for (const { 0: setting, 1: name, index } of comment.matchAll(/(?<![\w-])([\w-]+)["']?\s*[:=]\s*/g)) {
       const end = index + setting.length;
       const isLiteral = /[^\s"'*,}]/.test(withoutReferences(comment.slice(end)));
-      if (isLiteral && (mayBeSecretName(name!) || isSecretVariable(name!))) return comment.slice(0, end) + MASK;
+      if (isLiteral && isSecret(name!)) return comment.slice(0, end) + MASK;
     }
     return comment;
   };
-  return text.replace(/#[^\r\n]*/g, maskSettings).replace(/[^\r\n]+/g, (line) => {
+  /** The column of a secret setting whose value is on the following lines. */
+  let blockColumn = Number.POSITIVE_INFINITY;
+  const maskComment = (comment: string, prefix: string, content: string, offset: number): string => {
+    const column = offset - text.lastIndexOf("\n", offset) + prefix.length;
+    if (content === "") return comment;
+    // A list item can have the indentation of its key.
+    if (column + Number(content.startsWith("- ")) > blockColumn)
+      return /[^\s"'*-]/.test(withoutReferences(content)) ? prefix + MASK : comment;
+    const [, name] = BLOCK_START.exec(content) ?? [];
+    blockColumn = name !== undefined && isSecret(name) ? column : Number.POSITIVE_INFINITY;
+    return maskSettings(comment);
+  };
+  return text.replace(/(#+[ \t]*)([^\r\n]*)/g, maskComment).replace(/[^\r\n]+/g, (line) => {
     const literal = withoutReferences(line);
     return redactor.text(literal) === literal ? line : redactor.text(line);
   });
