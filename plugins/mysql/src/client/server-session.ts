@@ -16,10 +16,13 @@ export function isServerError(error: unknown): boolean {
  * A named lock would be simpler, but MariaDB omits a table that is being altered from the catalog of a session with a lock.
  */
 export async function identifySession(query: RowQuery): Promise<ServerSession> {
-  const identity = await query(`SELECT CONNECTION_ID(), ${SERVER}, @@read_only, UNIX_TIMESTAMP()`).catch((error: unknown) => {
-    if (!isServerError(error)) throw error;
-  });
-  if (!identity) return { state: async () => ({ unknown: "the server does not identify sessions" }), terminate: async () => false };
+  const identity = await query(`SELECT CONNECTION_ID(), ${SERVER}, @@read_only, UNIX_TIMESTAMP()`).catch(
+    (error: unknown) => {
+      if (!isServerError(error)) throw error;
+    },
+  );
+  if (!identity)
+    return { state: async () => ({ unknown: "the server does not identify sessions" }), terminate: async () => false };
   const [id, server, readOnly, openedAt] = identity;
   const inspect = async (other: RowQuery) => {
     const thread = `SELECT ${IS_EXECUTING} FROM information_schema.PROCESSLIST WHERE ID = ${Number(id)}`;
