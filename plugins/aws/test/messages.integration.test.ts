@@ -2,9 +2,9 @@ import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { MessageAttributeValue, Message as SqsMessage } from "@aws-sdk/client-sqs";
 import { Message, outgoingMetadata } from "@mqb/sdk";
-import { eventually, messages } from "@mqb/testkit";
+import { eventually, messages, testConnector } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { LOGIN, Server, send, testBridge } from "./servers.ts";
+import { LOGIN, Server, SUBJECT, send, testBridge } from "./servers.ts";
 
 const elasticmq = new Server("MQB_TEST_ELASTICMQ_URL");
 const moto = new Server("MQB_TEST_MOTO_URL");
@@ -188,6 +188,30 @@ it("copies attribute types, groups and their order between FIFO queues", async (
 });
 
 describe("SNS output", () => {
+  testConnector(
+    { describe, it },
+    {
+      ...SUBJECT,
+      config: { output: { topic_arn: "arn:aws:sns:us-east-1:123456789012:sample" } },
+      subset: "silence",
+      fixture: {
+        server: { host: "127.0.0.1", port: Number(new URL(moto.url).port) },
+        async fresh() {
+          const { config, subscriber } = await subscribedTopic();
+          const stored: Message[] = [];
+          return {
+            output: config,
+            via: ({ host, port }) => ({ output: { ...config, endpoint_url: `http://${host}:${port}` } }),
+            async read() {
+              for (const { Body } of await moto.takeAll(subscriber)) stored.push(new Message(Body!));
+              return stored;
+            },
+          };
+        },
+      },
+    },
+  );
+
   it("publishes to both a topic and a queue", async () => {
     const { config, subscriber } = await subscribedTopic();
     const queue = await moto.queue();

@@ -1,4 +1,4 @@
-import { httpStub, type StubRequest, type StubResponse, testManifest } from "@mqb/testkit";
+import { FaultProxy, httpStub, type StubRequest, type StubResponse, testManifest } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { open } from "./support.ts";
@@ -19,6 +19,18 @@ describe("openai_embeddings", () => {
     if (inputs.includes("bad")) return failure(400, "invalid input");
     return { json: { data: inputs.map((one, index) => ({ index, embedding: [one.length, 0.5] })).reverse() } };
   }
+
+  it("times out on a silent connection without blaming the messages, and then uses a new one", async () => {
+    await using stub = await httpStub(embed);
+    await using proxy = await FaultProxy.to({ host: "127.0.0.1", port: stub.port });
+    const url = `http://127.0.0.1:${proxy.address.port}/v1`;
+    const { ask } = await open("openai_embeddings", { url, input, request_timeout_ms: 1500 });
+    expect(await ask("a")).toEqual(["[1,0.5]"]);
+    proxy.abandon({ includingNew: true });
+    expect(await ask("a")).toMatchObject([{ code: "MQB_TIMEOUT", kind: "connection" }]);
+    await proxy.accept();
+    expect(await ask("a")).toEqual(["[1,0.5]"]);
+  });
 
   it("embeds a batch with one request and matches the vectors by index", async () => {
     await using stub = await httpStub(embed);

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { Message } from "@mqb/core";
-import { FakeClock, fakeContext, httpStub, ScriptedConsumer } from "@mqb/testkit";
+import { FakeClock, FaultProxy, fakeContext, httpStub, ScriptedConsumer } from "@mqb/testkit";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
 import { schema } from "../src/config.ts";
 import { input } from "../src/middleware.ts";
@@ -76,6 +76,19 @@ describe("decoding", () => {
       expect(await decode(AVRO)).toEqual(first);
     },
   );
+
+  it("treats a silent connection as an environment fault, and then uses a new one", async () => {
+    await using proxy = await FaultProxy.to({ host: "127.0.0.1", port: registry.port });
+    const proxied = `http://127.0.0.1:${proxy.address.port}`;
+    const decode = await converter({ url: proxied, mode: "decode", request_timeout_ms: 1500 });
+    await decode(AVRO);
+    register("s", 9, "AVRO", '"int"');
+    const payload = bytes("000000000902");
+    proxy.abandon({ includingNew: true });
+    await expect(decode(payload)).rejects.toMatchObject({ code: "MQB_TIMEOUT", kind: "connection" });
+    await proxy.accept();
+    expect((await decode(payload)).toString()).toBe("1");
+  });
 
   it("retries an unknown schema id unless it is configured to reject it", async () => {
     const payload = bytes("000000000902");

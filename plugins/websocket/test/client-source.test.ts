@@ -1,15 +1,15 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { type Clock, Message, reply } from "@mqb/core/plugin";
-import { CollectingPublisher, eventually, fakeContext, fakePlugin } from "@mqb/testkit";
+import { CollectingPublisher, eventually, FakeClock, FaultProxy, fakeContext, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 import { never, openInput, TestServer } from "./support.ts";
 
-async function startRoute(websocket: object, options: object = {}) {
+async function startRoute(websocket: object, options: object = {}, clock?: Clock) {
   const sink = new CollectingPublisher();
   const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
   const config = { input: { websocket }, output: { sink: {} }, reconnect_interval_ms: 1, ...options };
-  const route = createBridge({ registry }).route("r", config as never);
+  const route = createBridge({ registry, ...(clock && { clock }) }).route("r", config as never);
   onTestFinished(async () => void (await route.stop()));
   await route.start();
   return { route, sink };
@@ -27,6 +27,27 @@ describe("a client source", () => {
     }
     await sink.collected(2);
     expect(sink.messages.map((message) => message.text())).toEqual(["tick 0", "tick 1"]);
+  });
+
+  it("becomes unhealthy and reconnects if its connection goes silent", async () => {
+    await using server = await TestServer.start();
+    server.server.on("connection", (socket) => socket.send(`connection ${server.peers.length}`));
+    await using proxy = await FaultProxy.to({ host: "127.0.0.1", port: server.port });
+    const clock = new FakeClock();
+    const input = { url: `ws://127.0.0.1:${proxy.address.port}`, connect: true };
+    const { route, sink } = await startRoute(input, { reconnect_interval_ms: 60_000 }, clock);
+    await sink.collected(1);
+
+    proxy.abandon();
+    await clock.advance(40_000);
+    await eventually(() => route.state === "reconnecting", "the detection of the silence");
+    expect(route.status()).toMatchObject({ healthy: false, error: expect.stringContaining("does not respond to pings") });
+    await eventually(async () => {
+      if (route.state === "reconnecting" && proxy.accepted === 1) await clock.advance(1000);
+      return route.status().healthy;
+    }, "a healthy route");
+    await sink.collected(2);
+    expect(sink.messages.map((message) => message.text())).toEqual(["connection 1", "connection 2"]);
   });
 
   it("receives messages that arrive with the handshake, and ends a drain at a normal close", async () => {
