@@ -4,6 +4,7 @@ import { authSchema, orJsonText, pointerSchema, proxySchema } from "@mqb/net/htt
 import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 
+export const REQUEST_TIMEOUT_MS = 300_000;
 export const INPUT = { "x-mqb-side": "input" } as const;
 export const OUTPUT = { "x-mqb-side": "output" } as const;
 export const TEMPLATE = { "x-mqb-template": true } as const;
@@ -201,7 +202,7 @@ export const commonFields = {
     }),
   max_request_bytes: field(integer(1), 10_485_760, { description: "Larger batches are split.", ...OUTPUT }),
   compression: field(z.enum(CODEC_NAMES), "none", { description: "Codec of upsert and delete bodies." }),
-  request_timeout_ms: field(milliseconds(), 60_000, {
+  request_timeout_ms: field(milliseconds(), REQUEST_TIMEOUT_MS, {
     description: "Longest wait for the response or its next part; 0 disables it.",
   }),
   connect_timeout_ms: field(milliseconds(1), 10_000, { description: "Connection timeout." }),
@@ -217,7 +218,7 @@ const options = z.strictObject({
   ...commonFields,
   request_timeout_ms: milliseconds().nullish().meta({
     description:
-      "Longest wait for the response or its next part; 0 disables it. Default: 60000, after which a silent stream is reopened without an error.",
+      "Longest wait for the response or its next part; 0 disables it. Default: 300000; a stream is instead reopened after 60000 without an error.",
   }),
   headers: z
     .record(z.string(), headerValue.meta({ secret: true }))

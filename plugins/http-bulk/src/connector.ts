@@ -13,6 +13,7 @@ import {
   type Role,
 } from "@mqb/sdk";
 import type { Api } from "./api.ts";
+import { REQUEST_TIMEOUT_MS } from "./config.ts";
 import { check, toDiagnostics } from "./check.ts";
 import { exportSource } from "./export.ts";
 import { query } from "./query.ts";
@@ -84,7 +85,8 @@ function targetOf({ url, product }: Api): string {
 }
 
 function openClient(api: Api, context: ConnectContext): Promise<HttpClient> {
-  const { url, headers, auth, tls, proxy, connect_timeout_ms: connectTimeoutMs, request_timeout_ms: timeoutMs } = api;
+  const { url, headers, auth, tls, proxy, connect_timeout_ms: connectTimeoutMs } = api;
+  const timeoutMs = api.request_timeout_ms ?? REQUEST_TIMEOUT_MS;
   const { path, target } = context;
   return HttpClient.open({ url, headers, auth, tls, proxy, connectTimeoutMs, timeoutMs, path, target }, context);
 }

@@ -1,10 +1,11 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { HttpClient } from "@mqb/net/http-client";
 import { eventually, FaultProxy, fakeContext, texts } from "@mqb/testkit";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import plugin from "../src/index.ts";
-import { never } from "./support.ts";
+import { never, output } from "./support.ts";
 
 it("reopens a silent stream from its cursor, and fails if the server stays silent", async () => {
   const server = createServer(({ headers }, response) => {
@@ -34,4 +35,11 @@ it("reopens a silent stream from its cursor, and fails if the server stays silen
   await eventually(() => context.clock.pending > 0, "the next request");
   await context.clock.advance(60_000);
   await failing;
+});
+
+it("waits 300 seconds for a response by default, as mq-bridge does", async () => {
+  const open = vi.spyOn(HttpClient, "open");
+  onTestFinished(() => open.mockRestore());
+  await output("http_bulk", { url: "http://127.0.0.1:9", upsert: { path: "/" } });
+  expect(open.mock.calls[0]![0].timeoutMs).toBe(300_000);
 });
