@@ -111,6 +111,19 @@ describe("a reload", () => {
     expect(warnings()).toHaveLength(1);
   });
 
+  it("after a secret has changed neither repeats a drain nor starts a stopped route", async () => {
+    const { host, path, configure, reload, lines } = await start(routes(route("keeps")));
+    const signed = (name: string, more = ""): string =>
+      route(name, name, more).replace("input: {", 'input: { middlewares: [{ id: "${payload:id}-${file:secret}" }],');
+    writeFileSync(path("secret"), "first");
+    configure(routes(signed("runs"), signed("drains", "    exit_on_empty: true\n"), signed("stops")));
+    expect(await reload()).toMatchObject({ failed: [] });
+    await expect.poll(lines).toContain("route drains completed");
+    await host.execute(operations.routeStop, { name: "stops" });
+    writeFileSync(path("secret"), "second");
+    expect(await reload()).toMatchObject({ changed: ["runs"], unchanged: ["drains", "stops"] });
+  });
+
   it("keeps a route paused", async () => {
     const { host, configure, reload } = await start(follow());
     await host.execute(operations.routePause, { name: "r" });

@@ -287,8 +287,12 @@ export class RouteSet {
     return routeLogger(this.log, route);
   }
 
-  private async differs({ name, config }: ConfiguredRoute, { configured, files }: SupervisedRoute): Promise<boolean> {
+  private async differs({ name, config }: ConfiguredRoute, entry: SupervisedRoute): Promise<boolean> {
+    const { configured, files, route, held } = entry;
     if (fingerprint(config) !== fingerprint(configured.config)) return true;
+    // A renewed certificate must not start a route that an operator has stopped, or repeat a copy.
+    const isDrain = route!.plan.options.exitOnEmpty && !route!.plan.schedule;
+    if (held || isDrain || route!.state === "completed") return false;
     try {
       return (await files?.haveChanged()) === true;
     } catch (error) {
