@@ -3,11 +3,13 @@ import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
+import { Client, credentials, status } from "@grpc/grpc-js";
 import { Message } from "@mqb/core";
 import { renewCertificates } from "@mqb/net";
 import { testCertificates } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
-import { consume, contextOf, listen, NEVER, openInput, openOutput, send, unusedAddress } from "./support.ts";
+import type { GrpcConfig } from "../src/index.ts";
+import { consume, contextOf, listen, NEVER, openInput, openOutput, PROTO, send, unusedAddress } from "./support.ts";
 
 function sharedScope() {
   const { local, share } = contextOf("input");
@@ -15,10 +17,10 @@ function sharedScope() {
 }
 
 /** A listener whose route has been stopped by a reload. */
-async function handedOver() {
+async function handedOver(more: Partial<GrpcConfig> = {}) {
   const scope = sharedScope();
   const { host, port } = unusedAddress();
-  const config = { url: `${host}:${port}`, server_mode: true, topic: "t" };
+  const config = { url: `${host}:${port}`, server_mode: true, topic: "t", ...more };
   const first = await openInput(config, scope);
   let started = (): void => {};
   first.handOver!(new Promise((resolve) => void (started = resolve)));
@@ -37,6 +39,25 @@ it("a call during a reload waits for the next route", async () => {
   consume(await openInput(config, scope));
   started();
   expect(await sending).toEqual(["accepted"]);
+});
+
+it("a call whose method has no route after a reload can be retried", async () => {
+  const method = { proto_path: PROTO, service_name: "e.S", method_name: "Get" };
+  const { config, started } = await handedOver(method);
+  const client = new Client(config.url, credentials.createInsecure());
+  onTestFinished(() => client.close());
+  const call = (path: string) =>
+    new Promise((resolve) =>
+      client.makeUnaryRequest<Buffer, Buffer>(path, Buffer.from, Buffer.from, Buffer.alloc(0), (error) =>
+        resolve(error?.code),
+      ),
+    );
+  await call("/mqbridge.Bridge/Acknowledge");
+  const waiting = call("/e.S/Get");
+  // A later call on the same connection shows that the first one has arrived.
+  await call("/mqbridge.Bridge/Acknowledge");
+  started();
+  expect(await waiting).toBe(status.UNAVAILABLE);
 });
 
 it("a reload opens the listener again if its settings change", async () => {

@@ -188,7 +188,8 @@ export class Listener {
       if (topic?.isHeld && topic.waiting.size < MAX_WAITING_REQUESTS) {
         topic.waiting.add(() => {
           const next = this.handlers.get(path) as typeof metered | undefined;
-          if (!next) done({ code: grpc.status.UNIMPLEMENTED, details: "no route serves this method" });
+          // The next route may be connecting or have another listener, so the client should retry.
+          if (!next) done({ code: grpc.status.UNAVAILABLE, details: "the route has stopped" });
           else if (!call.cancelled) next(call, done);
         });
         return;
