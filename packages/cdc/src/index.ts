@@ -35,4 +35,4 @@ export {
 } from "./row-writer.ts";
 export type { SnapshotOutput, SnapshotReader, TableScan } from "./snapshot-consumer.ts";
 export { CaptureSource, type StreamOptions } from "./source.ts";
-export { ACKED, type LogReader, StreamConsumer, type StreamHost } from "./stream-consumer.ts";
+export { ACKED, CONFIRMED, type LogReader, StreamConsumer, type StreamHost } from "./stream-consumer.ts";

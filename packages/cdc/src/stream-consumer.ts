@@ -6,6 +6,8 @@ import { type ChangeFilter, type CommitResult, LogConsumer } from "./log-consume
 
 /** The last acked position, where the stream resumes after a reconnect. */
 export const ACKED = sessionKey<bigint>("acked position");
+/** Like `ACKED`, but it also advances past the changes of other tables. It serves only to measure the backlog. */
+export const CONFIRMED = sessionKey<bigint>("confirmed position");
 /** The acked rows of the transaction after `ACKED`. */
 export const PARTIAL_TRANSACTION = sessionKey<PartialTransaction | undefined>("acked part of a transaction");
 
@@ -94,6 +96,7 @@ export class StreamConsumer extends LogConsumer implements StreamHost {
     super(log, { ...fields, isSnapshot: false }, context.clock, skips);
     this.setup = setup;
     this.saved = position;
+    context.session.set(CONFIRMED, position);
     this.reader = createReader(this);
   }
 
@@ -135,6 +138,7 @@ export class StreamConsumer extends LogConsumer implements StreamHost {
   async savePosition(): Promise<void> {
     if (this.log.confirmed > this.saved) {
       this.saved = this.log.confirmed;
+      this.setup.context.session.set(CONFIRMED, this.saved);
       this.saving = this.setup.checkpointer?.save(this.saved);
     }
     await this.saving;

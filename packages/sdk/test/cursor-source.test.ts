@@ -17,9 +17,12 @@ import { CONFIG, type Config, type FakeClient, fakeConnector, never } from "./su
 
 /** A log of the numbers 1 to 3, read one at a time. */
 function setup(reader: Partial<CursorReader> = {}, draining = true) {
-  const storage: { value?: string | undefined; error?: Error | undefined } = {};
+  const storage: { value?: string | undefined; error?: Error | undefined; isUnreadable?: boolean } = {};
   const open = async () => ({
-    read: async () => storage.value,
+    async read() {
+      if (storage.isUnreadable) throw storage.error;
+      return storage.value;
+    },
     async write(_: string, value: string) {
       if (storage.error) throw storage.error;
       storage.value = value;
@@ -43,11 +46,25 @@ function setup(reader: Partial<CursorReader> = {}, draining = true) {
       ...reader,
     }),
   });
-  const fake = fakeConnector({ source }, { draining });
+  const fake = fakeConnector(
+    { source, backlog: async ({ position }) => ({ messages: 3 - Number((await position()) ?? 0) }) },
+    { draining },
+  );
   return { ...fake, storage, checkpoint: fake.endpoint.checkpoint!(CONFIG, fake.context)! };
 }
 
 describe("cursorSource", () => {
+  it("has a backlog while the store of its checkpoint is down", async () => {
+    const { openSource, endpoint, storage, context } = setup();
+    const source = await openSource();
+    await (await source.receive(1, never)).commit();
+    await source.close();
+    Object.assign(storage, { error: new Error("down"), isUnreadable: true });
+    const probe = (await endpoint.openBacklog!(CONFIG, context))!;
+    expect(await probe.measure(never)).toEqual({ messages: 2 });
+    await probe.close();
+  });
+
   it("stores the acked position in mq-bridge's format and resumes from it", async () => {
     const { openSource, storage, context } = setup();
     const first = await openSource();

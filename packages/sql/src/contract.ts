@@ -141,7 +141,7 @@ export interface SqlDatabase {
   /** @param select PostgreSQL only: a custom claim statement, whose only parameter is the limit. */
   queue(table: TableName, select?: string): Promise<SqlQueue>;
   /** Runs a small statement, such as one for checkpoints or state. The placeholder is `?` in every dialect. */
-  execute(sql: string, values: readonly SqlValue[]): Promise<readonly (readonly SqlValue[])[]>;
+  execute(sql: string, values: readonly SqlValue[], signal?: AbortSignal): Promise<readonly (readonly SqlValue[])[]>;
   /** Supports `unnest(CAST(? AS text[]))` and data-modifying WITH clauses, as PostgreSQL does. */
   readonly supportsArrays?: true;
   /** Runs several statements atomically. */

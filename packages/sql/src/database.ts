@@ -25,15 +25,15 @@ export function settingsOf(config: SqlxConfig, side: Side): ConnectSettings {
 
 type Context = Pick<
   OpenContext,
-  "path" | "side" | "baseDir" | "log" | "signal" | "share" | "local" | "clock" | "assertWritable" | "storesDeadLetters"
+  "path" | "side" | "baseDir" | "log" | "signal" | "share" | "local" | "clock" | "assertWritable" | "storesDeadLetters" | "readOnly"
 >;
 
-/** Endpoints with equal settings share one pool, unless `shared` is `false`. */
+/** Endpoints with equal settings share one pool, unless `shared` is `false`. Read-only users have a pool of their own. */
 export function openDatabase(driver: SqlDriver, config: SqlxConfig, context: Context): Promise<Shared<SqlDatabase>> {
   const settings = settingsOf(config, context.side);
   const connect = (): Promise<SqlDatabase> => driver.connect(settings, context);
   if (config.shared === false) return unshared(connect);
-  const key = `@mqb/sql:${JSON.stringify([settings, context.baseDir])}`;
+  const key = `@mqb/sql:${JSON.stringify([settings, context.baseDir, context.readOnly])}`;
   return context.share(key, connect, (database) => database.close());
 }
 

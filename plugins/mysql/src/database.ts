@@ -60,8 +60,10 @@ export function mysqlDatabase(pool: Connections): SqlDatabase {
     startLoad,
     prepareScan: (source) => prepareScan(pool, source),
     queue: async (table) => openQueue(pool, await existing(table)),
-    execute: (sql, values) =>
-      pool[commitsImplicitly(sql) ? "define" : "use"]((session) => execute(session, sql, values, pool.target)),
+    execute: (sql, values, signal) =>
+      commitsImplicitly(sql)
+        ? pool.define((session) => execute(session, sql, values, pool.target))
+        : pool.use((session) => execute(session, sql, values, pool.target), signal),
     transaction: (work) =>
       pool.transaction((session) => work((sql, values) => execute(session, sql, values, pool.target))),
     stateTables: {

@@ -106,10 +106,10 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       const info = await existing(table);
       return select === undefined ? openQueue(pool, info) : openSelectedQueue(pool, info, select);
     },
-    execute(sql, values) {
+    execute(sql, values, signal) {
       // The statement may write the lease in a checkpoint table.
       if (!/^CREATE /.test(sql))
-        return pool.use((client) => execute(client, sql, values), undefined, IDLE_LEASE_SECONDS);
+        return pool.use((client) => execute(client, sql, values), signal, IDLE_LEASE_SECONDS);
       return pool.transaction(async (client) => {
         await lockForDdl(client, CREATED_NAME.exec(sql)?.[1] ?? "");
         return execute(client, sql, values);

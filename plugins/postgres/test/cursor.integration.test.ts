@@ -1,4 +1,7 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { systemClock } from "@mqb/core/plugin";
+import { fakeContext } from "@mqb/testkit";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import plugin from "../src/index.ts";
 import { read } from "./endpoints.ts";
 import { freshDatabase, sql } from "./server.ts";
 
@@ -29,4 +32,17 @@ describe("rows in the order of a column", () => {
       ["int:9223372036854775807"],
     ]);
   });
+});
+
+it("the backlog probes of many routes share their connections", async () => {
+  await rows("CREATE TABLE probed (id int PRIMARY KEY); INSERT INTO probed VALUES (1), (2)");
+  const context = fakeContext({ plugins: [plugin], clock: systemClock, readOnly: true });
+  const config = { url: `${database.url}?application_name=probes`, table: "probed", cursor_column: "id" };
+  for (let route = 0; route < 6; route++) {
+    const probe = (await plugin.endpoints!["sqlx"]!.openBacklog!(config, context))!;
+    onTestFinished(() => probe.close());
+    expect(await probe.measure(context.signal)).toEqual({ messages: 2 });
+  }
+  const [sessions] = await rows("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'probes'");
+  expect(Number(sessions![0])).toBeLessThanOrEqual(4);
 });

@@ -12,7 +12,7 @@ export interface BacklogContext<Config, Client> extends OpenContext {
   readonly config: Config;
   /** Returns the context with the probe's own client, which connects on first use. */
   connect(): Promise<ConnectorContext<Config, Client>>;
-  /** For a cursor source: the acknowledged position, from the checkpoint if there is one. */
+  /** For a cursor source: the acknowledged position, from the checkpoint until the source has opened. */
   position(): Promise<string | undefined>;
 }
 
@@ -49,7 +49,8 @@ export function backlogProbe<Config, Client>(
       return definition.backlog({ ...own, connect, position });
     },
     async close() {
-      await Promise.all([checkpoint?.close?.(), closeClient?.()]);
+      // A checkpoint that could not be opened fails again here.
+      await Promise.all([checkpoint?.close?.().catch(() => {}), closeClient?.()]);
     },
   };
 }

@@ -122,9 +122,13 @@ function isTransient(error: unknown): boolean {
   return kind !== "permanent" && kind !== "config";
 }
 
-/** Returns the position after which a source would continue, without opening it. */
+/**
+ * Returns the position after which a source would continue, without opening it. The session's position takes precedence,
+ * because the checkpoint is often stored in the sink, which may be down.
+ */
 export async function ackedPosition(checkpoint: Checkpoint | undefined, session: Session): Promise<string | undefined> {
-  if (!checkpoint) return session.get(SESSION_KEY)?.acked;
+  const checkpointer = session.get(SESSION_KEY);
+  if (checkpointer || !checkpoint) return checkpointer?.acked;
   const stored = await checkpoint.read();
   return stored && joinPosition(stored.value, stored.detail);
 }

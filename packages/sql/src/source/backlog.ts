@@ -5,29 +5,38 @@ import {
   backlogProbe,
   MAX_COUNTED,
   type OpenContext,
+  type Shared,
   type SourceBacklog,
 } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import { driverFor, settingsOf } from "../database.ts";
+import { driverFor, openDatabase } from "../database.ts";
 import { mayScanCursor } from "../open-input.ts";
 import { isQueue } from "../statement/select.ts";
 import { parseTableName } from "../table-name.ts";
 import { cursorBacklog, tableCursorSource } from "./cursor.ts";
 
-/** Counts the rows after a cursor or in a queue table, on one connection of its own. A scan has no backlog. */
+/** The size of the pool that the probes of one database share. A locked table occupies a connection until the deadline. */
+const MAX_CONNECTIONS = 4;
+
+/** Counts the rows after a cursor or in a queue table, outside the pool of the route. A scan has no backlog. */
 export function openBacklog(config: SqlxConfig, context: OpenContext): BacklogProbe | undefined {
   const isCursor = config.cursor_column != null;
   // Only a custom statement knows which rows are waiting.
   if (isCursor ? mayScanCursor(config, context) : !isQueue(config) || config.select_query != null || config.peek)
     return undefined;
   const driver = driverFor(config.url, context.service);
-  const settings = { ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 };
+  const max_connections = Math.min(config.max_connections ?? MAX_CONNECTIONS, MAX_CONNECTIONS);
+  let pool: Shared<SqlDatabase> | undefined;
+  const connect = async (): Promise<SqlDatabase> => {
+    pool = await openDatabase(driver, { ...config, max_connections, min_connections: 0 }, context);
+    return pool.value;
+  };
   return backlogProbe<SqlxConfig, SqlDatabase>(
     {
       name: "sqlx",
       target: () => `${driver.target(config.url)} ${config.table}`,
-      client: { connect: () => driver.connect(settings, context), close: (database) => database.close() },
+      client: { connect, close: () => pool?.release() },
       source: tableCursorSource,
       backlog: isCursor ? cursorBacklog() : queueBacklog,
     },
@@ -40,6 +49,6 @@ async function queueBacklog(context: BacklogContext<SqlxConfig, SqlDatabase>): P
   const { client, config, signal } = await context.connect();
   const table = await client.describe(parseTableName(config.table, "table"), signal);
   if (!table) return undefined;
-  const [row] = await client.execute(countUpTo(`FROM ${table.sql}`, MAX_COUNTED), []);
+  const [row] = await client.execute(countUpTo(`FROM ${table.sql}`, MAX_COUNTED), [], signal);
   return { messages: Number(row![0]) };
 }

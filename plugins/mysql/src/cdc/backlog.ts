@@ -1,4 +1,4 @@
-import { consumeOf } from "@mqb/cdc";
+import { CONFIRMED, consumeOf } from "@mqb/cdc";
 import { type BacklogProbe, backlogProbe, type OpenContext } from "@mqb/sdk";
 import type { MysqlPool } from "../client/pool.ts";
 import { target } from "../client/url.ts";
@@ -8,7 +8,7 @@ import { checkpointCdc } from "./checkpoint.ts";
 import { connectCdc } from "./resources.ts";
 import { logFiles, withSession } from "./server.ts";
 
-/** Measures the log after the stored position. The server retains nothing for a reader. */
+/** Measures the log after the confirmed position. The server retains nothing for a reader. */
 export function openBacklog(config: CdcConfig, context: OpenContext): BacklogProbe | undefined {
   if (consumeOf(config) === "snapshot") return undefined;
   return backlogProbe<CdcConfig, MysqlPool>(
@@ -17,11 +17,12 @@ export function openBacklog(config: CdcConfig, context: OpenContext): BacklogPro
       target: ({ url }) => target(url),
       client: { connect: connectCdc, close: (pool) => pool.close() },
       source: { checkpoint: checkpointCdc },
-      async backlog({ position, connect, signal }) {
-        const stored = parsePosition((await position()) ?? "");
-        if (!stored) return undefined;
+      async backlog({ position, connect, session, signal }) {
+        // A mirror stores its position in the target, which may be down.
+        const confirmed = session.get(CONFIRMED) ?? parsePosition((await position()) ?? "")?.position;
+        if (confirmed === undefined) return undefined;
         const files = await withSession((await connect()).client, logFiles, signal);
-        return { bytes: bytesAfter(files, stored.position) };
+        return { bytes: bytesAfter(files, confirmed) };
       },
     },
     config,

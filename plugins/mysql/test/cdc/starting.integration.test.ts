@@ -4,7 +4,7 @@ import { fakeContext, recordingLogger, TempDir } from "@mqb/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { cdcSchema } from "../../src/cdc/config.ts";
 import { checkpointCdc } from "../../src/cdc/checkpoint.ts";
-import { probeCdc } from "../../src/cdc/endpoint.ts";
+import { mysqlCdc, probeCdc } from "../../src/cdc/endpoint.ts";
 import { freshDatabase, freshName, isMysql, numbers, SERVER, sql } from "../server.ts";
 import { openCapture } from "./capture.ts";
 import { pin, withFiles } from "./fixture.ts";
@@ -45,6 +45,17 @@ describe("the position", () => {
     const third = await openCapture(options(), { draining: true });
     expect(await third.drain()).toEqual([]);
     await third.close();
+  });
+
+  it("is known to the backlog probe while its store is down", async () => {
+    const own = context();
+    const config = cdcSchema.parse(options({ consume: "capture_new" }));
+    await (await mysqlCdc.input!.open(config, own)).close();
+    await rows("INSERT INTO t VALUES (1, 1)");
+    const down = { ...config, checkpoint_store: "mysql://mqb@127.0.0.1:1/down" };
+    const probe = (await mysqlCdc.openBacklog!(down, own))!;
+    const backlog = await probe.measure(own.signal).finally(() => probe.close());
+    expect(backlog!.bytes).toBeGreaterThan(0);
   });
 
   it("is never inside a transaction, which is redelivered with the same ids", async () => {
