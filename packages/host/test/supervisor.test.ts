@@ -44,6 +44,13 @@ async function start(configuration: string, options: Partial<RunOptions> = {}, c
   };
 }
 
+it("logs why a route has failed at startup while another one runs", async () => {
+  const broken = "  broken:\n    input: { static: x }\n    output: { file: { path: . } }\n";
+  const { lines, done } = await start(routes(route("runs"), broken));
+  done.catch(() => {});
+  expect(lines()).toContainEqual(expect.stringMatching(/^route broken could not be started: .*directory/));
+});
+
 describe("a reload", () => {
   it("restarts only the routes that differ, and stops routes before it starts others", async () => {
     const { configure, reload, send, arrives, read, lines } = await start(

@@ -168,6 +168,11 @@ export class RouteSet {
         const reason = withInstallCommands(failure, this.context.environment, this.context.cwd);
         this.logOf(configured.name).error(`route ${configured.name} could not be started: ${reason}`);
       }
+      for (const { route, state, error } of starts)
+        if (state === "failed") {
+          const hint = hintOf(error);
+          this.logOf(route).error(`route ${route} could not be started: ${describeError(error)}`, hint ? { hint } : {});
+        }
       const connecting = starts.filter(({ state }) => state === "connecting").map(({ route }) => route);
       const summary = `Started ${running} of ${routes.length} enabled routes`;
       if (running === routes.length) this.log.info(summary);
