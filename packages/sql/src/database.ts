@@ -25,7 +25,17 @@ export function settingsOf(config: SqlxConfig, side: Side): ConnectSettings {
 
 type Context = Pick<
   OpenContext,
-  "path" | "side" | "baseDir" | "log" | "signal" | "share" | "local" | "clock" | "assertWritable" | "storesDeadLetters" | "readOnly"
+  | "path"
+  | "side"
+  | "baseDir"
+  | "log"
+  | "signal"
+  | "share"
+  | "local"
+  | "clock"
+  | "assertWritable"
+  | "storesDeadLetters"
+  | "readOnly"
 >;
 
 /** Endpoints with equal settings share one pool, unless `shared` is `false`. Read-only users have a pool of their own. */

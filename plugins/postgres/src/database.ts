@@ -108,8 +108,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
     },
     execute(sql, values, signal) {
       // The statement may write the lease in a checkpoint table.
-      if (!/^CREATE /.test(sql))
-        return pool.use((client) => execute(client, sql, values), signal, IDLE_LEASE_SECONDS);
+      if (!/^CREATE /.test(sql)) return pool.use((client) => execute(client, sql, values), signal, IDLE_LEASE_SECONDS);
       return pool.transaction(async (client) => {
         await lockForDdl(client, CREATED_NAME.exec(sql)?.[1] ?? "");
         return execute(client, sql, values);

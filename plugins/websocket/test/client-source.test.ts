@@ -41,7 +41,10 @@ describe("a client source", () => {
     proxy.abandon();
     await clock.advance(40_000);
     await eventually(() => route.state === "reconnecting", "the detection of the silence");
-    expect(route.status()).toMatchObject({ healthy: false, error: expect.stringContaining("does not respond to pings") });
+    expect(route.status()).toMatchObject({
+      healthy: false,
+      error: expect.stringContaining("does not respond to pings"),
+    });
     await eventually(async () => {
       if (route.state === "reconnecting" && proxy.accepted === 1) await clock.advance(1000);
       return route.status().healthy;

@@ -80,7 +80,10 @@ export interface Bridge {
    * @param options With `storesDeadLetters`, local files are created readable only by their owner.
    */
   openPublisher(config: unknown, options?: { readonly storesDeadLetters?: boolean }): Promise<Publisher>;
-  /** @param options With `draining`, `receive` rejects with `endOfInput()` when the source is empty. `signal` aborts opening. */
+  /**
+   * @param options With `draining`, `receive` rejects with `endOfInput()` when the source is empty. `signal` aborts opening.
+   * With `storesDeadLetters`, even a read-only bridge passes acks on, so there `config` must be the input of a `RetainedLog`.
+   */
   openConsumer(
     config: unknown,
     options?: { readonly draining?: boolean; readonly storesDeadLetters?: boolean; readonly signal?: AbortSignal },

@@ -37,7 +37,8 @@ export async function openConsumer(
   if (scope.bridge.readOnly) checkReadOnly(resolved);
   const context = contextFor(resolved, "input", scope);
   const raw = await openUnlessAborted(scope, () => definition.input!.open(config, context));
-  const opened = scope.bridge.readOnly ? withoutCommits(raw) : raw;
+  // The ack of a `RetainedLog` has no effect, except that its source then forgets the batch.
+  const opened = scope.bridge.readOnly && !scope.storesDeadLetters ? withoutCommits(raw) : raw;
   const drainable =
     scope.draining && needsIdleTimeout(resolved)
       ? untilIdle(opened, resolved.type, scope, context.drainWaitsUntil)

@@ -38,7 +38,7 @@ export function outputDigest(route: string, { type, config, middlewares }: Wrapp
 
 /** How to read and append to the file, topic or table of an output. See `EndpointDefinition.deadLetterStore`. */
 export interface RetainedLog {
-  /** The options of a source of the same type that reads from the oldest message, and stores and removes nothing. */
+  /** The options of a source of the same type that reads from the oldest message, and whose acks store and remove nothing. */
   readonly input: Readonly<Record<string, unknown>>;
   /** The options of a sink of the same type that appends with confirmation. */
   readonly output: Readonly<Record<string, unknown>>;

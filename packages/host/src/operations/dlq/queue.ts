@@ -206,7 +206,7 @@ export class LetterLog extends DeadLetterQueue {
   /** The ids of the letters that were replayed or discarded. */
   async readJournal(): Promise<Set<string>> {
     const ids = new Set<string>();
-    for await (const { messages } of this.read(this.access.reader, this.journal.input, this.journal))
+    for await (const messages of this.batches(this.journal))
       for (const stored of messages) {
         const entry = this.journal.payloadOnly ? fromLetterRecord(stored) : stored;
         for (const id of entry?.text().split(" ") ?? []) this.assertFits(ids.add(id));
@@ -217,12 +217,20 @@ export class LetterLog extends DeadLetterQueue {
   private async *scan(removed: ReadonlySet<string>, isIndexed?: (hash: string) => boolean): AsyncGenerator<Letter[]> {
     const identify = this.identifier(isIndexed);
     let pending = 0;
-    for await (const { messages } of this.read(this.access.reader, this.letters.input, this.letters)) {
+    for await (const messages of this.batches(this.letters)) {
       const letters = messages.flatMap((message) => identify(message) ?? []).filter(({ id }) => !removed.has(id));
       pending += letters.length;
       yield letters;
     }
     this.tally = { pending, journaled: removed.size };
+  }
+
+  /** Acks each batch, because a source keeps unacked ones in memory to redeliver them. */
+  private async *batches(log: RetainedLog): AsyncGenerator<Message[]> {
+    for await (const { messages, delivery } of this.read(this.access.reader, log.input, log)) {
+      await delivery.commit();
+      yield messages;
+    }
   }
 }
 
