@@ -1,7 +1,7 @@
 import { systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
 import { fakeContext, recordingLogger, TempDir } from "@mqb/testkit";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { cdcSchema } from "../../src/cdc/config.ts";
 import { checkpointCdc } from "../../src/cdc/checkpoint.ts";
 import { mysqlCdc, probeCdc } from "../../src/cdc/endpoint.ts";
@@ -54,7 +54,8 @@ describe("the position", () => {
     await rows("INSERT INTO t VALUES (1, 1)");
     const down = { ...config, checkpoint_store: "mysql://mqb@127.0.0.1:1/down" };
     const probe = (await mysqlCdc.openBacklog!(down, own))!;
-    const backlog = await probe.measure(own.signal).finally(() => probe.close());
+    onTestFinished(() => probe.close());
+    const backlog = await probe.measure(own.signal);
     expect(backlog!.bytes).toBeGreaterThan(0);
   });
 
