@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { readTls, type TlsConfig, tlsFailure, watchSockets } from "@mqb/net";
-import type { Clock } from "@mqb/sdk";
+import { type Clock, errors } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { ignore } from "./errors.ts";
 import type { RedisUrl } from "./url.ts";
@@ -47,7 +47,12 @@ export async function connect(url: RedisUrl, login: Login, options: ConnectOptio
   });
   // `connect` rejects without the cause, and resolves even if SELECT fails. Only this event reports both.
   let failure: unknown;
-  client.on("error", (error) => (failure ??= error));
+  client.on("error", (error) => {
+    failure ??= error;
+    // ioredis would report only that the connection is closed.
+    if ((error as { readonly code?: unknown }).code === errors.TIMEOUT.code)
+      for (const { command } of client.commandQueue.toArray()) command.reject(error);
+  });
   const waiting = () =>
     client.stream && (client.status !== "ready" || client.commandQueue.length > 0) ? [client.stream] : [];
   client.once("end", watchSockets(waiting, { ...options, target: `Redis at ${url.label}` }));

@@ -6,8 +6,10 @@ import file from "@mqb/file";
 import { batchOf, Message } from "@mqb/sdk";
 import { eventually, FaultProxy, fakeContext, TempDir } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { connect as connectRedis } from "../src/client.ts";
 import { schema } from "../src/config.ts";
 import plugin from "../src/index.ts";
+import { parseUrl } from "../src/url.ts";
 import { adminClient, REDIS_URL, testBridge, uniqueName } from "./servers.ts";
 
 const admin = await adminClient(REDIS_URL);
@@ -190,6 +192,16 @@ describe("starting position", () => {
     await drain({ input: input({ reader_connections: 4, internal_buffer_size: 7 }) });
     expect(texts()).toEqual(range(500));
   });
+});
+
+it("a command on a silent connection fails with the timeout as its cause", async () => {
+  await using proxy = await FaultProxy.to({ host, port: Number(port) });
+  const context = fakeContext();
+  const client = await connectRedis(parseUrl(`redis://127.0.0.1:${proxy.address.port}`), {}, context);
+  proxy.abandon();
+  const failure = client.ping().catch((error: unknown) => error);
+  await context.clock.advance(35_000);
+  expect(await failure).toMatchObject({ code: "MQB_TIMEOUT" });
 });
 
 describe("other clients", () => {
