@@ -9,6 +9,7 @@ export function countingConsumer(inner: Consumer, accounting: Accounting): Consu
     if (batch.length > 0) source.reads += 1;
     source.bytes += retainedBytes(batch);
     source.timeMs ??= batch.sourceTimeMs;
+    if (batch.length > 0) source.onHeld?.(true);
     accounting.receive(batch.length);
     return {
       batch,
@@ -21,7 +22,10 @@ export function countingConsumer(inner: Consumer, accounting: Accounting): Consu
       },
     };
   };
-  const receive: Consumer["receive"] = (max, signal) => inner.receive(max, signal).then(count);
+  const receive: Consumer["receive"] = (max, signal) => {
+    source.onHeld?.(false);
+    return inner.receive(max, signal).then(count);
+  };
   return { receive, close: () => inner.close(), ...(inner.status && { status: () => inner.status!() }) };
 }
 

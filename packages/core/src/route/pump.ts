@@ -128,6 +128,8 @@ export class Pump {
   private hasReportedLimit = false;
   private wakeReader: (() => void) | undefined;
   private onDone: ((end: PumpEnd) => void) | undefined;
+  /** The batch that the input middlewares are processing. */
+  private heldByInput: TrackedBatch | undefined;
 
   constructor(consumer: Consumer, publisher: Publisher, settings: PumpSettings) {
     this.consumer = consumer;
@@ -136,6 +138,7 @@ export class Pump {
     this.clock = settings.bridge.clock;
     this.options = settings.plan.options;
     this.progress = new ProgressTracker(settings.plan.input.input!.orderedCommit);
+    settings.accounting.source.onHeld = (isHeld) => this.trackHeld(isHeld);
     // Every concurrent send adds a listener, and Node warns above ten.
     setMaxListeners(0, this.sending.signal);
   }
@@ -248,6 +251,7 @@ export class Pump {
     try {
       const delivery = await this.consumer.receive(Math.min(this.options.batchSize, allowed), signal);
       if (this.state.phase === "done") return;
+      this.trackHeld(false);
       const { length, sourceTimeMs } = delivery.batch;
       const tracked = length > 0 ? this.settings.lag.received(source.timeMs ?? sourceTimeMs) : undefined;
       source.timeMs = undefined;
@@ -260,6 +264,14 @@ export class Pump {
       this.nextSequence.commit = sequence;
       await this.handleEndOfInput();
     }
+  }
+
+  /** Includes a batch in the lag while an input middleware waits, for example for its store. */
+  private trackHeld(isHeld: boolean): void {
+    if (this.state.phase === "done") return;
+    const { lag, accounting } = this.settings;
+    if (this.heldByInput) lag.settled(this.heldByInput, 0, 0);
+    this.heldByInput = isHeld ? lag.received(accounting.source.timeMs) : undefined;
   }
 
   private async handleEndOfInput(): Promise<void> {

@@ -72,6 +72,36 @@ describe("the age of the oldest undelivered message", () => {
     await clock.run(route.stop());
   });
 
+  it.each(["returns", "discards"])("grows while an input middleware waits, until it %s the batch", async (action) => {
+    const responded = deferred();
+    const waiting = middleware({
+      input: (inner) => ({
+        async receive(max, signal) {
+          const delivery = await inner.receive(max, signal);
+          await responded.promise;
+          if (action === "returns") return delivery;
+          await delivery.commit();
+          return await inner.receive(max, signal);
+        },
+        close: () => inner.close(),
+      }),
+    });
+    const { route, clock, consumer } = harness({
+      consumer: new FakeConsumer([["a"]]),
+      middlewares: { waiting },
+      route: { input: { source: {}, middlewares: [{ waiting: {} }] } },
+    });
+    await route.start();
+    await until(() => route.status().accounting.received === 1);
+    await clock.advance(90_000);
+    expect(route.status().lag).toEqual({ oldestAgeMs: 90_000 });
+    responded.resolve();
+    await until(() => consumer.commits.length === 1);
+    await clock.advance(1000);
+    expect(route.status().lag).toEqual({ oldestAgeMs: 0 });
+    await clock.run(route.stop());
+  });
+
   it("counts from the source's time, like the latency, even if a middleware replaces the batch", async () => {
     const accepted = deferred();
     const consumer = (context: OpenContext) => {
