@@ -156,6 +156,14 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     expect(sh(`! helm template a ${CHART} --set ${values}`)).toContain(reason);
   });
 
+  it.each([
+    ["secretEnv: { PIN: 12345678 }", "secretEnv.PIN"],
+    ["secretEnv: { PIN: null }", "secretEnv.PIN"],
+    ["image: { tag: 1.10 }", "image.tag"],
+  ])("the chart rejects %s instead of changing the value", (values, name) => {
+    expect(sh(`! helm template a ${CHART} -f -`, values)).toContain(`${name} must be a string`);
+  });
+
   it("the chart's alert rules select only the series of its release", async () => {
     await using directory = await TempDir.create();
     const rendered = sh(

@@ -36,3 +36,9 @@ labels:
 {{- define "mqb.portName" -}}
 {{- regexReplaceAll "[^a-z0-9]+" (lower .) "-" | trunc 63 | trimAll "-" -}}
 {{- end -}}
+
+{{- /* A value that must be a string: (list "name" value). Helm would print 12345678 as 1.2345678e+07, and 1.10 as 1.1. */ -}}
+{{- define "mqb.string" -}}
+{{- if has (kindOf (last .)) (list "float64" "invalid") }}{{ fail (printf "%s must be a string: put it in quotes" (first .)) }}{{ end -}}
+{{- last . -}}
+{{- end -}}

@@ -42,6 +42,6 @@ metadata:
   {{- include "mqb.metadata" $ | nindent 2 }}
 data:
   {{- range $name, $value := . }}
-  {{ $name }}: {{ toString $value | b64enc | quote }}
+  {{ $name }}: {{ include "mqb.string" (list (print "secretEnv." $name) $value) | b64enc | quote }}
   {{- end }}
 {{- end }}

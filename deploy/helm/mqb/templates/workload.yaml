@@ -51,7 +51,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: mqb
-          image: {{ required "set `image.repository`" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion | required "set `image.tag`" }}
+          image: {{ required "set `image.repository`" .Values.image.repository }}:{{ include "mqb.string" (list "image.tag" (.Values.image.tag | default .Chart.AppVersion)) | required "set `image.tag`" }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - run
