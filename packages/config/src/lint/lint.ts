@@ -18,7 +18,7 @@ export const lintCodes = {
   MQB_LINT_OTHER_SIDE: "a setting that works on the other side only (a note; an error in a copy)",
   MQB_LINT_INEFFECTIVE: "a setting is made ineffective by a middleware (a warning)",
   MQB_LINT_TEMPLATE:
-    "a field that is not a template contains a template token (a warning; an error in a copy) or `${env:…}` (an error)",
+    "a field that is not a template contains a template token (a warning; an error in a copy) or `${env:…}` or `${file:…}` (an error)",
   MQB_LINT_PLACEHOLDER: "a destination contains `{field}` or a date format, which is used literally (a warning)",
   MQB_LINT_PLAINTEXT_SECRET: "a secret is stored in plain text (a note)",
   MQB_LINT_URL_PASSWORD: "a password in a URL contains an unencoded delimiter (an error)",

@@ -52,7 +52,6 @@ export function nullWithOptions({ endpoints }: LintContext, origins: ValueOrigin
 
 const TOKEN = /(?<!\$)\$\{(?:payload|metadata|message|gen|env|now):[^}]*\}/;
 
-const ENV_REFERENCE = /(?<!\$)\$\{env:[^}]*\}/;
 const SECRET_REFERENCE = /(?<!\$)\$\{(?:env|file):[^}]*\}/;
 
 /**
@@ -63,14 +62,17 @@ export function template({ components }: LintContext): Problem[] {
   return components.flatMap((component) =>
     component.leaves.flatMap(({ path, value, field, annotations }) => {
       if (typeof value !== "string" || field.types.size === 0 || annotations["template"]) return [];
-      const reference = (field.isSecret ? SECRET_REFERENCE : ENV_REFERENCE).exec(value)?.[0];
+      const reference = SECRET_REFERENCE.exec(value)?.[0];
       const token = reference ?? TOKEN.exec(value)?.[0];
       if (token === undefined) return [];
       const name = path.length === 0 ? "" : `"${formatPath(path)}" of `;
       const at = [...component.path, ...path];
       if (reference !== undefined) {
         const variable = /^\$\{env:([A-Za-z_]\w*)\}$/.exec(reference)?.[1] ?? "NAME";
-        const message = `${name}"${component.name}" contains ${reference}, which only templates and encryption keys support`;
+        const [shown, users] = reference.startsWith("${file:")
+          ? ["${file:…}", "encryption keys"]
+          : [reference, "templates and encryption keys"];
+        const message = `${name}"${component.name}" contains ${shown}, which only ${users} support`;
         return [problem("error", "MQB_LINT_TEMPLATE", at, message, `write \${${variable}} for the variable`)];
       }
       const message = `${name}"${component.name}" contains ${token}, but the field is not a template, so it is used literally`;

@@ -18,6 +18,12 @@ describe("a template token in a non-template field", () => {
     },
   );
 
+  it("is an error if a URL refers to a secret file", () => {
+    expect(routeLines('input: {redis_streams: {url: "rediss://:${file:pw}@h", stream: s}}')).toContainEqual(
+      expect.stringMatching(/^error MQB_LINT_TEMPLATE .* contains \$\{file:…\}, which only encryption keys support/),
+    );
+  });
+
   it("suggests the variable syntax", () => {
     expect(routeLines('input: {mqtt: {url: "mqtt://localhost", client_id: "${env:ME}"}}')).toEqual([
       expect.stringMatching(/; write \$\{ME\} for the variable$/),
