@@ -27,6 +27,19 @@ export async function releasePort(context: Context, port: number): Promise<boole
   return holds.length > 0;
 }
 
+/**
+ * Makes the HTTP listeners of a bridge respond with 503 for paths without a route. A shared listener stays open until its last
+ * route has stopped, and clients would not retry a 404 at another replica.
+ */
+export function announceShutdown(bridge: Context): void {
+  shutdownOf(bridge).hasBegun = true;
+}
+
+export function shutdownOf({ local }: Context): { hasBegun: boolean } {
+  const create = () => ({ hasBegun: false });
+  return local?.("listener shutdown", create) ?? create();
+}
+
 function holdsOf({ local }: Context, port: number): Set<() => Promise<unknown>> {
   return local?.(`held port ${port}`, () => new Set()) ?? new Set();
 }

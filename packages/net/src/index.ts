@@ -2,7 +2,7 @@ export { type Address, formatAddress, isLoopback, maskLogin, parseAddress, withL
 export { Body } from "./body.ts";
 export { checkTls, type TlsConfig, type TlsRole, tlsSchema } from "./config.ts";
 export { tlsFailure } from "./failure.ts";
-export { holdPort, MAX_WAITING_REQUESTS, releasePort } from "./handover.ts";
+export { announceShutdown, holdPort, MAX_WAITING_REQUESTS, releasePort } from "./handover.ts";
 export { expandHeaderParam } from "./header-param.ts";
 export { readTls, type TlsLocation, type TlsMaterial } from "./material.ts";
 export * from "./memory-budget.ts";

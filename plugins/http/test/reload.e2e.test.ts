@@ -10,9 +10,10 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import type { IncomingMessage } from "node:http";
+import { createServer, type IncomingMessage } from "node:http";
 import { connect } from "node:http2";
 import { Agent, request } from "node:https";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TLSSocket } from "node:tls";
@@ -22,6 +23,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 const CLI = fileURLToPath(new URL("../../../apps/cli/dist/mqb.cjs", import.meta.url));
 const PLUGIN = fileURLToPath(new URL("..", import.meta.url));
+const ENCRYPTION = fileURLToPath(new URL("../../encryption", import.meta.url));
 const RELOADS = process.env["MQB_TEST_NIGHTLY"] ? 50 : 5;
 const WAIT = { timeout: 60_000 };
 
@@ -51,7 +53,7 @@ async function serve() {
   };
   mountSecret(server);
   configure({});
-  const args = [CLI, "run", "--no-metrics", "--shutdown-timeout", "60s", "--plugin", PLUGIN];
+  const args = [CLI, "run", "--no-metrics", "--shutdown-timeout", "60s", "--plugin", PLUGIN, "--plugin", ENCRYPTION];
   const child = runProcess({ args, cwd: folder });
   onTestFinished(async () => {
     await child[Symbol.asyncDispose]();
@@ -148,4 +150,44 @@ it("a reload opens the listener again if its settings change", { timeout: 120_00
   await reload();
   expect(child.stderr).not.toMatch(/WARN|ERROR/);
   expect(await post(port, "body", false)).toMatchObject({ status: 202 });
+});
+
+it("a route keeps its encryption key while the key file is incomplete", { timeout: 120_000 }, async () => {
+  const { child, port, path, configure, reload } = await serve();
+  const key = (byte: number): string => Buffer.alloc(32, byte).toString("base64");
+  const starts = () => child.stderr.match(/route hooks started/g)?.length;
+  writeFileSync(path("key"), key(1));
+  configure({ output: { file: { path: "sealed.jsonl" }, middlewares: [{ encryption: { key: "${file:key}" } }] } });
+  await reload();
+  writeFileSync(path("key"), key(2).slice(0, 20));
+  await reload();
+  expect(child.stderr).toMatch(/continues with the previous content of its files: .*a key has 32 bytes/);
+  expect(await post(port, "body", false)).toMatchObject({ status: 202 });
+  expect(starts()).toBe(1);
+  writeFileSync(path("key"), key(2));
+  await reload();
+  expect(starts()).toBe(2);
+});
+
+it("a shared listener responds with 503 for a stopped route during the shutdown", { timeout: 120_000 }, async () => {
+  const { child, port, path, reload } = await serve();
+  const sink = createServer().listen(0, "127.0.0.1");
+  onTestFinished(() => void sink.close().closeAllConnections());
+  await once(sink, "listening");
+  const { hooks } = JSON.parse(readFileSync(path("config.yml"), "utf8")).routes;
+  const slow = {
+    input: { http: { ...hooks.input.http, path: "/slow" } },
+    output: { http: { url: `http://127.0.0.1:${(sink.address() as AddressInfo).port}` } },
+  };
+  writeFileSync(path("config.yml"), JSON.stringify({ routes: { hooks, slow } }));
+  await reload();
+  const sent = request({ ...TRUST, host: "127.0.0.1", port, path: "/slow", method: "POST", agent: false }).end("x");
+  const [, held] = await once(sink, "request");
+  const exited = child.kill("SIGTERM");
+  await child.line(/route hooks stopped/);
+  const { status } = await post(port, "body", false);
+  held.end();
+  expect((await once(sent, "response"))[0].resume().statusCode).toBe(200);
+  expect(status).toBe(503);
+  expect(await exited).toMatchObject({ code: 0 });
 });

@@ -2,12 +2,17 @@ import { createHash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ConfiguredRoute } from "@mqb/config";
-import { isMap } from "@mqb/core";
+import { isMap, type Registry } from "@mqb/core";
 import { readTls, type TlsConfig } from "@mqb/net";
 import { filesNamedBy } from "../configuration/references.ts";
 import { versionOf, type WatchedFile } from "./file-watcher.ts";
 
 const MAX_HASHED_BYTES = 1024 * 1024;
+
+/** The part of the `atRest` service that loads a key, and throws if it is invalid. */
+interface KeyLoader {
+  open(settings: { cipher: string; key_id: string; key: string }, baseDir: string): unknown;
+}
 
 /** The files that a route reads when it starts, such as secrets, schemas and the certificates of clients. */
 export class RouteFiles {
@@ -15,6 +20,7 @@ export class RouteFiles {
   /** By absolute path. */
   private readonly digests = new Map<string, string>();
   private readonly tlsBlocks: TlsConfig[] = [];
+  private readonly encryptionKeys: unknown[] = [];
   private readonly baseDir: string;
 
   constructor({ config, plan }: ConfiguredRoute, endpoints: Readonly<Record<string, unknown>>, baseDir: string) {
@@ -22,7 +28,7 @@ export class RouteFiles {
     const visit = (value: unknown, key: string, isListener: boolean): void => {
       // Code is fixed at startup, and a listener renews its certificate without a restart.
       if (key === "handler" || (key === "tls" && isListener)) return;
-      if (key === "tls" && isMap(value)) this.tlsBlocks.push(value as TlsConfig);
+      if (isMap(value)) this.collect(key, value);
       if (Array.isArray(value)) for (const item of value) visit(item, key, isListener && key !== "middlewares");
       else if (isMap(value)) for (const [name, member] of Object.entries(value)) visit(member, name, isListener);
       if (typeof value !== "string") return;
@@ -43,9 +49,9 @@ export class RouteFiles {
 
   /**
    * Whether the content of a file has changed.
-   * @throws If so, but a file is missing or a certificate is unusable, so that the route could not start again.
+   * @throws If so, but a file is missing or a certificate or key is unusable, so that the route could not start again.
    */
-  async haveChanged(): Promise<boolean> {
+  async haveChanged(registry: Pick<Registry, "service">): Promise<boolean> {
     const changed = [...this.digests.keys()].filter((path) => digestOf(path) !== this.digests.get(path));
     if (changed.length === 0) return false;
     for (const path of changed) statSync(path);
@@ -54,7 +60,17 @@ export class RouteFiles {
       const block = { ...tls, cert_file: tls.key_file && tls.cert_file, required: true, accept_invalid_certs: true };
       await readTls(block, { baseDir: this.baseDir, path: "tls", role: "client" });
     }
+    const loader = (registry.service as (name: string) => KeyLoader | undefined)("atRest");
+    for (const key of this.encryptionKeys)
+      if (typeof key === "string" && filesNamedBy("key", key).length > 0)
+        loader?.open({ cipher: "aes256gcm", key_id: "default", key }, this.baseDir);
     return true;
+  }
+
+  /** Records the blocks whose files `haveChanged` validates. */
+  private collect(name: string, block: Readonly<Record<string, unknown>>): void {
+    if (name === "tls") this.tlsBlocks.push(block as TlsConfig);
+    if (name === "encryption") this.encryptionKeys.push(block["key"], ...Object.values(block["decrypt_keys"] ?? {}));
   }
 }
 

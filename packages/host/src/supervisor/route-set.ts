@@ -21,6 +21,7 @@ import {
   Session,
   sleep,
 } from "@mqb/core/plugin";
+import { announceShutdown } from "@mqb/net";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import { errorsOf, type LoadedConfiguration } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
@@ -200,7 +201,7 @@ export class RouteSet {
       const error = await this.start(route, registry, before);
       if (error === undefined) return;
       failed.push({ name: route.name, error });
-      if (!before?.route) return;
+      if (!before?.route || this.stopping) return;
       this.logOf(route.name).warn(`route ${route.name} continues with its previous configuration`);
       await this.start(before.configured, before.registry, before);
     };
@@ -278,6 +279,7 @@ export class RouteSet {
   /** Stops all routes and prevents further starts. */
   async stopAll(graceMs?: number): Promise<void> {
     this.stopped.abort();
+    announceShutdown(this.bridge);
     await this.bridge.stop(graceMs === undefined ? {} : { graceMs });
     await Promise.all(this.list().flatMap(({ ended }) => ended ?? []));
   }
@@ -299,7 +301,7 @@ export class RouteSet {
     const isDrain = route!.plan.options.exitOnEmpty && !route!.plan.schedule;
     if (held || isDrain || route!.state === "completed") return false;
     try {
-      return (await files?.haveChanged()) === true;
+      return (await files?.haveChanged(entry.registry)) === true;
     } catch (error) {
       this.logOf(name).warn(`route ${name} continues with the previous content of its files: ${describeError(error)}`);
       return false;

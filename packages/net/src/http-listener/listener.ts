@@ -1,13 +1,15 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { OpenContext } from "@mqb/core/plugin";
 import { errors } from "@mqb/sdk";
 import { type Address, formatAddress } from "../address.ts";
-import { MAX_WAITING_REQUESTS } from "../handover.ts";
+import { MAX_WAITING_REQUESTS, shutdownOf } from "../handover.ts";
 import type { TlsMaterial } from "../material.ts";
 import { MemoryBudget } from "../memory-budget.ts";
 import type { MountMatch, Mounts } from "./mounts.ts";
 import type { Mount, MountHandle, Request, Response, UpgradeHandler } from "./protocol.ts";
 import { isDisconnected, respondEarly } from "./respond.ts";
 import { HttpServer, type ServerSettings } from "./server.ts";
+
+type Context = Pick<OpenContext, "clock"> & Partial<Pick<OpenContext, "local">>;
 
 export interface ListenerSettings extends ServerSettings {
   readonly address: Address;
@@ -29,13 +31,15 @@ export class Listener {
   private readonly watchers = new Set<(error: unknown) => void>();
   /** Dispatches the requests again that wait for the next route of their path. Their bodies are not read. */
   private readonly waiting: (() => void)[] = [];
+  private readonly shutdown: { readonly hasBegun: boolean };
   private isClosed = false;
 
-  private constructor(settings: ListenerSettings, route: string, context: { clock: Clock }) {
+  private constructor(settings: ListenerSettings, route: string, context: Context) {
     this.settings = settings;
     this.route = route;
     this.budget = new MemoryBudget(context.clock);
     this.mounts = settings.mounts;
+    this.shutdown = shutdownOf(context);
     this.server = new HttpServer(settings, context.clock, {
       request: this.dispatch,
       upgrade: this.upgrade,
@@ -46,7 +50,7 @@ export class Listener {
   }
 
   /** Resolves once the server accepts connections. Rejects if the address cannot be bound. */
-  static async open(settings: ListenerSettings, route: string, context: { readonly clock: Clock }): Promise<Listener> {
+  static async open(settings: ListenerSettings, route: string, context: Context): Promise<Listener> {
     const listener = new Listener(settings, route, context);
     await listener.server.listen(settings.address);
     return listener;
@@ -120,7 +124,12 @@ export class Listener {
     else this.server.declineUpgrade(request, socket, head);
   };
 
-  private readonly dispatch = (request: Request, response: Response, expectsContinue: boolean): void => {
+  private readonly dispatch = (
+    request: Request,
+    response: Response,
+    expectsContinue: boolean,
+    hasWaited = false,
+  ): void => {
     const { method = "GET" } = request;
     const found = this.mounts.find(method, pathOf(request.url ?? "/"));
     if (found && "mount" in found && found.mount) {
@@ -128,15 +137,14 @@ export class Listener {
       return;
     }
     if (this.mustWait(found)) {
-      this.waiting.push(() => isDisconnected(response) || this.dispatch(request, response, expectsContinue));
+      this.waiting.push(() => isDisconnected(response) || this.dispatch(request, response, expectsContinue, true));
       return;
     }
-    if (!found) respondEarly(request, response, 404, "No HTTP consumer registered for this path");
-    else if ("allow" in found) {
-      respondEarly(request, response, 405, `Method ${method} not allowed`, { allow: found.allow.join(", ") });
-    } else {
+    if (hasWaited || this.shutdown.hasBegun || (found && "mount" in found))
       respondEarly(request, response, 503, "The route is not running", { "retry-after": "1" });
-    }
+    else if (found)
+      respondEarly(request, response, 405, `Method ${method} not allowed`, { allow: found.allow.join(", ") });
+    else respondEarly(request, response, 404, "No HTTP consumer registered for this path");
   };
 }
 
