@@ -5,7 +5,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Required: the mqb configuration. Refer to secrets as ${NAME}, or to a mounted encryption key as ${file:/path}.
+# Required: the mqb configuration. Refer to secrets as ${NAME}, or to a mounted one as ${file:/path}.
 config: {}
 
 # Environment variables that the chart stores in a Secret.

@@ -209,6 +209,8 @@ class ConfigurationChecker {
       isolated: this.options.isolated ?? false,
       isLiteral: (path) => {
         const { sourceNode, found } = nearestNode(root, documentPath(route, path));
+        // The host has replaced a `${file:…}` by now.
+        if (textOf(sourceNode)?.includes("${file:")) return false;
         return found && isText(sourceNode.source) && !sourceNode.substitution;
       },
     };

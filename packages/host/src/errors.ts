@@ -61,6 +61,11 @@ export const hostErrors = defineErrors("MQB_HOST", {
     message: (p) => `cannot load a configuration from ${p.path}: ${p.reason}`,
     hint: "export default defineConfig({ routes: { … } }), with defineConfig from @mqb/core",
   }),
+  SECRET_FILE: errorRow<{ file: string; field: string; reason: string }>({
+    kind: "config",
+    message: (p) => `cannot read the file "${p.file}", which ${p.field} refers to: ${p.reason}`,
+    hint: "write the secret into that file; a relative path starts at the working directory",
+  }),
   NO_ROUTE: errorRow<{ route: string; source: string; hint: string }>({
     kind: "config",
     message: (p) => `${p.source} has no enabled route "${p.route}"`,

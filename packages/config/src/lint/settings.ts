@@ -70,7 +70,7 @@ export function template({ components }: LintContext): Problem[] {
       if (reference !== undefined) {
         const variable = /^\$\{env:([A-Za-z_]\w*)\}$/.exec(reference)?.[1] ?? "NAME";
         const [shown, users] = reference.startsWith("${file:")
-          ? ["${file:…}", "encryption keys"]
+          ? ["${file:…}", "configuration files and encryption keys"]
           : [reference, "templates and encryption keys"];
         const message = `${name}"${component.name}" contains ${shown}, which only ${users} support`;
         return [problem("error", "MQB_LINT_TEMPLATE", at, message, `write \${${variable}} for the variable`)];

@@ -18,9 +18,11 @@ describe("a template token in a non-template field", () => {
     },
   );
 
-  it("is an error if a URL refers to a secret file", () => {
+  it("is an error if a URL refers to a secret file that no host has read", () => {
     expect(routeLines('input: {redis_streams: {url: "rediss://:${file:pw}@h", stream: s}}')).toContainEqual(
-      expect.stringMatching(/^error MQB_LINT_TEMPLATE .* contains \$\{file:…\}, which only encryption keys support/),
+      expect.stringMatching(
+        /^error MQB_LINT_TEMPLATE .* contains \$\{file:…\}, which only configuration files and encryption/,
+      ),
     );
   });
 

@@ -72,9 +72,10 @@ export interface Bridge {
   readonly routes: readonly Route[];
   /**
    * Registers a named endpoint for `ref`.
-   * @throws A `config` error if the name is in use.
+   * @param options With `replace`, routes that are created later use this one instead of an earlier one of that name.
+   * @throws A `config` error if the name is in use, unless `replace` is set.
    */
-  endpoint(name: string, config: unknown): void;
+  endpoint(name: string, config: unknown, options?: { readonly replace?: boolean }): void;
   /**
    * Opens a sink or a source directly, without a route. The caller closes it.
    * @param options With `storesDeadLetters`, local files are created readable only by their owner.
@@ -175,8 +176,8 @@ export function createBridge(options: BridgeOptions): Bridge {
     get routes() {
       return [...routes.values()];
     },
-    endpoint(name, config) {
-      if (endpoints.has(name))
+    endpoint(name, config, { replace = false } = {}) {
+      if (endpoints.has(name) && !replace)
         throw coreErrors.DUPLICATE_NAME({ what: "endpoint name", name, first: "an earlier call", second: "this one" });
       endpoints.set(name, config);
     },

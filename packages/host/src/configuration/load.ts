@@ -19,7 +19,7 @@ import { discoverPlugins, type FoundPlugin } from "../plugins/discover.ts";
 import { loadRegistry } from "../plugins/load.ts";
 import { checkStdio, rejectCode, withoutEnvironment } from "./isolation.ts";
 import { type ConfigurationDocument, parseSubmitted, readConfiguration } from "./read.ts";
-import { registerReferences } from "./references.ts";
+import { registerReferences, withSecretFiles } from "./references.ts";
 
 /** Concurrency above 1 can reorder messages, so a route has to opt in. */
 export const ROUTE_DEFAULTS = { concurrency: 1, batch_size: 512 };
@@ -27,6 +27,14 @@ export const ROUTE_DEFAULTS = { concurrency: 1, batch_size: 512 };
 /** A configuration after all checks that need no connection. */
 export interface LoadedConfiguration extends ConfigurationDocument, CheckedConfiguration {
   readonly registry: Registry;
+  /** Like `endpoints`, but with their `${file:…}` references instead of the secrets. */
+  readonly writtenEndpoints: Readonly<Record<string, unknown>>;
+  readonly routes: readonly LoadedRoute[];
+}
+
+export interface LoadedRoute extends ConfiguredRoute {
+  /** Like `config`, but with its `${file:…}` references instead of the secrets. */
+  readonly written: unknown;
 }
 
 export interface LoadOptions {
@@ -42,7 +50,7 @@ export interface LoadOptions {
  * Reads and checks a configuration, imports the plugins that it uses, and registers its secrets with the redactor.
  * Invalid content and missing plugins are returned as `problems`. A submitted configuration is checked without access to
  * the environment and the file system.
- * @throws A `config` error if the file cannot be read or a plugin cannot be imported.
+ * @throws A `config` error if the file or a secret file cannot be read, or a plugin cannot be imported.
  */
 export function load(context: HostContext, options: LoadOptions = {}): Promise<LoadedConfiguration> {
   return readAndCheck(context, options, options.document !== undefined);
@@ -58,8 +66,10 @@ async function readAndCheck(
       ? await readConfiguration(context)
       : parseSubmitted(options.document, context.cwd, options.variables);
   const configuration = options.drain ? withExitOnEmpty(document.configuration) : document.configuration;
-  learnSecrets(context.redactor, configuration);
   if (options.document === undefined) registerReferences(configuration, context);
+  const resolved = options.document === undefined ? withSecretFiles(configuration, context.cwd) : configuration;
+  // A file can hold a whole URL, whose password a server may quote alone.
+  learnSecrets(context.redactor, resolved);
   const missing: DocumentProblem[] = [];
   const available = configuration.settings.plugins.filter((plugin, index) => {
     try {
@@ -76,11 +86,20 @@ async function readAndCheck(
   });
   const found = discoverPlugins(context, document.folder, available);
   for (const { location } of found) context.protectedPaths.addModules(location);
-  const registry = await loadRegistry(found, namesUsedBy(configuration));
-  const check = () => checkConfiguration(configuration, registry, ROUTE_DEFAULTS, { isolated });
+  const registry = await loadRegistry(found, namesUsedBy(resolved));
+  const check = () => checkConfiguration(resolved, registry, ROUTE_DEFAULTS, { isolated });
   const checked = isolated ? withoutEnvironment(check) : check();
   context.redactor.addLater(() => secretsOfPlans(checked.routes.flatMap((route) => route.plan ?? [])));
-  return { ...document, configuration, ...checked, registry, problems: [...missing, ...checked.problems] };
+  const written = new Map(configuration.routes.map(({ name, config }) => [name, config]));
+  return {
+    ...document,
+    configuration,
+    ...checked,
+    routes: checked.routes.map((route) => ({ ...route, written: written.get(route.name) })),
+    writtenEndpoints: Object.fromEntries(configuration.publishers.map(({ name, endpoint }) => [name, endpoint])),
+    registry,
+    problems: [...missing, ...checked.problems],
+  };
 }
 
 /**

@@ -1,20 +1,26 @@
-import { readFileSync } from "node:fs";
+import { isUtf8 } from "node:buffer";
+import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Configuration } from "@mqb/config";
-import { isMap } from "@mqb/core";
+import { formatPath, isMap } from "@mqb/core";
+import { describeError } from "@mqb/core/plugin";
 import type { HostContext } from "../context.ts";
-import { statOf } from "./protected-paths.ts";
+import { hostErrors } from "../errors.ts";
 
 /** Options that name a file which a plugin reads when it opens. The `file` endpoint is a map, so it does not match. */
 const FILE_OPTION = /(?:^|_)file$|^(?:handler|proto_path|descriptor_set_path)$/;
 /** These name files inside a spool, which mqb writes. */
 const SPOOL_OPTION = /^(?:done|producer|consumer)_file$/;
 const TOKEN = /\$\{(env|file):([^{}]+)\}/g;
+/** `$$` is matched so that it is skipped: it escapes a reference. */
+const FILE_REFERENCE = /\$\$|\$\{file:([^{}]+)\}/g;
+/** The options or the middleware of that name in a URI. */
+const ENCRYPTION_IN_URI = /[?&|]encryption\b/;
 const MAX_SECRET_FILE_BYTES = 64 * 1024;
 
 /**
  * Protects the files that a trusted configuration refers to, and registers the values of its `${env:…}` and `${file:…}`
- * tokens as secrets. Plugins resolve these tokens, so they are not among the secrets of the configuration.
+ * tokens as secrets. They are resolved after parsing, so they are not among the secrets of the configuration.
  */
 export function registerReferences({ document }: Configuration, context: HostContext): void {
   const { cwd, environment, redactor, protectedPaths } = context;
@@ -30,17 +36,58 @@ export function registerReferences({ document }: Configuration, context: HostCon
   visit(document, "");
 }
 
+/**
+ * Replaces each `${file:…}` in the enabled routes and the named endpoints of a trusted configuration with the text of the
+ * file, without its final line break. Encryption keys are left to their plugin, because they can be binary.
+ * @throws A `config` error if a file cannot be read or is empty, as it can be while it is replaced.
+ */
+export function withSecretFiles(configuration: Configuration, cwd: string): Configuration {
+  const visit = (value: unknown, path: readonly (string | number)[]): unknown => {
+    if (path.at(-1) === "encryption") return value;
+    if (typeof value === "string" && !ENCRYPTION_IN_URI.test(value))
+      return value.replace(FILE_REFERENCE, (written, file?: string) => {
+        try {
+          return file === undefined ? written : readText(resolve(cwd, file));
+        } catch (error) {
+          throw hostErrors.SECRET_FILE({ file: file!, field: formatPath(path), reason: describeError(error) });
+        }
+      });
+    if (!Array.isArray(value) && !isMap(value)) return value;
+    const members: [string | number, unknown][] = Array.isArray(value) ? [...value.entries()] : Object.entries(value);
+    const resolved = members.map(([key, member]) => [key, visit(member, [...path, key])] as const);
+    // A module can export objects of its own classes, which a copy would change.
+    if (resolved.every(([, member], index) => member === members[index]![1])) return value;
+    return Array.isArray(value) ? resolved.map(([, member]) => member) : Object.fromEntries(resolved);
+  };
+  return {
+    ...configuration,
+    routes: configuration.routes.map((one) => (one.enabled ? { ...one, config: visit(one.config, one.path) } : one)),
+    publishers: configuration.publishers.map((one) => ({ ...one, endpoint: visit(one.endpoint, one.path) })),
+  };
+}
+
+/** A pipe is rejected, because each reload reads the file again. */
+function readText(path: string): string {
+  const stats = statSync(path);
+  if (!stats.isFile()) throw new Error("it is not a regular file");
+  if (stats.size > MAX_SECRET_FILE_BYTES) throw new Error(`it has more than ${MAX_SECRET_FILE_BYTES} bytes`);
+  const bytes = readFileSync(path);
+  if (!isUtf8(bytes)) throw new Error("it is not UTF-8 text");
+  const text = bytes.toString().replace(/\r?\n$/, "");
+  if (text === "") throw new Error("it is empty");
+  return text;
+}
+
 /** The files that an option names: as its value, or in `${file:…}` tokens. */
 export function filesNamedBy(key: string, value: string): string[] {
   const tokens = [...value.matchAll(TOKEN)].filter(([, kind]) => kind === "file").map(([, , name]) => name!);
   return value !== "" && FILE_OPTION.test(key) && !SPOOL_OPTION.test(key) ? [value, ...tokens] : tokens;
 }
 
-/** The plugin reports a file that cannot be read. A pipe is skipped, because it can be read only once. */
+/** Whatever resolves the reference reports a file that cannot be read. */
 function readSecret(path: string): string {
   try {
-    const stats = statOf(path);
-    return stats?.isFile() && stats.size <= MAX_SECRET_FILE_BYTES ? readFileSync(path, "utf8").trim() : "";
+    return readText(path).trim();
   } catch {
     return "";
   }

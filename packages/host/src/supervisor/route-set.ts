@@ -23,7 +23,7 @@ import {
 } from "@mqb/core/plugin";
 import { announceShutdown } from "@mqb/net";
 import { fingerprint } from "../configuration/fingerprint.ts";
-import { errorsOf, type LoadedConfiguration } from "../configuration/load.ts";
+import { errorsOf, type LoadedConfiguration, type LoadedRoute } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
 import { hintOf, hostErrors } from "../errors.ts";
 import { withInstallCommands } from "../plugins/install-command.ts";
@@ -44,13 +44,14 @@ interface RouteSetOptions {
   readonly serialize: <T>(change: () => Promise<T>) => Promise<T>;
 }
 
-interface RouteSpec extends ConfiguredRoute {
+interface RouteSpec extends LoadedRoute {
   /** The number of received messages to retain. */
   readonly captureLast?: number;
 }
 
 export interface SupervisedRoute {
-  readonly configured: RouteSpec;
+  /** What the next run uses. It can have newer secrets than the latest run. */
+  configured: RouteSpec;
   readonly registry: Registry;
   /** The latest run. Absent if the route's configuration has errors. */
   readonly route?: Route;
@@ -91,7 +92,7 @@ export class RouteSet {
   readonly abandoned: string[] = [];
   private readonly entries = new Map<string, SupervisedRoute>();
   private readonly options: RouteSetOptions;
-  private readonly endpoints: LoadedConfiguration["endpoints"];
+  private readonly endpoints: LoadedConfiguration["writtenEndpoints"];
   /** The registry of the route that is being created, or of the last one. */
   private registry: Registry;
   /** The registries of the publishers that are open outside a route. */
@@ -102,7 +103,7 @@ export class RouteSet {
     this.options = options;
     this.context = context;
     this.log = log;
-    this.endpoints = initial.endpoints;
+    this.endpoints = initial.writtenEndpoints;
     this.registry = initial.registry;
     const registry = layeredRegistry(() => [
       this.registry,
@@ -187,7 +188,9 @@ export class RouteSet {
    * Restarts the routes whose configuration or files differ and starts new ones. With `prune`, removes all others. Listeners
    * stay open meanwhile, and their requests wait.
    */
-  async apply({ routes, registry }: LoadedConfiguration, prune: boolean): Promise<Changes> {
+  async apply({ routes, registry, endpoints }: LoadedConfiguration, prune: boolean): Promise<Changes> {
+    // They can differ only in the secrets that they read from files.
+    for (const [name, config] of Object.entries(endpoints)) this.bridge.endpoint(name, config, { replace: true });
     const previous = new Map(this.entries);
     const names = (selected: readonly ConfiguredRoute[]): string[] => selected.map(({ name }) => name);
     const added = routes.filter(({ name }) => !previous.get(name)?.route);
@@ -196,7 +199,7 @@ export class RouteSet {
     const changed = existing.filter((_, index) => differs[index]);
     const removed = prune ? [...previous.keys()].filter((name) => !names(routes).includes(name)) : [];
     const failed: Changes["failed"] = [];
-    const replace = async (route: ConfiguredRoute): Promise<void> => {
+    const replace = async (route: LoadedRoute): Promise<void> => {
       const before = previous.get(route.name);
       const error = await this.start(route, registry, before);
       if (error === undefined) return;
@@ -294,14 +297,19 @@ export class RouteSet {
     return routeLogger(this.log, route);
   }
 
-  private async differs({ name, config }: ConfiguredRoute, entry: SupervisedRoute): Promise<boolean> {
+  private async differs(next: LoadedRoute, entry: SupervisedRoute): Promise<boolean> {
     const { configured, files, route, held } = entry;
-    if (fingerprint(config) !== fingerprint(configured.config)) return true;
-    // A renewed certificate must not start a route that an operator has stopped, or repeat a copy.
+    const { name } = next;
+    const hasOtherValues = fingerprint(next.config) !== fingerprint(configured.config);
+    if (hasOtherValues && fingerprint(next.written) !== fingerprint(configured.written)) return true;
+    // A renewed secret must not start a route that an operator has stopped, or repeat a copy.
     const isDrain = route!.plan.options.exitOnEmpty && !route!.plan.schedule;
-    if (held || isDrain || route!.state === "completed") return false;
+    if (held || isDrain || route!.state === "completed") {
+      entry.configured = { ...configured, ...next };
+      return false;
+    }
     try {
-      return (await files?.haveChanged(entry.registry)) === true;
+      return (await files?.haveChanged(entry.registry)) === true || hasOtherValues;
     } catch (error) {
       this.logOf(name).warn(`route ${name} continues with the previous content of its files: ${describeError(error)}`);
       return false;
@@ -326,7 +334,7 @@ export class RouteSet {
       for (const problem of configured.problems)
         if (problem.level === "warning" && problem.code.startsWith("MQB_LINT_"))
           this.logOf(name).warn(`route ${name}: ${renderProblem(problem)}`, { code: problem.code });
-      const files = new RouteFiles(configured, this.endpoints, this.context.cwd);
+      const files = new RouteFiles({ ...configured, config: configured.written }, this.endpoints, this.context.cwd);
       const inputSession = plan.options.exitOnEmpty ? undefined : (inherited ?? new Session());
       // A continuous route waits for an unreachable server, but a drain fails promptly.
       const route = this.bridge.route(name, config, {

@@ -373,7 +373,7 @@ export class Supervisor {
 function checkApplicable(next: LoadedConfiguration, current: LoadedConfiguration): void {
   const errors = errorsOf(next);
   if (errors.length > 0) throw invalidConfiguration(next.name, errors);
-  if (fingerprint(next.endpoints) !== fingerprint(current.endpoints))
+  if (fingerprint(next.writtenEndpoints) !== fingerprint(current.writtenEndpoints))
     throw hostErrors.RELOAD_REJECTED({ reason: "the named endpoints have changed", hint: "restart mqb to apply them" });
 }
 

@@ -1,0 +1,116 @@
+import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { recordingLogger } from "@mqb/testkit";
+import { expect, it, onTestFinished } from "vitest";
+import { createHost, operations } from "../src/index.ts";
+import { installation, scratchFolder } from "./support.ts";
+
+const input = { file: { path: "in.txt", format: "raw", mode: "group_subscribe", group_id: "g" } };
+
+function setUp(document: object, secret: string | Buffer = "first-secret\n") {
+  const { path: cwd, remove } = scratchFolder();
+  const write = (name: string, content: string | Buffer): void => writeFileSync(join(cwd, name), content);
+  write("config.yml", JSON.stringify(document));
+  write("in.txt", "");
+  write("secret", secret);
+  const host = createHost({ installation, cwd, environment: {}, createLogger: () => recordingLogger() });
+  const controller = new AbortController();
+  let running: Promise<void> | undefined;
+  onTestFinished(async () => {
+    controller.abort();
+    await running;
+    remove();
+  });
+  const start = async (): Promise<void> => {
+    running = host.supervisor.run({ signal: controller.signal, metrics: false, watch: true });
+    await expect.poll(() => host.supervisor.list()[0]?.route?.state).toBe("running");
+  };
+  return { host, cwd, write, start };
+}
+
+/** Starts a route that names its output file after the content of the file `secret`. */
+async function startWriting(isNamed = false) {
+  const output = { file: { path: "${file:secret}.out", format: "raw" } };
+  const lab = setUp(
+    isNamed
+      ? { publishers: { named: output }, routes: { r: { input, output: { ref: "named" } } } }
+      : { routes: { r: { input, output } } },
+  );
+  await lab.start();
+  let sent = 0;
+  /** Sends a message through the route, and returns the name of the file in which it arrived. */
+  const destination = async () => {
+    const line = `message ${++sent}\n`;
+    appendFileSync(join(lab.cwd, "in.txt"), line);
+    const find = () =>
+      readdirSync(lab.cwd).find((name) => name.endsWith(".out") && readFileSync(join(lab.cwd, name)).includes(line));
+    await expect.poll(find).toBeDefined();
+    return find();
+  };
+  return { ...lab, destination };
+}
+
+it.each([
+  ["a route", false],
+  ["a named endpoint", true],
+])("uses the new secret of %s when its file changes", async (_, isNamed) => {
+  const { host, write, destination } = await startWriting(isNamed);
+  expect(await destination()).toBe("first-secret.out");
+  const before = host.supervisor.get("r").route;
+  write("secret", "second-$&-secret");
+  await expect.poll(() => host.supervisor.get("r").route !== before).toBe(true);
+  expect(await destination()).toBe("second-$&-secret.out");
+});
+
+it("keeps the previous secret while its file is empty or missing", async () => {
+  const { host, cwd, write, destination } = await startWriting();
+  write("secret", "\n");
+  await expect(host.supervisor.reload()).rejects.toThrow(/"secret", which routes\.r\.output\.file.*: it is empty/);
+  rmSync(join(cwd, "secret"));
+  await expect(host.supervisor.reload()).rejects.toMatchObject({ code: "MQB_HOST_SECRET_FILE" });
+  expect(await destination()).toBe("first-secret.out");
+});
+
+it("starts a stopped route with the secret that has changed meanwhile", async () => {
+  const { host, write, destination } = await startWriting();
+  await host.supervisor.stop("r");
+  write("secret", "second-secret");
+  expect(await host.supervisor.reload()).toMatchObject({ unchanged: ["r"] });
+  await host.supervisor.start("r");
+  expect(await destination()).toBe("second-secret.out");
+});
+
+it.each([
+  [{ password: "${file:secret}" }, "hunter22"],
+  [{ url: "https://u:${file:secret}@h" }, "hunter22"],
+  [{ url: "https://h/${file:secret}" }, "hunter22"],
+  [{ url: "${file:secret}" }, "https://u:hunter22@h"],
+])("shows no secret of %j, and does not report it as plain text", async (metadata, secret) => {
+  const { host } = setUp(
+    { routes: { r: { input: { static: { body: "x", metadata } }, output: { file: { path: "out.jsonl" } } } } },
+    secret,
+  );
+  expect(await host.execute(operations.check, {})).toMatchObject({ ok: true, notes: 0 });
+  const source = await host.execute(operations.configSource, {});
+  expect(source.document).toContain("${file:secret}");
+  const outputs = [
+    source,
+    await host.execute(operations.configExport, {}),
+    await host.execute(operations.configShow, {}),
+    host.reportError(new Error("wrong password hunter22")),
+  ];
+  expect(JSON.stringify(outputs)).not.toContain("hunter22");
+});
+
+it("reads no file for an escaped reference or a disabled route", async () => {
+  const sending = (body: string) => ({ input: { static: { body } }, output: { file: { path: "out.txt" } } });
+  const { host } = setUp({
+    routes: { a: sending("$${file:none}"), b: { ...sending("${file:none}"), enabled: false } },
+  });
+  expect(await host.execute(operations.check, {})).toMatchObject({ ok: true });
+});
+
+it("rejects a file that is not text", async () => {
+  const { host } = setUp({ routes: { r: { input: { static: "${file:secret}" } } } }, Buffer.from([0xff]));
+  await expect(host.execute(operations.check, {})).rejects.toThrow("it is not UTF-8 text");
+});
