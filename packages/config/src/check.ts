@@ -341,8 +341,12 @@ class ConfigurationChecker {
     const origin = found
       ? { source: sourceNode.source, variables: sourceNode.substitution?.variables ?? [], text: textOf(sourceNode) }
       : { variables: [] };
-    const explained = explainInvalidValue(entry, origin);
-    return explained ?? rewordProblem(problem, { ...context, displayValue: formatValue(entry, origin) }) ?? {};
+    // The redactor would not recognize a secret once it is truncated.
+    const { value } = entry;
+    const hasSecret = typeof value === "string" && this.configuration.secrets.some((one) => value.includes(one));
+    const shown = hasSecret ? { ...entry, isSecret: true } : entry;
+    const explained = explainInvalidValue(shown, origin);
+    return explained ?? rewordProblem(problem, { ...context, displayValue: formatValue(shown, origin) }) ?? {};
   }
 
   /** Records which values may appear in an excerpt and which are secret. */

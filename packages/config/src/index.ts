@@ -26,7 +26,7 @@ export type { Install } from "./missing-packages.ts";
 export { namesInRoutes } from "./names.ts";
 export { isSecretName } from "./redact/secret-names.ts";
 export { type MaskedSource, maskSource } from "./redact/source-text.ts";
-export { uriSecrets } from "./redact/variable-secrets.ts";
+export { secretParts, uriSecrets } from "./redact/variable-secrets.ts";
 export { type RenderOptions, renderProblem } from "./render.ts";
 export { configurationSchema } from "./schema/configuration.ts";
 export { listValues, originOf, type ShownValue } from "./show.ts";

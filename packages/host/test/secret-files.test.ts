@@ -62,6 +62,15 @@ it.each([
   expect(await destination()).toBe("second-$&-secret.out");
 });
 
+it("uses the secret of a named endpoint that changes again while its route stops", async () => {
+  const { host, write, destination } = await startWriting(true);
+  void host.supervisor.get("r").route!.done.then(() => write("secret", "third-secret"));
+  write("secret", "second-secret");
+  await host.supervisor.reload();
+  await host.supervisor.reload();
+  expect(await destination()).toBe("third-secret.out");
+});
+
 it("keeps the previous secret while its file is empty or missing", async () => {
   const { host, cwd, write, destination } = await startWriting();
   write("secret", "\n");
@@ -85,6 +94,7 @@ it.each([
   [{ url: "https://u:${file:secret}@h" }, "hunter22"],
   [{ url: "https://h/${file:secret}" }, "hunter22"],
   [{ url: "${file:secret}" }, "https://u:hunter22@h"],
+  [{ url: "${file:secret}" }, "https://h/hunter22?a=b"],
 ])("shows no secret of %j, and does not report it as plain text", async (metadata, secret) => {
   const { host } = setUp(
     { routes: { r: { input: { static: { body: "x", metadata } }, output: { file: { path: "out.jsonl" } } } } },
@@ -97,9 +107,18 @@ it.each([
     source,
     await host.execute(operations.configExport, {}),
     await host.execute(operations.configShow, {}),
+    await host.execute(operations.toCli, {}),
     host.reportError(new Error("wrong password hunter22")),
   ];
   expect(JSON.stringify(outputs)).not.toContain("hunter22");
+});
+
+it("does not quote the start of a long secret that is an invalid value", async () => {
+  const output = { file: { path: "out.txt", format: "${file:secret}" } };
+  const { host } = setUp({ routes: { r: { input, output } } }, "hunter22".repeat(20));
+  const report = JSON.stringify(await host.execute(operations.check, {}));
+  expect(report).toContain("not a string");
+  expect(report).not.toContain("hunter22");
 });
 
 it("reads no file for an escaped reference or a disabled route", async () => {

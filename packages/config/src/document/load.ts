@@ -39,7 +39,7 @@ export interface Configuration {
   readonly problems: readonly DocumentProblem[];
   /** In ascending order of precedence. Override variables come last. */
   readonly sources: readonly Source[];
-  /** Values of the variables that have a secret name or are used in secret fields. */
+  /** Values of the variables that have a secret name or are used in secret fields. The host adds those of files. */
   readonly secrets: readonly string[];
 }
 

@@ -45,8 +45,8 @@ export function uriSecrets(uri: string, environment: Environment): string[] {
   });
 }
 
-/** Errors print a URL without its query, and servers quote only its path. */
-function secretParts(value: string): string[] {
+/** A secret, and its path if it is a URL: errors print a URL without its query, and servers quote only its path. */
+export function secretParts(value: string): string[] {
   const path = /^(?:http|ws)s?:\/\/[^/?#]*\/([^?#]*)/i.exec(value)?.[1] ?? "";
   return [value, ...(path.length >= MIN_UNREFERENCED_LENGTH ? [path] : [])].filter((part) => part.length >= 4);
 }

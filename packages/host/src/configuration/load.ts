@@ -35,6 +35,8 @@ export interface LoadedConfiguration extends ConfigurationDocument, CheckedConfi
 export interface LoadedRoute extends ConfiguredRoute {
   /** Like `config`, but with its `${file:…}` references instead of the secrets. */
   readonly written: unknown;
+  /** The named endpoints, with the secrets that were read together with those of `config`. */
+  readonly endpoints: CheckedConfiguration["endpoints"];
 }
 
 export interface LoadOptions {
@@ -93,9 +95,9 @@ async function readAndCheck(
   const written = new Map(configuration.routes.map(({ name, config }) => [name, config]));
   return {
     ...document,
-    configuration,
+    configuration: { ...configuration, secrets: resolved.secrets },
     ...checked,
-    routes: checked.routes.map((route) => ({ ...route, written: written.get(route.name) })),
+    routes: checked.routes.map((one) => ({ ...one, written: written.get(one.name), endpoints: checked.endpoints })),
     writtenEndpoints: Object.fromEntries(configuration.publishers.map(({ name, endpoint }) => [name, endpoint])),
     registry,
     problems: [...missing, ...checked.problems],

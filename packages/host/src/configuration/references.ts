@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import type { Configuration } from "@mqb/config";
+import { type Configuration, secretParts } from "@mqb/config";
 import { formatPath, isMap } from "@mqb/core";
 import { describeError } from "@mqb/core/plugin";
 import type { HostContext } from "../context.ts";
@@ -38,16 +38,21 @@ export function registerReferences({ document }: Configuration, context: HostCon
 
 /**
  * Replaces each `${file:…}` in the enabled routes and the named endpoints of a trusted configuration with the text of the
- * file, without its final line break. Encryption keys are left to their plugin, because they can be binary.
+ * file, without its final line break, and adds that text to its `secrets`. Encryption keys are left to their plugin, because
+ * they can be binary.
  * @throws A `config` error if a file cannot be read or is empty, as it can be while it is replaced.
  */
 export function withSecretFiles(configuration: Configuration, cwd: string): Configuration {
+  const secrets = new Set(configuration.secrets);
   const visit = (value: unknown, path: readonly (string | number)[]): unknown => {
     if (path.at(-1) === "encryption") return value;
     if (typeof value === "string" && !ENCRYPTION_IN_URI.test(value))
       return value.replace(FILE_REFERENCE, (written, file?: string) => {
         try {
-          return file === undefined ? written : readText(resolve(cwd, file));
+          if (file === undefined) return written;
+          const text = readText(resolve(cwd, file));
+          for (const part of secretParts(text.trim())) secrets.add(part);
+          return text;
         } catch (error) {
           throw hostErrors.SECRET_FILE({ file: file!, field: formatPath(path), reason: describeError(error) });
         }
@@ -63,6 +68,7 @@ export function withSecretFiles(configuration: Configuration, cwd: string): Conf
     ...configuration,
     routes: configuration.routes.map((one) => (one.enabled ? { ...one, config: visit(one.config, one.path) } : one)),
     publishers: configuration.publishers.map((one) => ({ ...one, endpoint: visit(one.endpoint, one.path) })),
+    secrets: [...secrets],
   };
 }
 

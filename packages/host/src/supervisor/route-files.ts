@@ -17,6 +17,8 @@ interface KeyLoader {
 /** The files that a route reads when it starts, such as secrets, schemas and the certificates of clients. */
 export class RouteFiles {
   readonly watched: WatchedFile[] = [];
+  /** The named endpoints that the route refers to. */
+  readonly endpointNames = new Set<string>();
   /** By absolute path. */
   private readonly digests = new Map<string, string>();
   private readonly tlsBlocks: TlsConfig[] = [];
@@ -32,8 +34,8 @@ export class RouteFiles {
       if (Array.isArray(value)) for (const item of value) visit(item, key, isListener && key !== "middlewares");
       else if (isMap(value)) for (const [name, member] of Object.entries(value)) visit(member, name, isListener);
       if (typeof value !== "string") return;
-      if (key === "ref" && Object.hasOwn(endpoints, value) && !followed.has(value)) {
-        followed.add(value);
+      if (key === "ref" && Object.hasOwn(endpoints, value) && !this.endpointNames.has(value)) {
+        this.endpointNames.add(value);
         visit(endpoints[value], "", isListener);
       }
       for (const path of filesNamedBy(key, value).map((file) => resolve(baseDir, file))) {
@@ -41,7 +43,6 @@ export class RouteFiles {
         this.digests.set(path, digestOf(path));
       }
     };
-    const followed = new Set<string>();
     if (!plan || !isMap(config)) return;
     visit(config["output"], "", false);
     visit(config["input"], "", plan.input.input!.listener);

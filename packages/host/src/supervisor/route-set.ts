@@ -300,7 +300,10 @@ export class RouteSet {
   private async differs(next: LoadedRoute, entry: SupervisedRoute): Promise<boolean> {
     const { configured, files, route, held } = entry;
     const { name } = next;
-    const hasOtherValues = fingerprint(next.config) !== fingerprint(configured.config);
+    // Values are compared, because a file can change between the load and the start of the route.
+    const valuesOf = ({ config, endpoints }: LoadedRoute): string =>
+      fingerprint([config, ...Array.from(files?.endpointNames ?? [], (endpoint) => endpoints[endpoint])]);
+    const hasOtherValues = valuesOf(next) !== valuesOf(configured);
     if (hasOtherValues && fingerprint(next.written) !== fingerprint(configured.written)) return true;
     // A renewed secret must not start a route that an operator has stopped, or repeat a copy.
     const isDrain = route!.plan.options.exitOnEmpty && !route!.plan.schedule;
