@@ -1,4 +1,4 @@
-import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { recordingLogger } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
@@ -69,6 +69,14 @@ it("uses the secret of a named endpoint that changes again while its route stops
   await host.supervisor.reload();
   await host.supervisor.reload();
   expect(await destination()).toBe("third-secret.out");
+});
+
+it("keeps the previous secret of a named endpoint if its route cannot start with the new one", async () => {
+  const { host, cwd, write, destination } = await startWriting(true);
+  mkdirSync(join(cwd, "second-secret.out"));
+  write("secret", "second-secret");
+  expect(await host.supervisor.reload()).toMatchObject({ failed: [{ name: "r" }] });
+  expect(await destination()).toBe("first-secret.out");
 });
 
 it("keeps the previous secret while its file is empty or missing", async () => {

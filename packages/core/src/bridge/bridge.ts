@@ -111,6 +111,10 @@ export interface StartResult {
 
 const DRAIN_IDLE_MS = 1000;
 
+function referencesTo(endpoints: ReadonlyMap<string, unknown>): References {
+  return { get: (name) => endpoints.get(name), names: () => [...endpoints.keys()] };
+}
+
 /**
  * Creates a bridge.
  * @example
@@ -120,7 +124,7 @@ const DRAIN_IDLE_MS = 1000;
  */
 export function createBridge(options: BridgeOptions): Bridge {
   const endpoints = new Map(Object.entries(options.endpoints ?? {}));
-  const references: References = { get: (name) => endpoints.get(name), names: () => [...endpoints.keys()] };
+  const references = referencesTo(endpoints);
   const { clock = systemClock } = options;
   const locals = new Map<string, unknown>();
   const scope: BridgeScope = {
@@ -156,8 +160,9 @@ export function createBridge(options: BridgeOptions): Bridge {
     route(name, config, run = {}) {
       const before = routes.get(name);
       if (before && !before.hasEnded) throw coreErrors.ROUTE_EXISTS({ route: name });
-      const { plan, problems } = checkRoute(scope.registry, name, config, references, run);
-      const own = scopeOf(name);
+      const named = run.endpoints && new Map([...endpoints, ...Object.entries(run.endpoints)]);
+      const own = { ...scopeOf(name), references: named ? referencesTo(named) : references };
+      const { plan, problems } = checkRoute(scope.registry, name, config, own.references, run);
       logWarnings(own.log, `route ${name}: `, problems);
       const errors = problems.filter((problem) => problem.level === "error");
       if (!plan) throw coreErrors.INVALID_ROUTE({ route: name, problems: errors });

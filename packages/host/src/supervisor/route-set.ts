@@ -189,7 +189,7 @@ export class RouteSet {
    * stay open meanwhile, and their requests wait.
    */
   async apply({ routes, registry, endpoints }: LoadedConfiguration, prune: boolean): Promise<Changes> {
-    // They can differ only in the secrets that they read from files.
+    // For outputs that are opened outside a route. They can differ only in the secrets that they read from files.
     for (const [name, config] of Object.entries(endpoints)) this.bridge.endpoint(name, config, { replace: true });
     const previous = new Map(this.entries);
     const names = (selected: readonly ConfiguredRoute[]): string[] => selected.map(({ name }) => name);
@@ -345,6 +345,7 @@ export class RouteSet {
         interactive: true,
         runOnce: this.options.drain === true,
         inputSession,
+        endpoints: configured.endpoints,
       });
       const ended = Promise.all([route.done, startReported]).then(([result]) => this.reportEnd(entry, result));
       const capture = configured.captureLast ? { capture: new Capture(route, configured.captureLast) } : {};
