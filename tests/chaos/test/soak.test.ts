@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { detectGrowth, type Sample, thirds } from "../src/soak/growth.ts";
+import { detectGrowth, detectLeaks, type Sample, thirds } from "../src/soak/growth.ts";
 
 const MEBIBYTE = 1 << 20;
 const steady: Sample = { rss: 100 * MEBIBYTE, heapUsed: 20 * MEBIBYTE, external: 0, handles: 12, fds: 30, cpu: 0 };
@@ -25,10 +25,12 @@ describe("soak test evaluation", () => {
   });
 
   it("detects leaked handles and files", () => {
-    expect(detectGrowth(soak((n) => ({ handles: 12 + n, fds: 30 + n })))).toEqual([
-      "handles grew by 19 in the last two thirds",
-      "fds grew by 19 in the last two thirds",
-    ]);
+    const after = soak((n) => ({ handles: 14 + n, fds: 32 + n }), 3);
+    expect(detectLeaks([steady], after)).toEqual(["idle handles grew from 12 to 14", "idle fds grew from 30 to 32"]);
+  });
+
+  it("does not take a request in flight for a leak", () => {
+    expect(detectLeaks([steady], [{ ...steady, handles: 20 }, steady])).toEqual([]);
   });
 
   it("fails with too few samples", () => {

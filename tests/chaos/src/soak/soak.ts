@@ -8,7 +8,7 @@ import { type RunningProcess, runProcess, within } from "@mqb/testkit";
 import { positionedInput } from "../clients/file.ts";
 import type { TestContext } from "../pairs/pair.ts";
 import type { Broker } from "./brokers.ts";
-import { detectGrowth, type Sample } from "./growth.ts";
+import { detectGrowth, detectLeaks, lowest, type Sample } from "./growth.ts";
 import { RowReader, RowWriter } from "./rows.ts";
 
 const CLI = fileURLToPath(new URL("../../../../apps/cli/dist/mqb.cjs", import.meta.url));
@@ -19,6 +19,8 @@ const LAST_LINES = 30;
 /** Warm-up before the maximum rate is measured. */
 const WARM_MS = 10_000;
 const MEASURE_MS = 15_000;
+/** Long enough for three samples. */
+const IDLE_MS = 16_000;
 /** A restarted server may redeliver in-flight messages only after a delay. */
 const STALL_TIMEOUT_MS = 120_000;
 
@@ -34,7 +36,7 @@ export interface SoakOptions {
 export interface SoakResult {
   readonly broker: string;
   readonly seconds: number;
-  /** Maximum rows per second; 0 if not measured. */
+  /** Maximum rows per second. */
   readonly maxRate: number;
   /** Rows written per second. */
   readonly rate: number;
@@ -130,7 +132,8 @@ class Soak {
     const ended = running.ended.then(({ code, signal }) => {
       this.failures.push(`mqb exited unexpectedly with ${code ?? signal}`);
     });
-    const maxRate = options.rate === undefined ? await this.maxRate() : 0;
+    const maxRate = await this.maxRate();
+    const idleBefore = await this.idleSamples();
     const rate = options.rate ?? maxRate / 2;
     const [before, startedAt, rows] = [this.samples().length, performance.now(), writer.rows];
     await writer.setRate(rate);
@@ -140,6 +143,7 @@ class Soak {
     const samples = this.samples().slice(before);
     const actualRate = (writer.rows - rows) / seconds;
     await this.waitForBacklog();
+    const leaks = detectLeaks(idleBefore, await this.idleSamples());
     await this.stop();
     const lost = writer.rows - reader.rows;
     if (lost > 0) this.failures.push(`${lost} rows lost`);
@@ -149,7 +153,7 @@ class Soak {
       ...{ duplicates: reader.duplicates, corrupt: reader.corrupt, samples },
       reconnects: `${running.stdout}${running.stderr}`.match(/retrying in \d+ ms/g)?.length ?? 0,
       cpu: samples.length > 1 ? (samples.at(-1)!.cpu - samples[0]!.cpu) / seconds : 0,
-      failures: this.withOutput([...detectGrowth(samples), ...this.failures]),
+      failures: this.withOutput([...detectGrowth(samples), ...leaks, ...this.failures]),
     };
   }
 
@@ -172,6 +176,14 @@ class Soak {
     await this.waitForBacklog();
     options.log(`maximum rate: ${Math.round(maxRate)} rows/s`);
     return maxRate;
+  }
+
+  private async idleSamples(): Promise<readonly Sample[]> {
+    const skipped = this.samples().length;
+    await wait(IDLE_MS);
+    const samples = this.samples().slice(skipped);
+    this.options.log(`idle: ${lowest(samples, "handles")} handles, ${lowest(samples, "fds")} files`);
+    return samples;
   }
 
   private async restartPeriodically(): Promise<void> {
