@@ -9,6 +9,8 @@ export async function sql(path: string, ...statements: readonly string[]): Promi
   const { DatabaseSync } = await loadProvider();
   const database = new DatabaseSync(path, {});
   try {
+    // Even with a write-ahead log, another process locks the database while it opens or closes it.
+    database.exec("PRAGMA busy_timeout = 30000");
     let rows: unknown[] = [];
     for (const statement of statements) {
       const prepared = database.prepare(statement);
