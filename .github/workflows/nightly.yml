@@ -35,7 +35,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: docker compose --file tests/compose.yaml run --name nightly --env CI tests npm run test:nightly "$JOB"
       - if: always()
-        run: docker cp "nightly:/workspace/tests/nightly-results/$JOB.json" .
+        run: docker cp "nightly:/workspace/docs/nightly-results/$JOB.json" .
       - if: always()
         uses: actions/upload-artifact@v4
         with:
@@ -60,7 +60,7 @@ jobs:
         with:
           pattern: result-*
           merge-multiple: true
-          path: tests/nightly-results
+          path: docs/nightly-results
       - run: pnpm install --frozen-lockfile && pnpm generate
       - uses: peter-evans/create-pull-request@v7
         with:

@@ -2,7 +2,7 @@ import { read } from "./outputs.mjs";
 
 export const NIGHTLY_PAGE = "docs/nightly.md";
 /** The folder with the last result of each job, as `NAME.json`. */
-export const RECORDS = "tests/nightly-results";
+export const RECORDS = "docs/nightly-results";
 
 /**
  * The counts of one pair of systems. A round is an injected fault, or a run of the mirror fuzzer.

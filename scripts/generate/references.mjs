@@ -13,7 +13,9 @@ const extraProjects = ["bench"];
  * @param {import("../workspace.mjs").WorkspacePackage[]} packages
  */
 export function generateReferences(outputs, packages) {
-  const folders = new Map(packages.map(({ name, folder }) => [name, folder]));
+  // A package without exports writes no declaration files, so TypeScript cannot reference it.
+  const libraries = packages.filter(({ manifest }) => manifest.exports !== undefined);
+  const folders = new Map(libraries.map(({ name, folder }) => [name, folder]));
   /** @type {string[]} */
   const projects = [];
   for (const { folder, manifest } of packages) {
