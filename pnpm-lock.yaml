@@ -258,6 +258,9 @@ catalogs:
     tsx:
       specifier: 4.23.15
       version: 4.23.15
+    turbo:
+      specifier: 2.11.11
+      version: 2.11.11
     typescript:
       specifier: 7.0.2
       version: 7.0.2
@@ -343,6 +346,9 @@ importers:
       tsx:
         specifier: 'catalog:'
         version: 4.23.15
+      turbo:
+        specifier: 'catalog:'
+        version: 2.11.11
       typescript:
         specifier: 'catalog:'
         version: 7.0.2
@@ -2405,6 +2411,9 @@ importers:
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
+      '@mqb/all':
+        specifier: workspace:*
+        version: link:../../apps/all
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
@@ -2434,41 +2443,14 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
-  tests/clickhouse:
-    dependencies:
-      '@mqb/cli':
-        specifier: workspace:*
-        version: link:../../apps/cli
-      '@mqb/clickhouse':
-        specifier: workspace:*
-        version: link:../../plugins/clickhouse
-      '@mqb/core':
-        specifier: workspace:*
-        version: link:../../packages/core
-      '@mqb/postgres':
-        specifier: workspace:*
-        version: link:../../plugins/postgres
-      '@mqb/sdk':
-        specifier: workspace:*
-        version: link:../../packages/sdk
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../../plugins/standard
-      '@mqb/testkit':
-        specifier: workspace:*
-        version: link:../../packages/testkit
-      '@types/pg':
-        specifier: 'catalog:'
-        version: 8.23.1
-      pg:
-        specifier: 'catalog:'
-        version: 8.23.1
-
   tests/compatibility:
     dependencies:
       '@cloudamqp/amqp-client':
         specifier: 'catalog:'
         version: 4.1.1
+      '@mqb/all':
+        specifier: workspace:*
+        version: link:../../apps/all
       '@mqb/cli':
         specifier: workspace:*
         version: link:../../apps/cli
@@ -2617,94 +2599,6 @@ importers:
         specifier: 'catalog:'
         version: 8.23.0
 
-  tests/dead-letters:
-    dependencies:
-      '@aws-sdk/client-s3':
-        specifier: 'catalog:'
-        version: 3.1169.0
-      '@mqb/admin':
-        specifier: workspace:*
-        version: link:../../packages/admin
-      '@mqb/amqp':
-        specifier: workspace:*
-        version: link:../../plugins/amqp
-      '@mqb/aws':
-        specifier: workspace:*
-        version: link:../../plugins/aws
-      '@mqb/clickhouse':
-        specifier: workspace:*
-        version: link:../../plugins/clickhouse
-      '@mqb/dir-spool':
-        specifier: workspace:*
-        version: link:../../plugins/dir-spool
-      '@mqb/expression':
-        specifier: workspace:*
-        version: link:../../plugins/expression
-      '@mqb/file':
-        specifier: workspace:*
-        version: link:../../plugins/file
-      '@mqb/host':
-        specifier: workspace:*
-        version: link:../../packages/host
-      '@mqb/kafka':
-        specifier: workspace:*
-        version: link:../../plugins/kafka
-      '@mqb/mongodb':
-        specifier: workspace:*
-        version: link:../../plugins/mongodb
-      '@mqb/mysql':
-        specifier: workspace:*
-        version: link:../../plugins/mysql
-      '@mqb/nats':
-        specifier: workspace:*
-        version: link:../../plugins/nats
-      '@mqb/object-store':
-        specifier: workspace:*
-        version: link:../../plugins/object-store
-      '@mqb/postgres':
-        specifier: workspace:*
-        version: link:../../plugins/postgres
-      '@mqb/redis':
-        specifier: workspace:*
-        version: link:../../plugins/redis
-      '@mqb/sled':
-        specifier: workspace:*
-        version: link:../../plugins/sled
-      '@mqb/sqlite':
-        specifier: workspace:*
-        version: link:../../plugins/sqlite
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../../plugins/standard
-      '@mqb/testkit':
-        specifier: workspace:*
-        version: link:../../packages/testkit
-      '@mqb/transform':
-        specifier: workspace:*
-        version: link:../../plugins/transform
-      '@types/pg':
-        specifier: 'catalog:'
-        version: 8.23.1
-      pg:
-        specifier: 'catalog:'
-        version: 8.23.1
-      playwright-core:
-        specifier: 'catalog:'
-        version: 1.66.1
-
-  tests/deploy:
-    dependencies:
-      '@mqb/testkit':
-        specifier: workspace:*
-        version: link:../../packages/testkit
-      pg:
-        specifier: 'catalog:'
-        version: 8.23.1
-    devDependencies:
-      '@types/pg':
-        specifier: 'catalog:'
-        version: 8.23.1
-
   tests/guarantees:
     dependencies:
       '@aws-sdk/client-s3':
@@ -2719,6 +2613,9 @@ importers:
       '@mqb/aws':
         specifier: workspace:*
         version: link:../../plugins/aws
+      '@mqb/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
       '@mqb/clickhouse':
         specifier: workspace:*
         version: link:../../plugins/clickhouse
@@ -2842,6 +2739,27 @@ importers:
       '@mqb/cli':
         specifier: workspace:*
         version: link:../../apps/cli
+      '@mqb/clickhouse':
+        specifier: workspace:*
+        version: link:../../plugins/clickhouse
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../../plugins/expression
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../../plugins/file
+      '@mqb/http':
+        specifier: workspace:*
+        version: link:../../plugins/http
+      '@mqb/http-bulk':
+        specifier: workspace:*
+        version: link:../../plugins/http-bulk
+      '@mqb/kafka':
+        specifier: workspace:*
+        version: link:../../plugins/kafka
       '@mqb/mongodb':
         specifier: workspace:*
         version: link:../../plugins/mongodb
@@ -2851,12 +2769,27 @@ importers:
       '@mqb/postgres':
         specifier: workspace:*
         version: link:../../plugins/postgres
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      '@mqb/sql':
+        specifier: workspace:*
+        version: link:../../packages/sql
+      '@mqb/sql-tests':
+        specifier: workspace:*
+        version: link:../sql
       '@mqb/sqlite':
         specifier: workspace:*
         version: link:../../plugins/sqlite
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      '@mqb/transform':
+        specifier: workspace:*
+        version: link:../../plugins/transform
       '@photostructure/sqlite':
         specifier: 'catalog:'
         version: 1.2.1
@@ -2873,32 +2806,14 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
-  tests/mongodb:
+  tests/operations:
     dependencies:
-      '@mqb/core':
-        specifier: workspace:*
-        version: link:../../packages/core
-      '@mqb/mongodb':
-        specifier: workspace:*
-        version: link:../../plugins/mongodb
-      '@mqb/postgres':
-        specifier: workspace:*
-        version: link:../../plugins/postgres
-      '@mqb/testkit':
-        specifier: workspace:*
-        version: link:../../packages/testkit
-      '@types/pg':
+      '@aws-sdk/client-s3':
         specifier: 'catalog:'
-        version: 8.23.1
-      mongodb:
-        specifier: 'catalog:'
-        version: 7.9.0(snappy@7.4.3)(socks@2.8.11)
-      pg:
-        specifier: 'catalog:'
-        version: 8.23.1
-
-  tests/scaling:
-    dependencies:
+        version: 3.1169.0
+      '@mqb/admin':
+        specifier: workspace:*
+        version: link:../../packages/admin
       '@mqb/amqp':
         specifier: workspace:*
         version: link:../../plugins/amqp
@@ -2917,12 +2832,18 @@ importers:
       '@mqb/dir-spool':
         specifier: workspace:*
         version: link:../../plugins/dir-spool
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../../plugins/expression
       '@mqb/file':
         specifier: workspace:*
         version: link:../../plugins/file
       '@mqb/grpc':
         specifier: workspace:*
         version: link:../../plugins/grpc
+      '@mqb/host':
+        specifier: workspace:*
+        version: link:../../packages/host
       '@mqb/http':
         specifier: workspace:*
         version: link:../../plugins/http
@@ -2956,12 +2877,21 @@ importers:
       '@mqb/redis':
         specifier: workspace:*
         version: link:../../plugins/redis
+      '@mqb/sled':
+        specifier: workspace:*
+        version: link:../../plugins/sled
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../../plugins/sqlite
       '@mqb/standard':
         specifier: workspace:*
         version: link:../../plugins/standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      '@mqb/transform':
+        specifier: workspace:*
+        version: link:../../plugins/transform
       '@mqb/websocket':
         specifier: workspace:*
         version: link:../../plugins/websocket
@@ -2980,33 +2910,9 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
-
-  tests/search:
-    dependencies:
-      '@mqb/core':
-        specifier: workspace:*
-        version: link:../../packages/core
-      '@mqb/http-bulk':
-        specifier: workspace:*
-        version: link:../../plugins/http-bulk
-      '@mqb/mongodb':
-        specifier: workspace:*
-        version: link:../../plugins/mongodb
-      '@mqb/postgres':
-        specifier: workspace:*
-        version: link:../../plugins/postgres
-      '@mqb/testkit':
-        specifier: workspace:*
-        version: link:../../packages/testkit
-      '@types/pg':
+      playwright-core:
         specifier: 'catalog:'
-        version: 8.23.1
-      mongodb:
-        specifier: 'catalog:'
-        version: 7.9.0(snappy@7.4.3)(socks@2.8.11)
-      pg:
-        specifier: 'catalog:'
-        version: 8.23.1
+        version: 1.66.1
 
   tests/sql:
     dependencies:
@@ -5102,6 +5008,36 @@ packages:
   '@tootallnate/once@2.0.1':
     resolution: {integrity: sha512-HqmEUIGRJ5fSXchkVgR5F7qn48bDBzv0kWj/Kfu5e6uci4UlEeng4331LnBkWffb++Ei3FOVLxo8JJWMFBDMeQ==}
     engines: {node: '>= 10'}
+
+  '@turbo/darwin-64@2.11.11':
+    resolution: {integrity: sha512-HMMeUIEAsmyIbSYn1ySvF/4gGMa0joiTMq4dQDuloIAnOpbtFT3JEiVsYnASdTWDXvplbRbZlqjU1EBeSR9G1A==}
+    cpu: [x64]
+    os: [darwin]
+
+  '@turbo/darwin-arm64@2.11.11':
+    resolution: {integrity: sha512-+8iySNgqYWY6PZYUQzYu6zn0C04z2OEq1vQ6oMGsJ9sxN6wOpg1gzi1AJ5VKDHviWvMUjhqng51hTEQZOuiqYQ==}
+    cpu: [arm64]
+    os: [darwin]
+
+  '@turbo/linux-64@2.11.11':
+    resolution: {integrity: sha512-uImTKFYCFKsoFxjaXeJXlMPv4uU3OIIDjyzoIwYVqOtu9LnCZ/5/fzu/WP6+G9YfwGAPRplTHkKFfcI5t97RGw==}
+    cpu: [x64]
+    os: [android, linux]
+
+  '@turbo/linux-arm64@2.11.11':
+    resolution: {integrity: sha512-Y7xffSVfyyYRGzNy6PLdrFL4xXN6iTuR3W0SyJvH/yd3d4defA6dansZwJpPDVnIpD8a2Qn256DwY/Qin4Ip4g==}
+    cpu: [arm64]
+    os: [android, linux]
+
+  '@turbo/windows-64@2.11.11':
+    resolution: {integrity: sha512-e2WqNtkPGo3QDwNNwwBo89Dx3PtSJ9Wp9QuRNzn80rrRnSHB+1mfBMZTpdHjA8/G/sG9rl76TdWdpgVsimjRdg==}
+    cpu: [x64]
+    os: [win32]
+
+  '@turbo/windows-arm64@2.11.11':
+    resolution: {integrity: sha512-LURivfmgv34Osm8NR1gZGx4vdlux9KAgRM+FoooXNG0838ff0+akWZ76iPSke0NS2rsf7Z4Gw+YSaygzNTZuRA==}
+    cpu: [arm64]
+    os: [win32]
 
   '@tybys/wasm-util@0.10.5':
     resolution: {integrity: sha512-dOGOPxlaNV+G046mZzN+9C0dAcQZeSKcXiVaM0TYy/LM4ttTmgSBDxYfovcYI8Em3+eAbiAYpvWLOv8+ZVRJKA==}
@@ -7551,6 +7487,10 @@ packages:
     engines: {node: '>=18.0.0'}
     hasBin: true
 
+  turbo@2.11.11:
+    resolution: {integrity: sha512-AI4UJbUE/2cVZdoXJ4PODc8qvrjhQQX9Fa93eKGOI6Ims/w7+kUIb9T1jhlgSnZcf+gtUruci/ohSwqtNNC5Yw==}
+    hasBin: true
+
   tweetnacl@1.0.3:
     resolution: {integrity: sha512-6rt+RN7aOi1nGMyC4Xa5DdYiukl2UWCbcJft7YhxReBGQD7OAM8Pbxw6YMo4r2diNEA8FEmu32YOn9rhaiE5yw==}
 
@@ -9668,6 +9608,24 @@ snapshots:
   '@standard-schema/spec@1.1.0': {}
 
   '@tootallnate/once@2.0.1': {}
+
+  '@turbo/darwin-64@2.11.11':
+    optional: true
+
+  '@turbo/darwin-arm64@2.11.11':
+    optional: true
+
+  '@turbo/linux-64@2.11.11':
+    optional: true
+
+  '@turbo/linux-arm64@2.11.11':
+    optional: true
+
+  '@turbo/windows-64@2.11.11':
+    optional: true
+
+  '@turbo/windows-arm64@2.11.11':
+    optional: true
 
   '@tybys/wasm-util@0.10.5':
     dependencies:
@@ -12258,6 +12216,15 @@ snapshots:
       esbuild: 0.28.2
     optionalDependencies:
       fsevents: 2.3.3
+
+  turbo@2.11.11:
+    optionalDependencies:
+      '@turbo/darwin-64': 2.11.11
+      '@turbo/darwin-arm64': 2.11.11
+      '@turbo/linux-64': 2.11.11
+      '@turbo/linux-arm64': 2.11.11
+      '@turbo/windows-64': 2.11.11
+      '@turbo/windows-arm64': 2.11.11
 
   tweetnacl@1.0.3: {}
 

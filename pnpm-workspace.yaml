@@ -107,6 +107,7 @@ catalog:
   snappy: 7.4.3
   sodium-native: 5.1.0
   tsx: 4.23.15
+  turbo: 2.11.11
   typescript: 7.0.2
   undici: 7.30.2
   uplot: 1.6.32

@@ -49,11 +49,12 @@ export default defineConfig({
     projects: [
       tier("unit", {
         include: files(".test.ts"),
-        exclude: ["**/node_modules/**", "**/*.{e2e,integration,serial,nightly}.test.ts"],
+        exclude: ["**/node_modules/**", "**/*.{smoke,e2e,integration,serial,nightly}.test.ts"],
         pool: "threads",
         isolate: false,
         server: { deps: { inline: [/mqb-plugin-/] } },
       }),
+      tier("smoke", { isolate: false }),
       tier("e2e", { isolate: false }),
       tier("integration"),
       tier("serial", { fileParallelism: false }),

@@ -1,5 +1,5 @@
 // Prepares a clone using only Node.js and npm: installs the pinned pnpm and the dependencies, then builds. Idempotent.
-// Runs as a script, which with --types also compiles the declaration files. Other scripts import its functions.
+// Runs as a script, and other scripts import its functions.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, realpathSync } from "node:fs";
 import { delimiter, join } from "node:path";
@@ -61,7 +61,10 @@ function runBuild(env) {
   runQuietly(process.execPath, [join(root, "scripts/build/run.mjs")], env);
 }
 
-/** @param {NodeJS.ProcessEnv} env */
+/**
+ * Calls TypeScript directly. Tests pack packages too, and Turborepo would restore bundles that other tests are running.
+ * @param {NodeJS.ProcessEnv} env
+ */
 function buildTypes(env) {
   const folders = workspacePackages().flatMap(({ folder, manifest }) => (manifest.exports ? [folder] : []));
   run("tsc", ["-b", ...folders.filter((folder) => existsSync(join(root, folder, "tsconfig.json")))], env);
@@ -72,6 +75,7 @@ function buildTypes(env) {
  * @param {string} command
  * @param {string[]} args
  * @param {NodeJS.ProcessEnv} env
+ * @returns {string} the standard output
  */
 export function runQuietly(command, args, env) {
   const shell = process.platform === "win32" && command !== process.execPath;
@@ -83,7 +87,7 @@ export function runQuietly(command, args, env) {
     encoding: "utf8",
     maxBuffer: 2 ** 28,
   });
-  if (status === 0) return;
+  if (status === 0) return stdout;
   process.stderr.write(`${stdout ?? ""}${stderr ?? ""}`);
   throw new Error(`${[command, ...args].join(" ")} failed (${error?.message ?? signal ?? status})`);
 }
@@ -147,7 +151,7 @@ function installPnpm({ version, folder }) {
  */
 function toolEnvironment(pnpmBin) {
   const path = [pnpmBin, join(root, "node_modules", ".bin"), process.env["PATH"]].join(delimiter);
-  return { ...process.env, PATH: path };
+  return { TURBO_TELEMETRY_DISABLED: "1", ...process.env, PATH: path };
 }
 
 /** pnpm stores a copy of the lockfile that it installed. */
@@ -163,7 +167,7 @@ function isInstalled() {
 
 if (process.argv[1] !== undefined && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {
   try {
-    bootstrap({ types: process.argv.includes("--types") });
+    bootstrap();
   } catch (error) {
     process.stderr.write(`bootstrap: ${/** @type {Error} */ (error).message}\n`);
     process.exitCode = 1;

@@ -7,7 +7,7 @@ import { root, workspacePackages } from "./workspace.mjs";
 /** The name of each template, which occurs nowhere else in it. */
 const TEMPLATE_NAMES = { connector: "pigeonhole", middleware: "postmark" };
 const PARTS = { connector: "endpoints", middleware: "middlewares" };
-const EXCLUDED = new Set(["node_modules", "dist"]);
+const EXCLUDED = new Set(["node_modules", "dist", ".cache", ".turbo"]);
 
 const [kind = "", name = "", ...rest] = process.argv.slice(2);
 try {

@@ -1,4 +1,5 @@
 // Runs one test tier on a fresh or an existing clone. The last line is `N passed, N failed, N skipped`.
+import { basename } from "node:path";
 import { parseArgs } from "node:util";
 import { bootstrap } from "./bootstrap.mjs";
 import { JOBS, runNightly } from "./testing/nightly.mjs";
@@ -7,12 +8,13 @@ import { Results } from "./testing/results.mjs";
 import { withServices } from "./testing/services.mjs";
 
 const USAGE = `usage: npm test [PACKAGE…] [-- --affected]
+       npm run test:e2e [PACKAGE…] [-- --affected]
        npm run test:integration [PACKAGE…] [-- --affected]
        npm run test:nightly [PATTERN…]
 
   PACKAGE     kafka, @mqb/kafka or plugins/kafka
   PATTERN     part of a test file's path, or a job: ${Object.keys(JOBS).join(", ")}
-  --affected  only packages that changed since the main branch, and their dependents
+  --affected  only packages whose tests read a file that differs from the main branch, or from TURBO_SCM_BASE
 `;
 
 const { values: options, positionals } = parseArgs({
@@ -41,7 +43,17 @@ function main() {
   const built = { ...bootstrap(), MQB_NO_BUILD: "1" };
   if (options.tier === "nightly") runNightly(positionals, built, results);
   else if (options.tier === "integration") runIntegration(built);
-  else runLocalTests(selectPackages("test", positionals, options, built), built, results);
+  else runLocal(options.tier === "e2e" ? "test:e2e" : "test", built);
+}
+
+/**
+ * @param {string} task
+ * @param {NodeJS.ProcessEnv} env
+ */
+function runLocal(task, env) {
+  const packages = selectPackages(task, positionals, options, env);
+  process.stdout.write(`mqb: testing ${packages.map(({ folder }) => basename(folder)).join(", ") || "no package"}\n`);
+  runLocalTests(task, packages, env, results);
 }
 
 /** @param {NodeJS.ProcessEnv} env */

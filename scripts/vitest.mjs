@@ -1,10 +1,9 @@
-// The `test` and `test:integration` scripts of every package: runs Vitest on the package in the working directory.
+// The test scripts of every package: runs Vitest on the package in the working directory.
 // Arguments are passed to Vitest. The counts are saved to a file, which scripts/test.mjs adds up.
-import { relative } from "node:path";
 import { Results, resultsFile, runVitest } from "./testing/results.mjs";
-import { root } from "./workspace.mjs";
+import { currentPackage } from "./workspace.mjs";
 
-const folder = relative(root, process.cwd()).replaceAll("\\", "/");
+const { folder } = currentPackage();
 const file = resultsFile(folder, process.env["npm_lifecycle_event"] ?? "test");
 const results = new Results();
 runVitest([`${folder}/test/`, "--passWithNoTests", ...process.argv.slice(2)], file, process.env, results);

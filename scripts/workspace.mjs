@@ -36,6 +36,16 @@ export function workspacePackages() {
 }
 
 /**
+ * The package in the working directory, where a package manager runs its scripts.
+ * @throws if the directory is not a package of the workspace
+ */
+export function currentPackage() {
+  const found = workspacePackages().find(({ folder }) => join(root, folder) === process.cwd());
+  if (!found) throw new Error(`${process.cwd()} is not a package of the workspace`);
+  return found;
+}
+
+/**
  * The packages whose default export is a plugin.
  * @param {WorkspacePackage[]} packages
  */

@@ -12,22 +12,28 @@ concurrency:
   group: ci-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+# Together, these jobs run everything that `.ci/run` runs on one machine.
 jobs:
-  all:
-    name: Static checks and tests with real servers
+  static:
+    name: Build and static checks
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v5
-      - run: docker compose --file tests/compose.yaml run --rm --env CI tests .ci/run
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "20.19"
+          package-manager-cache: false
+      - run: .ci/run static
 
-  node:
-    name: Node.js ${{ matrix.node }}
+  local:
+    name: ${{ matrix.tier }} tests on Node.js ${{ matrix.node }}
     runs-on: ubuntu-latest
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
+        tier: [unit, e2e]
         node: ["20.19", "22", "24"]
     steps:
       - uses: actions/checkout@v5
@@ -35,4 +41,45 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           package-manager-cache: false
-      - run: npm test
+      - run: .ci/run ${{ matrix.tier }}
+
+  packages:
+    name: List the packages with integration tests
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5
+      - id: list
+        run: |
+          names=$(jq --slurp --compact-output 'map(select(.scripts["test:integration"]) | .name)' ./*/package.json ./*/*/package.json)
+          echo "names=$names" >>"$GITHUB_OUTPUT"
+
+  integration:
+    name: Integration tests of ${{ matrix.package }}
+    needs: packages
+    runs-on: ubuntu-latest
+    timeout-minutes: 40
+    strategy:
+      fail-fast: false
+      matrix:
+        package: ${{ fromJSON(needs.packages.outputs.names) }}
+    env:
+      PACKAGE: ${{ matrix.package }}
+    steps:
+      - uses: actions/checkout@v5
+      - run: docker compose --file tests/compose.yaml run --rm --env CI tests npm run test:integration "$PACKAGE"
+
+  container:
+    # Some tests need root, which they have only in the container.
+    name: ${{ matrix.part }} tests as root
+    runs-on: ubuntu-latest
+    timeout-minutes: 40
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [unit, e2e, chaos]
+    steps:
+      - uses: actions/checkout@v5
+      - run: docker compose --file tests/compose.yaml run --rm --env CI tests .ci/run ${{ matrix.part }}

@@ -1,18 +1,13 @@
-// Builds the JavaScript of every package, the CLI and the console, without checking types. scripts/bootstrap.mjs runs it.
-import { execFile } from "node:child_process";
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
-import { promisify } from "node:util";
+// Builds the JavaScript of all packages in one process, which is several times faster than a Turborepo task for each.
+// scripts/bootstrap.mjs runs it for `./mqb` and the tests, which need no declaration files.
 import { GROUPS, root, workspacePackages } from "../workspace.mjs";
-import { bundleCli } from "./cli.mjs";
-import { bundlePackage, entryPoints } from "./package.mjs";
+import { buildJavaScript, filesIn, reportFailure } from "./javascript.mjs";
 import { startBuild } from "./stamp.cjs";
 
 const finishBuild = startBuild(root);
 const packages = workspacePackages();
 try {
-  const libraries = packages.filter((found) => entryPoints(found).length > 0);
-  const results = await Promise.all([buildConsole(), bundleCli(), ...libraries.map(bundlePackage)]);
+  const results = (await Promise.all(packages.map(buildJavaScript))).flat();
   finishBuild({
     // The modification time of a group's directory reveals a new package.
     sources: [
@@ -27,25 +22,5 @@ try {
     outputs: results.flatMap(({ outputs }) => outputs),
   });
 } catch (error) {
-  // esbuild has printed its own errors.
-  const { errors, message } = /** @type {Error & { errors?: unknown }} */ (error);
-  if (errors === undefined) process.stderr.write(`${message}\n`);
-  process.exitCode = 1;
-}
-
-/** @returns {Promise<import("./package.mjs").BuildFiles>} */
-async function buildConsole() {
-  const cwd = join(root, "apps/ui");
-  // Vite selects React's development build if NODE_ENV has another value, as it does in tests.
-  const env = { ...process.env, NODE_ENV: "production" };
-  await promisify(execFile)(process.execPath, ["node_modules/vite/bin/vite.js", "build"], { cwd, env });
-  return {
-    sources: ["apps/ui/index.html", "apps/ui/vite.config.mjs", ...filesIn("apps/ui/src"), ...filesIn("apps/ui/public")],
-    outputs: ["packages/admin/console/index.html"],
-  };
-}
-
-/** @param {string} folder */
-function filesIn(folder) {
-  return readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`);
+  reportFailure(error);
 }

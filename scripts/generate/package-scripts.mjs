@@ -4,24 +4,41 @@ import { testFiles } from "../workspace.mjs";
 /** @import { WorkspacePackage } from "../workspace.mjs" */
 
 /**
- * The test scripts, derived from the package's files. scripts/build builds every package.
- * @param {WorkspacePackage} found
- * @returns {Record<string, string | undefined>}
+ * The Vitest projects of each test task. A file belongs to the project in its name, as in `copy.e2e.test.ts`, or to `unit`.
+ * @type {Record<string, string[]>}
  */
-export function expectedScripts({ folder }) {
-  const vitest = `node ${posix.relative(folder, "scripts/vitest.mjs")}`;
-  const tiers = testFiles(folder).map(
-    (file) => /\.(e2e|integration|serial|nightly)\.test\.ts$/.exec(file)?.[1] ?? "unit",
+const TEST_TASKS = {
+  test: ["unit", "smoke"],
+  "test:e2e": ["e2e"],
+  "test:integration": ["integration", "serial"],
+};
+
+/**
+ * The arguments that make Vitest run the projects of a test task.
+ * @param {string} task
+ */
+export function projectArguments(task) {
+  return (TEST_TASKS[task] ?? []).map((project) => `--project=${project}`);
+}
+
+/**
+ * The scripts that Turborepo runs, derived from the package's files. A task that does not apply is `undefined`.
+ * @param {WorkspacePackage} found
+ */
+export function expectedScripts({ name, folder, manifest }) {
+  const node = (/** @type {string} */ script) => `node ${posix.relative(folder, script)}`;
+  const hasBuild = manifest.exports !== undefined || name === "@mqb/ui";
+  /** @type {Record<string, string | undefined>} */
+  const scripts = { build: hasBuild ? node("scripts/build/task.mjs") : undefined };
+
+  const usedProjects = testFiles(folder).map(
+    (file) => /\.(smoke|e2e|integration|serial|nightly)\.test\.ts$/.exec(file)?.[1] ?? "unit",
   );
-  const script = (/** @type {string[]} */ ...projects) =>
-    projects.some((project) => tiers.includes(project))
-      ? [vitest, ...projects.map((project) => `--project=${project}`)].join(" ")
-      : undefined;
-  return {
-    build: undefined,
-    test: script("unit", "e2e"),
-    "test:integration": script("integration", "serial"),
-  };
+  for (const [task, projects] of Object.entries(TEST_TASKS)) {
+    const hasTests = projects.some((project) => usedProjects.includes(project));
+    scripts[task] = hasTests ? [node("scripts/vitest.mjs"), ...projectArguments(task)].join(" ") : undefined;
+  }
+  return scripts;
 }
 
 /**

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { delimiter, dirname, join } from "node:path";
 import { run } from "../bootstrap.mjs";
 import { NIGHTLY_PAGE, nightlyPage, RECORDS } from "../generate/nightly-page.mjs";
+import { projectArguments } from "../generate/package-scripts.mjs";
 import { root, testFiles, workspacePackages } from "../workspace.mjs";
 import { Results, resultsFile, runVitest } from "./results.mjs";
 import { withServices } from "./services.mjs";
@@ -22,7 +23,7 @@ export const JOBS = {
     const prefix = join(root, ".cache", "node-24");
     run("npm", ["install", "--no-save", "--no-audit", "--no-fund", "--prefix", prefix, "node@24"], env);
     const PATH = [join(prefix, "node_modules", ".bin"), env["PATH"]].join(delimiter);
-    runVitest(["--project=unit", "--project=e2e"], resultsFile(".", "node24"), { ...env, PATH }, results);
+    runVitest(["test", "test:e2e"].flatMap(projectArguments), resultsFile(".", "node24"), { ...env, PATH }, results);
   },
   packages: (env) => run("pnpm", ["run", "check:packages"], env),
   release: (env) => run("pnpm", ["run", "release:rehearse"], env),

@@ -1,10 +1,9 @@
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { tryRun } from "../bootstrap.mjs";
-import { expectedScripts } from "../generate/package-scripts.mjs";
-import { root, testFiles, workspacePackages } from "../workspace.mjs";
+import { runQuietly, tryRun } from "../bootstrap.mjs";
+import { expectedScripts, projectArguments } from "../generate/package-scripts.mjs";
+import { testFiles, workspacePackages } from "../workspace.mjs";
 import { resultsFile, runVitest } from "./results.mjs";
 
 /** @import { WorkspacePackage } from "../workspace.mjs" */
@@ -13,46 +12,54 @@ import { resultsFile, runVitest } from "./results.mjs";
 const INTEGRATION_CONCURRENCY = 4;
 
 /**
- * The packages that have tests for a task.
+ * The packages for which Turborepo would run a test task.
  * @param {string} task
  * @param {string[]} names package names, directories or directory names; empty selects all
- * @param {{ affected: boolean }} options
+ * @param {{ affected: boolean }} options `affected` keeps the packages with a changed input, according to turbo.json
  * @param {NodeJS.ProcessEnv} env
- * @throws if a name matches no such package
+ * @throws if a name matches no package with that task, or a package has tests that its scripts would not run
  */
 export function selectPackages(task, names, { affected }, env) {
-  const all = workspacePackages().filter((found) => expectedScripts(found)[task] !== undefined);
-  const named = names.map((name) => {
-    const match = all.find((found) => [found.name, found.folder, basename(found.folder)].includes(name));
-    if (match) return match;
-    throw new Error(
-      `"${name}" has no ${task} task; choose from ${all.map(({ folder }) => basename(folder)).join(", ")}`,
-    );
+  const packages = workspacePackages();
+  const outdated = packages.find((found) => found.manifest.scripts?.[task] !== expectedScripts(found)[task]);
+  if (outdated) {
+    throw new Error(`the "${task}" script of ${outdated.name} is missing or outdated: run \`npm run generate\``);
+  }
+
+  const candidates = packages.filter(({ manifest }) => manifest.scripts?.[task] !== undefined);
+  const args = names.map((name) => {
+    const match = candidates.find((found) => [found.name, found.folder, basename(found.folder)].includes(name));
+    if (match) return `--filter=${match.name}`;
+    const choices = candidates.map(({ folder }) => basename(folder));
+    throw new Error(`"${name}" has no ${task} task; choose from ${choices.join(", ")}`);
   });
-  const selected = names.length > 0 ? [...new Set(named)] : all;
-  if (!affected) return selected;
-  const list = execFileSync("pnpm", ["--filter=...[main]", "list", "--depth=-1", "--json"], { cwd: root, env });
-  /** @type {{ name: string }[]} */
-  const changed = JSON.parse(list.toString() || "[]");
-  return selected.filter(({ name }) => changed.some((found) => found.name === name));
+  if (affected) args.push("--affected");
+  if (args.length === 0) return candidates;
+
+  /** @type {{ tasks: { taskId: string }[] }} */
+  const plan = JSON.parse(runQuietly("turbo", ["run", task, ...args, "--dry=json"], env));
+  return candidates.filter(({ name }) => plan.tasks.some(({ taskId }) => taskId === `${name}#${task}`));
 }
 
 /**
- * Runs the unit and end-to-end tests of these packages in one Vitest process, which loads shared modules only once.
+ * Runs a task that needs no servers in one Vitest process. A process per package would load the shared modules each time.
+ * @param {string} task
  * @param {WorkspacePackage[]} packages
  * @param {NodeJS.ProcessEnv} env
  * @param {import("./results.mjs").Results} results
  */
-export function runLocalTests(packages, env, results) {
+export function runLocalTests(task, packages, env, results) {
   if (packages.length === 0) return;
-  const folders = packages.map(({ folder }) => `${folder}/test/`);
-  // One more than there are cores, because end-to-end tests also wait for timers and child processes.
+  const args = [...projectArguments(task), ...packages.map(({ folder }) => `${folder}/test/`)];
+  if (task === "test") args.push("--reporter=minimal", "--reporter=./scripts/testing/summary-reporter.ts");
+
+  // One more than there are cores, because tests also wait for timers and child processes.
   const withWorkers = { VITEST_MAX_WORKERS: `${availableParallelism() + 1}`, ...env };
-  runVitest(["--project=unit", "--project=e2e", ...folders], resultsFile(".", "test"), withWorkers, results);
+  runVitest(args, resultsFile(".", task), withWorkers, results);
 }
 
 /**
- * Runs the `test:integration` script of these packages, continuing after failures. Each has its own Vitest process, so
+ * Runs the `test:integration` task of these packages, continuing after failures. Each has its own Vitest process, so
  * that the serial tests of packages with different servers can overlap.
  * @param {WorkspacePackage[]} packages
  * @param {NodeJS.ProcessEnv} env
@@ -60,19 +67,16 @@ export function runLocalTests(packages, env, results) {
  */
 export function runIntegrationTests(packages, env, results) {
   const task = "test:integration";
-  for (const found of packages) {
-    if (found.manifest.scripts?.[task] === expectedScripts(found)[task]) continue;
-    results.fail(`the "${task}" script of ${found.name} is missing or outdated: run \`npm run generate\``);
-  }
   // Shared by the Vitest processes of this run, which would otherwise each transform core and the test kit again.
   const moduleCache = mkdtempSync(join(tmpdir(), "mqb-vitest-"));
-  const options = ["--no-bail", "--no-sort", "--aggregate-output", "--reporter=append-only"];
+  // With --only, Turborepo does not restore builds, which are up to date, while tests are running them.
+  const options = ["--only", "--continue=always", "--log-order=grouped", `--concurrency=${INTEGRATION_CONCURRENCY}`];
   try {
     for (const group of groupByServers(packages)) {
       const filters = group.map(({ name }) => `--filter=${name}`);
-      const args = [...filters, ...options, `--workspace-concurrency=${INTEGRATION_CONCURRENCY}`, "run", task];
+      const args = ["run", task, ...filters, ...options];
       const files = group.map(({ folder }) => resultsFile(folder, task));
-      results.collect(files, () => tryRun("pnpm", args, { ...env, MQB_VITEST_CACHE: moduleCache }));
+      results.collect(files, () => tryRun("turbo", args, { ...env, MQB_VITEST_CACHE: moduleCache }));
     }
   } finally {
     rmSync(moduleCache, { recursive: true, force: true });
