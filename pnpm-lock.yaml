@@ -733,6 +733,9 @@ importers:
       '@mqb/net':
         specifier: workspace:*
         version: link:../net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -1045,6 +1048,9 @@ importers:
 
   packages/state:
     dependencies:
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
       fs-native-extensions:
         specifier: 'catalog:'
         version: 1.5.0
@@ -2550,6 +2556,9 @@ importers:
       '@mqb/redis':
         specifier: workspace:*
         version: link:../../plugins/redis
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       '@mqb/sled':
         specifier: workspace:*
         version: link:../../plugins/sled

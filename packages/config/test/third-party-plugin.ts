@@ -5,9 +5,9 @@ import {
   type EndpointDefinition,
   type OpenContext,
   type Plugin,
-  type ProbeContext,
 } from "@mqb/core/plugin";
 import * as z from "zod";
+import type { ProbeContext } from "@mqb/sdk";
 
 /** Runs instead of opening or probing an endpoint. */
 export type Opened = (config: unknown, context: OpenContext | ProbeContext) => never;
@@ -18,7 +18,7 @@ export function thirdPartyPlugin(opened: Opened = cannotOpen): Plugin {
     defineEndpoint<unknown>({
       description: "",
       schema,
-      probe: async (config, context) => opened(config, context),
+      commands: { probe: async (config, context) => opened(config, context) },
       input: {
         capabilities: () => ({ redelivery: "durable", orderedCommit: false, stableIds: true }),
         open: opened,

@@ -1,4 +1,5 @@
-import type { Checkpoint, StateStore } from "@mqb/core/plugin";
+import type { StateStore } from "@mqb/core/plugin";
+import type { Checkpoint } from "./commands/checkpoint.ts";
 import { checkpointErrors } from "./errors.ts";
 import { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
 

@@ -1,4 +1,5 @@
-import type { CopyRequest, Side } from "@mqb/core/plugin";
+import type { Side } from "@mqb/core/plugin";
+import type { CopyRequest } from "./commands/copy.ts";
 import { errors } from "./errors.ts";
 
 const RECORD_STORES: ReadonlySet<string> = new Set([

@@ -1,14 +1,14 @@
 import {
-  type Diagnostic,
   defineErrors,
   describeError,
+  type Diagnostic,
   type ErrorKind,
   errorRow,
   findMqbError,
   isMqbError,
   type MqbError,
-  type ProbeResult,
 } from "@mqb/core/plugin";
+import type { ProbeResult } from "./commands/probe.ts";
 
 /** Parameters of every common error. */
 export interface Failure {

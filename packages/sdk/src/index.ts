@@ -4,12 +4,25 @@ export * from "@mqb/core/plugin";
 export { type BatchFields, compileBatchFields, dottedPath, FieldKind } from "@mqb/json";
 export { bestEffort, Mutex, Notifier, once, openAll, settleAll, withTimeout } from "./async.ts";
 export * from "./avro-schema.ts";
+export type * from "./capabilities.ts";
 export { CellTypes } from "./cell-types.ts";
 export * from "./change-event.ts";
 export * from "./checkpoint.ts";
+export type * from "./commands/checkpoint.ts";
+export type * from "./commands/copy.ts";
+export * from "./commands/dead-letter.ts";
+export type * from "./commands/definition.ts";
+export type * from "./commands/probe.ts";
+export type * from "./commands/table-reader.ts";
 export * from "./connector/backlog.ts";
 export { acquireClient, type ClientDefinition, openWith } from "./connector/connection.ts";
-export { type Connector, type ConnectorOptions, defineConnector, probeClient } from "./connector/define.ts";
+export {
+  type Connector,
+  type ConnectorCommands,
+  type ConnectorOptions,
+  defineConnector,
+  probeClient,
+} from "./connector/define.ts";
 export * from "./connector/provision.ts";
 export { sourceName } from "./connector/source-name.ts";
 export type * from "./connector/types.ts";

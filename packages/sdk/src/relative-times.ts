@@ -1,4 +1,4 @@
-import type { RawConfig } from "@mqb/core/plugin";
+import type { RawConfig } from "./commands/copy.ts";
 
 const AGE = /^(?:-|now-)?(\d{1,6}) ?(s|m|min|h|d|w)(?:[ _-]ago)?$/;
 const UNIT_MS = { s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };

@@ -64,8 +64,8 @@ describe("the client of a connector", () => {
 describe("the default probe", () => {
   it("connects, runs the connector's checks and disconnects", async () => {
     const probe = () => Promise.reject(errors.NOT_FOUND({ target: "queue q" }));
-    const { endpoint, context, clients } = fakeConnector({ sink, probe });
-    expect(await endpoint.probe!(CONFIG, context)).toMatchObject([
+    const { endpoint, context, clients } = fakeConnector({ sink, commands: { probe } });
+    expect(await endpoint.commands!.probe!(CONFIG, context)).toMatchObject([
       { check: "reachable", ok: true },
       { check: "exists", ok: false, hint: expect.any(String) },
     ]);
@@ -74,7 +74,7 @@ describe("the default probe", () => {
 
   it("reports a refused connection", async () => {
     const { endpoint, context } = withClient({ connect: () => Promise.reject(new Error("refused")) });
-    expect(await endpoint.probe!(CONFIG, context)).toMatchObject([{ check: "reachable", ok: false }]);
+    expect(await endpoint.commands!.probe!(CONFIG, context)).toMatchObject([{ check: "reachable", ok: false }]);
   });
 });
 

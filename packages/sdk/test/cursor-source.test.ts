@@ -50,7 +50,7 @@ function setup(reader: Partial<CursorReader> = {}, draining = true) {
     { source, backlog: async ({ position }) => ({ messages: 3 - Number((await position()) ?? 0) }) },
     { draining },
   );
-  return { ...fake, storage, checkpoint: fake.endpoint.checkpoint!(CONFIG, fake.context)! };
+  return { ...fake, storage, checkpoint: fake.endpoint.commands!.checkpoint!(CONFIG, fake.context)! };
 }
 
 describe("cursorSource", () => {
@@ -180,8 +180,10 @@ describe("cursorSource", () => {
 
   it("implements --resume with cursor_id", () => {
     const { endpoint } = setup();
-    expect(endpoint.resume!({ url: "u" }, "id")).toEqual({ url: "u", cursor_id: "id" });
-    expect(endpoint.resume!({ url: "u", cursor_id: "c", checkpoint_store: "s" }, undefined)).toEqual({ url: "u" });
+    expect(endpoint.commands!.resume!({ url: "u" }, "id")).toEqual({ url: "u", cursor_id: "id" });
+    expect(endpoint.commands!.resume!({ url: "u", cursor_id: "c", checkpoint_store: "s" }, undefined)).toEqual({
+      url: "u",
+    });
   });
 });
 

@@ -1,21 +1,17 @@
 import type {
   BacklogProbe,
-  Checkpoint,
-  CheckpointContext,
   Clock,
   ColumnType,
   Consumer,
   Diagnostic,
   Logger,
   OpenContext,
-  ProbeContext,
-  ProbeResult,
   StateStore,
 } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
 import type { FieldKind } from "@mqb/json";
 import type { TlsConfig } from "@mqb/net";
-import type { CheckpointStorage, PassStart } from "@mqb/sdk";
+import type { Checkpoint, CheckpointContext, CheckpointStorage, PassStart, ProbeContext, ProbeResult } from "@mqb/sdk";
 import type { TableName } from "./table-name.ts";
 import type { ValueConfig, ValueOptions } from "./value-format.ts";
 

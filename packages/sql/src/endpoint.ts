@@ -36,7 +36,6 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   aliasConfig: (written, side) =>
     side === "output" ? { ...outputDefaults(Object.keys(written)), ...written } : written,
   shared: true,
-  copy,
   reserve(config, context) {
     routeSource(context).url = config.url;
   },
@@ -66,10 +65,6 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     },
   },
   check,
-  checkpoint(config, context) {
-    const changes = changesOf(config, context.service);
-    return changes ? changes.capture.checkpoint(changes.settings, context) : openCheckpoint(config, context);
-  },
   openBacklog(config, context) {
     const changes = changesOf(config, context.service);
     return changes ? changes.capture.openBacklog(changes.settings, context) : openBacklog(config, context);
@@ -78,33 +73,40 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     const changes = changesOf(config, context.service);
     await changes?.capture.pin(changes.settings, context);
   },
-  async probe(config, context) {
-    const changes = context.side === "input" ? changesOf(config, context.service) : undefined;
-    return changes ? changes.capture.probe(changes.settings, context) : probe(config, context);
-  },
-  stateStore,
-  deadLetterStore,
-  withLoadMode,
-  recoveryFields: [
-    "invalid_dates",
-    "invalid_times",
-    "nul_characters",
-    "cursor_nulls",
-    "advance_sequences",
-    "restart_if_empty",
-    "on_conflict",
-    "add_columns",
-    "fill_columns",
-    "extra_column",
-    "columns",
-  ],
-  resume(options, id, store) {
-    if (id === undefined) return resumeCursor(options, id);
-    // A replication slot stores its own position.
-    if (options["publication"] != null) return { slot_name: slotFor(id), ...options };
-    if (options["cursor_column"] == null)
-      throw invalidConfig("this input cannot resume: only a cursor has a position; set table and cursor_column");
-    return resumeCursor(options, id, store);
+  commands: {
+    copy,
+    checkpoint(config, context) {
+      const changes = changesOf(config, context.service);
+      return changes ? changes.capture.checkpoint(changes.settings, context) : openCheckpoint(config, context);
+    },
+    async probe(config, context) {
+      const changes = context.side === "input" ? changesOf(config, context.service) : undefined;
+      return changes ? changes.capture.probe(changes.settings, context) : probe(config, context);
+    },
+    stateStore,
+    deadLetterStore,
+    withLoadMode,
+    recoveryFields: [
+      "invalid_dates",
+      "invalid_times",
+      "nul_characters",
+      "cursor_nulls",
+      "advance_sequences",
+      "restart_if_empty",
+      "on_conflict",
+      "add_columns",
+      "fill_columns",
+      "extra_column",
+      "columns",
+    ],
+    resume(options, id, store) {
+      if (id === undefined) return resumeCursor(options, id);
+      // A replication slot stores its own position.
+      if (options["publication"] != null) return { slot_name: slotFor(id), ...options };
+      if (options["cursor_column"] == null)
+        throw invalidConfig("this input cannot resume: only a cursor has a position; set table and cursor_column");
+      return resumeCursor(options, id, store);
+    },
   },
 });
 

@@ -1,5 +1,5 @@
-import type { EndpointUri, RawConfig, SchemeDefinition, Side } from "@mqb/core/plugin";
-import { percentDecode } from "@mqb/sdk";
+import type { EndpointUri, SchemeDefinition, Side } from "@mqb/core/plugin";
+import { percentDecode, type RawConfig } from "@mqb/sdk";
 
 /** The defaults of an output that is a URI, or is configured under the name of its database, given the fields that it sets. */
 export function outputDefaults(fields: readonly string[]): RawConfig {

@@ -83,6 +83,6 @@ describe("an input with a publication", () => {
       orderedCommit: true,
     });
     const written = { url: "postgres://u@h/d", table: "t", publication: "p" };
-    expect(sqlx.resume!(written, "Copy-1")).toEqual({ ...written, slot_name: "mqb_copy_1" });
+    expect(sqlx.commands!.resume!(written, "Copy-1")).toEqual({ ...written, slot_name: "mqb_copy_1" });
   });
 });

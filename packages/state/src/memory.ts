@@ -12,7 +12,9 @@ export const memoryStore: StoreDefinition = {
   description: "Stores entries in process memory",
   durable: false,
   readOnly: true,
-  probe: async () => [{ check: "reachable", ok: true, detail: "entries are kept in this process, until it ends" }],
+  commands: {
+    probe: async () => [{ check: "reachable", ok: true, detail: "entries are kept in this process, until it ends" }],
+  },
   open(url, { clock, log, local }) {
     const { params } = parseStateUrl(url, ["max_keys"]);
     const maxKeys = params.get("max_keys");

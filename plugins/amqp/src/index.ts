@@ -91,16 +91,13 @@ const plugin: Plugin = definePlugin({
       driverParams: "url",
       driverParamNames: () => URL_PARAMETERS,
     },
-    copy,
-    examples,
-    deadLetterStore,
     target: describeTarget,
     client,
     classify,
     backlog,
     source,
     sink,
-    probe,
+    commands: { copy, examples, deadLetterStore, probe },
   }),
 });
 export default plugin;

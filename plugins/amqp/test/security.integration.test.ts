@@ -113,7 +113,7 @@ describe("TLS", () => {
 });
 
 describe("doctor", () => {
-  const probe = (config: object) => endpoint.probe!(parse(config), fakeContext({ clock: systemClock }));
+  const probe = (config: object) => endpoint.commands!.probe!(parse(config), fakeContext({ clock: systemClock }));
 
   it("reports the backlog, a missing queue and wrong credentials, and creates nothing", async () => {
     expect((await probe({ queue: await createQueue({}, ["a"]) })).at(-1)?.detail).toContain("1 ready messages");

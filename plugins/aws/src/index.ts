@@ -77,9 +77,7 @@ const plugin: Plugin = definePlugin({
     description: "Amazon SQS queues and Amazon SNS topics",
     schema,
     check,
-    copy,
-    examples,
-    deadLetterStore,
+    commands: { copy, examples, deadLetterStore },
     uri: {
       schemes: ["aws", "aws-sqs", "sqs", "sns", "arn"],
       config: configOfUri,

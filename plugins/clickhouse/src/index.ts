@@ -68,19 +68,6 @@ const plugin: Plugin = definePlugin({
     schema,
     check,
     uri,
-    copy,
-    examples: [
-      {
-        description: "Load a CSV file, and create the table if it is missing",
-        command: 'mqb copy events.csv "$CH?table=events"',
-      },
-      { description: "Replace the rows of a table", command: 'mqb copy events.csv "$CH?table=events" --overwrite' },
-      { description: "Export a table", command: 'mqb copy "$CH?table=events" events.parquet' },
-    ],
-    withLoadMode,
-    recoveryFields: ["cursor_nulls", "restart_if_empty", "nullable_arrays"],
-    openTables,
-    deadLetterStore,
     target: targetOf,
     client: { connect: (config, context) => Client.connect(config, context), close: (client) => client.close() },
     classify,
@@ -96,16 +83,31 @@ const plugin: Plugin = definePlugin({
       hints: (config, context) => output(config).hints?.(config, context) ?? {},
       open: (config, context, connect) => output(config).open(config, context, connect),
     },
-    async probe({ client, config, side, signal, target }) {
-      if (side === "input")
-        await (config.cursor_column == null ? loadSelection : describeCursor)(client, config, signal);
-      else if (config.lookup_query != null || hasTokens(config.table!) || config.auto_create_table) return [];
-      else {
-        const table = await loadTable(client, config.table!, signal);
-        const missing = Object.keys(config.columns ?? {}).find((name) => !table.columns.has(name));
-        if (missing) throw errors.NOT_FOUND({ target: `the column "${missing}" of ${target}` });
-      }
-      return [{ check: "exists", ok: true, detail: `${target} exists` }];
+    commands: {
+      copy,
+      examples: [
+        {
+          description: "Load a CSV file, and create the table if it is missing",
+          command: 'mqb copy events.csv "$CH?table=events"',
+        },
+        { description: "Replace the rows of a table", command: 'mqb copy events.csv "$CH?table=events" --overwrite' },
+        { description: "Export a table", command: 'mqb copy "$CH?table=events" events.parquet' },
+      ],
+      withLoadMode,
+      recoveryFields: ["cursor_nulls", "restart_if_empty", "nullable_arrays"],
+      openTables,
+      deadLetterStore,
+      async probe({ client, config, side, signal, target }) {
+        if (side === "input")
+          await (config.cursor_column == null ? loadSelection : describeCursor)(client, config, signal);
+        else if (config.lookup_query != null || hasTokens(config.table!) || config.auto_create_table) return [];
+        else {
+          const table = await loadTable(client, config.table!, signal);
+          const missing = Object.keys(config.columns ?? {}).find((name) => !table.columns.has(name));
+          if (missing) throw errors.NOT_FOUND({ target: `the column "${missing}" of ${target}` });
+        }
+        return [{ check: "exists", ok: true, detail: `${target} exists` }];
+      },
     },
   }),
 });

@@ -1,4 +1,4 @@
-import { classifyError, type EndpointDefinition, errors, type Logger, type ReadableTable } from "@mqb/sdk";
+import { classifyError, type EndpointCommands, errors, type Logger, type ReadableTable } from "@mqb/sdk";
 import { describeTable, loadEngine } from "./catalog.ts";
 import { Client, quoteName, quoteTable } from "./client.ts";
 import { parseUrl, schema } from "./config.ts";
@@ -9,7 +9,7 @@ import { binaryColumns, loadSelection } from "./selection.ts";
 import { isDateTime, localZone, parseType } from "./types.ts";
 
 /** Reads tables for `mqb verify` as an input does. */
-export const openTables: NonNullable<EndpointDefinition["openTables"]> = async (rawConfig, context) => {
+export const openTables: NonNullable<EndpointCommands["openTables"]> = async (rawConfig, context) => {
   const parsed = schema.safeParse(rawConfig);
   if (!parsed.success) {
     const [{ path = [], message = "" } = {}] = parsed.error.issues;

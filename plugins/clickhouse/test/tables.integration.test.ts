@@ -158,11 +158,11 @@ describe("source", () => {
 
   it("supports --resume only with a checkpoint store", () => {
     const endpoint = plugin.endpoints!["clickhouse"]!;
-    expect(endpoint.resume!({ cursor_column: "id", checkpoint_store: "file:///c.json" }, "c")).toMatchObject({
+    expect(endpoint.commands!.resume!({ cursor_column: "id", checkpoint_store: "file:///c.json" }, "c")).toMatchObject({
       cursor_id: "c",
     });
-    expect(() => endpoint.resume!({ cursor_column: "id" }, "c")).toThrow(/needs a checkpoint_store/);
-    expect(() => endpoint.resume!({}, "c")).toThrow(/only a cursor/);
+    expect(() => endpoint.commands!.resume!({ cursor_column: "id" }, "c")).toThrow(/needs a checkpoint_store/);
+    expect(() => endpoint.commands!.resume!({}, "c")).toThrow(/only a cursor/);
   });
 });
 
@@ -232,7 +232,7 @@ describe("doctor", () => {
   const tlsUrl = process.env["MQB_TEST_CLICKHOUSE_TLS_URL"];
   const probe = async (config: object) => {
     const context = { ...fakeContext(), side: "output" as const };
-    const results = await plugin.endpoints!["clickhouse"]!.probe!(
+    const results = await plugin.endpoints!["clickhouse"]!.commands!.probe!(
       schema.parse({ url, table: "system.one", ...config }),
       context,
     );

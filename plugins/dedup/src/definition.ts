@@ -40,15 +40,17 @@ const MAX_TTL_MS = 2 ** 52;
 
 export const deduplication = defineMiddleware({
   description: "Drops messages whose key was seen before, within a time",
-  examples: [
-    {
-      description: "Keep the first record of each id",
-      command: "mqb copy 'orders.jsonl|deduplication?key=id' unique.jsonl",
-    },
-  ],
   schema: deduplicationSchema,
   aliases: ["dedup", "dedupe"],
-  copy: copyDefaults,
+  commands: {
+    examples: [
+      {
+        description: "Keep the first record of each id",
+        command: "mqb copy 'orders.jsonl|deduplication?key=id' unique.jsonl",
+      },
+    ],
+    copy: copyDefaults,
+  },
   readOnly: true,
   effects: () => ({ removesDuplicates: true }),
   preservesPayload: true,

@@ -79,18 +79,20 @@ const plugin: Plugin = definePlugin({
       close: () => {},
     },
     classify,
-    copy,
-    examples: [
-      { description: "Add messages", command: "mqb copy orders.jsonl spool:queue" },
-      { description: "Print them and leave them in place", command: "mqb copy spool:queue - --peek" },
-      { description: "Take them out", command: "mqb copy spool:queue taken.jsonl --drain" },
-    ],
     backlog,
     source,
     sink,
-    deadLetterStore,
     destination: { option: "path", validate: pathProblem },
-    probe,
+    commands: {
+      copy,
+      examples: [
+        { description: "Add messages", command: "mqb copy orders.jsonl spool:queue" },
+        { description: "Print them and leave them in place", command: "mqb copy spool:queue - --peek" },
+        { description: "Take them out", command: "mqb copy spool:queue taken.jsonl --drain" },
+      ],
+      deadLetterStore,
+      probe,
+    },
   }),
 });
 export default plugin;

@@ -261,7 +261,7 @@ describe("input", () => {
 
 it("doctor reports a held lock and does not create a spool", async () => {
   put({ PRODUCER: String(process.ppid) });
-  const probe = (path: string) => endpoint.probe!(schema.parse({ path }), context({ side: "output" }));
+  const probe = (path: string) => endpoint.commands!.probe!(schema.parse({ path }), context({ side: "output" }));
   expect(await probe(".")).toContainEqual(expect.objectContaining({ check: "lock", ok: false }));
   expect((await probe("new/spool")).every(({ ok }) => ok)).toBe(true);
   expect(list()).toEqual(["PRODUCER"]);

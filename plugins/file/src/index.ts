@@ -30,22 +30,24 @@ export const file = defineEndpoint<FileConfig>({
   description: "Reads, follows or appends to a file, pipe or standard stream, and reads directories and glob patterns.",
   schema: fileConfig,
   check: checkFile,
-  probe: probeFile,
   openBacklog,
-  copy,
-  examples: [
-    { description: "Convert a file", command: "mqb copy orders.csv orders.parquet" },
-    { description: "Read a Latin-1 file", command: "mqb copy 'rates.csv?csv.encoding=latin1' rates.jsonl" },
-    {
-      description: "Write one file per customer",
-      command: "mqb copy orders.csv 'by-customer/${payload:customer}.csv'",
+  commands: {
+    probe: probeFile,
+    copy,
+    examples: [
+      { description: "Convert a file", command: "mqb copy orders.csv orders.parquet" },
+      { description: "Read a Latin-1 file", command: "mqb copy 'rates.csv?csv.encoding=latin1' rates.jsonl" },
+      {
+        description: "Write one file per customer",
+        command: "mqb copy orders.csv 'by-customer/${payload:customer}.csv'",
+      },
+    ],
+    checkpoint: groupCheckpoint,
+    deadLetterStore,
+    stateStore(written) {
+      const { data } = fileConfig.safeParse(written);
+      return data && folderModeOf(data) ? localCheckpointStore(data.path) : undefined;
     },
-  ],
-  checkpoint: groupCheckpoint,
-  deadLetterStore,
-  stateStore(written) {
-    const { data } = fileConfig.safeParse(written);
-    return data && folderModeOf(data) ? localCheckpointStore(data.path) : undefined;
   },
   input: {
     capabilities: (config) => ({

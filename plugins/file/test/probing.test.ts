@@ -1,14 +1,15 @@
 import { readdirSync } from "node:fs";
 import { link, mkdir, symlink, writeFile } from "node:fs/promises";
 import { gzipSync } from "node:zlib";
-import type { ProbeResult, Side } from "@mqb/core/plugin";
+import type { Side } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
+import type { ProbeResult } from "@mqb/sdk";
 import { type FileOptions, fileConfig } from "../src/config.ts";
 import { file } from "../src/index.ts";
 import { Workspace } from "./support.ts";
 
 async function probe(workspace: Workspace, side: Side, config: FileOptions): Promise<readonly ProbeResult[]> {
-  return await file.probe!(fileConfig.parse(config), workspace.context({ side, path: `${side}.file` }));
+  return await file.commands!.probe!(fileConfig.parse(config), workspace.context({ side, path: `${side}.file` }));
 }
 
 const failed = (results: readonly ProbeResult[]): string[] =>

@@ -5,7 +5,7 @@ import {
   type ConnectorContext,
   defineConnector,
   definePlugin,
-  type EndpointDefinition,
+  type EndpointCommands,
   type Inbox,
   type Message,
   type Plugin,
@@ -88,16 +88,18 @@ const sink = batchSink<Config, Client, Request>({
   open: async (context) => (await import("./sink.ts")).openWriter(context as ConnectorContext<Config, Channel>),
 });
 
-const probe: NonNullable<EndpointDefinition<Config>["probe"]> = async (config, context) => {
+const probe: NonNullable<EndpointCommands<Config>["probe"]> = async (config, context) => {
   const connect = config.server_mode ? definition.client.connect : (await import("./probe.ts")).connectNow;
   return probeClient<Config, Client>(
     {
       ...definition,
       client: { ...definition.client, connect },
-      async probe(connected) {
-        if (!isDynamic(config)) return [];
-        const { path } = await (await import("./method.ts")).loadMethod(connected);
-        return [{ check: "exists", ok: true, detail: `the descriptors define ${path}` }];
+      commands: {
+        async probe(connected) {
+          if (!isDynamic(config)) return [];
+          const { path } = await (await import("./method.ts")).loadMethod(connected);
+          return [{ check: "exists", ok: true, detail: `the descriptors define ${path}` }];
+        },
       },
     },
     config,
@@ -111,31 +113,35 @@ const { endpoints, schemes } = defineConnector<Config, Client>({
   schema,
   check,
   uri: { schemes: ["grpc", "grpcs"], path: "topic" },
-  examples: [
-    {
-      description: "Serve the Bridge service and print its messages",
-      command: "mqb copy 'grpc://127.0.0.1:9000/orders?server_mode=true' -",
+  commands: {
+    examples: [
+      {
+        description: "Serve the Bridge service and print its messages",
+        command: "mqb copy 'grpc://127.0.0.1:9000/orders?server_mode=true' -",
+      },
+      { description: "Send each line", command: "mqb copy orders.jsonl grpc://127.0.0.1:9000/orders" },
+    ],
+    copy: {
+      source: (config) => ({
+        config,
+        starts: config["method_name"] == null ? "the next message" : "the first response",
+        ends: "the end of the call, or the first pause of a second",
+        effect: config["consumer_id"] == null ? false : "acknowledges the messages of its consumer_id",
+      }),
     },
-    { description: "Send each line", command: "mqb copy orders.jsonl grpc://127.0.0.1:9000/orders" },
-  ],
-  copy: {
-    source: (config) => ({
-      config,
-      starts: config["method_name"] == null ? "the next message" : "the first response",
-      ends: "the end of the call, or the first pause of a second",
-      effect: config["consumer_id"] == null ? false : "acknowledges the messages of its consumer_id",
-    }),
   },
   source,
   sink,
 });
+
+const endpoint = endpoints["grpc"]!;
 
 /** The `grpc` endpoint. */
 const plugin: Plugin = definePlugin({
   name: "@mqb/grpc",
   apiVersion: API_VERSION,
   // The default probe would report success for a channel that has not connected yet.
-  endpoints: { grpc: { ...endpoints["grpc"]!, probe } },
+  endpoints: { grpc: { ...endpoint, commands: { ...endpoint.commands, probe } } },
   schemes,
   controlMetadata: [
     {

@@ -184,7 +184,7 @@ describe("publishing", () => {
     expect(await send(await openOutput({ url }), messages(1))).toEqual([
       expect.stringMatching(/^connection.*404.*not gRPC/),
     ]);
-    expect(await endpoint.probe!(schema.parse({ url }), contextOf("output"))).toMatchObject([{ ok: false }]);
+    expect(await endpoint.commands!.probe!(schema.parse({ url }), contextOf("output"))).toMatchObject([{ ok: false }]);
   });
 
   it("times out at the server and at the client", async () => {

@@ -197,7 +197,7 @@ describe("a dynamic output", () => {
       expect.stringMatching(/^retryable.*INTERNAL/),
     ]);
     expect(received[0]!.metadata.get("mq_bridge.topic")).toBe("/e.S/Get");
-    expect(await endpoint.probe!(schema.parse(config), contextOf("output"))).toMatchObject([
+    expect(await endpoint.commands!.probe!(schema.parse(config), contextOf("output"))).toMatchObject([
       { ok: true },
       { ok: true },
     ]);

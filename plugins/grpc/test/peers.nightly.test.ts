@@ -99,7 +99,7 @@ describe("mq-bridge", { timeout: 120_000 }, () => {
     const { host, port } = unusedAddress();
     const url = `http://${host}:${port}`;
     start({ grpc: { url: `${host}:${port}`, server_mode: true } }, output);
-    const isUp = async () => (await endpoint.probe!(schema.parse({ url }), contextOf("output")))[0]!.ok;
+    const isUp = async () => (await endpoint.commands!.probe!(schema.parse({ url }), contextOf("output")))[0]!.ok;
     await eventually(isUp, "the server", WAIT_MS);
     return url;
   }

@@ -5,11 +5,11 @@ import {
   type ConnectorOptions,
   defineConnector,
   displayUrl,
-  type EndpointDefinition,
+  type EndpointCommands,
   errors,
   hasTokens,
-  type ProbeResult,
   probeClient,
+  type ProbeResult,
   type Role,
 } from "@mqb/sdk";
 import type { Api } from "./api.ts";
@@ -23,16 +23,14 @@ import { isReadOnly, source } from "./source.ts";
 interface Options<Config>
   extends Pick<
     ConnectorOptions<Config, HttpClient>,
-    "name" | "description" | "schema" | "aliases" | "nameField" | "uri" | "copy" | "examples"
+    "name" | "description" | "schema" | "aliases" | "nameField" | "uri" | "commands"
   > {
   /** Converts the endpoint's configuration to that of `http_bulk`. */
   expand(config: Config, route: string): Api;
-  /** Set if the input reads pages from a position. Otherwise it is an export. */
-  readonly resume?: EndpointDefinition["resume"];
 }
 
 /** Defines `http_bulk` or one of its presets. */
-export function bulkConnector<Config>({ expand, resume, ...options }: Options<Config>): Connector {
+export function bulkConnector<Config>({ expand, ...options }: Options<Config>): Connector {
   const adapt = <Capabilities, End>(
     select: (api: Api) => Role<Api, HttpClient, Capabilities, End>,
   ): Role<Config, HttpClient, Capabilities, End> => ({
@@ -62,20 +60,21 @@ export function bulkConnector<Config>({ expand, resume, ...options }: Options<Co
       return [...check(api, side), ...toDiagnostics(["", isTemplate && "an input cannot read from a template"])];
     },
     sink: adapt((api) => (api.query ? query : sink)),
-    source: resume
+    // An input that can resume reads pages from a position. Any other is an export.
+    source: options.commands?.resume
       ? {
           ...adapt(() => source),
           readOnly: (config) => isReadOnly(expand(config, "index")),
           checkpoint: (config, context, connect) => source.checkpoint!(expand(config, context.route), context, connect),
-          resume,
         }
       : { ...adapt(() => exportSource), readOnly: true },
   });
-  const endpoint: EndpointDefinition = {
-    ...endpoints[options.name]!,
+  const endpoint = endpoints[options.name]!;
+  const commands: EndpointCommands = {
+    ...endpoint.commands,
     probe: (config, context) => probeClient(PROBE, expand(config as Config, context.route), context),
   };
-  return { endpoints: { [options.name]: endpoint }, schemes };
+  return { endpoints: { [options.name]: { ...endpoint, commands } }, schemes };
 }
 
 function targetOf({ url, product }: Api): string {
@@ -113,7 +112,7 @@ const PROBE: Parameters<typeof probeClient<Api, ProbeResult[]>>[0] = {
     },
     close() {},
   },
-  probe: async ({ client: results }) => results,
+  commands: { probe: async ({ client: results }) => results },
 };
 
 type Written = Readonly<Record<string, unknown>>;

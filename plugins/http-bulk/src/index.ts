@@ -35,8 +35,10 @@ const connectors: readonly Connector[] = [
     description: "Bulk REST APIs: upserts and deletes, batched lookups, and paged or streamed reads",
     schema,
     expand: (config) => config,
-    copy: apiCopy,
-    resume: (written, id) => ({ ...written, read: resumeCursor({ ...(written["read"] as object) }, id) }),
+    commands: {
+      copy: apiCopy,
+      resume: (written, id) => ({ ...written, read: resumeCursor({ ...(written["read"] as object) }, id) }),
+    },
   }),
   bulkConnector({
     name: "meilisearch",
@@ -45,12 +47,14 @@ const connectors: readonly Connector[] = [
     nameField: "index",
     uri: { schemes: apiSchemes("meilisearch"), path: "index" },
     expand: meilisearch,
-    copy: indexCopy("index", true),
-    examples: [
-      { description: "Index a file", command: 'mqb copy books.jsonl "$MEILI/books?api_key=$KEY"' },
-      { description: "Export an index", command: 'mqb copy "$MEILI/books?api_key=$KEY" export.jsonl' },
-    ],
-    resume: resumeCursor,
+    commands: {
+      copy: indexCopy("index", true),
+      examples: [
+        { description: "Index a file", command: 'mqb copy books.jsonl "$MEILI/books?api_key=$KEY"' },
+        { description: "Export an index", command: 'mqb copy "$MEILI/books?api_key=$KEY" export.jsonl' },
+      ],
+      resume: resumeCursor,
+    },
   }),
   bulkConnector({
     name: "elasticsearch",
@@ -59,11 +63,13 @@ const connectors: readonly Connector[] = [
     schema: elasticsearchSchema,
     uri: { schemes: apiSchemes("elasticsearch", "opensearch"), path: "index" },
     expand: elasticsearch,
-    copy: indexCopy("index"),
-    examples: [
-      { description: "Index a file", command: 'mqb copy books.jsonl "$ES/books"' },
-      { description: "Export the matching documents", command: 'mqb copy "$ES/books?query=year:>2000" recent.csv' },
-    ],
+    commands: {
+      copy: indexCopy("index"),
+      examples: [
+        { description: "Index a file", command: 'mqb copy books.jsonl "$ES/books"' },
+        { description: "Export the matching documents", command: 'mqb copy "$ES/books?query=year:>2000" recent.csv' },
+      ],
+    },
   }),
   bulkConnector({
     name: "typesense",
@@ -71,11 +77,13 @@ const connectors: readonly Connector[] = [
     schema: typesenseSchema,
     uri: { schemes: apiSchemes("typesense"), path: "collection" },
     expand: typesense,
-    copy: indexCopy("collection"),
-    examples: [
-      { description: "Index a file", command: 'mqb copy books.jsonl "$TYPESENSE/books?api_key=$KEY"' },
-      { description: "Export a collection", command: 'mqb copy "$TYPESENSE/books?api_key=$KEY" typesense.jsonl' },
-    ],
+    commands: {
+      copy: indexCopy("collection"),
+      examples: [
+        { description: "Index a file", command: 'mqb copy books.jsonl "$TYPESENSE/books?api_key=$KEY"' },
+        { description: "Export a collection", command: 'mqb copy "$TYPESENSE/books?api_key=$KEY" typesense.jsonl' },
+      ],
+    },
   }),
   bulkConnector({
     name: "qdrant",
@@ -83,12 +91,14 @@ const connectors: readonly Connector[] = [
     schema: qdrantSchema,
     uri: { schemes: apiSchemes("qdrant"), path: "collection" },
     expand: qdrant,
-    copy: indexCopy("collection"),
-    examples: [
-      { description: "Export the points", command: 'mqb copy "$QDRANT/books" points.jsonl' },
-      { description: "Import points", command: 'mqb copy points.jsonl "$QDRANT/restored"' },
-    ],
-    resume: resumeCursor,
+    commands: {
+      copy: indexCopy("collection"),
+      examples: [
+        { description: "Export the points", command: 'mqb copy "$QDRANT/books" points.jsonl' },
+        { description: "Import points", command: 'mqb copy points.jsonl "$QDRANT/restored"' },
+      ],
+      resume: resumeCursor,
+    },
   }),
 ];
 

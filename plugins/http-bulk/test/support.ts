@@ -61,7 +61,7 @@ export async function input(name: string, written: object) {
 
 export async function probe(name: string, written: object) {
   const { definition, config, context } = await prepare(name, written, { side: "output" });
-  return (await definition.probe!(config, context)).map(({ check, ok }) => `${check} ${ok}`);
+  return (await definition.commands!.probe!(config, context)).map(({ check, ok }) => `${check} ${ok}`);
 }
 
 export function change(operation: ChangeEvent["operation"], row: object, event: Partial<ChangeEvent> = {}): Message {

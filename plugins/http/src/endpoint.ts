@@ -13,20 +13,22 @@ export const http = defineEndpoint<HttpConfig>({
   description: "An HTTP server that receives requests as messages, or a client that sends messages as requests",
   schema: httpSchema,
   check: checkHttp,
-  copy,
-  examples: [
-    {
-      description: "Download a file; see `mqb describe download`",
-      command: "mqb copy https://example.org/items.csv items.parquet",
-    },
-    {
-      description: "Receive signed webhooks",
-      command: 'mqb copy "http://0.0.0.0:8080/github?hmac_secret=$SECRET" hooks.jsonl',
-    },
-    { description: "POST each row", command: 'mqb copy orders.jsonl "$API/orders?bearer_token=$TOKEN"' },
-    { description: "POST arrays of 100 rows", command: 'mqb copy orders.jsonl "$API/bulk#batch_size=100"' },
-  ],
-  probe: probeHttp,
+  commands: {
+    copy,
+    examples: [
+      {
+        description: "Download a file; see `mqb describe download`",
+        command: "mqb copy https://example.org/items.csv items.parquet",
+      },
+      {
+        description: "Receive signed webhooks",
+        command: 'mqb copy "http://0.0.0.0:8080/github?hmac_secret=$SECRET" hooks.jsonl',
+      },
+      { description: "POST each row", command: 'mqb copy orders.jsonl "$API/orders?bearer_token=$TOKEN"' },
+      { description: "POST arrays of 100 rows", command: 'mqb copy orders.jsonl "$API/bulk#batch_size=100"' },
+    ],
+    probe: probeHttp,
+  },
   reserve: reserveSource,
   children: ({ stream_response_to: to }, side) =>
     side === "output" && to !== undefined ? [{ path: "stream_response_to", side: "output", endpoint: to }] : [],

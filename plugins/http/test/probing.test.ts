@@ -6,7 +6,7 @@ import { type HttpOptions, http } from "../src/index.ts";
 import { stub, stubServer } from "./support.ts";
 
 function probe(side: Side, options: HttpOptions) {
-  return http.probe!(httpSchema.parse(options), fakeContext<Clock>({ side, path: side, clock: systemClock }));
+  return http.commands!.probe!(httpSchema.parse(options), fakeContext<Clock>({ side, path: side, clock: systemClock }));
 }
 
 describe("a probe", () => {

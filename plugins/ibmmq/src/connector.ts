@@ -27,7 +27,6 @@ export function createPlugin(startHelper: StartHelper): Plugin {
     description: "Queues and topics of an IBM MQ queue manager (not verified against a server)",
     schema,
     check,
-    copy,
     uri: {
       schemes: ["ibmmq", "ibm-mq"],
       config({ body }) {
@@ -46,12 +45,15 @@ export function createPlugin(startHelper: StartHelper): Plugin {
       close: (client) => client.close(),
       destroy: (client) => client.destroy(),
     },
-    async probe(context) {
-      const { client, config, side, target } = context;
-      const name = destinationOf(config, context);
-      if (hasTokens(name)) return [];
-      await client.call(side === "input" ? "openInput" : "openOutput", name);
-      return [{ check: "exists", ok: true, detail: `opened ${target} for ${side}` }];
+    commands: {
+      copy,
+      async probe(context) {
+        const { client, config, side, target } = context;
+        const name = destinationOf(config, context);
+        if (hasTokens(name)) return [];
+        await client.call(side === "input" ? "openInput" : "openOutput", name);
+        return [{ check: "exists", ok: true, detail: `opened ${target} for ${side}` }];
+      },
     },
     source: { ...source, resume },
     sink,

@@ -31,15 +31,17 @@ export const kafka = defineEndpoint<KafkaConfig>({
   schema: kafkaSchema,
   nameField: "topic",
   check: checkKafka,
-  probe: probeKafka,
   openBacklog,
-  deadLetterStore,
-  copy,
-  examples,
   reserve: offerSourceTopics,
-  resume(written, id) {
-    if (id === undefined || written["group_id"] != null) return written;
-    return { ...written, group_id: id };
+  commands: {
+    probe: probeKafka,
+    deadLetterStore,
+    copy,
+    examples,
+    resume(written, id) {
+      if (id === undefined || written["group_id"] != null) return written;
+      return { ...written, group_id: id };
+    },
   },
   input: {
     capabilities: (config): Partial<InputCapabilities> => ({

@@ -85,20 +85,22 @@ const plugin: Plugin = definePlugin({
     backlog,
     source,
     sink,
-    probe,
-    copy,
-    examples: [
-      { description: "Import JSON as documents", command: 'mqb copy people.json "$MONGO/shop?collection=people"' },
-      { description: "Export a collection", command: 'mqb copy "$MONGO/shop?collection=people" people.jsonl' },
-      {
-        description: "Copy a collection into a table",
-        command: 'mqb copy "$MONGO/shop?collection=people" "$PG?table=people"',
-      },
-    ],
-    stateStore,
-    deadLetterStore,
-    withLoadMode,
-    recoveryFields: ["restart_if_empty"],
+    commands: {
+      probe,
+      copy,
+      examples: [
+        { description: "Import JSON as documents", command: 'mqb copy people.json "$MONGO/shop?collection=people"' },
+        { description: "Export a collection", command: 'mqb copy "$MONGO/shop?collection=people" people.jsonl' },
+        {
+          description: "Copy a collection into a table",
+          command: 'mqb copy "$MONGO/shop?collection=people" "$PG?table=people"',
+        },
+      ],
+      stateStore,
+      deadLetterStore,
+      withLoadMode,
+      recoveryFields: ["restart_if_empty"],
+    },
     async pin(config, context) {
       // Opening a change stream stores its starting position.
       if (!usesChangeStream(config)) return;

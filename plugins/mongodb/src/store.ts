@@ -64,22 +64,24 @@ export const store: StoreDefinition = {
       throw classifyError(error, target, classify);
     }
   },
-  async probe(text, context) {
-    try {
-      const { client, db, name, target } = await connectStore(text, context, undefined);
+  commands: {
+    async probe(text, context) {
       try {
-        await db.listCollections({ name }, { nameOnly: true, authorizedCollections: true }).toArray();
-      } finally {
-        await client.close();
+        const { client, db, name, target } = await connectStore(text, context, undefined);
+        try {
+          await db.listCollections({ name }, { nameOnly: true, authorizedCollections: true }).toArray();
+        } finally {
+          await client.close();
+        }
+        return [{ check: "reachable", ok: true, detail: `connected to ${target}` }];
+      } catch (error) {
+        return [{ check: "reachable", ok: false, detail: describeError(error) }];
       }
-      return [{ check: "reachable", ok: true, detail: `connected to ${target}` }];
-    } catch (error) {
-      return [{ check: "reachable", ok: false, detail: describeError(error) }];
-    }
+    },
   },
 };
 
-/** Implements `EndpointDefinition.stateStore`: the collection `mqb_state` in the database of an output. */
+/** Implements `EndpointCommands.stateStore`: the collection `mqb_state` in the database of an output. */
 export function stateStore({ url, database, username, password, tls }: RawConfig): string | undefined {
   // The URL of a store cannot express the TLS settings, and must not connect without them.
   if (typeof url !== "string" || typeof database !== "string" || tls != null) return undefined;

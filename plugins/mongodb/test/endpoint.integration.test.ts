@@ -476,7 +476,7 @@ describe("connection", () => {
       password,
       ...options,
     });
-    return plugin.endpoints!["mongodb"]!.probe!(config, fakeContext({ side }));
+    return plugin.endpoints!["mongodb"]!.commands!.probe!(config, fakeContext({ side }));
   };
 
   it("uses TLS, and prefers the credential fields to the URL", async () => {

@@ -81,8 +81,7 @@ const { endpoints, schemes } = defineConnector<Config, Client>({
   description: "Topics of an MQTT 3.1.1 or MQTT 5 broker",
   schema,
   check,
-  copy,
-  examples,
+  commands: { copy, examples, resume },
   nameField: "topic",
   uri: { schemes: ["mqtt", "mqtts"], path: "topic" },
   target,
@@ -100,13 +99,15 @@ const { endpoints, schemes } = defineConnector<Config, Client>({
 const endpoint = endpoints["mqtt"] as EndpointDefinition<Config>;
 const mqtt: EndpointDefinition<Config> = {
   ...endpoint,
-  resume,
-  // Connecting with the route's client id would disconnect a running route.
-  async probe(config, context) {
-    const anonymous = { ...config, client_id: null, clean_session: true, session_expiry_interval: 0 };
-    const results = await endpoint.probe!(anonymous, context);
-    const echo = { check: "echo", ok: true, detail: `${V3_LOOP_RISK}; ${V3_LOOP_REMEDY}` };
-    return mayEcho(config, context) ? [...results, echo] : results;
+  commands: {
+    ...endpoint.commands,
+    // Connecting with the route's client id would disconnect a running route.
+    async probe(config, context) {
+      const anonymous = { ...config, client_id: null, clean_session: true, session_expiry_interval: 0 };
+      const results = await endpoint.commands!.probe!(anonymous, context);
+      const echo = { check: "echo", ok: true, detail: `${V3_LOOP_RISK}; ${V3_LOOP_REMEDY}` };
+      return mayEcho(config, context) ? [...results, echo] : results;
+    },
   },
 };
 

@@ -1,6 +1,7 @@
-import { type CopyRequest, describeError } from "@mqb/core/plugin";
+import { describeError } from "@mqb/core/plugin";
 import { FaultProxy } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
+import type { CopyRequest } from "@mqb/sdk";
 import { copy } from "../src/copy.ts";
 import { addressOf, main, peer, startBroker, unique } from "./broker.ts";
 import { testBridge } from "./routes.ts";

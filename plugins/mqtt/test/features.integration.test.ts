@@ -170,7 +170,10 @@ describe("security", () => {
   });
 
   it.each(["v5", "v3"])("%s: doctor reports a wrong password", async (protocol) => {
-    const results = await endpoint.probe!(schema.parse({ ...main, protocol, password: "wrong" }), context("output"));
+    const results = await endpoint.commands!.probe!(
+      schema.parse({ ...main, protocol, password: "wrong" }),
+      context("output"),
+    );
     expect(results).toMatchObject([{ check: "credentials", ok: false }]);
   });
 });

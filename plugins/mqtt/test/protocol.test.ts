@@ -129,7 +129,7 @@ describe("sessions", () => {
 
   it("probes without taking over the route's session", async () => {
     const broker = await fakeBroker();
-    await endpoint.probe!(schema.parse({ url: broker.url, client_id: "live" }), contextOf("input", "r"));
+    await endpoint.commands!.probe!(schema.parse({ url: broker.url, client_id: "live" }), contextOf("input", "r"));
     expect(clientIds(broker)).toEqual([expect.stringMatching(/^mq-bridge-[0-9a-f-]{36}$/)]);
   });
 

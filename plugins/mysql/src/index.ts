@@ -50,7 +50,7 @@ const examples = [
 export default definePlugin({
   name: "@mqb/mysql",
   apiVersion: API_VERSION,
-  endpoints: { sqlx: { ...sqlx, examples }, mysql_cdc: mysqlCdc },
+  endpoints: { sqlx: { ...sqlx, commands: { ...sqlx.commands, examples } }, mysql_cdc: mysqlCdc },
   stores: { mysql: store, mariadb: store },
   schemes: {
     mysql: sqlScheme("mysql", URL_PARAMETERS),

@@ -67,7 +67,7 @@ describe("a nats configuration", () => {
   });
 
   it("resumes through a durable consumer, which a subscriber does not have", () => {
-    const resume = plugin.endpoints!["nats"]!.resume!;
+    const resume = plugin.endpoints!["nats"]!.commands!.resume!;
     expect(resume({ url }, "copy-1")).toEqual({ url, durable: "copy-1" });
     expect(resume({ url, durable: "d" }, "copy-1")).toEqual({ url, durable: "d" });
     expect(() => resume({ url, subscriber_mode: true }, "copy-1")).toThrow("only a durable consumer");

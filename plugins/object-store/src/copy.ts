@@ -7,7 +7,7 @@ import {
   withBackslashNull,
 } from "@mqb/dataset";
 import { EXTENSIONS, formatExtension } from "@mqb/formats";
-import { type CopyDefinition, type EndpointDefinition, errors, isTemplate, type RawConfig } from "@mqb/sdk";
+import { type CopyDefinition, type EndpointCommands, errors, isTemplate, type RawConfig } from "@mqb/sdk";
 
 /** The options that only a folder has. */
 const FOLDER_OPTIONS = [
@@ -52,7 +52,7 @@ export const copy: CopyDefinition = {
   },
 };
 
-export const withLoadMode: NonNullable<EndpointDefinition["withLoadMode"]> = (written, mode) => {
+export const withLoadMode: NonNullable<EndpointCommands["withLoadMode"]> = (written, mode) => {
   if (mode === undefined || (mode === "replace" && written["keep_names"] != null)) return written;
   if (mode === "replace" && written["single_object"] != null) return { ...written, single_object: "replace" };
   const reason = mode === "replace" ? "only a single object can be replaced" : "objects cannot be appended to";

@@ -76,28 +76,32 @@ const plugin: Plugin = definePlugin({
       close: ({ bucket }) => bucket.close?.(),
     },
     classify,
-    copy,
-    withLoadMode,
-    examples: [
-      { description: "Upload a file as one object", command: 'mqb copy orders.csv "$S3/orders.parquet"' },
-      { description: "Upload a folder as it is", command: 'mqb copy exports/ "$S3/backup/"' },
-      { description: "Add records to a folder", command: 'mqb copy orders.csv "$S3/archive/?extension=jsonl"' },
-      { description: "Download the objects of a pattern", command: 'mqb copy "$S3/archive/*.jsonl" archive.csv' },
-    ],
     backlog,
     source,
     sink,
-    stateStore: storeOfOutput,
-    deadLetterStore,
-    async probe({ client, side, signal, target, baseDir }) {
-      if (side === "input") return [await probeSource(client, baseDir, target, signal)];
-      const { bucket, location } = client;
-      const listing = bucket.list(directoryOf(constantPrefix(location.prefix)), undefined, signal);
-      const objects = listing[Symbol.asyncIterator]();
-      // A sink creates its local directory.
-      const first = await objects.next().catch(ignoring("ENOENT"));
-      await objects.return?.();
-      return [{ check: "exists", ok: true, detail: `${target} ${first?.done === false ? "has objects" : "is empty"}` }];
+    commands: {
+      copy,
+      withLoadMode,
+      examples: [
+        { description: "Upload a file as one object", command: 'mqb copy orders.csv "$S3/orders.parquet"' },
+        { description: "Upload a folder as it is", command: 'mqb copy exports/ "$S3/backup/"' },
+        { description: "Add records to a folder", command: 'mqb copy orders.csv "$S3/archive/?extension=jsonl"' },
+        { description: "Download the objects of a pattern", command: 'mqb copy "$S3/archive/*.jsonl" archive.csv' },
+      ],
+      stateStore: storeOfOutput,
+      deadLetterStore,
+      async probe({ client, side, signal, target, baseDir }) {
+        if (side === "input") return [await probeSource(client, baseDir, target, signal)];
+        const { bucket, location } = client;
+        const listing = bucket.list(directoryOf(constantPrefix(location.prefix)), undefined, signal);
+        const objects = listing[Symbol.asyncIterator]();
+        // A sink creates its local directory.
+        const first = await objects.next().catch(ignoring("ENOENT"));
+        await objects.return?.();
+        return [
+          { check: "exists", ok: true, detail: `${target} ${first?.done === false ? "has objects" : "is empty"}` },
+        ];
+      },
     },
   }),
   stores: Object.fromEntries(Array.from(PROVIDERS.keys(), (scheme) => [scheme, store])),

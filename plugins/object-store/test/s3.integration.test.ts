@@ -178,7 +178,7 @@ it("reports a wrong secret as an authentication failure, also in the probe, with
   expect(describeError(error)).not.toContain("wrong-secret");
   const { definition, config: checked } = bridge.check("r", { input: { object_store: config } }).plan!.input;
   const context = fakeContext({ log, baseDir: dir.path });
-  expect(await definition.probe!(checked, context)).toContainEqual(
+  expect(await definition.commands!.probe!(checked, context)).toContainEqual(
     expect.objectContaining({ check: "credentials", ok: false }),
   );
 });

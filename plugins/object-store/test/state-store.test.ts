@@ -11,7 +11,7 @@ describe("the store in which a copy keeps the state of a database mirror", () =>
     [{ url: "abfss://c@a.dfs.core.windows.net/x" }, "abfss://c@a.dfs.core.windows.net/x/_mqb/checkpoints"],
     [{ url: "file:///data/lake" }, "file:/data/lake/_mqb/checkpoints.state"],
   ])("of the objects %j is %s", (config, expected) => {
-    expect(plugin.endpoints!["object_store"]!.stateStore!(config)).toBe(expected);
+    expect(plugin.endpoints!["object_store"]!.commands!.stateStore!(config)).toBe(expected);
   });
 
   it.each([
@@ -19,6 +19,6 @@ describe("the store in which a copy keeps the state of a database mirror", () =>
     ["${metadata:mqb.change.table}/", "file:_mqb/checkpoints.state"],
     ["rows.jsonl", undefined],
   ])("of the path %s is %s", (path, expected) => {
-    expect(file.stateStore!({ path })).toBe(expected);
+    expect(file.commands!.stateStore!({ path })).toBe(expected);
   });
 });

@@ -5,6 +5,7 @@ import {
   type ConnectorOptions,
   defineConnector,
   definePlugin,
+  type EndpointCommands,
   type Plugin,
   probeClient,
 } from "@mqb/sdk";
@@ -58,9 +59,10 @@ function connector<Config extends CommonConfig>(
 ): Connector {
   const { name } = options;
   const { endpoints, schemes } = defineConnector<Config, HttpClient>({ ...options, target, client, check });
-  const probe: NonNullable<(typeof endpoints)[string]["probe"]> = (config, context) =>
+  const endpoint = endpoints[name]!;
+  const probe: EndpointCommands["probe"] = (config, context) =>
     probeClient({ name, target, client: listModels }, config as Config, context);
-  return { endpoints: { [name]: { ...endpoints[name]!, probe } }, schemes };
+  return { endpoints: { [name]: { ...endpoint, commands: { ...endpoint.commands, probe } } }, schemes };
 }
 
 const embeddingsConnector = connector({

@@ -13,7 +13,7 @@ export async function open(name: string, written: object) {
   const publisher = await definition.output!.open(config, context);
   onTestFinished(() => publisher.close());
   return {
-    probe: async () => (await definition.probe!(config, context)).map(({ check, ok }) => `${check} ${ok}`),
+    probe: async () => (await definition.commands!.probe!(config, context)).map(({ check, ok }) => `${check} ${ok}`),
     async ask(...texts: string[]): Promise<(string | MqbError)[]> {
       const batch = batchOf(texts.map((t) => new Message(JSON.stringify({ t }))));
       const outcomes = await publisher.send(batch, new AbortController().signal);

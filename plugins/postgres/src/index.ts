@@ -56,7 +56,7 @@ const examples = [
 export default definePlugin({
   name: "@mqb/postgres",
   apiVersion: API_VERSION,
-  endpoints: { sqlx: { ...sqlx, examples }, postgres_cdc: postgresCdc },
+  endpoints: { sqlx: { ...sqlx, commands: { ...sqlx.commands, examples } }, postgres_cdc: postgresCdc },
   stores: { postgres: store, postgresql: store },
   schemes: {
     postgres: sqlScheme("postgres", URL_PARAMETERS),

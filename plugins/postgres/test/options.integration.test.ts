@@ -1,5 +1,5 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { batchOf, type EndpointDefinition, Message } from "@mqb/core/plugin";
+import { batchOf, Message } from "@mqb/core/plugin";
 import { fakeContext } from "@mqb/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
@@ -154,7 +154,7 @@ it.each([
   await rows(
     "CREATE TABLE IF NOT EXISTS safe (id bigint PRIMARY KEY, cached int GENERATED ALWAYS AS IDENTITY (CACHE 10))",
   );
-  const { probe } = plugin.endpoints!["sqlx"] as EndpointDefinition;
+  const { probe } = plugin.endpoints!["sqlx"]!.commands!;
   const context = { ...fakeContext({ plugins: [plugin] }), side: "input" as const };
   const found = await probe!({ url: database.url, table: "safe", cursor_column: "id", ...more }, context);
   expect(found.every(({ ok }) => ok)).toBe(true);

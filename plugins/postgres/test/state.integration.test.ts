@@ -303,7 +303,7 @@ describe("the position of a cursor", () => {
         return Array.from(delivery.batch, (message) => message.text());
       };
       const open = () =>
-        sqlx.checkpoint!(config as never, {
+        sqlx.commands!.checkpoint!(config as never, {
           ...fakeContext({ clock: new FakeClock(), plugins: [standard, sqlite, plugin], baseDir: dir.path }),
           openStore: bridge.openStore,
         })!;

@@ -76,14 +76,6 @@ const plugin: Plugin = definePlugin({
     schema,
     nameField: "stream",
     check,
-    copy,
-    examples,
-    deadLetterStore({ url, stream, username, password, tls }, suffix) {
-      if (!stream || isTemplate(stream)) return "it writes to more than one stream";
-      const output = { url, stream: stream + suffix, username, password, tls };
-      const input = { ...output, subscriber_mode: true, read_from_start: true };
-      return { input, output, isMissing: (error) => codeOf(error) === errors.NOT_FOUND.code };
-    },
     uri: {
       schemes: ["redis", "rediss", "redis_streams", "redis+unix", "valkey", "valkeys", "valkey+unix"],
       driverParams: "url",
@@ -108,7 +100,17 @@ const plugin: Plugin = definePlugin({
       capabilities: (config, context) => sinkOf(config).capabilities(config, context),
       open: (config, ...rest) => sinkOf(config).open(config, ...rest),
     },
-    probe,
+    commands: {
+      copy,
+      examples,
+      deadLetterStore({ url, stream, username, password, tls }, suffix) {
+        if (!stream || isTemplate(stream)) return "it writes to more than one stream";
+        const output = { url, stream: stream + suffix, username, password, tls };
+        const input = { ...output, subscriber_mode: true, read_from_start: true };
+        return { input, output, isMissing: (error) => codeOf(error) === errors.NOT_FOUND.code };
+      },
+      probe,
+    },
   }),
   stores: { redis: store, rediss: store },
 });

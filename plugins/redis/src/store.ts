@@ -60,24 +60,26 @@ export const store: StoreDefinition = {
     if (eviction) context.log.warn(`${eviction}; ${EVICTION_HINT}`);
     return opened;
   },
-  async probe(url, context) {
-    let client: Redis | undefined;
-    let target = "Redis";
-    try {
-      const parsed = parseStoreUrl(url);
-      target = targetOf(parsed);
-      client = await connectStore(parsed, context);
-      const eviction = await evictionRisk(client);
-      return [
-        { check: "reachable", ok: true, detail: `connected to ${target}` },
-        ...(await probeWritable(client)),
-        ...(eviction ? [{ check: "eviction", ok: false, detail: eviction, hint: EVICTION_HINT }] : []),
-      ];
-    } catch (cause) {
-      return [failedProbe("reachable", classifyError(cause, target, classify, "CONNECT_FAILED"))];
-    } finally {
-      if (client) await close(client);
-    }
+  commands: {
+    async probe(url, context) {
+      let client: Redis | undefined;
+      let target = "Redis";
+      try {
+        const parsed = parseStoreUrl(url);
+        target = targetOf(parsed);
+        client = await connectStore(parsed, context);
+        const eviction = await evictionRisk(client);
+        return [
+          { check: "reachable", ok: true, detail: `connected to ${target}` },
+          ...(await probeWritable(client)),
+          ...(eviction ? [{ check: "eviction", ok: false, detail: eviction, hint: EVICTION_HINT }] : []),
+        ];
+      } catch (cause) {
+        return [failedProbe("reachable", classifyError(cause, target, classify, "CONNECT_FAILED"))];
+      } finally {
+        if (client) await close(client);
+      }
+    },
   },
 };
 

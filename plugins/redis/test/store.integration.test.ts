@@ -76,7 +76,7 @@ describe("connection", () => {
     const url = process.env["MQB_TEST_REDIS_TLS_URL"]!;
     const trusted = `${url}?ca_file=${process.env["MQB_TEST_CA_FILE"]}`;
     expect(await (await openStore(trusted)).getMany([uniqueName()])).toEqual([undefined]);
-    const probe = (storeUrl: string) => plugin.stores!["rediss"]!.probe!(storeUrl, fakeContext());
+    const probe = (storeUrl: string) => plugin.stores!["rediss"]!.commands!.probe!(storeUrl, fakeContext());
     expect(await probe(trusted)).toMatchObject([{ ok: true }, { ok: true }]);
     expect(await probe(url)).toMatchObject([{ ok: false }]);
   });

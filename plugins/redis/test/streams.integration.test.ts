@@ -316,7 +316,7 @@ describe("connections", () => {
     await route.stop();
     expect(await pending()).toBe(0);
     const config = schema.parse({ url: REDIS_URL, stream, ...login });
-    const results = await plugin.endpoints!["redis_streams"]!.probe!(config, fakeContext({ side: "output" }));
+    const results = await plugin.endpoints!["redis_streams"]!.commands!.probe!(config, fakeContext({ side: "output" }));
     expect(results.at(-1)).toMatchObject({ check: "permissions", ok: false });
   });
 });

@@ -71,22 +71,24 @@ const plugin: Plugin = definePlugin({
     target: (config) => `tree "${config.tree}" in ${config.path}`,
     // The client is only the directory, because `doctor` must not create or lock the database.
     client: { connect: async (config, { baseDir }) => resolve(baseDir, config.path), close: () => {} },
-    copy,
-    examples: [
-      { description: "Add messages", command: "mqb copy orders.jsonl sled:queue" },
-      { description: "Take them out", command: "mqb copy 'sled:queue?delete_after_read=true' taken.jsonl --drain" },
-    ],
     backlog,
     source,
     sink,
-    deadLetterStore({ path, tree }, suffix) {
-      if (isTemplate(tree)) return "it writes to more than one tree";
-      const output = { path, tree: tree + suffix };
-      const isMissing = (error: unknown): boolean => describeError(error).includes(NOT_CREATED);
-      return { input: { ...output, read_from_start: true }, output, isMissing };
-    },
     destination: { option: "tree", validate: (name) => (name === "" ? "it is empty" : undefined) },
-    probe,
+    commands: {
+      copy,
+      examples: [
+        { description: "Add messages", command: "mqb copy orders.jsonl sled:queue" },
+        { description: "Take them out", command: "mqb copy 'sled:queue?delete_after_read=true' taken.jsonl --drain" },
+      ],
+      deadLetterStore({ path, tree }, suffix) {
+        if (isTemplate(tree)) return "it writes to more than one tree";
+        const output = { path, tree: tree + suffix };
+        const isMissing = (error: unknown): boolean => describeError(error).includes(NOT_CREATED);
+        return { input: { ...output, read_from_start: true }, output, isMissing };
+      },
+      probe,
+    },
   }),
 });
 export default plugin;

@@ -82,7 +82,7 @@ it("rejects a directory of the Rust library without modifying it", async () => {
   const rejection = { kind: "config", message: expect.stringContaining("sled database of mq-bridge") };
   await expect(reader({})).rejects.toMatchObject(rejection);
   await expect(write(["a"])).rejects.toMatchObject(rejection);
-  expect(await endpoint.probe!(config(), context())).toContainEqual(expect.objectContaining({ ok: false }));
+  expect(await endpoint.commands!.probe!(config(), context())).toContainEqual(expect.objectContaining({ ok: false }));
   expect((await readdir(dir.path)).sort()).toEqual(["blobs", "conf", "db"]);
   expect(await dir.read("db")).toBe("pages");
 });

@@ -18,7 +18,7 @@ const examples = [
 export default definePlugin({
   name: "@mqb/sqlite",
   apiVersion: API_VERSION,
-  endpoints: { sqlx: { ...sqlx, examples } },
+  endpoints: { sqlx: { ...sqlx, commands: { ...sqlx.commands, examples } } },
   stores: {
     sqlite: sqlStateStore({
       description: "Stores entries in a table of a SQLite database",

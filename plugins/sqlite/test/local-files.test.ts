@@ -15,9 +15,9 @@ testLocalFiles({ describe, it }, { plugin, output: OUTPUT, input: INPUT });
 it("a probe or a dry run does not create the file of a state store", async () => {
   await using dir = await TempDir.create();
   const url = "sqlite://state.db";
-  expect(await plugin.stores!["sqlite"]!.probe!(url, { baseDir: dir.path, clock: systemClock })).toMatchObject([
-    { ok: true },
-  ]);
+  expect(
+    await plugin.stores!["sqlite"]!.commands!.probe!(url, { baseDir: dir.path, clock: systemClock }),
+  ).toMatchObject([{ ok: true }]);
   const store = await createBridge({ registry, baseDir: dir.path, readOnly: true }).openStore(url);
   await store.putMany([{ key: "k", value: Buffer.from("v") }]);
   expect(await store.getMany(["k", "other"])).toMatchObject([{ key: "k" }, undefined]);

@@ -1,4 +1,4 @@
-import type { EndpointDefinition, Side } from "@mqb/core/plugin";
+import type { Side } from "@mqb/core/plugin";
 import { fakeContext, TempDir } from "@mqb/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
@@ -11,7 +11,7 @@ beforeEach(async () => {
 afterEach(() => dir.remove());
 
 async function runProbe(side: Side, more: object, query = "") {
-  const { probe } = plugin.endpoints!["sqlx"] as EndpointDefinition;
+  const { probe } = plugin.endpoints!["sqlx"]!.commands!;
   const context = { ...fakeContext({ plugins: [plugin], baseDir: dir.path }), side };
   return probe!({ url: `sqlite://new.db${query}`, table: "t", ...more }, context);
 }

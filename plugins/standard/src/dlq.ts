@@ -124,16 +124,18 @@ const STATE = sessionKey<DlqState>("dlq");
 
 export const dlq = defineMiddleware({
   description: "Sends messages that failed permanently to another endpoint",
-  examples: [
-    {
-      description: "Keep the records that the target rejects",
-      command: 'mqb copy orders.jsonl "$API/orders|dlq?endpoint=file:rejected.jsonl"',
-    },
-    {
-      description: "Retry, and then keep what still fails",
-      command: 'mqb copy orders.jsonl "$API/orders|retry?max_attempts=2|dlq?endpoint=file:failed.jsonl"',
-    },
-  ],
+  commands: {
+    examples: [
+      {
+        description: "Keep the records that the target rejects",
+        command: 'mqb copy orders.jsonl "$API/orders|dlq?endpoint=file:rejected.jsonl"',
+      },
+      {
+        description: "Retry, and then keep what still fails",
+        command: 'mqb copy orders.jsonl "$API/orders|retry?max_attempts=2|dlq?endpoint=file:failed.jsonl"',
+      },
+    ],
+  },
   schema: dlqSchema,
   readOnly: true,
   effects: () => ({}),

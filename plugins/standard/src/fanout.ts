@@ -57,7 +57,7 @@ export const fanout = defineEndpoint({
       return new FanoutPublisher({ legs: opened, accepted, clock, log });
     },
   },
-  probe: probeComposite,
+  commands: { probe: probeComposite },
   children: (legs) => legs.map((endpoint, index) => ({ path: `[${index}]`, side: "output", endpoint })),
 });
 

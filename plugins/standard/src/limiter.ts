@@ -34,12 +34,14 @@ export type LimiterConfig = z.input<typeof limiterSchema>;
 
 export const limiter = defineMiddleware({
   description: "Limits the message rate",
-  examples: [
-    {
-      description: "Send at most 50 requests per second",
-      command: 'mqb copy orders.jsonl "$API/orders|limiter?messages_per_second=50"',
-    },
-  ],
+  commands: {
+    examples: [
+      {
+        description: "Send at most 50 requests per second",
+        command: 'mqb copy orders.jsonl "$API/orders|limiter?messages_per_second=50"',
+      },
+    ],
+  },
   schema: limiterSchema,
   readOnly: true,
   effects: () => ({}),

@@ -24,5 +24,9 @@ export const nullEndpoint = defineEndpoint({
     }),
     open: () => discard,
   },
-  probe: async () => [{ check: "reachable", ok: true, detail: "no connection is needed: every message is discarded" }],
+  commands: {
+    probe: async () => [
+      { check: "reachable", ok: true, detail: "no connection is needed: every message is discarded" },
+    ],
+  },
 });

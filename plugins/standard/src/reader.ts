@@ -52,7 +52,7 @@ export const reader = defineEndpoint({
       });
     },
   },
-  probe: probeComposite,
+  commands: { probe: probeComposite },
   children: (endpoint) => [{ path: "", side: "input", endpoint }],
 });
 

@@ -30,7 +30,7 @@ export const ref = defineEndpoint({
     hints: (_, context) => target(context)?.hints ?? {},
     open: (name, context) => context.openPublisher(resolveReference(name, context), name),
   },
-  probe: probeComposite,
+  commands: { probe: probeComposite },
   children(name, side, references) {
     const endpoint = references.get(name);
     if (endpoint === undefined) throw errors.REF_UNKNOWN({ name, known: references.names() });

@@ -68,18 +68,20 @@ export const request = defineEndpoint({
   }),
   structural: true,
   output: { capabilities, open },
-  probe: probeComposite,
   children: ({ to, forward_to: next }) => [
     { path: "to", side: "output", endpoint: to },
     { path: "forward_to", side: "output", endpoint: next },
   ],
   check,
-  copy: {
-    // A `switch` tells the replies from the original messages, and a nested request that discards both is a mirror.
-    target(written, { isNested }) {
-      const next = written["forward_to"];
-      const isHandled = (isMap(next) && "switch" in next) || (isNested && isNull(next));
-      return { config: isHandled ? written : { on_failure: "fail", ...written } };
+  commands: {
+    probe: probeComposite,
+    copy: {
+      // A `switch` tells the replies from the original messages, and a nested request that discards both is a mirror.
+      target(written, { isNested }) {
+        const next = written["forward_to"];
+        const isHandled = (isMap(next) && "switch" in next) || (isNested && isNull(next));
+        return { config: isHandled ? written : { on_failure: "fail", ...written } };
+      },
     },
   },
 });

@@ -20,7 +20,9 @@ export const response = defineEndpoint({
     }),
     open: () => publisher,
   },
-  probe: async () => [
-    { check: "reachable", ok: true, detail: "no connection is needed: the input delivers the replies" },
-  ],
+  commands: {
+    probe: async () => [
+      { check: "reachable", ok: true, detail: "no connection is needed: the input delivers the replies" },
+    ],
+  },
 });

@@ -48,13 +48,18 @@ type RetrySettings = z.output<typeof retrySchema>;
 
 export const retry = defineMiddleware({
   description: "Retries transient failures with exponential backoff",
-  examples: [
-    { description: "Try each request five times", command: 'mqb copy orders.jsonl "$API/orders|retry?max_attempts=5"' },
-    {
-      description: "Retry, and then keep what still fails",
-      command: 'mqb copy orders.jsonl "$API/orders|retry?max_attempts=2|dlq?endpoint=file:failed.jsonl"',
-    },
-  ],
+  commands: {
+    examples: [
+      {
+        description: "Try each request five times",
+        command: 'mqb copy orders.jsonl "$API/orders|retry?max_attempts=5"',
+      },
+      {
+        description: "Retry, and then keep what still fails",
+        command: 'mqb copy orders.jsonl "$API/orders|retry?max_attempts=2|dlq?endpoint=file:failed.jsonl"',
+      },
+    ],
+  },
   schema: retrySchema,
   readOnly: true,
   effects: () => ({ writes: { [`metadata:${ATTEMPT}`]: ["generated"] } }),

@@ -97,9 +97,11 @@ export const staticEndpoint = defineEndpoint({
     },
   },
   check,
-  probe: async () => [
-    { check: "reachable", ok: true, detail: "no connection is needed: the message is generated locally" },
-  ],
+  commands: {
+    probe: async () => [
+      { check: "reachable", ok: true, detail: "no connection is needed: the message is generated locally" },
+    ],
+  },
 });
 
 const DELIVERED = sessionKey("static delivered");

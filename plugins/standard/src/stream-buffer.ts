@@ -76,9 +76,11 @@ export const streamBuffer = defineEndpoint({
     open: (settings, context) => new StreamBufferPublisher(streamsOf(settings, context), settings, context),
   },
   check,
-  probe: async ({ topic }) => [
-    { check: "reachable", ok: true, detail: `buffer ${topic} of this process`, identity: `stream_buffer ${topic}` },
-  ],
+  commands: {
+    probe: async ({ topic }) => [
+      { check: "reachable", ok: true, detail: `buffer ${topic} of this process`, identity: `stream_buffer ${topic}` },
+    ],
+  },
 });
 
 function streamsOf({ topic }: StreamBufferSettings, context: OpenContext): Streams {

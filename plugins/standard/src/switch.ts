@@ -114,7 +114,7 @@ export const switchEndpoint = defineEndpoint({
     capabilities: (_, { children }) => combineCapabilities(children),
     open,
   },
-  probe: probeComposite,
+  commands: { probe: probeComposite },
   children: destinationsOf,
   check,
 });

@@ -27,16 +27,18 @@ const SCHEMA = sessionKey<JsonValue>("schema");
 
 export const transform = defineMiddleware({
   description: "Reshapes JSON: a mapping, an expression and a schema that coerces and validates, in this order",
-  examples: [
-    {
-      description: "Compute a record with an expression",
-      command: "mqb copy orders.jsonl 'totals.jsonl|transform?expression={id: id, total: price * quantity}'",
-    },
-    {
-      description: "Rewrite a DD.MM.YYYY date and keep the other fields",
-      command: `mqb copy invoices.csv 'dated.jsonl|transform?expression=merge([%24root, {day: day[6:9] + "-" + day[3:4] + "-" + day[0:1]}])'`,
-    },
-  ],
+  commands: {
+    examples: [
+      {
+        description: "Compute a record with an expression",
+        command: "mqb copy orders.jsonl 'totals.jsonl|transform?expression={id: id, total: price * quantity}'",
+      },
+      {
+        description: "Rewrite a DD.MM.YYYY date and keep the other fields",
+        command: `mqb copy invoices.csv 'dated.jsonl|transform?expression=merge([%24root, {day: day[6:9] + "-" + day[3:4] + "-" + day[0:1]}])'`,
+      },
+    ],
+  },
   schema: transformSchema,
   readOnly: true,
   effects: ({ expression }, context) => ({

@@ -165,24 +165,6 @@ const LENIENT = { lenient: true };
 export const edit = defineMiddleware<EditSettings>({
   description:
     "Renames, sets, computes, hashes, masks, removes and selects JSON fields, in this order, and sets metadata",
-  examples: [
-    {
-      description: "Rename one field and remove another",
-      command: "mqb copy products.csv 'renamed.jsonl|edit?rename.price=amount&remove=note'",
-    },
-    {
-      description: "Compute a field, and convert one to a number",
-      command: "mqb copy products.csv 'priced.jsonl|edit?compute.gross=price*1.5&compute.id=number(id)'",
-    },
-    {
-      description: "Add a constant and the current time",
-      command: "mqb copy products.csv 'tagged.jsonl|edit?set.source=shop&set.loaded_at=${gen:now}'",
-    },
-    {
-      description: "Hash and mask personal data",
-      command: "mqb copy customers.jsonl 'shared.jsonl|edit?hash=email&mask=card&mask_keep_last=4'",
-    },
-  ],
   schema: editSchema,
   readOnly: true,
   effects,
@@ -193,9 +175,29 @@ export const edit = defineMiddleware<EditSettings>({
       : eachMessage(createEditor(settings, context))),
     watch: FieldWatch.of(onlyExpects(settings) ? "a template" : "edit", referencesOf(settings, context), context),
   })),
-  copy(written, { movesRecords }) {
-    rejectLiterals(written);
-    return movesRecords && Object(written).keep != null ? { on_omitted: "fail", ...Object(written) } : written;
+  commands: {
+    examples: [
+      {
+        description: "Rename one field and remove another",
+        command: "mqb copy products.csv 'renamed.jsonl|edit?rename.price=amount&remove=note'",
+      },
+      {
+        description: "Compute a field, and convert one to a number",
+        command: "mqb copy products.csv 'priced.jsonl|edit?compute.gross=price*1.5&compute.id=number(id)'",
+      },
+      {
+        description: "Add a constant and the current time",
+        command: "mqb copy products.csv 'tagged.jsonl|edit?set.source=shop&set.loaded_at=${gen:now}'",
+      },
+      {
+        description: "Hash and mask personal data",
+        command: "mqb copy customers.jsonl 'shared.jsonl|edit?hash=email&mask=card&mask_keep_last=4'",
+      },
+    ],
+    copy(written, { movesRecords }) {
+      rejectLiterals(written);
+      return movesRecords && Object(written).keep != null ? { on_omitted: "fail", ...Object(written) } : written;
+    },
   },
   check(settings, context) {
     createEditor(settings, { expressions: () => context.expressions(), clock: systemClock, session: new Session() });

@@ -16,7 +16,11 @@ type Settings = z.output<typeof flattenSchema>;
 
 export const flatten = defineMiddleware<Settings>({
   description: "Replaces nested objects with top-level fields such as `address_city`. Arrays stay as they are",
-  examples: [{ description: "Make columns of nested fields", command: "mqb copy 'customers.jsonl|flatten' flat.csv" }],
+  commands: {
+    examples: [
+      { description: "Make columns of nested fields", command: "mqb copy 'customers.jsonl|flatten' flat.csv" },
+    ],
+  },
   schema: flattenSchema,
   readOnly: true,
   effects: () => ({ writes: { payload: ["payload"] } }),

@@ -57,12 +57,14 @@ const CLOSE_ARRAY = 0x5d;
 
 export const split = defineMiddleware<Settings>({
   description: "Creates one message per item of a JSON array. The source is acknowledged when all parts are",
-  examples: [
-    {
-      description: "Write each item of an array as a record",
-      command: "mqb copy orders.jsonl 'items.jsonl|split?path=items'",
-    },
-  ],
+  commands: {
+    examples: [
+      {
+        description: "Write each item of an array as a record",
+        command: "mqb copy orders.jsonl 'items.jsonl|split?path=items'",
+      },
+    ],
+  },
   schema: splitSchema,
   readOnly: true,
   ...batchStage((settings: Settings) => createStage(settings)),

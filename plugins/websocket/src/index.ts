@@ -30,17 +30,19 @@ const websocket = defineEndpoint<WebSocketSettings>({
     open: (config, context) => sink.open(config, context, () => acquireClient(serverClient, config, context)),
   },
   check,
-  copy,
-  examples: [
-    {
-      description: "Subscribe to a server's feed",
-      command: 'mqb copy \'ws://127.0.0.1:9000/feed?first_message={"subscribe":"EURUSD"}\' - --limit 1',
-    },
-    { description: "Print what clients send", command: "mqb copy ws://0.0.0.0:9000/orders -" },
-    { description: "Send each line", command: "mqb copy orders.jsonl ws://127.0.0.1:9000/orders" },
-  ],
   reserve: reservePath,
-  probe,
+  commands: {
+    copy,
+    examples: [
+      {
+        description: "Subscribe to a server's feed",
+        command: 'mqb copy \'ws://127.0.0.1:9000/feed?first_message={"subscribe":"EURUSD"}\' - --limit 1',
+      },
+      { description: "Print what clients send", command: "mqb copy ws://0.0.0.0:9000/orders -" },
+      { description: "Send each line", command: "mqb copy orders.jsonl ws://127.0.0.1:9000/orders" },
+    ],
+    probe,
+  },
 });
 
 export default definePlugin({

@@ -32,19 +32,21 @@ const plugin: Plugin = definePlugin({
     target: ({ url }) => `ZeroMQ socket ${url}`,
     client: { connect: () => import("zeromq"), close() {} },
     classify,
-    probe,
-    examples: [
-      { description: "Print what peers push", command: "mqb copy 'zeromq://127.0.0.1:9000?bind=true' -" },
-      { description: "Push each line", command: "mqb copy orders.jsonl zeromq://127.0.0.1:9000" },
-    ],
-    copy: {
-      source: (config) => ({
-        config,
-        starts: "the next message",
-        ends: "the first pause of a second",
-        // A subscriber takes nothing from other subscribers.
-        effect: config["socket_type"] === "sub" ? false : "takes messages that other peers would otherwise receive",
-      }),
+    commands: {
+      probe,
+      examples: [
+        { description: "Print what peers push", command: "mqb copy 'zeromq://127.0.0.1:9000?bind=true' -" },
+        { description: "Push each line", command: "mqb copy orders.jsonl zeromq://127.0.0.1:9000" },
+      ],
+      copy: {
+        source: (config) => ({
+          config,
+          starts: "the next message",
+          ends: "the first pause of a second",
+          // A subscriber takes nothing from other subscribers.
+          effect: config["socket_type"] === "sub" ? false : "takes messages that other peers would otherwise receive",
+        }),
+      },
     },
     source,
     sink,

@@ -48,5 +48,5 @@ export async function openSource(config: object) {
 }
 
 export function probe(config: object) {
-  return endpoint.probe!(schema.parse(config), fakeContext({ side: "output", clock: systemClock }));
+  return endpoint.commands!.probe!(schema.parse(config), fakeContext({ side: "output", clock: systemClock }));
 }

@@ -24,14 +24,16 @@ export default definePlugin({
       close: () => {},
     },
     classify,
-    copy: {
-      source: (config) => ({
-        config,
-        starts: "the oldest file",
-        ends: "the last file that existed at the start",
-        effect: "deletes the files that it reads",
-        deletes: true,
-      }),
+    commands: {
+      copy: {
+        source: (config) => ({
+          config,
+          starts: "the oldest file",
+          ends: "the last file that existed at the start",
+          effect: "deletes the files that it reads",
+          deletes: true,
+        }),
+      },
     },
     backlog: async ({ connect }) => ({ messages: (await (await connect()).client.list()).length }),
     source,

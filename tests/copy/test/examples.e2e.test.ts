@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
-import type { Example, Plugin } from "@mqb/core/plugin";
+import type { Plugin } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
+import type { Example } from "@mqb/sdk";
 import { commandsOf, ROOT } from "./shell.ts";
 
 const tests = readdirSync(`${ROOT}/tests/copy/test`).map((name) =>
@@ -14,7 +15,7 @@ it("every example of mqb describe is a command of a tested recipe", async () => 
   for (const name of readdirSync(`${ROOT}/plugins`)) {
     const { default: plugin } = (await import(`${ROOT}/plugins/${name}/dist/index.js`)) as { default: Plugin };
     const definitions = [...Object.values(plugin.endpoints ?? {}), ...Object.values(plugin.middlewares ?? {})];
-    examples.push(...definitions.flatMap((definition) => definition.examples ?? []));
+    examples.push(...definitions.flatMap((definition) => definition.commands?.examples ?? []));
   }
   expect(examples.length).toBeGreaterThan(30);
   expect(examples.map(({ command }) => command).filter((command) => !tested.has(command))).toEqual([]);

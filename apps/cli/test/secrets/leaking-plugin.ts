@@ -61,7 +61,7 @@ for (const { folder } of workspacePlugins().filter(({ name }) => REAL.includes(n
       ...(output && { output: { ...output, open: opened } }),
       // The generated documents have the same URL scheme for every endpoint.
       check: () => [],
-      probe: opened,
+      commands: { ...definition.commands, probe: opened },
     };
   }
 }

@@ -2,14 +2,13 @@ import {
   batchOf,
   type Consumer,
   definePlugin,
+  endOfInput,
   type EndpointDefinition,
   type EndpointStatus,
-  endOfInput,
   isMap,
   Message,
   type OpenContext,
   type Plugin,
-  type ProbeContext,
   type Publisher,
   sessionKey,
 } from "@mqb/core/plugin";
@@ -93,8 +92,11 @@ function wrapped(real: EndpointDefinition): EndpointDefinition {
   const { input, output, ...rest } = real;
   return {
     ...rest,
-    async probe(config: unknown, context: ProbeContext) {
-      throw failure("probe", config, context);
+    commands: {
+      ...real.commands,
+      async probe(config: unknown, context: Pick<OpenContext, "log">) {
+        throw failure("probe", config, context);
+      },
     },
     ...(input ? { input: { ...input, open: async (config, context) => consumerOf(config, context) } } : {}),
     ...(output ? { output: { ...output, open: async (config, context) => publisherOf(config, context) } } : {}),

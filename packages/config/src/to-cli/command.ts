@@ -107,7 +107,7 @@ export function toCopyCommand(
   // A copy gives some middlewares other defaults, and reads `${metadata:topic}` as a value of the source.
   const isReinterpreted =
     uris.some((uri) => /\{metadata:(?!mqb\.)/.test(uri)) ||
-    [...plan.input.middlewares, ...plan.output.middlewares].some(({ definition }) => definition.copy);
+    [...plan.input.middlewares, ...plan.output.middlewares].some(({ definition }) => definition.commands?.copy);
   if (hasProblems || isReinterpreted || hasCopyDefaults(uris[0]!, uris[1]!, plan.options.exitOnEmpty, registry))
     words.push("--route-defaults");
   const encoded = [...secrets.values].filter(([, value]) => encodeText(value) !== value).map(([name]) => name);

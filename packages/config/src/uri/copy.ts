@@ -1,5 +1,6 @@
 import type { Registry } from "@mqb/core";
-import { type CopyRequest, type CopySource, type CopyTarget, isMap, type Side } from "@mqb/core/plugin";
+import { isMap, type Side } from "@mqb/core/plugin";
+import type { CopyRequest, CopySource, CopyTarget } from "@mqb/sdk";
 import type { Environment } from "../document/substitute.ts";
 import { splitEndpoint } from "./canonical.ts";
 import { type AdjustEndpoint, endpointFromUri } from "./endpoint.ts";
@@ -32,7 +33,7 @@ export interface CopyEndpoints {
 }
 
 /**
- * Converts the URIs of a copy to endpoints with their copy defaults (`EndpointDefinition.copy`). The endpoints nested in a
+ * Converts the URIs of a copy to endpoints with their copy defaults (`EndpointCommands.copy`). The endpoints nested in a
  * structural one, such as the targets of `fanout`, get theirs too. Those of middlewares, such as `dlq`, do not.
  * @throws A `config` error for an invalid URI, or for flags that an endpoint cannot honor.
  */
@@ -49,7 +50,7 @@ export function copyEndpoints(
   const convert = (side: Side, peer: Endpoint, drain: boolean | undefined): Endpoint => {
     const ofPeer = splitEndpoint(peer, side)?.middlewares ?? [];
     const adjust: AdjustEndpoint = ({ type, config }, uri, depth) => {
-      const { copy } = registry.endpoint(type)!.definition;
+      const copy = registry.endpoint(type)!.definition.commands?.copy;
       const middlewares = [...uri.middlewares, ...ofPeer].map(({ name }) => name);
       const request = {
         ...flags,

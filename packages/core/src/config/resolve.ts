@@ -231,7 +231,16 @@ function guarded<T>(report: Problems, run: () => T): T | undefined {
 }
 
 type Capabilities = InputCapabilities | OutputCapabilities;
-type CapabilityMapper = (below: Capabilities, config: unknown) => Capabilities;
+
+function capabilitiesAbove(
+  { definition, config }: CheckedMiddleware,
+  side: Side,
+  below: Capabilities,
+): Capabilities | undefined {
+  return side === "input"
+    ? definition.inputCapabilities?.(below as InputCapabilities, config)
+    : definition.outputCapabilities?.(below as OutputCapabilities, config);
+}
 
 /** Computes the capabilities at each middleware layer and for the whole chain. */
 function layersOf(
@@ -255,8 +264,7 @@ function layersOf(
   const innermostFirst = side === "input" ? middlewares.toReversed() : middlewares;
   const layers = innermostFirst.map((one) => {
     const below = capabilities;
-    capabilities =
-      (one.definition[`${side}Capabilities`] as CapabilityMapper | undefined)?.(below, one.config) ?? below;
+    capabilities = capabilitiesAbove(one, side, below) ?? below;
     if ("unsafeBufferReuse" in capabilities && !one.definition.unsafeBufferReuse)
       capabilities = { ...capabilities, unsafeBufferReuse: false };
     return { ...one, below };

@@ -1,3 +1,4 @@
+import type { EndpointHintsSlot, InputCapabilitiesSlot, OutputCapabilitiesSlot } from "../slots.ts";
 import type { Idempotence, MessagePart, ReplayHazard } from "./effects.ts";
 
 /** What a route promises about loss and duplicates. */
@@ -7,7 +8,7 @@ export type Guarantee = "at_most_once" | "at_least_once" | "effectively_once";
  * What a source supports. The runtime, the delivery guarantee, the conformance suite and the docs are derived from it.
  * An endpoint declares only what differs from the defaults, which promise nothing.
  */
-export interface InputCapabilities {
+export interface InputCapabilities extends InputCapabilitiesSlot {
   /**
    * What happens to a message that is not acked.
    * - `none` (default): it is lost. The route counts a nacked message as dropped.
@@ -59,22 +60,11 @@ export interface InputCapabilities {
    * that only forwards the metadata of other senders must not declare it. Default: `false`.
    */
   readonly changes: boolean;
-  /** The `changes` are decoded from what senders wrote, so any names of tables are their choice. */
-  readonly forwardsChanges?: boolean;
-  /** The route asked for the metadata `mqb.change.old_row`. */
-  readonly oldRows?: boolean;
-  /** Payloads are MongoDB documents: `_id` is their key, and values such as `{"$oid":…}` are Extended JSON. */
-  readonly extendedJson?: boolean;
   /**
    * Senders are clients that connect to mqb and wait for the result. Under the policy `fail`, a failed message is nacked
    * with its `permanent` error, which the source returns to that client, and the route continues. Default: `false`.
    */
   readonly listener: boolean;
-  /**
-   * Senders may not set `mqb.*` metadata. A middleware that restores metadata from a payload must then remove it too, with
-   * `acceptMetadata` of `@mqb/sdk`.
-   */
-  readonly untrusted?: boolean;
   /**
    * The broker whose records the source reads, and its stream if a sink needs it. The source sets that system's restoration
    * metadata, such as `amqp_expiration`, itself, so a sink of the same system may act on it.
@@ -85,23 +75,14 @@ export interface InputCapabilities {
    * A source that leaves its messages in place and stores no position declares `false`.
    */
   readonly advances: boolean;
-  /** A sentence on the records that the source can fail to notice, and so never reads. `mqb explain` shows it. */
-  readonly omissions?: string | undefined;
   /** The source is a pipe. Reading consumes it whether or not messages are acked, and each run reads a whole data set. */
   readonly isPipe?: boolean;
   /** At some point the source delivers nothing more until earlier messages are acked, as between two phases. */
   readonly awaitsAcks?: boolean;
-  /** The source copies whole tables to its sink and keeps them equal, as `consume: mirror` does. */
-  readonly mirrors?: boolean;
-  /**
-   * Messages are rows that can be read again after an update, as with a cursor on `updated_at`. A sink that chooses how it
-   * writes upserts them by the `primaryKey` of the input's description. Default: `false`.
-   */
-  readonly rereadsRows?: boolean;
 }
 
 /** What a sink supports. An endpoint declares only what differs from the defaults, which promise nothing. */
-export interface OutputCapabilities {
+export interface OutputCapabilities extends OutputCapabilitiesSlot {
   /** `send` resolves only after the target system has confirmed the write. Default: `false`. */
   readonly confirms: boolean;
   /**
@@ -124,8 +105,6 @@ export interface OutputCapabilities {
   readonly replies: boolean;
   /** The sink applies change events (see `changeMode` in `@mqb/sdk`), so the route's policy defaults to `fail`. */
   readonly appliesChanges?: boolean;
-  /** A middleware compresses or encrypts the payloads, so the sink cannot see that one was empty. */
-  readonly encodesPayloads?: boolean;
   /**
    * Metadata keys that give the sink orders, which it takes from the configuration but not from a sender. The route marks
    * the values that it receives, so that `configuredValue` can tell them apart. Case, and `_` versus `-`, are ignored.
@@ -156,11 +135,9 @@ export interface OutputCapabilities {
 }
 
 /** Optional tuning and diagnostic information about one side of an endpoint. */
-export interface EndpointHints {
+export interface EndpointHints extends EndpointHintsSlot {
   /** Output: the route's `batch_size` if the user sets none. Structural endpoints inherit the largest of their children. */
   readonly defaultBatchSize?: number | undefined;
-  /** Output: one request produces the replies for a whole batch, so callers need not send messages individually. */
-  readonly batchedReplies?: boolean | undefined;
   /**
    * Input: what happens when several processes run the route.
    * - `shared`: they divide the messages, as in a queue, a consumer group or behind a load balancer.
@@ -170,8 +147,6 @@ export interface EndpointHints {
   readonly scaling?: "shared" | "standby" | "independent" | undefined;
   /** Input: the setting that would make redelivery durable, such as `enable_nack: true`. Used in error hints. */
   readonly durableSetting?: string | undefined;
-  /** Input: the active setting that makes the source retain nothing between runs, which defeats `pin`. */
-  readonly ephemeralSetting?: string | undefined;
 }
 
 /** Applies the defaults to the capabilities that a source declares. */

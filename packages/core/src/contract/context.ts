@@ -2,7 +2,6 @@ import type { Path } from "../config/path.ts";
 import type { Accounting } from "../route/accounting.ts";
 import type { EndpointHints, Guarantee, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
-import type { WrappedEndpoint } from "./dead-letter.ts";
 import type { DeferredAcks } from "./deferred-acks.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
@@ -163,6 +162,13 @@ export interface MiddlewareContext<Capabilities> extends OpenContext {
   readonly below: Capabilities;
   /** The resolved nested endpoints, in the order returned by `MiddlewareDefinition.children`. */
   readonly children: readonly ChildDescription[];
+}
+
+/** An endpoint with its validated options and some of its middlewares, innermost first. */
+export interface WrappedEndpoint {
+  readonly type: string;
+  readonly config: unknown;
+  readonly middlewares: readonly { readonly name: string; readonly config: unknown }[];
 }
 
 /** A validated nested endpoint. Its capabilities include changes made by its middlewares. */

@@ -1,16 +1,13 @@
+import type { EndpointCommandsSlot, MiddlewareCommandsSlot } from "../slots.ts";
 import type { BacklogProbe } from "./backlog.ts";
 import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
-import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
 import type { ChildDescription, MiddlewareContext, OpenContext, Side } from "./context.ts";
-import type { CopyDefinition, Example } from "./copy.ts";
-import type { ConsumingQueue, RetainedLog } from "./dead-letter.ts";
 import type { Diagnostic } from "./diagnostic.ts";
 import type { MessageEffects } from "./effects.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
 import type { ConfigSchema } from "./schema.ts";
 import type { TableDescription } from "./table.ts";
-import type { TableReader } from "./table-reader.ts";
 
 /** An endpoint nested in a configuration, as the user wrote it. */
 export interface ChildEndpoint {
@@ -56,27 +53,6 @@ export interface Upstream {
   readonly middlewares: readonly string[];
   /** The route's `concurrency`. */
   readonly concurrency: number;
-}
-
-/** Passed to `probe`. `signal` aborts on timeout or cancellation. */
-export type ProbeContext = Pick<
-  OpenContext,
-  "route" | "routeInput" | "path" | "side" | "signal" | "log" | "clock" | "baseDir" | "service"
->;
-
-/** The result of one `mqb doctor` check. Must not contain secrets. */
-export interface ProbeResult {
-  /** A one-word name, such as `reachable`, `credentials`, `exists` or `writable`. */
-  readonly check: string;
-  readonly ok: boolean;
-  /** The observation, such as `topic orders has 12 partitions`. */
-  readonly detail: string;
-  /** The remedy for a failed check. */
-  readonly hint?: string;
-  /** The server's time in Unix milliseconds, used to detect clock skew. */
-  readonly serverTime?: number;
-  /** A canonical identifier of the file, topic or table, used to detect a route that reads its own output. */
-  readonly identity?: string;
 }
 
 /**
@@ -128,52 +104,6 @@ export interface EndpointDefinition<C = unknown> {
   readonly nameField?: string;
   readonly input?: EndpointSide<C, InputCapabilities, Consumer>;
   readonly output?: EndpointSide<C, OutputCapabilities, Publisher>;
-  /** The defaults of `mqb copy`, and its `--peek` and `--last`. */
-  readonly copy?: CopyDefinition;
-  /** The first lines of `mqb describe`. */
-  readonly examples?: readonly Example[];
-  /**
-   * Implements `mqb copy --resume`: returns the raw configuration plus the fields that store the position under `id`,
-   * such as a consumer group. User values take precedence. Return the same object if the source always stores its
-   * position. If `id` is `undefined` (`--no-resume`), remove the optional fields that store one.
-   * @param store The `stateStore` of the copy's target, if it has one.
-   * @throws A `config` error if this configuration cannot resume.
-   */
-  resume?(
-    rawConfig: Readonly<Record<string, unknown>>,
-    id: string | undefined,
-    store?: string,
-  ): Readonly<Record<string, unknown>>;
-  /**
-   * For an output, implements `mqb copy --load-mode` and `--overwrite`: returns the raw configuration with that mode, or
-   * without any if it is `undefined`. Return the same object if nothing changes.
-   */
-  withLoadMode?(
-    rawConfig: Readonly<Record<string, unknown>>,
-    mode: "atomic_append" | "replace" | undefined,
-  ): Readonly<Record<string, unknown>>;
-  /** Fields that do not change which position a copy resumes, such as those that get past a rejected record. */
-  readonly recoveryFields?: readonly string[];
-  /** Whether `mqb copy` calls `resume` for this raw configuration even without `--resume`. */
-  resumesByDefault?(rawConfig: Readonly<Record<string, unknown>>): boolean;
-  /** For an output: the URL of a state store in the same system, so that a source's position stays with the data. */
-  stateStore?(rawConfig: Readonly<Record<string, unknown>>): string | undefined;
-  /**
-   * For an output whose messages can be read again without losing them, which `mqb dlq` requires. Does no I/O.
-   * @param suffix Appended to the name of the file, topic or table, to address a separate log in the same system.
-   * @returns The reason instead, if this configuration does not retain its messages in one readable log or queue.
-   */
-  deadLetterStore?(config: C, suffix: string): RetainedLog | ConsumingQueue | string;
-  /**
-   * Connects to the database of a raw configuration, so that `mqb verify` can compare its tables. The SQL databases do not
-   * need it.
-   */
-  openTables?(
-    rawConfig: Readonly<Record<string, unknown>>,
-    context: Pick<OpenContext, "path" | "signal" | "log" | "clock" | "baseDir">,
-  ): Promise<TableReader>;
-  /** Returns the externally stored position, or `undefined` if this configuration has none. Does no I/O. */
-  checkpoint?(config: C, context: CheckpointContext): Checkpoint | undefined;
   /**
    * Opens a probe for the backlog of a route's input, or returns `undefined` if this configuration cannot know it. The route
    * opens it when its lag is requested, also while the sink is down or before the source has ever opened. It must have no
@@ -195,12 +125,8 @@ export interface EndpointDefinition<C = unknown> {
   children?(config: C, side: Side, references: References): readonly ChildEndpoint[];
   /** Validates rules that the schema cannot express. May read local files, but must not use the network. */
   check?(config: C, context: CheckContext): readonly Diagnostic[];
-  /**
-   * Tests this configuration against the real system for `mqb doctor`. Must not modify or consume anything or leave a
-   * connection open. Report failures as results; reject only when `signal` aborts. Nested endpoints are probed
-   * separately.
-   */
-  probe?(config: C, context: ProbeContext): Promise<readonly ProbeResult[]>;
+  /** Hooks for commands such as `mqb copy`. A route never calls them; `@mqb/sdk` declares their types. */
+  readonly commands?: EndpointCommandsSlot<C>;
 }
 
 /**
@@ -211,10 +137,6 @@ export interface MiddlewareDefinition<C = unknown> {
   readonly description: string;
   readonly schema: ConfigSchema<C>;
   readonly aliases?: readonly string[];
-  /** The first lines of `mqb describe`. */
-  readonly examples?: readonly Example[];
-  /** Adds the defaults of `mqb copy` to the options as the user wrote them, which may be invalid. See `CopySource.movesRecords`. */
-  copy?(written: unknown, request: { readonly movesRecords: boolean }): unknown;
   /** The middleware that reverses this one on the other side. Used in error hints. */
   readonly counterpart?: string;
   /** Never changes a payload, so the input's description remains valid. See `OpenContext.describeInput`. */
@@ -228,7 +150,7 @@ export interface MiddlewareDefinition<C = unknown> {
    */
   describe?(table: TableDescription, config: C, context: OpenContext): MaybePromise<TableDescription | undefined>;
   /**
-   * Writes the messages that the wrapped publisher rejects to its first child, with the `DEAD_LETTER` metadata. A replay
+   * Writes the messages that the wrapped publisher rejects to its first child, with the SDK's `DEAD_LETTER` metadata. A replay
    * sends them to the wrapped publisher again. With its option `as_record`, it writes the results of `toLetterRecord`.
    */
   readonly deadLetters?: boolean;
@@ -253,4 +175,6 @@ export interface MiddlewareDefinition<C = unknown> {
   outputCapabilities?(inner: OutputCapabilities, config: C): OutputCapabilities;
   children?(config: C, side: Side, references: References): readonly ChildEndpoint[];
   check?(config: C, context: CheckContext): readonly Diagnostic[];
+  /** Hooks for commands such as `mqb copy`. A route never calls them; `@mqb/sdk` declares their types. */
+  readonly commands?: MiddlewareCommandsSlot;
 }

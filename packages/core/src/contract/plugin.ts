@@ -1,5 +1,6 @@
+import type { StoreCommandsSlot } from "../slots.ts";
 import type { OpenContext, PluginServices } from "./context.ts";
-import type { EndpointDefinition, MiddlewareDefinition, ProbeResult } from "./definition.ts";
+import type { EndpointDefinition, MiddlewareDefinition } from "./definition.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
 import type { StateStore, StoreOptions } from "./store.ts";
@@ -22,8 +23,8 @@ export interface StoreDefinition {
    */
   readonly readOnly?: true;
   open(url: string, context: StoreContext, options?: StoreOptions): MaybePromise<StateStore>;
-  /** See `EndpointDefinition.probe`. Called for config fields annotated with `"x-mqb-store": true`. */
-  probe?(url: string, context: Pick<StoreContext, "baseDir" | "clock">): Promise<readonly ProbeResult[]>;
+  /** Hooks for commands such as `mqb doctor`. A route never calls them; `@mqb/sdk` declares their types. */
+  readonly commands?: StoreCommandsSlot;
 }
 
 /** A metadata key that changes what a plugin, or the server that it writes to, does with a message. */

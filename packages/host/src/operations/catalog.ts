@@ -107,12 +107,12 @@ async function entriesFor(written: string | undefined, context: HostContext): Pr
   const middlewares = plugins
     .flatMap((plugin) => Object.entries(plugin.middlewares ?? {}))
     .filter(([key, { aliases = [] }]) => matches(key, ...aliases))
-    .map(([key, { description, schema, examples = [] }]) => {
+    .map(([key, { description, schema, commands }]) => {
       const params = paramsOf(schema, "options");
       return {
         name: key,
         summary: description,
-        examples: [...examples],
+        examples: [...(commands?.examples ?? [])],
         spec: `|${key}${requiredQuery(params)}`,
         params,
       };
@@ -150,7 +150,7 @@ function endpointEntries({ endpoints = {}, schemes = {} }: Plugin, name: string 
       endpoint,
       category: categoryOf(endpoint, definition),
       summary: definition.description,
-      examples: [...(definition.examples ?? [])],
+      examples: [...(definition.commands?.examples ?? [])],
       aliases: [...aliases].filter((alias) => alias !== scheme),
       ...(first ? uriSyntax(scheme, first[1], params) : { uri: "", example: "" }),
       unknown_params: first?.[1].driverParams === undefined ? "rejected" : "driver_option",

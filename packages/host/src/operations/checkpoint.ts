@@ -1,6 +1,6 @@
 import type { Registry, RoutePlan } from "@mqb/core";
-import type { Checkpoint, CheckpointValue } from "@mqb/core/plugin";
 import * as z from "zod";
+import type { Checkpoint, CheckpointValue } from "@mqb/sdk";
 import { errorsOf, invalidConfiguration, loadRunnable, selectRoutes } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";

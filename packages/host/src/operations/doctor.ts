@@ -1,14 +1,7 @@
 import { formatPath, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
-import {
-  AbortScope,
-  codeOf,
-  describeError,
-  isMqbError,
-  type Logger,
-  orAborted,
-  type ProbeResult,
-} from "@mqb/core/plugin";
+import { AbortScope, codeOf, describeError, isMqbError, type Logger, orAborted } from "@mqb/core/plugin";
 import * as z from "zod";
+import type { ProbeResult } from "@mqb/sdk";
 import { errorsOf, load, selectRoutes } from "../configuration/load.ts";
 import { endpointsOf, type StoreReference, storesOf } from "../configuration/plan.ts";
 import { defineOperation, type OperationContext } from "../operation.ts";
@@ -83,7 +76,7 @@ async function probeRoute(plan: RoutePlan, context: ProbeContext): Promise<Targe
 async function probeEndpoint(endpoint: ResolvedEndpoint, plan: RoutePlan, context: ProbeContext): Promise<Target> {
   const { definition, type: name, side, config } = endpoint;
   const path = formatPath(endpoint.configPath);
-  const { probe } = definition;
+  const probe = definition.commands?.probe;
   if (!probe) return { path, name };
   const { clock, cwd: baseDir, log, registry } = context;
   const checks = await runProbe(context, async (signal) => {
@@ -115,7 +108,7 @@ async function probeStore({ path, url }: StoreReference, context: ProbeContext):
     const detail = `no state store for ${name}: is installed`;
     return { path, name, checks: [{ check: "installed", ok: false, detail, hint }] };
   }
-  const { probe } = store.definition;
+  const probe = store.definition.commands?.probe;
   return { path, name, ...(probe && { checks: await runProbe(context, () => probe(url, { baseDir, clock })) }) };
 }
 

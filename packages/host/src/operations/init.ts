@@ -86,8 +86,8 @@ export const init = defineOperation({
     const written = exitOnEmpty ? copy.input : endpointFromUri(from, "input", registry, REFERENCES);
     // A source may need a name for its position, as a NATS subject without a stream does.
     const { type, config, definition } = partsOf(written, registry);
-    const needsName = !exitOnEmpty && definition?.resume && errorsOf(check(written)).length > 0;
-    const input = needsName ? { ...written, [type]: definition.resume!(config, name) } : written;
+    const needsName = !exitOnEmpty && definition?.commands?.resume && errorsOf(check(written)).length > 0;
+    const input = needsName ? { ...written, [type]: definition.commands!.resume!(config, name) } : written;
     const route = { name, file, input, output, exitOnEmpty };
     const checked = check(input);
     if (errorsOf(checked).length > 0) throw invalidConfiguration("the route", errorsOf(checked));

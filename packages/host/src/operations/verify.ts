@@ -86,7 +86,7 @@ async function compare(input: z.output<typeof verifyInput>, repair: boolean, con
     openReader(path) {
       const [[name = ""] = []] = Object.entries(endpoints[path === "source" ? 0 : 1]!);
       const options = { path, signal, log, baseDir, clock: systemClock };
-      return registry.endpoint(name)?.definition.openTables?.(path === "source" ? source : target, options);
+      return registry.endpoint(name)?.definition.commands?.openTables?.(path === "source" ? source : target, options);
     },
     tables: patterns.length > 0 ? patterns.flatMap(splitList) : undefined,
     maxExamples: input.examples,

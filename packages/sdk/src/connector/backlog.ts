@@ -1,4 +1,5 @@
-import type { BacklogProbe, Checkpoint, OpenContext, SourceBacklog } from "@mqb/core/plugin";
+import type { BacklogProbe, OpenContext, SourceBacklog } from "@mqb/core/plugin";
+import type { Checkpoint } from "../commands/checkpoint.ts";
 import { once } from "../async.ts";
 import { ackedPosition } from "../source/checkpointer.ts";
 import { type ClientDefinition, connectClient } from "./connection.ts";

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { type MqbError, type OpenContext, orAborted, type ProbeContext, type Shared } from "@mqb/core/plugin";
+import { type MqbError, type OpenContext, orAborted, type Shared } from "@mqb/core/plugin";
+import type { ProbeContext } from "../commands/probe.ts";
 import { bestEffort, once } from "../async.ts";
 import { type Classifier, classifyError, errors } from "../errors.ts";
 import { startPings } from "./ping.ts";

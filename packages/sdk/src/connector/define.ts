@@ -1,16 +1,15 @@
 import { type BacklogDefinition, backlogProbe } from "./backlog.ts";
 import {
-  type Checkpoint,
-  type CheckpointContext,
   defineEndpoint,
   type EndpointDefinition,
   type EndpointSide,
   type OpenContext,
   orAborted,
   type PluginDefinition,
-  type ProbeContext,
-  type ProbeResult,
 } from "@mqb/core/plugin";
+import type { EndpointCommands } from "../commands/definition.ts";
+import type { ProbeContext, ProbeResult } from "../commands/probe.ts";
+import type { Checkpoint, CheckpointContext } from "../commands/checkpoint.ts";
 import { once } from "../async.ts";
 import { classifyError, errors, failedProbe } from "../errors.ts";
 import { checkDestination, isTemplate, TemplatedPublisher, templateProbe } from "../sink/templated-publisher.ts";
@@ -18,20 +17,13 @@ import { acquireClient, type ClientDefinition, connectClient } from "./connectio
 import type { ClientContext, Role, Sink, Source } from "./types.ts";
 import { defineSchemes, type UriOptions } from "./uri.ts";
 
-type Passthrough =
-  | "description"
-  | "schema"
-  | "aliases"
-  | "copy"
-  | "examples"
-  | "nameField"
-  | "deadLetterStore"
-  | "check"
-  | "pin"
-  | "openTables"
-  | "stateStore"
-  | "recoveryFields"
-  | "withLoadMode";
+type Passthrough = "description" | "schema" | "aliases" | "nameField" | "check" | "pin";
+
+/** The `commands` of a connector. `resume` and `checkpoint` default to those of its source, such as a `cursorSource`. */
+export interface ConnectorCommands<Config, Client> extends Omit<EndpointCommands<Config>, "probe"> {
+  /** Adds checks to `mqb doctor`, which by default only connects. Must not create, modify or consume anything. */
+  probe?(context: ProbeContext & ClientContext<Config, Client>): Promise<readonly ProbeResult[]>;
+}
 
 /** The argument of {@link defineConnector}. */
 export interface ConnectorOptions<Config, Client>
@@ -49,8 +41,8 @@ export interface ConnectorOptions<Config, Client>
     readonly option: keyof Config & string;
     validate(name: string, template: string): string | undefined;
   };
-  /** Adds checks to `mqb doctor`, which by default only connects. Must not create, modify or consume anything. */
-  probe?(context: ProbeContext & ClientContext<Config, Client>): Promise<readonly ProbeResult[]>;
+  /** Hooks for commands such as `mqb copy` and `mqb doctor`. A route needs none of them. */
+  readonly commands?: ConnectorCommands<Config, Client>;
 }
 
 /** The members of a plugin that provide one connector. */
@@ -92,10 +84,8 @@ export function defineConnector<Config, Client>(options: ConnectorOptions<Config
     ...passthrough,
     ...(source && { input: side(source) }),
     ...(sink && { output: side(sink) }),
-    ...(source?.resume && { resume: source.resume }),
-    ...(source?.checkpoint && { checkpoint: (config, context) => checkpoint(options, config, context) }),
     ...(backlog && { openBacklog: (config, context) => backlogProbe({ ...options, backlog }, config, context) }),
-    probe: (config, context) => probeClient(options, config, context),
+    commands: endpointCommands(options),
   });
   const schemes = uri ? defineSchemes(name, uri) : {};
   return {
@@ -103,6 +93,20 @@ export function defineConnector<Config, Client>(options: ConnectorOptions<Config
       [name]: destination ? withTemplate(endpoint as EndpointDefinition<Config>, name, destination) : endpoint,
     },
     schemes,
+  };
+}
+
+function endpointCommands<Config, Client>(options: ConnectorOptions<Config, Client>): EndpointCommands<Config> {
+  const { source, commands } = options;
+
+  const fromSource: EndpointCommands<Config> = {};
+  if (source?.resume) fromSource.resume = source.resume;
+  if (source?.checkpoint) fromSource.checkpoint = (config, context) => checkpoint(options, config, context);
+
+  return {
+    ...fromSource,
+    ...commands,
+    probe: (config, context) => probeClient(options, config, context),
   };
 }
 
@@ -118,8 +122,11 @@ function withTemplate<Config>(
       ...checkDestination(String(config[option]), option, context.side),
       ...(endpoint.check?.(config, context) ?? []),
     ],
-    probe: async (config, context) =>
-      isTemplate(String(config[option])) ? [templateProbe(option)] : await endpoint.probe!(config, context),
+    commands: {
+      ...endpoint.commands,
+      probe: async (config, context) =>
+        isTemplate(String(config[option])) ? [templateProbe(option)] : await endpoint.commands!.probe!(config, context),
+    },
     output: {
       ...output,
       open(config, context) {
@@ -165,7 +172,7 @@ function checkpoint<Config, Client>(
 
 /** The default `doctor` probe: connects, runs the connector's own checks if it has any, and disconnects. */
 export async function probeClient<Config, Client>(
-  options: ClientDefinition<Config, Client> & Pick<ConnectorOptions<Config, Client>, "probe">,
+  options: ClientDefinition<Config, Client> & Pick<ConnectorOptions<Config, Client>, "commands">,
   config: Config,
   context: ProbeContext,
 ): Promise<readonly ProbeResult[]> {
@@ -175,7 +182,7 @@ export async function probeClient<Config, Client>(
     const { client, close } = await connectClient(options, config, context);
     results.push({ check: "reachable", ok: true, detail: `connected to ${target}` });
     try {
-      const probing = options.probe?.({ ...context, config, client, target });
+      const probing = options.commands?.probe?.({ ...context, config, client, target });
       if (probing) results.push(...(await orAborted(probing, context.signal)));
     } finally {
       await close();

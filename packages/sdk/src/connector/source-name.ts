@@ -1,4 +1,4 @@
-import type { CopyRequest } from "@mqb/core/plugin";
+import type { CopyRequest } from "../commands/copy.ts";
 import { CHANGE_METADATA } from "../change-event.ts";
 
 /**

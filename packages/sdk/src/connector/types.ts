@@ -1,19 +1,18 @@
 import type {
   CheckContext,
-  Checkpoint,
-  CheckpointContext,
   Consumer,
-  EndpointDefinition,
   EndpointHints,
   EndpointStatus,
   InputCapabilities,
   MqbError,
   OpenContext,
   OutputCapabilities,
-  ProbeContext,
   Publisher,
   ReadOnlySupport,
 } from "@mqb/core/plugin";
+import type { EndpointCommands } from "../commands/definition.ts";
+import type { ProbeContext } from "../commands/probe.ts";
+import type { Checkpoint, CheckpointContext } from "../commands/checkpoint.ts";
 
 /** What the SDK adds to the context of a source, sink or probe. */
 export interface ClientContext<Config, Client> {
@@ -97,7 +96,7 @@ export interface Role<Config, Client, Capabilities, End>
 export interface Source<Config, Client> extends Role<Config, Client, InputCapabilities, Consumer> {
   /** @param connect Acquires a client, for checkpoints that are stored in the source system. */
   checkpoint?(config: Config, context: CheckpointContext, connect: () => Promise<Client>): Checkpoint | undefined;
-  readonly resume?: EndpointDefinition<Config>["resume"];
+  readonly resume?: EndpointCommands<Config>["resume"];
 }
 
 export type Sink<Config, Client> = Role<Config, Client, OutputCapabilities, Publisher>;

@@ -7,11 +7,11 @@ import {
   type MessageBatch,
   type OpenContext,
   type Outcome,
-  type ProbeResult,
   type Publisher,
   Session,
   type Side,
 } from "@mqb/core/plugin";
+import type { ProbeResult } from "../commands/probe.ts";
 import { once } from "../async.ts";
 import { errors } from "../errors.ts";
 import { templateErrors } from "../template/errors.ts";

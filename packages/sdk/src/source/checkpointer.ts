@@ -1,13 +1,5 @@
-import {
-  type Checkpoint,
-  codeOf,
-  kindOf,
-  type LeaseContext,
-  type OpenContext,
-  sessionKey,
-  sleep,
-  type Session,
-} from "@mqb/core/plugin";
+import { codeOf, kindOf, type OpenContext, type Session, sessionKey, sleep } from "@mqb/core/plugin";
+import type { Checkpoint, LeaseContext } from "../commands/checkpoint.ts";
 import { checkpointErrors } from "../errors.ts";
 
 /** Timeout and retry interval for checkpoint writes. */

@@ -4,18 +4,18 @@ import {
   type Consumer,
   type Delivery,
   EMPTY_DELIVERY,
-  type EndpointStatus,
   endOfInput,
+  type EndpointStatus,
   fencePredecessor,
   type InputCapabilities,
   type MessageBatch,
   type MqbError,
   type OpenContext,
-  type RawConfig,
   type SourcePartition,
   type TableDescription,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
+import type { RawConfig } from "../commands/copy.ts";
 import { bestEffort, Notifier, once } from "../async.ts";
 import { CLOSE_STEP_MS, openWith } from "../connector/connection.ts";
 import { StatusReporter } from "../connector/status.ts";
@@ -148,7 +148,7 @@ export function cursorSource<Config, Client>(options: CursorSourceOptions<Config
 }
 
 /**
- * Implements `EndpointDefinition.resume` for a source with the options `cursor_id` and `checkpoint_store`.
+ * Implements `EndpointCommands.resume` for a source with the options `cursor_id` and `checkpoint_store`.
  * @param store Keeps the position, unless the user has named one, which stays where a route would keep it.
  */
 export function resumeCursor(rawConfig: RawConfig, id: string | undefined, store?: string): RawConfig {

@@ -1,5 +1,7 @@
 /** A stored position stands for rows that the target has. Once they are gone, resuming would leave a gap. */
-import { type Checkpoint, type OpenContext, type RawConfig, sessionKey } from "@mqb/core/plugin";
+import { type OpenContext, sessionKey } from "@mqb/core/plugin";
+import type { RawConfig } from "../commands/copy.ts";
+import type { Checkpoint } from "../commands/checkpoint.ts";
 
 interface Declaration {
   current?: { readonly target: string; readonly isEmpty: () => Promise<boolean> };

@@ -1,15 +1,14 @@
 import {
   type Clock,
   describeError,
-  type ProbeResult,
+  silentLogger,
   type StateStore,
   type StoreContext,
   type StoreDefinition,
   type StoreOptions,
-  silentLogger,
 } from "@mqb/core/plugin";
 import { responseTimeoutSchema } from "@mqb/net";
-import { errors as commonErrors, cursorTable, fitIdentifier } from "@mqb/sdk";
+import { cursorTable, errors as commonErrors, fitIdentifier, type ProbeResult } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase, SqlDriver, SqlStateStore, TableInfo, TablePurpose } from "../contract.ts";
 import { settingsOf } from "../database.ts";
@@ -91,20 +90,22 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
         throw error;
       }
     },
-    async probe(url, context): Promise<readonly ProbeResult[]> {
-      const { url: plain, table } = splitTable(url);
-      try {
-        if (setup.isMissing?.(plain, context.baseDir))
-          return [{ check: "reachable", ok: true, detail: `${setup.target(plain)} will be created` }];
-        const database = await setup.connect(plain, { ...context, readOnly: true });
-        const name = storeTable(table ?? STATE_TABLE, setup.target(plain));
-        const info = await database.describe(name);
-        await database.close();
-        const detail = info ? `the table ${name.table} exists` : `the table ${name.table} will be created`;
-        return [{ check: "reachable", ok: true, detail: `connected to ${setup.target(plain)}; ${detail}` }];
-      } catch (error) {
-        return [{ check: "reachable", ok: false, detail: describeError(error) }];
-      }
+    commands: {
+      async probe(url, context): Promise<readonly ProbeResult[]> {
+        const { url: plain, table } = splitTable(url);
+        try {
+          if (setup.isMissing?.(plain, context.baseDir))
+            return [{ check: "reachable", ok: true, detail: `${setup.target(plain)} will be created` }];
+          const database = await setup.connect(plain, { ...context, readOnly: true });
+          const name = storeTable(table ?? STATE_TABLE, setup.target(plain));
+          const info = await database.describe(name);
+          await database.close();
+          const detail = info ? `the table ${name.table} exists` : `the table ${name.table} will be created`;
+          return [{ check: "reachable", ok: true, detail: `connected to ${setup.target(plain)}; ${detail}` }];
+        } catch (error) {
+          return [{ check: "reachable", ok: false, detail: describeError(error) }];
+        }
+      },
     },
   };
 }

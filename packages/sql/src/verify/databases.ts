@@ -1,4 +1,5 @@
-import type { FindService, Logger, TableReader } from "@mqb/core/plugin";
+import type { FindService, Logger } from "@mqb/core/plugin";
+import type { TableReader } from "@mqb/sdk";
 import { sqlxSchema } from "../config.ts";
 import type { Dialect, SqlDatabase } from "../contract.ts";
 import { driverFor, settingsOf } from "../database.ts";

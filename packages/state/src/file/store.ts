@@ -21,7 +21,7 @@ export const fileStore: StoreDefinition = {
     assertWritable?.(path);
     return openFile(path, clock);
   },
-  probe: (url, { baseDir }) => probeStore(locateStateFile(url, baseDir)),
+  commands: { probe: (url, { baseDir }) => probeStore(locateStateFile(url, baseDir)) },
 };
 
 /** Opens a file store. Nothing is created on disk before the first write. */

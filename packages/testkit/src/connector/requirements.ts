@@ -1,4 +1,5 @@
 import type { Side } from "@mqb/core/plugin";
+import { probeOf } from "./sdk-members.ts";
 import type { ConnectorSubject, Preserves } from "./types.ts";
 
 /** Returns the reason why a scenario does not apply, or undefined. */
@@ -15,7 +16,7 @@ export function requires(...requirements: readonly Reason[]): Reason {
   };
 }
 
-export const probes: Reason = (s) => (s.definition.probe ? undefined : "the endpoint declares no probe");
+export const probes: Reason = (s) => (probeOf(s.definition) ? undefined : "the endpoint declares no probe");
 export const input: Reason = (s) => (s.input ? undefined : "no input is tested");
 export const output: Reason = (s) => (s.output ? undefined : "no output is tested");
 

@@ -5,9 +5,9 @@ import {
   batchOf,
   type ConfigSchema,
   type Consumer,
-  type Delivery,
   defineEndpoint,
   definePlugin,
+  type Delivery,
   endOfInput,
   failed,
   type InputCapabilities,
@@ -17,10 +17,10 @@ import {
   type Outcome,
   type OutputCapabilities,
   type Plugin,
-  type ProbeResult,
   type Publisher,
   replied,
 } from "@mqb/core/plugin";
+import type { ProbeResult } from "../../src/connector/sdk-members.ts";
 import { type Entry, Topic } from "./topic.ts";
 
 export interface QueueConfig {
@@ -107,9 +107,11 @@ export function queuePlugin(fault: Fault = {}): Plugin {
       },
     },
     ...(fault.backlog && { openBacklog: (config, context) => fault.backlog!(topicOf(config, context)) }),
-    async probe(config, context) {
-      const topic = topicOf(config, context as OpenContext);
-      return fault.probe?.(topic, config) ?? [{ check: "exists", ok: true, detail: `${topic.waiting.length} wait` }];
+    commands: {
+      async probe(config: QueueConfig, context: OpenContext) {
+        const topic = topicOf(config, context);
+        return fault.probe?.(topic, config) ?? [{ check: "exists", ok: true, detail: `${topic.waiting.length} wait` }];
+      },
     },
   });
   return definePlugin({ name: "reference", apiVersion: API_VERSION, endpoints: { queue } });

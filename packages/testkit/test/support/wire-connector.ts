@@ -4,17 +4,17 @@ import {
   API_VERSION,
   batchOf,
   type Consumer,
-  type Delivery,
   defineEndpoint,
   definePlugin,
+  type Delivery,
   type Message,
   MqbError,
   type OpenContext,
   type Plugin,
-  type ProbeResult,
   type Publisher,
   type Shared,
 } from "@mqb/core/plugin";
+import type { ProbeResult } from "../../src/connector/sdk-members.ts";
 import { ANY_CONFIG } from "../../src/index.ts";
 import { fromWire, type Request, type Response, toWire } from "./wire-server.ts";
 
@@ -80,15 +80,17 @@ export function wirePlugin(fault: WireFault = {}): Plugin {
         return fault.publisher?.(publisher, config, context) ?? publisher;
       },
     },
-    async probe(config) {
-      if (fault.probe) return fault.probe(config);
-      try {
-        const connection = await Connection.open(config, connectionError);
-        connection.close();
-        return [{ check: "reachable", ok: true, detail: "the server responds" }];
-      } catch (error) {
-        return [{ check: "reachable", ok: false, detail: (error as Error).message }];
-      }
+    commands: {
+      async probe(config: WireConfig) {
+        if (fault.probe) return fault.probe(config);
+        try {
+          const connection = await Connection.open(config, connectionError);
+          connection.close();
+          return [{ check: "reachable", ok: true, detail: "the server responds" }];
+        } catch (error) {
+          return [{ check: "reachable", ok: false, detail: (error as Error).message }];
+        }
+      },
     },
   });
   return definePlugin({ name: "reference", apiVersion: API_VERSION, endpoints: { wire } });

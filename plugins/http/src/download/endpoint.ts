@@ -14,48 +14,50 @@ export const download = defineEndpoint<DownloadConfig>({
   description: "Reads a file, an event stream, or all pages of a REST or GraphQL API from an HTTP URL",
   schema: downloadSchema,
   check,
-  examples: [
-    { description: "Download a file", command: "mqb copy https://example.org/items.csv items.parquet" },
-    {
-      description: "Read all pages of an API, with a token",
-      command: 'mqb copy "$API/orders?status=open&bearer_token=$TOKEN" orders.csv',
+  commands: {
+    examples: [
+      { description: "Download a file", command: "mqb copy https://example.org/items.csv items.parquet" },
+      {
+        description: "Read all pages of an API, with a token",
+        command: 'mqb copy "$API/orders?status=open&bearer_token=$TOKEN" orders.csv',
+      },
+      {
+        description: "Read all pages of a GraphQL query",
+        command: 'mqb copy "$API/graphql?body_file=issues.graphql" issues.jsonl',
+      },
+      { description: "Poll an API", command: 'mqb copy "$API/price?polling_interval_ms=60000" prices.csv' },
+    ],
+    copy: {
+      source(given, request) {
+        const { drain } = request;
+        const written = withBackslashNull(given, request);
+        if ((written["records_at"] ?? written["body"] ?? written["body_file"]) == null)
+          rejectIndexUrl(written["url"], "records_at= copies the response as it is");
+        const polls = written["polling_interval_ms"] != null;
+        return {
+          config: drain === false && !polls ? { reconnect: true, ...written } : written,
+          starts: "the first record",
+          ends: "the end of the file, or the last page",
+          endsByDefault: !polls && written["reconnect"] !== true,
+          isStored: true,
+          honorsLast: "scan",
+          ...(polls && { notice: POLL_NOTICE }),
+        };
+      },
     },
-    {
-      description: "Read all pages of a GraphQL query",
-      command: 'mqb copy "$API/graphql?body_file=issues.graphql" issues.jsonl',
+    async probe(config, context) {
+      if (methodOf(config) !== "GET") return [{ check: "reachable", ok: true, detail: "a POST request is not probed" }];
+      const requests = new Requests(config, context, context.signal);
+      try {
+        (await requests.send({ url: config.url })).body.destroy();
+        return [{ check: "reachable", ok: true, detail: `${requests.target.display} responded` }];
+      } catch (error) {
+        context.signal.throwIfAborted();
+        return [{ check: "reachable", ok: false, detail: describeError(error) }];
+      } finally {
+        await requests.close();
+      }
     },
-    { description: "Poll an API", command: 'mqb copy "$API/price?polling_interval_ms=60000" prices.csv' },
-  ],
-  copy: {
-    source(given, request) {
-      const { drain } = request;
-      const written = withBackslashNull(given, request);
-      if ((written["records_at"] ?? written["body"] ?? written["body_file"]) == null)
-        rejectIndexUrl(written["url"], "records_at= copies the response as it is");
-      const polls = written["polling_interval_ms"] != null;
-      return {
-        config: drain === false && !polls ? { reconnect: true, ...written } : written,
-        starts: "the first record",
-        ends: "the end of the file, or the last page",
-        endsByDefault: !polls && written["reconnect"] !== true,
-        isStored: true,
-        honorsLast: "scan",
-        ...(polls && { notice: POLL_NOTICE }),
-      };
-    },
-  },
-  async probe(config, context) {
-    if (methodOf(config) !== "GET") return [{ check: "reachable", ok: true, detail: "a POST request is not probed" }];
-    const requests = new Requests(config, context, context.signal);
-    try {
-      (await requests.send({ url: config.url })).body.destroy();
-      return [{ check: "reachable", ok: true, detail: `${requests.target.display} responded` }];
-    } catch (error) {
-      context.signal.throwIfAborted();
-      return [{ check: "reachable", ok: false, detail: describeError(error) }];
-    } finally {
-      await requests.close();
-    }
   },
   input: {
     readOnly: (config) => methodOf(config) === "GET" || "a POST request may change data",

@@ -27,32 +27,36 @@ export const mysqlCdc = defineEndpoint<CdcConfig>({
   description: "Changes of MySQL and MariaDB tables from the binary log, optionally after a snapshot of their rows",
   schema: cdcSchema,
   aliases: ["mysql-cdc"],
-  examples: [
-    {
-      description: "Apply the changes since the last run to a copy",
-      command: 'mqb copy "$MY_CDC?tables=orders" sqlite://replica.db --drain',
-    },
-    {
-      description: "Copy all tables once",
-      command: 'mqb copy "$MY_CDC?tables=*&consume=snapshot" sqlite://snapshot.db',
-    },
-  ],
   input: {
     capabilities: captureCapabilities,
     hints: (config) => (consumeOf(config) === "snapshot" ? {} : { scaling: "standby" }),
     readOnly: true,
     open: openCdc,
   },
-  // The server keeps nothing for a reader of its log.
-  copy: { source: (written, request) => captureCopy(written, request, false) },
   check: checkCdc,
-  checkpoint: checkpointCdc,
   pin: pinCdc,
-  probe: probeCdc,
   openBacklog,
-  resumesByDefault: selectsChangedTables,
-  resume: (written, id, store) =>
-    id === undefined ? written : { cursor_id: id, ...(store !== undefined && { checkpoint_store: store }), ...written },
+  commands: {
+    examples: [
+      {
+        description: "Apply the changes since the last run to a copy",
+        command: 'mqb copy "$MY_CDC?tables=orders" sqlite://replica.db --drain',
+      },
+      {
+        description: "Copy all tables once",
+        command: 'mqb copy "$MY_CDC?tables=*&consume=snapshot" sqlite://snapshot.db',
+      },
+    ],
+    // The server keeps nothing for a reader of its log.
+    copy: { source: (written, request) => captureCopy(written, request, false) },
+    checkpoint: checkpointCdc,
+    probe: probeCdc,
+    resumesByDefault: selectsChangedTables,
+    resume: (written, id, store) =>
+      id === undefined
+        ? written
+        : { cursor_id: id, ...(store !== undefined && { checkpoint_store: store }), ...written },
+  },
 });
 
 /** Finds invalid combinations of options, and options that have no effect. */

@@ -13,16 +13,6 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
   description: "Changes of PostgreSQL tables from a replication slot, optionally after a snapshot of their rows",
   schema: cdcSchema,
   aliases: ["postgres-cdc"],
-  examples: [
-    {
-      description: "Apply the changes since the last run to a copy",
-      command: 'mqb copy "$PG_CDC?tables=orders" sqlite://replica.db --drain',
-    },
-    {
-      description: "Copy all tables once",
-      command: 'mqb copy "$PG_CDC?tables=public.*&consume=snapshot" sqlite://snapshot.db',
-    },
-  ],
   input: {
     capabilities: captureCapabilities,
     hints(config) {
@@ -35,19 +25,31 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
     readOnly: true,
     open: openCdc,
   },
-  copy: { source: (written, request) => captureCopy(written, request, effectOf(written)) },
   check: checkCdc,
-  checkpoint: checkpointCdc,
   pin: pinCdc,
-  probe: probeCdc,
   openBacklog,
-  resumesByDefault: (written) => selectsChangedTables(written) && written["temporary_slot"] !== true,
-  resume(written, id, store) {
-    if (written["temporary_slot"] === true)
-      throw invalidConfig("this input cannot resume: temporary_slot: true stores no position");
-    if (id === undefined) return written;
-    if (!selectsChangedTables(written)) return { slot_name: slotFor(id), cursor_id: id, ...written };
-    return { slot_name: slotFor(id), ...(store !== undefined && { checkpoint_store: store }), ...written };
+  commands: {
+    examples: [
+      {
+        description: "Apply the changes since the last run to a copy",
+        command: 'mqb copy "$PG_CDC?tables=orders" sqlite://replica.db --drain',
+      },
+      {
+        description: "Copy all tables once",
+        command: 'mqb copy "$PG_CDC?tables=public.*&consume=snapshot" sqlite://snapshot.db',
+      },
+    ],
+    copy: { source: (written, request) => captureCopy(written, request, effectOf(written)) },
+    checkpoint: checkpointCdc,
+    probe: probeCdc,
+    resumesByDefault: (written) => selectsChangedTables(written) && written["temporary_slot"] !== true,
+    resume(written, id, store) {
+      if (written["temporary_slot"] === true)
+        throw invalidConfig("this input cannot resume: temporary_slot: true stores no position");
+      if (id === undefined) return written;
+      if (!selectsChangedTables(written)) return { slot_name: slotFor(id), cursor_id: id, ...written };
+      return { slot_name: slotFor(id), ...(store !== undefined && { checkpoint_store: store }), ...written };
+    },
   },
 });
 

@@ -216,10 +216,10 @@ describe("a missing slot", () => {
     await dropSlots(db.url);
     const gone = { code: "MQB_POSTGRES_SLOT_DROPPED", hint: expect.stringContaining("mqb checkpoint reset") };
     await expect(openCapture(withStore)).rejects.toMatchObject(gone);
-    const { pin, checkpoint } = plugin.endpoints!["postgres_cdc"]!;
+    const { pin, commands } = plugin.endpoints!["postgres_cdc"]!;
     const context = fakeContext({ clock: systemClock, plugins: [standard, plugin] });
     await expect(pin!(cdcSchema.parse(withStore), context)).rejects.toMatchObject(gone);
-    const stored = checkpoint!(cdcSchema.parse(withStore), context)!;
+    const stored = commands!.checkpoint!(cdcSchema.parse(withStore), context)!;
     await stored.clear();
     await stored.close?.();
     const second = await openCapture(withStore);

@@ -76,19 +76,24 @@ const stage = batchStage((settings: FilterSettings, context) => new MessageFilte
 
 export const filter = defineMiddleware({
   description: "Keeps only the messages for which an expression is true",
-  examples: [
-    {
-      description: "Copy only the records that match",
-      command: "mqb copy orders.jsonl large.jsonl --filter 'price > 100'",
-    },
-    {
-      description: "Filter on the side of the target",
-      command: "mqb copy orders.jsonl 'german.jsonl|filter?country == \"DE\"'",
-    },
-  ],
   schema: filterSchema,
   readOnly: true,
-  copy: (written) => ({ lenient: true, ...(typeof written === "string" ? { expression: written } : Object(written)) }),
+  commands: {
+    examples: [
+      {
+        description: "Copy only the records that match",
+        command: "mqb copy orders.jsonl large.jsonl --filter 'price > 100'",
+      },
+      {
+        description: "Filter on the side of the target",
+        command: "mqb copy orders.jsonl 'german.jsonl|filter?country == \"DE\"'",
+      },
+    ],
+    copy: (written) => ({
+      lenient: true,
+      ...(typeof written === "string" ? { expression: written } : Object(written)),
+    }),
+  },
   effects: (settings, context) => ({ selectsBy: context.expressions().reads(settings.expression, settings) }),
   preservesPayload: true,
   unsafeBufferReuse: true,

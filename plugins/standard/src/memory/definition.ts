@@ -133,10 +133,12 @@ export const memory = defineEndpoint({
     },
   },
   check,
-  probe: async ({ topic, ipc }, context) =>
-    ipc
-      ? await probeIpc(ipc, context)
-      : [{ check: "reachable", ok: true, detail: `topic ${topic} of this process`, identity: `memory ${topic}` }],
+  commands: {
+    probe: async ({ topic, ipc }, context) =>
+      ipc
+        ? await probeIpc(ipc, context)
+        : [{ check: "reachable", ok: true, detail: `topic ${topic} of this process`, identity: `memory ${topic}` }],
+  },
 });
 
 function openPublisher(config: MemorySettings, context: OpenContext): Publisher {

@@ -79,8 +79,7 @@ export const sequence = defineEndpoint({
     capabilities: (settings, { children }) => capabilitiesOf(settings, children),
     open,
   },
-  checkpoint,
-  probe: probeComposite,
+  commands: { checkpoint, probe: probeComposite },
   children: ({ endpoints }) =>
     endpoints.map((endpoint, index) => ({ path: `endpoints[${index}]`, side: "input", endpoint })),
   check,

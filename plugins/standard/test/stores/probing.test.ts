@@ -4,7 +4,8 @@ import { describe, expect, it } from "vitest";
 import standard from "../../src/index.ts";
 
 const clock = new FakeClock();
-const probe = (scheme: string, url: string, baseDir = "/") => standard.stores![scheme]!.probe!(url, { baseDir, clock });
+const probe = (scheme: string, url: string, baseDir = "/") =>
+  standard.stores![scheme]!.commands!.probe!(url, { baseDir, clock });
 
 describe("a probe of a file store", () => {
   it("counts the entries of an existing file", async () => {
@@ -54,7 +55,7 @@ describe("a probe of an endpoint without a system", () => {
     ["null", {}, "discarded"],
     ["static", { body: "x" }, "generated locally"],
   ])("passes: %s", async (name, config, detail) => {
-    const results = await standard.endpoints![name]!.probe!(config, {} as never);
+    const results = await standard.endpoints![name]!.commands!.probe!(config, {} as never);
     expect(results).toMatchObject([{ check: "reachable", ok: true, detail: expect.stringContaining(detail) }]);
   });
 });

@@ -1,6 +1,7 @@
 import type { CopyFlags } from "@mqb/config";
 import type { RoutePlan } from "@mqb/core";
-import { type CopySource, isMqbError, type RawConfig } from "@mqb/core/plugin";
+import { isMqbError } from "@mqb/core/plugin";
+import type { CopySource, RawConfig } from "@mqb/sdk";
 import { hostErrors } from "../../errors.ts";
 import type { Notice } from "../../operation.ts";
 import type { CopyInput } from "./input.ts";

@@ -16,12 +16,12 @@ export function withLoadMode(
   registry: Registry,
 ): { readonly output: Endpoint; readonly plain: Endpoint } {
   const { type, config, definition } = partsOf(output, registry);
-  if (requested !== undefined && !definition?.withLoadMode)
+  if (requested !== undefined && !definition?.commands?.withLoadMode)
     throw hostErrors.INVALID_INPUT({ message: "--load-mode requires a target that is a SQL table or a collection" });
   if (flag === "overwrite" && requested === "atomic_append")
     throw hostErrors.INVALID_INPUT({ message: "--overwrite cannot be used with --load-mode atomic_append" });
   const apply = (mode: CopyInput["load_mode"]): Endpoint => {
-    const changed = definition?.withLoadMode?.(config, mode) ?? config;
+    const changed = definition?.commands?.withLoadMode?.(config, mode) ?? config;
     return changed === config ? output : { ...output, [type]: changed };
   };
   const mode = flag === "overwrite" ? "replace" : requested;

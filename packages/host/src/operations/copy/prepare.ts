@@ -15,7 +15,8 @@ import {
   uriSecrets,
 } from "@mqb/config";
 import { formatPath, type Problem, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
-import { type CopySource, isMap, isMqbError } from "@mqb/core/plugin";
+import { isMap, isMqbError } from "@mqb/core/plugin";
+import type { CopySource } from "@mqb/sdk";
 import { checkStdio, rejectCode } from "../../configuration/isolation.ts";
 import type { HostContext } from "../../context.ts";
 import { hostErrors } from "../../errors.ts";
@@ -333,7 +334,7 @@ function withExpected(output: Endpoint, expect: readonly string[], plan: RoutePl
   };
 }
 
-/** Applies `MiddlewareDefinition.copy`, and gives each filter the aliases that it mentions. */
+/** Applies `MiddlewareCommands.copy`, and gives each filter the aliases that it mentions. */
 function withMiddlewareDefaults(
   endpoint: Endpoint,
   all: MetadataAliases,
@@ -343,7 +344,7 @@ function withMiddlewareDefaults(
   const movesRecords = source?.movesRecords === true;
   const middlewares = (endpoint["middlewares"] as readonly Endpoint[] | undefined)?.map((middleware) => {
     const [name, written] = Object.entries(middleware)[0]!;
-    const config = registry.middleware(name)?.definition.copy?.(written, { movesRecords }) ?? written;
+    const config = registry.middleware(name)?.definition.commands?.copy?.(written, { movesRecords }) ?? written;
     if (name !== "filter" || !isMap(config)) return { [name]: config };
     const aliases = aliasesIn(String(config["expression"]), all);
     return { filter: Object.keys(aliases).length > 0 ? { aliases, ...config } : config };

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { withoutSecrets } from "@mqb/config";
 import { createBridge, type Registry, type RoutePlan } from "@mqb/core";
-import { type Checkpoint, silentLogger } from "@mqb/core/plugin";
+import { silentLogger } from "@mqb/core/plugin";
+import type { Checkpoint } from "@mqb/sdk";
 import { fingerprint } from "../../configuration/fingerprint.ts";
 import type { HostContext } from "../../context.ts";
 import { hostErrors } from "../../errors.ts";
@@ -42,7 +43,7 @@ export function copyIdentity({ source, destination, filter }: CopyKey, plan: Rou
  */
 export function withoutRecovery(output: Endpoint, registry: Registry): Endpoint {
   const { type, config, definition } = partsOf(output, registry);
-  const fields = definition?.recoveryFields;
+  const fields = definition?.commands?.recoveryFields;
   const rest = fields && Object.fromEntries(Object.entries(config).filter(([name]) => !fields.includes(name)));
   return withoutDeadLetters(rest ? { ...output, [type]: rest } : output, registry);
 }
@@ -60,22 +61,22 @@ export function withoutDeadLetters(output: Endpoint, registry: Registry): Endpoi
  */
 export function resumeInput(input: Endpoint, id: string, output: Endpoint, registry: Registry): Resumed {
   const { type, config, definition } = partsOf(input, registry);
-  if (type === "file" || !definition?.resume) throw hostErrors.RESUME_UNSUPPORTED({ source: type });
+  if (type === "file" || !definition?.commands?.resume) throw hostErrors.RESUME_UNSUPPORTED({ source: type });
   const target = partsOf(output, registry);
-  const resumed = definition.resume(config, id, target.definition?.stateStore?.(target.config));
+  const resumed = definition.commands.resume(config, id, target.definition?.commands?.stateStore?.(target.config));
   return { input: { ...input, [type]: resumed }, kind: kindOf(config, resumed) };
 }
 
 /** Whether the source keeps a position even without `--resume`, as a database mirror does. */
 export function resumesByDefault(input: Endpoint, registry: Registry): boolean {
   const { config, definition } = partsOf(input, registry);
-  return definition?.resumesByDefault?.(config) ?? false;
+  return definition?.commands?.resumesByDefault?.(config) ?? false;
 }
 
 /** Configures the input to neither read nor store a position. */
 export function withoutPosition(input: Endpoint, registry: Registry): Endpoint {
   const { type, config, definition } = partsOf(input, registry);
-  if (definition?.resume) return { ...input, [type]: definition.resume(config, undefined) };
+  if (definition?.commands?.resume) return { ...input, [type]: definition.commands.resume(config, undefined) };
   const field = ["cursor_id", "checkpoint_store"].find((name) => Object.hasOwn(config, name));
   if (field !== undefined) throw hostErrors.NO_RESUME_UNSUPPORTED({ field });
   return input;
@@ -87,7 +88,7 @@ export function checkpointOf(plan: RoutePlan, registry: Registry, context: HostC
   const { openStore } = createBridge({ ...context.bridgeOptions, registry });
   const { service } = registry;
   const scope = { route: plan.name, log: silentLogger, clock, baseDir, openStore, assertWritable, service };
-  return plan.input.definition.checkpoint?.(plan.input.config, scope);
+  return plan.input.definition.commands?.checkpoint?.(plan.input.config, scope);
 }
 
 export function partsOf(input: Endpoint, registry: Registry) {

@@ -6,19 +6,21 @@ import {
   ACK,
   batchOf,
   type Consumer,
-  type ConsumingQueue,
-  DEAD_LETTER,
   type Delivery,
-  fromLetterRecord,
   isEndOfInput,
   Message,
   type Publisher,
-  type RawConfig,
-  type RetainedLog,
   reject,
-  toLetterRecord,
 } from "@mqb/core/plugin";
 import { acquireFileLock } from "@mqb/state";
+import {
+  type ConsumingQueue,
+  DEAD_LETTER,
+  fromLetterRecord,
+  type RawConfig,
+  type RetainedLog,
+  toLetterRecord,
+} from "@mqb/sdk";
 import { fingerprint } from "../../configuration/fingerprint.ts";
 import { hostErrors } from "../../errors.ts";
 
@@ -313,7 +315,7 @@ export function queuesOf(plan: RoutePlan, access: Access): DeadLetterQueue[] {
 
 function queueOf(configured: ResolvedEndpoint, hasRecords: boolean, route: string, access: Access): DeadLetterQueue {
   const { type, definition, config } = storageOf(configured, route);
-  const store = definition.deadLetterStore?.(config, "") ?? "reading could consume or lose them";
+  const store = definition.commands?.deadLetterStore?.(config, "") ?? "reading could consume or lose them";
   if (typeof store === "string") throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, type, reason: store });
   if ("take" in store) return new LetterQueue(access, route, type, store);
   if (store.payloadOnly && !hasRecords) {
@@ -321,7 +323,13 @@ function queueOf(configured: ResolvedEndpoint, hasRecords: boolean, route: strin
     const reason = "it stores only their payloads, without the route and the error";
     throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, type, reason }, { hint });
   }
-  return new LetterLog(access, route, type, store, definition.deadLetterStore!(config, JOURNAL_SUFFIX) as RetainedLog);
+  return new LetterLog(
+    access,
+    route,
+    type,
+    store,
+    definition.commands!.deadLetterStore!(config, JOURNAL_SUFFIX) as RetainedLog,
+  );
 }
 
 /** Follows wrappers, such as a reference, to the endpoint that stores the letters unchanged. */

@@ -2,7 +2,6 @@ import type { Bridge, Route } from "@mqb/core";
 import {
   addressSystem,
   batchOf,
-  DEAD_LETTER,
   describeError,
   failed,
   kindOf,
@@ -10,11 +9,11 @@ import {
   type MessageBatch,
   NO_POSITIONS,
   type Outcome,
-  outputDigest,
   type Publisher,
   RECEIVED_PREFIX,
   SENDER_PREFIX,
 } from "@mqb/core/plugin";
+import { DEAD_LETTER, outputDigest } from "@mqb/sdk";
 import { hostErrors } from "../../errors.ts";
 import type { Capture, DeadLetterQueue, Letter, Settler } from "./queue.ts";
 

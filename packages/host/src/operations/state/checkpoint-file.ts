@@ -10,7 +10,7 @@ const EMPTY = "{}";
 
 export async function checkCheckpointFile(path: string): Promise<StateReport> {
   if (!existsSync(path)) return { state: "absent", details: [] };
-  const results = await fileStore.probe!(path, { baseDir: "/", clock: systemClock });
+  const results = await fileStore.commands!.probe!(path, { baseDir: "/", clock: systemClock });
   const { ok, detail } = results.find(({ check }) => check === "exists")!;
   return { state: ok ? "intact" : "damaged", details: [detail] };
 }

@@ -1,6 +1,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import type { RouteResult } from "@mqb/core";
 import { batchOf, describeError, type Message } from "@mqb/core/plugin";
+import { isUntrusted } from "../sdk-members.ts";
 import { ScriptedConsumer } from "../../fakes/scripted-consumer.ts";
 import { CONTROL_KEYS } from "../control-keys.ts";
 import { receiveDuring } from "../exchange.ts";
@@ -66,9 +67,10 @@ export const hostileSender: readonly ConnectorScenario[] = [
       };
       await Promise.all([reading(), lab.withTimeout(sending, "sending")]);
       assertPayloads(lab, sent, received);
-      const { untrusted, changes } = lab.subject.input!;
+      const { changes } = lab.subject.input!;
+      const untrusted = isUntrusted(lab.subject.input);
       const isForbidden = (key: string): boolean =>
-        isPosition(key) || (changes && key.startsWith("mqb.change.")) || (untrusted === true && key.startsWith("mqb."));
+        isPosition(key) || (changes && key.startsWith("mqb.change.")) || (untrusted && key.startsWith("mqb."));
       for (const message of received) {
         ok(!message.metadata.has(FORGED_POSITION), `the source accepted ${FORGED_POSITION}`);
         for (const [key, value] of sent[lab.numberOf(message)]!.metadata) {

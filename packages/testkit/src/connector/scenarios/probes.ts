@@ -1,5 +1,6 @@
 import { deepEqual, ok } from "node:assert/strict";
-import type { ProbeResult, Side } from "@mqb/core/plugin";
+import type { Side } from "@mqb/core/plugin";
+import { probeOf, type ProbeResult } from "../sdk-members.ts";
 import { checkConfig } from "../../fakes/check-config.ts";
 import { FaultProxy } from "../../fault-proxy.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
@@ -61,7 +62,7 @@ async function probe(lab: ConnectorLab, side: Side, rawConfig: unknown): Promise
   const { definition } = lab.subject;
   using tracker = trackHandles();
   const config = checkConfig(definition.schema, rawConfig, side);
-  const results = await lab.withTimeout(definition.probe!(config, lab.context(side)), "the probe");
+  const results = await lab.withTimeout(probeOf(definition)!(config, lab.context(side)), "the probe");
   deepEqual(await tracker.leaked(lab.waitTimeoutMs), [], "something is left open");
   const text = JSON.stringify(results);
   for (const secret of secretsOf(definition.schema, rawConfig))

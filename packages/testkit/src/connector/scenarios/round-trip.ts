@@ -1,5 +1,6 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { describeError, type Message } from "@mqb/core/plugin";
+import { isUntrusted } from "../sdk-members.ts";
 import { integer, pick, randomFrom } from "../../random.ts";
 import { exchange } from "../exchange.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
@@ -81,7 +82,7 @@ function foreignKeys({ tested }: ConnectorLab): string[] {
 
 function carriesMetadata({ tested, subject }: ConnectorLab): boolean {
   const { metadata, metadataCase, metadataSpaces, nonAsciiMetadata } = tested.fixture.preserves ?? {};
-  return ![metadata, metadataCase, metadataSpaces, nonAsciiMetadata].includes(false) && !subject.input?.untrusted;
+  return ![metadata, metadataCase, metadataSpaces, nonAsciiMetadata].includes(false) && !isUntrusted(subject.input);
 }
 
 /** Sends one message for each set of metadata, and returns them in that order once their payloads are verified. */

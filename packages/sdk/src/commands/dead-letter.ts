@@ -1,8 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { scryptSync } from "node:crypto";
 import { inspect } from "node:util";
-import { idFromText } from "../message/id.ts";
-import { Message } from "../message/message.ts";
+import { idFromText, Message, type WrappedEndpoint } from "@mqb/core/plugin";
 
 /** The metadata keys of a dead letter. The `mq_bridge.*` keys are shared with mq-bridge. */
 export const DEAD_LETTER = {
@@ -36,7 +35,7 @@ export function outputDigest(route: string, { type, config, middlewares }: Wrapp
   return `${hash([type, config])}-${hash(middlewares.map((one) => [one.name, one.config]))}`;
 }
 
-/** How to read and append to the file, topic or table of an output. See `EndpointDefinition.deadLetterStore`. */
+/** How to read and append to the file, topic or table of an output. See `EndpointCommands.deadLetterStore`. */
 export interface RetainedLog {
   /** The options of a source of the same type that reads from the oldest message, and whose acks store and remove nothing. */
   readonly input: Readonly<Record<string, unknown>>;
@@ -50,7 +49,7 @@ export interface RetainedLog {
 
 /**
  * How to read a queue that cannot be browsed without receiving. Both sources must fail to open if a receive counts toward a
- * limit at which the broker removes the message. See `EndpointDefinition.deadLetterStore`.
+ * limit at which the broker removes the message. See `EndpointCommands.deadLetterStore`.
  */
 export interface ConsumingQueue extends Pick<RetainedLog, "isMissing"> {
   /** The options of a source of the same type that delivers each message once, and leaves all in the queue. */
@@ -91,11 +90,4 @@ export function fromLetterRecord(record: Message): Message | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** An endpoint with its validated options and some of its middlewares, innermost first. */
-export interface WrappedEndpoint {
-  readonly type: string;
-  readonly config: unknown;
-  readonly middlewares: readonly { readonly name: string; readonly config: unknown }[];
 }

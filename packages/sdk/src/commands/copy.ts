@@ -1,4 +1,4 @@
-import type { EndpointUri } from "./uri.ts";
+import type { EndpointUri } from "@mqb/core/plugin";
 
 /** An endpoint's configuration as the user wrote it, before validation and without defaults. */
 export type RawConfig = Readonly<Record<string, unknown>>;
@@ -27,7 +27,7 @@ export interface CopyRequest {
   readonly filtered?: boolean;
   /** `--overwrite` or `--load-mode replace`. */
   readonly overwrite?: boolean;
-  /** `true` with `--resume`, `false` with `--no-resume`. `EndpointDefinition.resume` is applied afterward. */
+  /** `true` with `--resume`, `false` with `--no-resume`. `EndpointCommands.resume` is applied afterward. */
   readonly resume: boolean | undefined;
 }
 

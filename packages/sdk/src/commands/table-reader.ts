@@ -1,7 +1,6 @@
-import type { MessageBatch } from "../message/batch.ts";
-import type { ColumnDescription } from "./table.ts";
+import type { ColumnDescription, MessageBatch } from "@mqb/core/plugin";
 
-/** Read-only access to the tables of one database, for `mqb verify`. See `EndpointDefinition.openTables`. */
+/** Read-only access to the tables of one database, for `mqb verify`. See `EndpointCommands.openTables`. */
 export interface TableReader {
   /** Names the server for errors. Must not include credentials. */
   readonly target: string;

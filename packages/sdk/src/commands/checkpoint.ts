@@ -1,4 +1,4 @@
-import type { OpenContext } from "./context.ts";
+import type { OpenContext } from "@mqb/core/plugin";
 
 export type CheckpointContext = Pick<
   OpenContext,

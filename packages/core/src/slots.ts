@@ -1,0 +1,28 @@
+/**
+ * The parts of the contract that core passes on without reading them. They are empty here, and `@mqb/sdk` adds their members
+ * by declaration merging. Plugins and applications do not import this module.
+ *
+ * It is a separate entry because an augmentation must name the module that declares an interface. Through a module that
+ * only re-exports it, the result can depend on the order of a program's imports.
+ * @module
+ */
+
+// biome-ignore-all lint/suspicious/noEmptyInterface: only an interface can be augmented
+
+/** The type of `EndpointDefinition.commands`, for the endpoint's configuration. */
+export interface EndpointCommandsSlot<_Config> {}
+
+/** The type of `MiddlewareDefinition.commands`. */
+export interface MiddlewareCommandsSlot {}
+
+/** The type of `StoreDefinition.commands`. */
+export interface StoreCommandsSlot {}
+
+/** Further members of `InputCapabilities`. They must be optional, because core gives them no default. */
+export interface InputCapabilitiesSlot {}
+
+/** Further optional members of `OutputCapabilities`. */
+export interface OutputCapabilitiesSlot {}
+
+/** Further optional members of `EndpointHints`. */
+export interface EndpointHintsSlot {}

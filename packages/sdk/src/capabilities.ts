@@ -1,0 +1,45 @@
+import type {} from "@mqb/core/slots";
+
+declare module "@mqb/core/slots" {
+  interface InputCapabilitiesSlot extends SdkInputCapabilities {}
+  interface OutputCapabilitiesSlot extends SdkOutputCapabilities {}
+  interface EndpointHintsSlot extends SdkEndpointHints {}
+}
+
+/** The members of `InputCapabilities` that only plugins and commands read. An omitted flag counts as `false`. */
+export interface SdkInputCapabilities {
+  /** The `changes` are decoded from what senders wrote, so any names of tables are their choice. */
+  readonly forwardsChanges?: boolean;
+  /** The route asked for the metadata `mqb.change.old_row`. */
+  readonly oldRows?: boolean;
+  /** Payloads are MongoDB documents: `_id` is their key, and values such as `{"$oid":…}` are Extended JSON. */
+  readonly extendedJson?: boolean;
+  /**
+   * Senders may not set `mqb.*` metadata. A middleware that restores metadata from a payload must then remove it too, with
+   * `acceptMetadata`.
+   */
+  readonly untrusted?: boolean;
+  /** A sentence on the records that the source can fail to notice, and so never reads. `mqb explain` shows it. */
+  readonly omissions?: string | undefined;
+  /** The source copies whole tables to its sink and keeps them equal, as `consume: mirror` does. */
+  readonly mirrors?: boolean;
+  /**
+   * Messages are rows that can be read again after an update, as with a cursor on `updated_at`. A sink that chooses how it
+   * writes upserts them by the `primaryKey` of the input's description. Default: `false`.
+   */
+  readonly rereadsRows?: boolean;
+}
+
+/** The members of `OutputCapabilities` that only plugins read. An omitted flag counts as `false`. */
+export interface SdkOutputCapabilities {
+  /** A middleware compresses or encrypts the payloads, so the sink cannot see that one was empty. */
+  readonly encodesPayloads?: boolean;
+}
+
+/** The members of `EndpointHints` that only plugins read. */
+export interface SdkEndpointHints {
+  /** Output: one request produces the replies for a whole batch, so callers need not send messages individually. */
+  readonly batchedReplies?: boolean | undefined;
+  /** Input: the active setting that makes the source retain nothing between runs, which defeats `pin`. */
+  readonly ephemeralSetting?: string | undefined;
+}

@@ -1,0 +1,91 @@
+import type { OpenContext, StoreContext } from "@mqb/core/plugin";
+import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
+import type { CopyDefinition, Example } from "./copy.ts";
+import type { ConsumingQueue, RetainedLog } from "./dead-letter.ts";
+import type { ProbeContext, ProbeResult } from "./probe.ts";
+import type { TableReader } from "./table-reader.ts";
+
+declare module "@mqb/core/slots" {
+  interface EndpointCommandsSlot<_Config> extends EndpointCommands<_Config> {}
+  interface MiddlewareCommandsSlot extends MiddlewareCommands {}
+  interface StoreCommandsSlot extends StoreCommands {}
+}
+
+/**
+ * The `commands` of an endpoint: its hooks for `mqb copy`, `describe`, `dlq`, `verify`, `checkpoint` and `doctor`. A route
+ * needs none of them. The synchronous ones must have no side effects.
+ *
+ * @example
+ * commands: {
+ *   examples: [{ description: "Print a queue", command: "mqb copy acme://localhost/orders -" }],
+ *   resume: (written, id) => (id === undefined ? written : { group: id, ...written }),
+ * }
+ */
+export interface EndpointCommands<C = unknown> {
+  /** The defaults of `mqb copy`, and its `--peek` and `--last`. */
+  readonly copy?: CopyDefinition;
+  /** The first lines of `mqb describe`. */
+  readonly examples?: readonly Example[];
+  /**
+   * Implements `mqb copy --resume`: returns the raw configuration plus the fields that store the position under `id`,
+   * such as a consumer group. User values take precedence. Return the same object if the source always stores its
+   * position. If `id` is `undefined` (`--no-resume`), remove the optional fields that store one.
+   * @param store The `stateStore` of the copy's target, if it has one.
+   * @throws A `config` error if this configuration cannot resume.
+   */
+  resume?(
+    rawConfig: Readonly<Record<string, unknown>>,
+    id: string | undefined,
+    store?: string,
+  ): Readonly<Record<string, unknown>>;
+  /**
+   * For an output, implements `mqb copy --load-mode` and `--overwrite`: returns the raw configuration with that mode, or
+   * without any if it is `undefined`. Return the same object if nothing changes.
+   */
+  withLoadMode?(
+    rawConfig: Readonly<Record<string, unknown>>,
+    mode: "atomic_append" | "replace" | undefined,
+  ): Readonly<Record<string, unknown>>;
+  /** Fields that do not change which position a copy resumes, such as those that get past a rejected record. */
+  readonly recoveryFields?: readonly string[];
+  /** Whether `mqb copy` calls `resume` for this raw configuration even without `--resume`. */
+  resumesByDefault?(rawConfig: Readonly<Record<string, unknown>>): boolean;
+  /** For an output: the URL of a state store in the same system, so that a source's position stays with the data. */
+  stateStore?(rawConfig: Readonly<Record<string, unknown>>): string | undefined;
+  /**
+   * For an output whose messages can be read again without losing them, which `mqb dlq` requires. Does no I/O.
+   * @param suffix Appended to the name of the file, topic or table, to address a separate log in the same system.
+   * @returns The reason instead, if this configuration does not retain its messages in one readable log or queue.
+   */
+  deadLetterStore?(config: C, suffix: string): RetainedLog | ConsumingQueue | string;
+  /**
+   * Connects to the database of a raw configuration, so that `mqb verify` can compare its tables. The SQL databases do not
+   * need it.
+   */
+  openTables?(
+    rawConfig: Readonly<Record<string, unknown>>,
+    context: Pick<OpenContext, "path" | "signal" | "log" | "clock" | "baseDir">,
+  ): Promise<TableReader>;
+  /** Returns the externally stored position, or `undefined` if this configuration has none. Does no I/O. */
+  checkpoint?(config: C, context: CheckpointContext): Checkpoint | undefined;
+  /**
+   * Tests this configuration against the real system for `mqb doctor`. Must not modify or consume anything or leave a
+   * connection open. Report failures as results; reject only when `signal` aborts. Nested endpoints are probed
+   * separately.
+   */
+  probe?(config: C, context: ProbeContext): Promise<readonly ProbeResult[]>;
+}
+
+/** The `commands` of a middleware. */
+export interface MiddlewareCommands {
+  /** The first lines of `mqb describe`. */
+  readonly examples?: readonly Example[];
+  /** Adds the defaults of `mqb copy` to the options as the user wrote them, which may be invalid. See `CopySource.movesRecords`. */
+  copy?(written: unknown, request: { readonly movesRecords: boolean }): unknown;
+}
+
+/** The `commands` of a state store. */
+export interface StoreCommands {
+  /** See `EndpointCommands.probe`. Called for config fields annotated with `"x-mqb-store": true`. */
+  probe?(url: string, context: Pick<StoreContext, "baseDir" | "clock">): Promise<readonly ProbeResult[]>;
+}

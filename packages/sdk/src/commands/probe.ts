@@ -1,0 +1,22 @@
+import type { OpenContext } from "@mqb/core/plugin";
+
+/** Passed to `probe`. `signal` aborts on timeout or cancellation. */
+export type ProbeContext = Pick<
+  OpenContext,
+  "route" | "routeInput" | "path" | "side" | "signal" | "log" | "clock" | "baseDir" | "service"
+>;
+
+/** The result of one `mqb doctor` check. Must not contain secrets. */
+export interface ProbeResult {
+  /** A one-word name, such as `reachable`, `credentials`, `exists` or `writable`. */
+  readonly check: string;
+  readonly ok: boolean;
+  /** The observation, such as `topic orders has 12 partitions`. */
+  readonly detail: string;
+  /** The remedy for a failed check. */
+  readonly hint?: string;
+  /** The server's time in Unix milliseconds, used to detect clock skew. */
+  readonly serverTime?: number;
+  /** A canonical identifier of the file, topic or table, used to detect a route that reads its own output. */
+  readonly identity?: string;
+}
