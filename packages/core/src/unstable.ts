@@ -6,7 +6,8 @@
  * import type {} from "@mqb/core/unstable";
  * ```
  *
- * It also exports `GrowingBuffer` and `BufferPool`, for building slabs.
+ * It also exports `GrowingBuffer` and `BufferPool`, for building slabs, and the parts of the runtime with which
+ * `@mqb/schedule` implements a `Route`.
  *
  * `MQB_BUFFER_REUSE=off` disables recycling. `MQB_BUFFER_REUSE=poison` overwrites recycled buffers, for tests.
  * @module
@@ -16,6 +17,13 @@ import type { MessageBatch } from "./message/batch.ts";
 
 export { fieldsFrom, type Slab, type SlabFields, slabBatch } from "./message/batch.ts";
 export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";
+
+export { coreErrors } from "./errors/errors.ts";
+export { createBackoff } from "./route/backoff.ts";
+export { describeGuarantee } from "./route/guarantee.ts";
+export type { Route, StopOptions } from "./route/route.ts";
+export type { ScheduleContext } from "./route/scheduler.ts";
+export { type RouteResult, type RouteState, type RouteStatus, roleOf } from "./route/status.ts";
 
 declare module "./message/batch.ts" {
   interface MessageBatch {

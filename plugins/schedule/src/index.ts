@@ -1,10 +1,10 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { parseCron } from "./cron.ts";
-import { runRecord } from "./run-record.ts";
+import { ScheduledRoute } from "./scheduled-route.ts";
 
 /** Enables the `schedule` option of routes. */
 export default definePlugin({
   name: "@mqb/schedule",
   apiVersion: API_VERSION,
-  services: { scheduler: { parse: parseCron, record: runRecord } },
+  services: { scheduler: { parse: parseCron, createRoute: (context) => new ScheduledRoute(context) } },
 });

@@ -6,17 +6,47 @@ import {
   Lease,
   type LeasedRecord,
   type LeaseHolder,
+  type OpenContext,
   onAbort,
   orAborted,
-  type RunClaim,
   type RunSummary,
-  type Scheduler,
+  type StateStore,
   stateStorage,
 } from "@mqb/sdk";
 
 /** A time that is further ahead was written by a replica with a wrong clock, and would suppress every run until then. */
 const MAX_CLOCK_SKEW_MS = 3_600_000;
 const LEASE_CHECK_MS = 500;
+
+/** What the replicas of a scheduled route share. Its methods throw the errors of the store. */
+export interface RunRecord {
+  /** The latest run of any replica. */
+  last(): Promise<RunSummary | undefined>;
+  /**
+   * Waits until no other replica runs the route.
+   * @returns The exclusive right to run, or the latest run if that has covered `request.due`.
+   */
+  claim(request: ClaimRequest): Promise<RunClaim | RunSummary>;
+}
+
+interface ClaimRequest {
+  /** The scheduled time, or `undefined` for a run on demand. */
+  readonly due: number | undefined;
+  /** Cancels the wait. */
+  readonly signal: AbortSignal;
+  /** Called when the wait for another replica begins. */
+  onStandby(): void;
+  /** Called at most once, if another replica may have taken the claim over. The run must stop. */
+  onLost(error: Error): void;
+}
+
+export interface RunClaim {
+  /**
+   * Stores the result of the run and gives up the claim.
+   * @param through The latest scheduled time that needs no further run, if there is one.
+   */
+  finish(run: RunSummary, through: number | undefined): Promise<void>;
+}
 
 /** The stored JSON. */
 interface Runs {
@@ -31,7 +61,10 @@ interface Runs {
  * Keeps the runs of a route in one record, which only the holder of its lease changes. `through` advances when a run ends,
  * so a waiting replica repeats the run of one that was killed, and a late replica does not repeat one that has ended.
  */
-export const runRecord: Scheduler["record"] = (store, { route, clock, log }) => {
+export function runRecord(
+  store: StateStore,
+  { route, clock, log }: Pick<OpenContext, "route" | "clock" | "log">,
+): RunRecord {
   const key = `schedule:${route}`;
   const storage = stateStorage(store);
   const record: LeasedRecord = {
@@ -82,7 +115,7 @@ export const runRecord: Scheduler["record"] = (store, { route, clock, log }) => 
       return holdClaim(await acquiring, runs, clock, () => lost.abort(checkpointErrors.LEASE_LOST({ id: key })));
     },
   };
-};
+}
 
 /** Calls `onExpired` if the lease could not be renewed in time, because another replica may then start the same run. */
 function holdClaim(lease: Lease, runs: Runs, clock: Clock, onExpired: () => void): RunClaim {

@@ -155,7 +155,7 @@ describe("a scheduled route", () => {
     const a = await replica("a");
     a.isCutOff = true;
     await clock.advance(70 * SECOND);
-    expect([sends, a.status()]).toMatchObject([[], { healthy: false, errorCode: "MQB_CORE_SCHEDULE_STORE" }]);
+    expect([sends, a.status()]).toMatchObject([[], { healthy: false, errorCode: "MQB_SCHEDULE_STORE" }]);
     a.isCutOff = false;
     await clock.advance(30 * SECOND);
     expect([sends.length, a.status().healthy]).toEqual([1, true]);

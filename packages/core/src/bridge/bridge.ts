@@ -1,4 +1,4 @@
-import { type CheckedRoute, checkRoute } from "../config/check-route.ts";
+import { type CheckedRoute, checkRoute, type RoutePlan } from "../config/check-route.ts";
 import type { Problem } from "../config/problem.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { endpointWarnings } from "../config/warnings.ts";
@@ -16,7 +16,6 @@ import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { checkHandlerOptions } from "../route/handler.ts";
 import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "../route/route.ts";
-import { ScheduledRoute } from "../route/scheduled-route.ts";
 import type { RouteResult, RouteStatus } from "../route/status.ts";
 import { type Closable, disposeSessions } from "./close.ts";
 import { getOrCreate } from "./get-or-create.ts";
@@ -169,7 +168,7 @@ export function createBridge(options: BridgeOptions): Bridge {
       if (run.limit !== undefined && !(Number.isInteger(run.limit) && run.limit >= 1))
         throw new RangeError(`the limit of route "${name}" must be an integer from 1, not ${run.limit}`);
       checkHandlerOptions(name, run);
-      const route = plan.schedule ? new ScheduledRoute(plan, run, own) : new RouteRun(plan, run, own);
+      const route = createRoute(plan, run, own);
       routes.set(name, route);
       return route;
     },
@@ -231,6 +230,22 @@ export function createBridge(options: BridgeOptions): Bridge {
     stop: (stop) => Promise.all([...routes.values()].map((route) => route.stop(stop))),
     status: () => [...routes.values()].map((route) => route.status()),
   };
+}
+
+function createRoute(plan: RoutePlan, options: RouteRunOptions, bridge: BridgeScope): Route {
+  const { schedule } = plan;
+  if (!schedule) return new RouteRun(plan, options, bridge);
+
+  return schedule.scheduler.createRoute({
+    plan,
+    schedule,
+    runOnce: options.runOnce ?? false,
+    log: bridge.log,
+    clock: bridge.clock,
+    redact: bridge.redact,
+    openStore: (url, storeOptions) => openStore(url, bridge, storeOptions),
+    createRun: () => new RouteRun(plan, { ...options, unreachable: "fail" }, bridge),
+  });
 }
 
 function startOne(route: Route): Promise<StartResult> {

@@ -99,14 +99,6 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `the output of route "${p.route}" could not be flushed, so the last messages may not be durable`,
   ),
   CANNOT_RUN: config<{ route: string; reason: string }>((p) => `route "${p.route}" cannot be run now: ${p.reason}`),
-  SCHEDULE_STORE: connection<{ route: string }>(
-    (p) => `the run of route "${p.route}" cannot start without the store of its schedule`,
-    "check schedule.store",
-  ),
-  RUN_DROPPED: permanent<{ count: number; cause: string }>(
-    (p) => `the run dropped ${p.count} messages: ${p.cause}`,
-    "add a dlq to the output, or set on_error: drop to accept that",
-  ),
   HANDLER_FAILED: retryable<{ route: string; id: string }>(
     (p) => `the handler of route "${p.route}" failed for message ${p.id}`,
   ),

@@ -94,7 +94,7 @@ export function redefinitionIn(clause: Tokens, table: SourceTable): DeclaredColu
 
 /** Whether a definition differs from the column only in its comment, its default or its position. */
 export function keepsValues(definition: Tokens, column: ColumnFacts): boolean {
-  const tokens = definition.commands?.copy();
+  const tokens = definition.copy();
   if (column.isGenerated || readType(tokens) !== readType(Tokens.of(column.type))) return false;
   const attributes = tokens.outline;
   return (
@@ -107,7 +107,7 @@ export function keepsValues(definition: Tokens, column: ColumnFacts): boolean {
 
 /** Whether the catalog shows that the column no longer has the type that it was declared with. */
 export function hasOtherType(definition: Tokens, column: ColumnFacts): boolean {
-  const declared = readType(definition.commands?.copy());
+  const declared = readType(definition.copy());
   return LITERAL_TYPE.test(declared) && declared !== readType(Tokens.of(column.type));
 }
 

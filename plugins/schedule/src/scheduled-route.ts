@@ -1,21 +1,31 @@
-import { openStore } from "../bridge/open.ts";
-import type { Reentry } from "../bridge/reentry.ts";
-import type { BridgeScope } from "../bridge/scope.ts";
-import type { RoutePlan } from "../config/check-route.ts";
-import type { SchedulePlan } from "../config/check-schedule.ts";
-import { AbortScope, orAborted, sleep, within } from "../contract/abort.ts";
-import type { Injection } from "./injector.ts";
-import type { RunClaim, RunRecord, RunSummary } from "../contract/schedule.ts";
-import { coreErrors } from "../errors/errors.ts";
-import { codeOf, describeError, findMqbError, kindOf } from "../errors/mqb-error.ts";
-import type { MessageBatch } from "../message/batch.ts";
-import type { Message } from "../message/message.ts";
-import { Accounting } from "./accounting.ts";
-import { createBackoff } from "./backoff.ts";
-import { NO_LOAD } from "./connection.ts";
-import { describeGuarantee } from "./guarantee.ts";
-import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "./route.ts";
-import { type RouteResult, type RouteState, type RouteStatus, roleOf } from "./status.ts";
+import {
+  AbortScope,
+  Accounting,
+  codeOf,
+  describeError,
+  findMqbError,
+  kindOf,
+  type Message,
+  type MessageBatch,
+  orAborted,
+  type RunSummary,
+  sleep,
+  within,
+} from "@mqb/sdk";
+import {
+  coreErrors,
+  createBackoff,
+  describeGuarantee,
+  type Route,
+  type RouteResult,
+  type RouteState,
+  type RouteStatus,
+  roleOf,
+  type ScheduleContext,
+  type StopOptions,
+} from "@mqb/sdk/unstable";
+import { scheduleErrors } from "./errors.ts";
+import { type RunClaim, type RunRecord, runRecord } from "./run-record.ts";
 import { addTotals, type Totals } from "./totals.ts";
 
 /** The wall clock is read at least this often: it can be adjusted, timers pause in a suspend, and they overflow after 24.8 days. */
@@ -32,13 +42,13 @@ interface Job {
   readonly onDemand: boolean;
   /** Another replica is running. */
   standby: boolean;
-  run?: RouteRun;
+  run?: Route;
   /** Why the claim was lost. */
   lost?: Error;
 }
 
 /**
- * A route that runs a drain at the times of its `schedule`. Each run is a new `RouteRun`, so nothing but stored state
+ * A route that runs a drain at the times of its `schedule`. Each run is a new route, so nothing but stored state
  * carries over, and no connection is open between runs.
  *
  * idle → active → stopping → ended. While active, there is at most one job: it first claims its time in the store, which
@@ -47,12 +57,11 @@ interface Job {
  */
 export class ScheduledRoute implements Route {
   readonly name: string;
-  readonly plan: RoutePlan;
+  readonly plan: Route["plan"];
   readonly done: Promise<RouteResult>;
 
-  private readonly schedule: SchedulePlan;
-  private readonly options: RouteRunOptions;
-  private readonly bridge: BridgeScope;
+  private readonly schedule: ScheduleContext["schedule"];
+  private readonly context: ScheduleContext;
   private readonly stopping = new AbortScope();
   /** Each observer, with the function that removes it from the current run. */
   private readonly observers = new Map<(batch: MessageBatch) => void, (() => void) | undefined>();
@@ -72,12 +81,11 @@ export class ScheduledRoute implements Route {
   private storeError: unknown;
   private isPaused = false;
 
-  constructor(plan: RoutePlan, options: RouteRunOptions, bridge: BridgeScope) {
-    this.name = plan.name;
-    this.plan = plan;
-    this.schedule = plan.schedule!;
-    this.options = options;
-    this.bridge = bridge;
+  constructor(context: ScheduleContext) {
+    this.name = context.plan.name;
+    this.plan = context.plan;
+    this.schedule = context.schedule;
+    this.context = context;
     this.done = new Promise((resolve) => void (this.resolveDone = resolve));
   }
 
@@ -101,8 +109,8 @@ export class ScheduledRoute implements Route {
 
   async start(): Promise<"running"> {
     if (this.state !== "idle") throw coreErrors.ALREADY_STARTED({ route: this.name });
-    this.startedAt = this.bridge.clock.now();
-    if (this.options.runOnce) {
+    this.startedAt = this.context.clock.now();
+    if (this.context.runOnce) {
       void this.begin(undefined).then((error) => this.finish(error));
       return "running";
     }
@@ -151,12 +159,12 @@ export class ScheduledRoute implements Route {
     };
   }
 
-  async inject(message: Message): Promise<Injection> {
+  async inject(message: Message): ReturnType<Route["inject"]> {
     if (this.job?.run) return await this.job.run.inject(message);
     throw coreErrors.CANNOT_INJECT({ route: this.name, reason: "it is between two scheduled runs" });
   }
 
-  reentry(path: string): Reentry | undefined {
+  reentry(path: string): ReturnType<Route["reentry"]> {
     return this.job?.run?.reentry(path);
   }
 
@@ -175,7 +183,7 @@ export class ScheduledRoute implements Route {
       name: this.name,
       guarantee: this.plan.guarantee.level,
       guaranteeReason: describeGuarantee(this.plan.guarantee),
-      inFlight: NO_LOAD,
+      inFlight: { batches: 0, bytes: 0 },
       ...(!this.hasEnded && { lag: { oldestAgeMs: 0 } }),
       ...run,
       role: roleOf(this),
@@ -198,7 +206,7 @@ export class ScheduledRoute implements Route {
 
   /** Resolves after the last job, with its error if the end of the schedule or a stop makes that the route's result. */
   private async followSchedule(): Promise<unknown> {
-    const { clock, log } = this.bridge;
+    const { clock, log } = this.context;
     const { signal } = this.stopping;
     if (this.nextAt === undefined) log.warn(`route ${this.name}: its schedule has no time in the future`);
     else log.info(`route ${this.name}: the first run is at ${new Date(this.nextAt).toISOString()}`);
@@ -220,7 +228,7 @@ export class ScheduledRoute implements Route {
     if (job?.run || this.isPaused) {
       this.runs.skipped += 1;
       const reason = this.isPaused ? "the route is paused" : "the previous run has not ended";
-      this.bridge.log.warn(`route ${this.name}: skipped the run at ${new Date(due).toISOString()}: ${reason}`);
+      this.context.log.warn(`route ${this.name}: skipped the run at ${new Date(due).toISOString()}: ${reason}`);
     } else if (!job) void this.begin(due);
   }
 
@@ -243,11 +251,11 @@ export class ScheduledRoute implements Route {
         return await this.withRecord(signal, (record) => this.claimAndRun(job, record));
       } catch (cause) {
         if (signal.aborted) break;
-        this.storeError = coreErrors.SCHEDULE_STORE({ route: this.name }, { cause });
+        this.storeError = scheduleErrors.STORE({ route: this.name }, { cause });
         this.logFailure(this.storeError);
-        if (this.options.runOnce) return this.storeError;
+        if (this.context.runOnce) return this.storeError;
       }
-    } while (await sleep(this.bridge.clock, backoff.next(), signal));
+    } while (await sleep(this.context.clock, backoff.next(), signal));
     return undefined;
   }
 
@@ -269,7 +277,7 @@ export class ScheduledRoute implements Route {
       if ("finish" in claim) return await this.run(job, claim);
       this.last = claim;
       if (job.due !== due) continue;
-      this.bridge.log.info(`route ${this.name}: the run of another replica ${claim.outcome}`);
+      this.context.log.info(`route ${this.name}: the run of another replica ${claim.outcome}`);
       this.job = undefined;
       return undefined;
     }
@@ -277,9 +285,9 @@ export class ScheduledRoute implements Route {
 
   /** Runs one drain and records its result. Resolves with its error, and never rejects. */
   private async run(job: Job, claim: RunClaim | undefined): Promise<unknown> {
-    const { clock, log } = this.bridge;
+    const { clock, log } = this.context;
     const startedAt = clock.now();
-    const run = new RouteRun(this.plan, { ...this.options, unreachable: "fail" }, this.bridge);
+    const run = this.context.createRun();
     job.run = run;
     if (this.isPaused) run.pause();
     for (const observer of this.observers.keys()) this.observers.set(observer, run.observe(observer));
@@ -311,7 +319,10 @@ export class ScheduledRoute implements Route {
     if (outcome === "failed") return error;
     const lost = drops.filter((drop) => !drop.tolerated);
     if (outcome === "stopped" || lost.length === 0) return undefined;
-    return coreErrors.RUN_DROPPED({ count: lost.reduce((sum, { count }) => sum + count, 0), cause: lost[0]!.cause });
+    return scheduleErrors.RUN_DROPPED({
+      count: lost.reduce((sum, { count }) => sum + count, 0),
+      cause: lost[0]!.cause,
+    });
   }
 
   /** The text is redacted, because it is stored. */
@@ -319,7 +330,7 @@ export class ScheduledRoute implements Route {
     if (cause === undefined) return {};
     const text = describeError(cause);
     const errorCode = codeOf(cause);
-    return { error: (this.bridge.redact?.(text) ?? text).slice(0, MAX_ERROR_LENGTH), ...(errorCode && { errorCode }) };
+    return { error: (this.context.redact?.(text) ?? text).slice(0, MAX_ERROR_LENGTH), ...(errorCode && { errorCode }) };
   }
 
   /** Reads the result of the latest run of any replica. Resolves with the error if the store is misconfigured. */
@@ -338,12 +349,10 @@ export class ScheduledRoute implements Route {
   }
 
   private async withRecord<T>(signal: AbortSignal, use: (record: RunRecord) => Promise<T>): Promise<T> {
-    const { clock, log } = this.bridge;
-    const opening = openStore(this.schedule.store!, this.bridge, STORE_OPTIONS);
+    const { clock, log } = this.context;
+    const opening = this.context.openStore(this.schedule.store!, STORE_OPTIONS);
     try {
-      return await use(
-        this.schedule.scheduler.record(await orAborted(opening, signal), { route: this.name, clock, log }),
-      );
+      return await use(runRecord(await orAborted(opening, signal), { route: this.name, clock, log }));
     } finally {
       const closing = opening.then((store) => store.close()).catch(() => {});
       await within(clock, STORE_TIMEOUT_MS, closing);
@@ -352,7 +361,7 @@ export class ScheduledRoute implements Route {
 
   /** Waits for an operation on the store whose failure only deserves a warning. */
   private async tryStore(action: string, operation: Promise<void>): Promise<void> {
-    const { clock, log } = this.bridge;
+    const { clock, log } = this.context;
     const reason = await within(clock, STORE_TIMEOUT_MS, operation).then(
       (isDone) => (isDone ? undefined : "its store did not respond"),
       describeError,
@@ -362,7 +371,7 @@ export class ScheduledRoute implements Route {
 
   private logFailure(error: unknown): void {
     const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
-    this.bridge.log.error(`route ${this.name}: ${describeError(error)}`, hint === undefined ? undefined : { hint });
+    this.context.log.error(`route ${this.name}: ${describeError(error)}`, hint === undefined ? undefined : { hint });
   }
 
   private finish(error: unknown): void {

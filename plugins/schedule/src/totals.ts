@@ -1,6 +1,5 @@
-import type { AccountingSnapshot } from "./accounting.ts";
-import type { DropCount } from "./drops.ts";
-import type { RouteResult } from "./status.ts";
+import type { AccountingSnapshot } from "@mqb/sdk";
+import type { RouteResult } from "@mqb/sdk/unstable";
 
 /** The counters of one or more runs. */
 export type Totals = Pick<RouteResult, "accounting" | "drops">;
@@ -9,7 +8,7 @@ export function addTotals(first: Totals, second: Totals): Totals {
   const accounting = { ...first.accounting };
   for (const name of Object.keys(accounting) as (keyof AccountingSnapshot)[])
     accounting[name] += second.accounting[name];
-  const drops = new Map<string, DropCount>(first.drops.map((drop) => [drop.code, drop]));
+  const drops = new Map(first.drops.map((drop) => [drop.code, drop]));
   for (const drop of second.drops) {
     const earlier = drops.get(drop.code);
     // The sum is tolerated only if both parts are.

@@ -1,0 +1,14 @@
+import { defineErrors, errorRow } from "@mqb/sdk";
+
+export const scheduleErrors = defineErrors("MQB_SCHEDULE", {
+  STORE: errorRow<{ route: string }>({
+    kind: "connection",
+    message: ({ route }) => `the run of route "${route}" cannot start without the store of its schedule`,
+    hint: "check schedule.store",
+  }),
+  RUN_DROPPED: errorRow<{ count: number; cause: string }>({
+    kind: "permanent",
+    message: ({ count, cause }) => `the run dropped ${count} messages: ${cause}`,
+    hint: "add a dlq to the output, or set on_error: drop to accept that",
+  }),
+});
