@@ -12,7 +12,7 @@ import {
   once,
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
-import { compareTables, mirrorTargets, sourceTableName } from "@mqb/sql";
+import { compareTables, MIRROR_TARGETS, sourceTableName } from "@mqb/sql";
 import { DEFAULT_REFRESH_INTERVAL_MS } from "./config.ts";
 import { cdcErrors } from "./errors.ts";
 import type { ChangeFilter } from "./log-consumer.ts";
@@ -166,7 +166,7 @@ export class MirrorConsumer implements Consumer {
 
   private async start(): Promise<void> {
     const { source, state, context } = this.setup;
-    for (const target of mirrorTargets(context)) {
+    for (const target of MIRROR_TARGETS.of(context)) {
       target.origin = this.setup.origin;
       target.onStale = () => this.scheduleRefresh(STALE_REFRESH_MS);
       target.mayBeReplayed = (name) => state.mayOverlap(name, this.stream?.log.confirmed ?? 0n);
@@ -252,7 +252,7 @@ export class MirrorConsumer implements Consumer {
 
   /** Whether the sinks skip a replayed change, so that it cannot duplicate a row that has no key. */
   private get skipsReplays(): boolean {
-    const targets = [...mirrorTargets(this.setup.context)];
+    const targets = [...MIRROR_TARGETS.of(this.setup.context)];
     return targets.length > 0 && targets.every(({ storesPositions }) => storesPositions);
   }
 
@@ -363,11 +363,11 @@ export class MirrorConsumer implements Consumer {
     return this.refreshes.run(async () => {
       this.tables = (await source.listTables()).toSorted(compareTables);
       for (const table of state.reconcile(this.tables)) {
-        for (const target of mirrorTargets(context)) await target.addColumns(sourceTableName(table));
+        for (const target of MIRROR_TARGETS.of(context)) await target.addColumns(sourceTableName(table));
         state.accept(table);
       }
       const complete = new Map(this.tables.filter((t) => state.isComplete(t)).map((t) => [sourceTableName(t), t]));
-      for (const target of mirrorTargets(context))
+      for (const target of MIRROR_TARGETS.of(context))
         for (const [name, reason] of await target.staleTables([...complete.keys()]))
           state.invalidate(complete.get(name)!, reason);
       await state.save();

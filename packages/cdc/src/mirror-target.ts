@@ -6,7 +6,7 @@ import {
   findSwitchover,
   MARKER_TABLE,
   mirrorName,
-  mirrorTargets,
+  MIRROR_TARGETS,
   quoteString,
   type SourceTable,
   sourceTableName,
@@ -41,7 +41,7 @@ export async function rejectSelfMirror(
   await execute(lock.take(id));
   const names = tables.map(sourceTableName);
   const folded = new Set(names.map((name) => name.toLowerCase()));
-  for (const target of mirrorTargets(context)) {
+  for (const target of MIRROR_TARGETS.of(context)) {
     const [row] = target.dialect === lock.dialect ? await target.database.execute(lock.probe(id), []) : [];
     if (!row) continue;
     for (const { schema = String(row[0]), table } of names.map(target.tableFor))
@@ -61,7 +61,7 @@ export async function rejectSwitchedOver(
   tables: readonly SourceTable[] = [],
 ): Promise<void> {
   const mirror = mirrorName(owner, target);
-  for (const { database, tableFor } of mirrorTargets(context)) {
+  for (const { database, tableFor } of MIRROR_TARGETS.of(context)) {
     const marker = await findSwitchover(database, mirror, tables.map(sourceTableName).map(tableFor));
     if (!marker) continue;
     const error = cdcErrors.SWITCHED_OVER(

@@ -52,6 +52,7 @@ export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
 export { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";
 export { ReconnectingPublisher, type ReconnectingPublisherOptions } from "./reconnecting-publisher.ts";
 export { withAbsoluteTimes } from "./relative-times.ts";
+export { type RouteKey, routeKey } from "./route-key.ts";
 export { type BatchSinkOptions, batchSink, type WriteLimits, type Writer } from "./sink/batch-sink.ts";
 export { Destination, type NameValidator } from "./sink/destination.ts";
 export * from "./sink/document-key.ts";

@@ -1,4 +1,4 @@
-import { type FindService, type InputCapabilities, type OpenContext, SOURCE_SNAPSHOT } from "@mqb/sdk";
+import { type FindService, type InputCapabilities, routeKey, SOURCE_SNAPSHOT } from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
 import type { ChangeCapture, ChangeSettings, Dialect, SqlDatabase, SqlDriver } from "./contract.ts";
 import { driverFor } from "./database.ts";
@@ -104,6 +104,4 @@ export interface MirrorTarget {
 }
 
 /** The SQL sinks of a route. Each registers itself while it is open, which begins before the source opens. */
-export function mirrorTargets({ local, route }: Pick<OpenContext, "local" | "route">): Set<MirrorTarget> {
-  return local(`@mqb/sql mirror targets of ${route}`, () => new Set());
-}
+export const MIRROR_TARGETS = routeKey<Set<MirrorTarget>>("@mqb/sql mirror targets", () => new Set());

@@ -9,6 +9,7 @@ import {
   type MessageId,
   type Metadata,
   type OpenContext,
+  routeKey,
 } from "@mqb/sdk";
 import type { Slab } from "@mqb/sdk/unstable";
 import type { Coercion, ColumnInfo, CopyColumn, CopyPage } from "./contract.ts";
@@ -21,18 +22,16 @@ export interface CopyLines {
   readonly bytes: Buffer;
 }
 
+const PIPE_OFFER = routeKey<{ signal?: AbortSignal }>("@mqb/sql COPY pipe", () => ({}));
+
 /** Announces a sink that may use the pipe, until its connection ends. The sinks of a route open before its source. */
 export function offerCopyPipe(context: Context & Pick<OpenContext, "signal">): void {
-  offerOf(context).signal = context.signal;
+  PIPE_OFFER.of(context).signal = context.signal;
 }
 
 /** Whether a source should deliver a `CopyBatch`. For any other sink, converting the rows at once is cheaper. */
 export function isCopyPipeOffered(context: Context): boolean {
-  return offerOf(context).signal?.aborted === false;
-}
-
-function offerOf({ local, route }: Context): { signal?: AbortSignal } {
-  return local(`@mqb/sql COPY pipe of ${route}`, () => ({}));
+  return PIPE_OFFER.of(context).signal?.aborted === false;
 }
 
 /** A user-defined type counts as `text`, because the ordinary path also passes its values on unchanged. */

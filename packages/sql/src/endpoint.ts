@@ -19,7 +19,7 @@ import { CURSOR_KEY, TABLE_KEY } from "./metadata.ts";
 import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
-import { routeSource } from "./route-source.ts";
+import { ROUTE_SOURCE } from "./route-source.ts";
 import { withPlainValues } from "./sink/extended-json.ts";
 import { replayCapabilities } from "./sink/idempotence.ts";
 import { changeModeOf, isLoad, isMirror, isTemplated, storedPositionsOf } from "./sink/mode.ts";
@@ -37,7 +37,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     side === "output" ? { ...outputDefaults(Object.keys(written)), ...written } : written,
   shared: true,
   reserve(config, context) {
-    routeSource(context).url = config.url;
+    ROUTE_SOURCE.of(context).url = config.url;
   },
   input: {
     capabilities: inputCapabilities,

@@ -1,4 +1,4 @@
-export { changeCapabilities, DEFAULT_SLOT, mirrorTargets, slotEffect, slotFor } from "./change-capture.ts";
+export { changeCapabilities, DEFAULT_SLOT, MIRROR_TARGETS, slotEffect, slotFor } from "./change-capture.ts";
 export type { SqlxConfig, SqlxOptions } from "./config.ts";
 export type * from "./contract.ts";
 export { requireFilePerTable } from "./copy.ts";

@@ -1,5 +1,5 @@
 /** Keeps an output from accepting rows that it does not store, which a move would then delete from their only table. */
-import type { OpenContext } from "@mqb/sdk";
+import { type OpenContext, routeKey } from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
 import type { SqlDatabase } from "./contract.ts";
 import { errors } from "./errors.ts";
@@ -13,9 +13,7 @@ export const SKIPPED_ROWS = {
 } as const;
 
 /** The table that the input of a route moves rows from, while it is open. */
-export function movedTable(context: Context): { identity?: string | undefined } {
-  return context.local(`sqlx:moved:${context.route}`, () => ({}));
-}
+export const MOVED_TABLE = routeKey<{ identity?: string | undefined }>("@mqb/sql moved table", () => ({}));
 
 /**
  * Asks the server, so that the result is the same through every host name, proxy, user and link. The partitions of a
@@ -41,7 +39,7 @@ export async function tableIdentity(database: SqlDatabase, table: TableName): Pr
 
 /** Returns the check that precedes each write. It throws a `config` error, and does no I/O unless the input is a move. */
 export function moveGuard(config: SqlxConfig, context: Context, database: SqlDatabase, table: TableName) {
-  const moved = movedTable(context);
+  const moved = MOVED_TABLE.of(context);
   const refuse = ({ reason, hint }: { reason: string; hint: string }): Error =>
     errors.UNSAFE_MOVE({ target: `${database.target} ${table.written}`, reason }, { hint });
   let checked: string | undefined;

@@ -14,7 +14,7 @@ import {
   sessionKey,
   wrapPublisher,
 } from "@mqb/sdk";
-import { type MirrorTarget, mirrorTargets } from "./change-capture.ts";
+import { type MirrorTarget, MIRROR_TARGETS } from "./change-capture.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { SchemaDialect } from "./contract.ts";
 import { changeMetadata, offerCopyPipe } from "./copy-pipe.ts";
@@ -59,7 +59,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   let registered: MirrorTarget | undefined;
   const sequenceTables = new Map<string, TableName>();
   const release = async (): Promise<void> => {
-    if (registered) mirrorTargets(context).delete(registered);
+    if (registered) MIRROR_TARGETS.of(context).delete(registered);
     await positions?.close();
     // Also after a failure, because the earlier batches are committed. The sequences of a mirror are set by its switchover.
     if (!mirror || config.advance_sequences)
@@ -112,7 +112,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
       const forget = ({ written }: TableName): void => void states.delete(written);
       mirror = new MirrorSink({ config, context, database: shared.value, positions, tableFor, forget });
     }
-    if (isTarget) mirrorTargets(context).add((registered = mirror ?? passiveTarget(shared.value, tableFor)));
+    if (isTarget) MIRROR_TARGETS.of(context).add((registered = mirror ?? passiveTarget(shared.value, tableFor)));
     if (!positions) return sequentialIfStopping(tables, context, target);
     return mirror ? mirror.wrap(tables, openTables) : positions.wrap(tables);
   } catch (error) {

@@ -1,6 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { type FileModes, Mutex, type OpenContext } from "@mqb/sdk";
+import { type FileModes, Mutex, type OpenContext, routeKey } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { fileErrors, reasonOf } from "./errors.ts";
 
@@ -45,6 +45,4 @@ export async function lockOutput(path: string, name: string, modes: FileModes): 
 }
 
 /** The absolute files, folders and templates that the route writes. A directory or pattern source omits them, as in `mqb copy '*.csv' all.csv`. */
-export function outputPaths(context: Pick<OpenContext, "local" | "route">): Set<string> {
-  return context.local(`file:outputs:${context.route}`, () => new Set());
-}
+export const OUTPUT_PATHS = routeKey<Set<string>>("@mqb/file output paths", () => new Set());

@@ -1,4 +1,4 @@
-import { literalsOf, type OpenContext } from "@mqb/sdk";
+import { literalsOf, routeKey } from "@mqb/sdk";
 
 interface OutputTopic {
   readonly clusterId: string | undefined;
@@ -7,9 +7,7 @@ interface OutputTopic {
 }
 
 /** The topics that a route writes to, by config path. Outputs open before the input. */
-export function outputTopics(context: Pick<OpenContext, "local" | "route">): Map<string, OutputTopic> {
-  return context.local(`kafka outputs of ${context.route}`, () => new Map<string, OutputTopic>());
-}
+export const OUTPUT_TOPICS = routeKey<Map<string, OutputTopic>>("@mqb/kafka output topics", () => new Map());
 
 /** Whether an output's name or template can yield `name`. A template without constant text identifies no topic. */
 export function mayWrite(output: string, name: string): boolean {

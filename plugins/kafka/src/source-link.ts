@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/sdk";
+import { routeKey } from "@mqb/sdk";
 import type { TopicLayout } from "./client/topic.ts";
 
 /** What the kafka outputs of a route know about its kafka input. */
@@ -11,6 +11,4 @@ interface SourceLink {
   layoutOf?(select: (topic: string) => boolean): Promise<TopicLayout | undefined>;
 }
 
-export function sourceLink(context: Pick<OpenContext, "local" | "route">): SourceLink {
-  return context.local(`kafka input of ${context.route}`, (): SourceLink => ({ partitionCounts: new Map() }));
-}
+export const SOURCE_LINK = routeKey<SourceLink>("@mqb/kafka source", () => ({ partitionCounts: new Map() }));

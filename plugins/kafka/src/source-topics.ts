@@ -6,7 +6,7 @@ import { findTopic, type TopicLayout } from "./client/topic.ts";
 import { isPattern, type KafkaConfig, topicsOf } from "./config.ts";
 import { consumerOptions } from "./options/consumer.ts";
 import { matchTopics } from "./source/subscription.ts";
-import { sourceLink } from "./source-link.ts";
+import { SOURCE_LINK } from "./source-link.ts";
 
 const TOPIC_RESOURCE = 2;
 const DYNAMIC_TOPIC_CONFIG = 1;
@@ -26,7 +26,7 @@ const NOT_COPIED =
 
 /** Lets the route's outputs, which open before the input, look up the input's topics. */
 export function offerSourceTopics(config: KafkaConfig, context: OpenContext): void {
-  sourceLink(context).layoutOf = async (select) => {
+  SOURCE_LINK.of(context).layoutOf = async (select) => {
     const client = await createClient(config, consumerOptions(config.consumer_options).options, context);
     try {
       const configured = topicsOf(config, context.route);

@@ -1,4 +1,4 @@
-import type { MessageBatch, OpenContext } from "@mqb/sdk";
+import { type MessageBatch, routeKey } from "@mqb/sdk";
 import type { CommittedOffset } from "./source/group.ts";
 
 /** Offsets to commit in a transaction. `onCommitted` is called after the commit. */
@@ -34,9 +34,7 @@ export interface TransactionLink {
   sink: TransactionSink | undefined;
 }
 
-export function transactionLink(context: Pick<OpenContext, "local" | "route">): TransactionLink {
-  return context.local(
-    `kafka transactions of ${context.route}`,
-    (): TransactionLink => ({ source: undefined, sink: undefined }),
-  );
-}
+export const TRANSACTION_LINK = routeKey<TransactionLink>("@mqb/kafka transactions", () => ({
+  source: undefined,
+  sink: undefined,
+}));

@@ -5,7 +5,7 @@
 import { createHmac } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { hostname } from "node:os";
-import { type ConnectorContext, type Message, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, type Message, routeKey, sessionKey } from "@mqb/sdk";
 import type { IPublishPacket } from "mqtt";
 import type { Client, Publication } from "./client.ts";
 import { brokerOf, type Config, topicOf } from "./config.ts";
@@ -31,9 +31,7 @@ export interface Origin {
   readonly filter: string;
 }
 
-export function origins(context: Pick<Context, "local">): Map<string, Origin> {
-  return context.local("mqtt inputs by route", () => new Map<string, Origin>());
-}
+export const ROUTE_INPUT = routeKey<{ origin?: Origin }>("@mqb/mqtt input", () => ({}));
 
 function subscribers(context: Pick<Context, "local">): Set<TrailReader> {
   return context.local("mqtt subscribers", () => new Set<TrailReader>());
@@ -56,7 +54,7 @@ export class TrailReader {
     this.context = context;
     this.key = keyOf(context.config);
     this.pattern = filterPattern(filter);
-    origins(context).set(context.route, { key: this.key, username: brokerOf(context.config)?.username, filter });
+    ROUTE_INPUT.of(context).origin = { key: this.key, username: brokerOf(context.config)?.username, filter };
     // Another member of a shared subscription may receive the message.
     if (!isShared(filter)) subscribers(context).add(this);
   }
@@ -125,9 +123,9 @@ export class TrailWriter {
 
   /** Returns the trail with which to publish a message on `topic`, or `undefined` if it is not from an MQTT input. */
   next({ metadata, payload }: Message, topic: string): string | typeof ECHO | undefined {
-    const { route, clock } = this.context;
+    const { clock } = this.context;
     const from = metadata.get(TOPIC);
-    const origin = from === undefined ? undefined : origins(this.context).get(route);
+    const origin = from === undefined ? undefined : ROUTE_INPUT.of(this.context).origin;
     if (from === undefined || !origin) return undefined;
     // A hosted broker may give each user a separate topic tree at the same address.
     if (origin.key === this.key && from === topic && origin.username !== this.username) return undefined;

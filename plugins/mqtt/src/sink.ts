@@ -15,7 +15,7 @@ import type { Client, Publication } from "./client.ts";
 import { type Config, qosOf, topicOf } from "./config.ts";
 import { Encoder, HOPS_PROPERTY, PROPERTY_OPTIONS, packetSize, TOPIC, wasRetained } from "./convert.ts";
 import { wildcardMismatch } from "./copy.ts";
-import { ECHO, origins, TrailWriter } from "./loops.ts";
+import { ECHO, ROUTE_INPUT, TrailWriter } from "./loops.ts";
 import { SAME_TOPIC, topicMapping, topicProblem, wildcardsOf } from "./topic.ts";
 
 type Context = ConnectorContext<Config, Client>;
@@ -102,7 +102,7 @@ function destinationOf(context: Context): Pick<Destination, "constant" | "resolv
   let map: ((topic: string) => string | undefined) | undefined;
   const resolve = (batch: MessageBatch, index: number): string => {
     // The input opens after the output.
-    const filter = origins(context).get(context.route)?.filter ?? "";
+    const filter = ROUTE_INPUT.of(context).origin?.filter ?? "";
     if (!map && template !== SAME_TOPIC && wildcardsOf(filter) !== wildcardsOf(template))
       throw wildcardMismatch(filter, template);
     map ??= topicMapping(filter, template);

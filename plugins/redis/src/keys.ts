@@ -1,4 +1,4 @@
-import { type ConnectorContext, errors, Message, pollSource, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, errors, Message, pollSource, routeKey, sessionKey } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { databaseId } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -18,9 +18,7 @@ interface DumpLink {
   source?: { readonly database: string; readonly seen: ReadonlySet<string> } | undefined;
 }
 
-export function dumpLink({ local, route }: Context): DumpLink {
-  return local(`redis dumps of ${route}`, () => ({}));
-}
+export const DUMP_LINK = routeKey<DumpLink>("@mqb/redis dumps", () => ({}));
 
 /** Reads each key that matches a pattern once, as a JSON object with its name and value. */
 export const keysSource = pollSource<Config, Redis, string>({
@@ -35,7 +33,7 @@ export const keysSource = pollSource<Config, Redis, string>({
     session.set(SEEN, seen);
     const read = config.dump ? dumpKey : readKey;
     const database = config.dump ? await databaseId(client) : undefined;
-    const link = dumpLink(context);
+    const link = DUMP_LINK.of(context);
     if (database) link.source = { database, seen };
     let cursor: string | undefined = "0";
     return {

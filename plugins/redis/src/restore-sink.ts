@@ -3,7 +3,7 @@ import type { Redis } from "ioredis";
 import * as z from "zod";
 import { databaseId } from "./client.ts";
 import type { Config } from "./config.ts";
-import { dumpLink } from "./keys.ts";
+import { DUMP_LINK } from "./keys.ts";
 
 const bytes = z.base64().transform((text) => Buffer.from(text, "base64"));
 const dumpSchema = z.object({
@@ -18,7 +18,7 @@ export const restoreSink = batchSink<Config, Redis, z.output<typeof dumpSchema>>
   async open(context) {
     const { client, target } = context;
     const database = await databaseId(client);
-    const link = dumpLink(context);
+    const link = DUMP_LINK.of(context);
     /** Restoring a key onto itself would undo the writes since its dump. */
     function isSource({ redis_key: key }: z.output<typeof dumpSchema>): boolean {
       const { source } = link;

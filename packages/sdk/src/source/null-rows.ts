@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import { type MessageBatch, NO_POSITIONS, type OpenContext } from "@mqb/core/plugin";
+import { routeKey } from "../route-key.ts";
 import { errors } from "../errors.ts";
 import type { CursorReader, Page } from "./cursor.ts";
 import type { ScanPage, ScanReader } from "./scan.ts";
@@ -40,6 +41,8 @@ const HASH_HEX_DIGITS = 13;
 /** The position of a page that precedes the cursor's first one. */
 const BEGINNING = "";
 
+const UPSERTS = routeKey<UpsertDeclaration>("@mqb/sdk upserts", () => ({}));
+
 /**
  * Called by a sink when it opens, so that `cursor_nulls: auto` can deliver rows repeatedly. It has no effect for a nested sink.
  * @param upserts Whether a row that is written again replaces itself. It may call `describeInput`.
@@ -48,11 +51,7 @@ export function declareUpserts(
   context: Pick<OpenContext, "local" | "route" | "path" | "signal">,
   upserts: () => Promise<boolean>,
 ): void {
-  if (context.path === "output") declarationOf(context).current = { upserts, signal: context.signal };
-}
-
-function declarationOf({ local, route }: Pick<Context, "local" | "route">): UpsertDeclaration {
-  return local(`@mqb/sdk upserts of ${route}`, () => ({}));
+  if (context.path === "output") UPSERTS.of(context).current = { upserts, signal: context.signal };
 }
 
 /** Implements `cursor_nulls`. `read` rejects with a `config` error if such rows exist and must not be delivered. */
@@ -148,7 +147,7 @@ class NullRowReader {
   }
 
   private async outputUpserts(): Promise<boolean> {
-    const { current } = declarationOf(this.context);
+    const { current } = UPSERTS.of(this.context);
     return current !== undefined && !current.signal.aborted && (await current.upserts());
   }
 

@@ -1,5 +1,6 @@
 /** A stored position stands for rows that the target has. Once they are gone, resuming would leave a gap. */
 import { type OpenContext, sessionKey } from "@mqb/core/plugin";
+import { routeKey } from "../route-key.ts";
 import type { RawConfig } from "../commands/copy.ts";
 import type { Checkpoint } from "../commands/checkpoint.ts";
 
@@ -12,6 +13,8 @@ const CHECKED = sessionKey("target checked for rows");
 /** The description of the option `restart_if_empty`, which `cursorSource` implements. */
 export const RESTART_IF_EMPTY =
   "At startup, discard the stored position if the output's table or collection is missing or has no rows. `mqb copy --resume` sets it unless `cursor_id` is set.";
+
+const EMPTINESS = routeKey<Declaration>("@mqb/sdk emptiness", () => ({}));
 
 /** The default of `restart_if_empty` in a copy. A position that the user has named may outlive its targets on purpose. */
 export function restartDefault(written: RawConfig, resume: boolean | undefined): RawConfig {
@@ -27,12 +30,12 @@ export function declareEmptiness(
   target: string,
   isEmpty: () => Promise<boolean>,
 ): void {
-  if (context.path === "output") declarationOf(context).current = { target, isEmpty };
+  if (context.path === "output") EMPTINESS.of(context).current = { target, isEmpty };
 }
 
 /** Implements `restart_if_empty`. Only the first connection of a route checks. */
 export async function restartIfEmpty(checkpoint: Checkpoint, context: OpenContext): Promise<void> {
-  const { current } = declarationOf(context);
+  const { current } = EMPTINESS.of(context);
   if (!current || context.readOnly || context.session.has(CHECKED)) return;
   if ((await checkpoint.read()) && (await current.isEmpty())) {
     await checkpoint.clear();
@@ -41,8 +44,4 @@ export async function restartIfEmpty(checkpoint: Checkpoint, context: OpenContex
     );
   }
   context.session.set(CHECKED, true);
-}
-
-function declarationOf({ local, route }: Pick<OpenContext, "local" | "route">): Declaration {
-  return local(`@mqb/sdk emptiness of ${route}`, () => ({}));
 }

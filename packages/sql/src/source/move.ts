@@ -12,7 +12,7 @@ import {
 import type { SqlxConfig } from "../config.ts";
 import type { ColumnInfo, Dialect, SqlConnection, SqlDatabase, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { movedTable, tableIdentity } from "../move-guard.ts";
+import { MOVED_TABLE, tableIdentity } from "../move-guard.ts";
 import { chunks } from "../state/batches.ts";
 import { parseTableName } from "../table-name.ts";
 import { valueOptionsOf } from "../value-format.ts";
@@ -38,14 +38,14 @@ export async function openMove(
 ): Promise<Consumer> {
   let connection: SqlConnection | undefined;
   const release = async (): Promise<void> => {
-    movedTable(context).identity = undefined;
+    MOVED_TABLE.of(context).identity = undefined;
     await connection?.close();
     await database.close();
   };
   try {
     connection = await database.reserve(context.signal);
     const remover = await RowRemover.open(config, connection, context.signal);
-    movedTable(context).identity = await tableIdentity(database, parseTableName(config.table, "table"));
+    MOVED_TABLE.of(context).identity = await tableIdentity(database, parseTableName(config.table, "table"));
     const scan = await openScan();
     let checked: Promise<void> | undefined;
     return {

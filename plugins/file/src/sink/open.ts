@@ -3,7 +3,7 @@ import { type FileConfig, folderModeOf, pathOf } from "../config.ts";
 import { isDirectoryError } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";
 import { openParquetPublisher } from "../parquet/sink.ts";
-import { outputPaths } from "../paths.ts";
+import { OUTPUT_PATHS } from "../paths.ts";
 import { openAppendPublisher } from "./append-publisher.ts";
 import { withEmptyFiles } from "./empty-files.ts";
 import { openFolder } from "./folder.ts";
@@ -13,7 +13,7 @@ import { isStdout, openStreamPublisher } from "./stream-publisher.ts";
 const MAX_CACHED_PATHS = 10_000;
 
 export async function openSink(config: FileConfig, context: OpenContext): Promise<Publisher> {
-  outputPaths(context).add(pathOf(config, context));
+  OUTPUT_PATHS.of(context).add(pathOf(config, context));
   const mode = folderModeOf(config);
   if (mode) return await openFolder(config, mode, context);
   const { path: template } = config;

@@ -14,7 +14,7 @@ import {
 import { deletes, type FileConfig, modeOf, pathOf } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { openParquetConsumer } from "../parquet/source.ts";
-import { outputPaths } from "../paths.ts";
+import { OUTPUT_PATHS } from "../paths.ts";
 import { datasetOf, listSource } from "./file-list.ts";
 import { openConsumer } from "./open.ts";
 import { isStdin } from "./stream-input.ts";
@@ -84,11 +84,11 @@ async function filesOf(config: FileConfig, context: OpenContext): Promise<DataFi
     );
   }
   // An output directory that contains the whole input does not hide it.
-  const outputs = [...outputPaths(context)]
+  const outputs = [...OUTPUT_PATHS.of(context)]
     .map(outputPattern)
     .filter((output) => !output.test(pathOf(config, context)));
   const inputs = files.filter(({ name }) => !outputs.some((output) => output.test(resolve(context.baseDir, name))));
-  const others = files.filter(({ name }) => !outputPaths(context).has(resolve(context.baseDir, name)));
+  const others = files.filter(({ name }) => !OUTPUT_PATHS.of(context).has(resolve(context.baseDir, name)));
   if (others.length > inputs.length)
     context.log.warn(`${path}: skipping ${others.length - inputs.length} file(s) that belong to the target`);
   if (!context.draining) context.log.info(`${path}: reading ${inputs.length} file(s) once; new files are not followed`);

@@ -16,8 +16,8 @@ import { ensureTopic, findTopic } from "../client/topic.ts";
 import { type KafkaConfig, keyOption, TOPIC, topicsOf } from "../config.ts";
 import { kafkaErrors } from "../errors.ts";
 import { producerOptions } from "../options/producer.ts";
-import { outputTopics } from "../output-topics.ts";
-import { transactionLink } from "../transaction-source.ts";
+import { OUTPUT_TOPICS } from "../output-topics.ts";
+import { TRANSACTION_LINK } from "../transaction-source.ts";
 import { RECORD } from "../wire/names.ts";
 import type { EncodeOptions } from "./encode.ts";
 import { Producer } from "./producer.ts";
@@ -55,9 +55,9 @@ export async function openPublisher(
   } finally {
     removeListener();
   }
-  outputTopics(context).set(context.path, { clusterId: producer.client.clusterId, topic });
+  OUTPUT_TOPICS.of(context).set(context.path, { clusterId: producer.client.clusterId, topic });
   const release = (): Promise<void> => {
-    outputTopics(context).delete(context.path);
+    OUTPUT_TOPICS.of(context).delete(context.path);
     return shared.release();
   };
   const recordOptions = {
@@ -98,7 +98,7 @@ export async function openPublisher(
     publisher,
     records,
     config.transactional_id,
-    transactionLink(context),
+    TRANSACTION_LINK.of(context),
     context.draining,
   );
   try {

@@ -2,7 +2,7 @@ import { isTemplate, type Metadata, type OpenContext, sessionKey } from "@mqb/sd
 import type { KafkaClient } from "../client/client.ts";
 import type { TopicLayout } from "../client/topic.ts";
 import { DEFAULT_PARTITIONS, type KafkaConfig, topicsOf } from "../config.ts";
-import { sourceLink } from "../source-link.ts";
+import { SOURCE_LINK } from "../source-link.ts";
 import { RECORD, SOURCE } from "../wire/names.ts";
 import type { EncodeOptions } from "./encode.ts";
 
@@ -20,7 +20,7 @@ export async function layoutFor(
   const withSource = (name: string): string =>
     template.replaceAll(`\${metadata:${SOURCE.topic}}`, name).replaceAll(`\${metadata:${RECORD.topic}}`, name);
   const select = (name: string): boolean => isTemplate(withSource(name)) || withSource(name) === topic;
-  const source = config.copy_topic_config ? await sourceLink(context).layoutOf?.(select) : undefined;
+  const source = config.copy_topic_config ? await SOURCE_LINK.of(context).layoutOf?.(select) : undefined;
   // A single replica says nothing about what the target cluster expects, so its default applies.
   const inherited = source?.replicas && source.replicas > 1 ? Math.min(source.replicas, client.brokerCount) : undefined;
   const replicas = config.replication_factor ?? inherited;
@@ -35,7 +35,7 @@ export async function layoutFor(
  * the records without a key of one partition stay together, so both keep their order.
  */
 export function sourcePartitions(context: OpenContext): NonNullable<EncodeOptions["sourcePartition"]> {
-  const link = sourceLink(context);
+  const link = SOURCE_LINK.of(context);
   link.needsPositions = true;
   return (metadata: Metadata, hasKey: boolean, count: number) => {
     const topic = metadata.get(SOURCE.topic);

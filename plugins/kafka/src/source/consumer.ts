@@ -13,8 +13,8 @@ import {
 import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
-import { outputTopics } from "../output-topics.ts";
-import { type TransactionLink, transactionLink } from "../transaction-source.ts";
+import { OUTPUT_TOPICS } from "../output-topics.ts";
+import { type TransactionLink, TRANSACTION_LINK } from "../transaction-source.ts";
 import { Codecs } from "../wire/codecs.ts";
 import type { FieldOptions } from "../wire/fields.ts";
 import { TOMBSTONE } from "../wire/names.ts";
@@ -95,7 +95,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       onGenerationEnd: (reason) => this.generations.onGenerationEnd(reason),
     });
     const { member } = this.membership;
-    const link = isSubscriber ? undefined : transactionLink(context);
+    const link = isSubscriber ? undefined : TRANSACTION_LINK.of(context);
     if (link?.sink) {
       const commits = new TransactionCommits({ link, clock: client.clock, failed });
       this.commits = commits;
@@ -252,7 +252,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     if (this.context.routeInput?.forwardsChanges) return;
     const found = segments.find(({ runs }) => runs.some(({ chunk }) => chunk.nulls));
     const { session, log } = this.context;
-    if (!found || outputTopics(this.context).has("output") || !session.first(WARNED_ABOUT_TOMBSTONES)) return;
+    if (!found || OUTPUT_TOPICS.of(this.context).has("output") || !session.first(WARNED_ABOUT_TOMBSTONES)) return;
     log.warn(
       `the topic "${found.partition.topic}" contains tombstones. They are delivered as empty payloads with the metadata ${TOMBSTONE}; an output that omits metadata, such as format: raw, writes them as empty records. To delete rows with them, set key_field on the input`,
     );

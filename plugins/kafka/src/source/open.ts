@@ -3,7 +3,7 @@ import { type Consumer, errors, freshId, type OpenContext, onAbort, sessionKey, 
 import { createClient } from "../client/open.ts";
 import { type KafkaConfig, newestCount, topicsOf } from "../config.ts";
 import { consumerOptions } from "../options/consumer.ts";
-import { sourceLink } from "../source-link.ts";
+import { SOURCE_LINK } from "../source-link.ts";
 import { KafkaConsumer } from "./consumer.ts";
 import type { ConsumerSettings } from "./generations.ts";
 import { keyedChanges } from "./keyed-changes.ts";
@@ -35,7 +35,7 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
       config.source_metadata === true ||
       keyFields !== undefined ||
       context.positions ||
-      sourceLink(context).needsPositions === true,
+      SOURCE_LINK.of(context).needsPositions === true,
     exposesPositions: config.source_metadata === true,
     start: startOf(config, options, context.draining),
     options,

@@ -3,8 +3,8 @@ import type { KafkaClient } from "../client/client.ts";
 import { findTopic } from "../client/topic.ts";
 import { isPattern } from "../config.ts";
 import { kafkaErrors } from "../errors.ts";
-import { mayWrite, outputTopics } from "../output-topics.ts";
-import { sourceLink } from "../source-link.ts";
+import { mayWrite, OUTPUT_TOPICS } from "../output-topics.ts";
+import { SOURCE_LINK } from "../source-link.ts";
 import type { TopicPartition } from "./offsets.ts";
 
 /** The partition count of each topic when the route started. */
@@ -62,7 +62,7 @@ export class Subscription {
   }
 
   private share(counts: ReadonlyMap<string, number>): void {
-    const { partitionCounts } = sourceLink(this.context);
+    const { partitionCounts } = SOURCE_LINK.of(this.context);
     for (const [topic, count] of counts)
       if (count > 0 && !partitionCounts.has(topic)) partitionCounts.set(topic, count);
   }
@@ -70,7 +70,7 @@ export class Subscription {
   private async match(): Promise<Map<string, number>> {
     const matches = await matchTopics(this.client, this.patterns);
     // Reading the route's own output or dead letters would loop forever.
-    for (const { clusterId, topic } of outputTopics(this.context).values())
+    for (const { clusterId, topic } of OUTPUT_TOPICS.of(this.context).values())
       for (const name of matches.keys())
         if (clusterId === this.client.clusterId && mayWrite(topic, name)) matches.delete(name);
     return matches;

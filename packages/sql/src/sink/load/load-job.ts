@@ -2,7 +2,7 @@ import { hash, randomBytes } from "node:crypto";
 import { creationLog, describeError, kindOf, sleep, type TableDescription } from "@mqb/sdk";
 import type { SqlConnection, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
-import { routeSource } from "../../route-source.ts";
+import { ROUTE_SOURCE } from "../../route-source.ts";
 import type { TableName } from "../../table-name.ts";
 import { UNNAMED_COLUMN } from "../column-map.ts";
 import type { TableSetup } from "../open-table.ts";
@@ -68,7 +68,7 @@ export class LoadJob {
 
   /** The URLs of this output and, if that is a SQL database too, of the route's input. */
   get urls(): { readonly target: string; readonly source: string | undefined } {
-    return { target: this.setup.config.url, source: routeSource(this.setup.context).url };
+    return { target: this.setup.config.url, source: ROUTE_SOURCE.of(this.setup.context).url };
   }
 
   /** Whether the route renews a lease or stores a position meanwhile, possibly in this database. */
