@@ -18,8 +18,9 @@ import { checkHandlerOptions } from "../route/handler.ts";
 import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "../route/route.ts";
 import type { RouteResult, RouteStatus } from "../route/status.ts";
 import { type Closable, disposeSessions } from "./close.ts";
+import { openStore, standaloneScope } from "./context.ts";
 import { getOrCreate } from "./get-or-create.ts";
-import { openBacklog, openConsumer, openPublisher, openStore, resolveToOpen, standaloneScope } from "./open.ts";
+import { openBacklog, openConsumer, openPublisher, resolveToOpen } from "./open.ts";
 import type { BridgeScope, OpenScope } from "./scope.ts";
 import { SharedResources } from "./shared.ts";
 

@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { closeEndpoint } from "../bridge/close.ts";
-import { forwardsAll, openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bridge/open.ts";
+import { forwardsAll } from "../bridge/context.ts";
+import { openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bridge/open.ts";
 import { GuardedKeys } from "../bridge/provenance.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";

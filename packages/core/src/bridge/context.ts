@@ -1,0 +1,119 @@
+import { formatPath } from "../config/path.ts";
+import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware } from "../config/resolve.ts";
+import { findStore } from "../config/stores.ts";
+import type { OpenContext, Side } from "../contract/context.ts";
+import { Session } from "../contract/session.ts";
+import { type StateStore, type StoreOptions, storeScheme } from "../contract/store.ts";
+import { Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
+import { describeNothing } from "./describe.ts";
+import { getOrCreate } from "./get-or-create.ts";
+import { assertReadOnly, withWritesInMemory } from "./read-only.ts";
+import type { BridgeScope, OpenScope } from "./scope.ts";
+
+/** The members of a context that open other endpoints. */
+export type NestedOpeners = Pick<OpenContext, "openConsumer" | "openPublisher" | "pin">;
+
+export type Component = ResolvedEndpoint | ResolvedMiddleware;
+
+export function isEndpoint(component: Component): component is ResolvedEndpoint {
+  return "type" in component;
+}
+
+/** Creates the context of an endpoint or middleware, except for its `NestedOpeners`. */
+export function ownContext(component: Component, side: Side, scope: OpenScope): Omit<OpenContext, keyof NestedOpeners> {
+  // The named members are private to the runtime.
+  const {
+    bridge,
+    sessions,
+    reentries: _reentries,
+    guarded: _guarded,
+    onMiddlewareFailed: _onFailed,
+    ...visible
+  } = scope;
+  const name = isEndpoint(component) ? component.type : component.name;
+  const path = formatPath(component.path);
+
+  return {
+    ...visible,
+    path,
+    side,
+    stopsAtFailure: scope.failsToRoute && scope.accounting.policy.action() === "stop",
+    describeInput: scope.describeInput ?? describeNothing,
+    session: getOrCreate(sessions, path, () => new Session()),
+
+    log: bridge.log.module?.(name) ?? bridge.log,
+    clock: bridge.clock,
+    baseDir: bridge.baseDir,
+    drainIdleMs: bridge.drainIdleMs,
+    // A nested input that stays empty must not delay the others.
+    drainWaitsUntil: path === "input" ? bridge.drainWaitsUntil : undefined,
+    readOnly: bridge.readOnly,
+    assertWritable: bridge.assertWritable,
+    redact: bridge.redact,
+
+    local: bridge.local,
+    share: (key, create, dispose) => bridge.shared.acquire(key, create, dispose),
+    openStore: (url, options) => openStore(url, bridge, options),
+    reference: (endpointName) => bridge.references.get(endpointName),
+    expressions: () => expressionsOf(bridge.registry, path),
+    service: bridge.registry.service,
+  };
+}
+
+/** Opens a state store of the bridge's plugins by its URL. A bare path is a `file:` URL. */
+export async function openStore(url: string, bridge: BridgeScope, options?: StoreOptions): Promise<StateStore> {
+  const { log, clock, baseDir, local, readOnly, assertWritable } = bridge;
+  const definition = findStore(url, bridge.registry);
+  if (readOnly) assertReadOnly(`the state store "${storeScheme(url) ?? "file"}:"`, definition.readOnly);
+  const store = await definition.open(url, { log, clock, baseDir, local, readOnly, assertWritable }, options);
+  return readOnly ? withWritesInMemory(store) : store;
+}
+
+/** The scope of an endpoint that is opened outside the connection of a route. */
+export function standaloneScope(own: Pick<OpenScope, "bridge" | "route" | "signal" | "sessions">): OpenScope {
+  return {
+    ...own,
+    accounting: new Accounting(),
+    draining: false,
+    allowFaultInjection: false,
+    willReconnect: () => false,
+    reachedEnd: () => false,
+    standby: () => () => {},
+    positions: false,
+  };
+}
+
+/** The scope of a source that `parent`, which is on `side` of the route, opens. */
+export function nestedInputScope(parent: Component, side: Side, scope: OpenScope): OpenScope {
+  const accounting = side === "input" ? new NestedAccounting(scope.accounting) : sideInputAccounting(scope.accounting);
+  const carriesRouteMessages = isEndpoint(parent) && side === "input";
+  return { ...(carriesRouteMessages ? scope : withoutLinks(scope)), accounting };
+}
+
+/** The scope of a sink that `parent`, which is on `side` of the route, opens. */
+export function nestedOutputScope(parent: Component, side: Side, scope: OpenScope): OpenScope {
+  const carriesRouteMessages = isEndpoint(parent) && side === "output";
+  const forwardsPayloads = side === "output" && parent.definition.preservesPayload;
+  const isDeadLetterSink = !isEndpoint(parent) && parent.definition.deadLetters;
+
+  return {
+    ...(carriesRouteMessages ? scope : withoutLinks(scope)),
+    describeInput: forwardsPayloads ? scope.describeInput : undefined,
+    failsToRoute: forwardsPayloads && isEndpoint(parent) && scope.failsToRoute,
+    receivesAll: isEndpoint(parent) && scope.receivesAll && forwardsAll(parent),
+    storesDeadLetters: scope.storesDeadLetters || isDeadLetterSink,
+  };
+}
+
+/**
+ * These links decide when the route's source is acked. An endpoint that does not carry the route's messages, such as that
+ * of a lookup, must not take part in them.
+ */
+function withoutLinks(scope: OpenScope): OpenScope {
+  return { ...scope, positionLink: undefined, load: undefined, deferredAcks: undefined };
+}
+
+/** Whether a middleware or a structural endpoint passes on every message with its payload. */
+export function forwardsAll({ definition, effects }: Component): boolean {
+  return definition.preservesPayload === true && !!effects && !effects.selectsBy && !effects.removesDuplicates;
+}
