@@ -391,6 +391,9 @@ importers:
       '@mqb/dir-spool':
         specifier: workspace:*
         version: link:../../plugins/dir-spool
+      '@mqb/download':
+        specifier: workspace:*
+        version: link:../../plugins/download
       '@mqb/encryption':
         specifier: workspace:*
         version: link:../../plugins/encryption
@@ -418,6 +421,9 @@ importers:
       '@mqb/lookup':
         specifier: workspace:*
         version: link:../../plugins/lookup
+      '@mqb/mcp':
+        specifier: workspace:*
+        version: link:../../plugins/mcp
       '@mqb/mongodb':
         specifier: workspace:*
         version: link:../../plugins/mongodb
@@ -463,6 +469,9 @@ importers:
       '@mqb/transform':
         specifier: workspace:*
         version: link:../../plugins/transform
+      '@mqb/verify':
+        specifier: workspace:*
+        version: link:../../plugins/verify
       '@mqb/websocket':
         specifier: workspace:*
         version: link:../../plugins/websocket
@@ -508,9 +517,6 @@ importers:
       '@mqb/lookup':
         specifier: workspace:*
         version: link:../../plugins/lookup
-      '@mqb/mcp':
-        specifier: workspace:*
-        version: link:../../packages/mcp
       '@mqb/schedule':
         specifier: workspace:*
         version: link:../../plugins/schedule
@@ -846,9 +852,6 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../sdk
-      '@mqb/sql':
-        specifier: workspace:*
-        version: link:../sql
       '@mqb/state':
         specifier: workspace:*
         version: link:../state
@@ -899,34 +902,6 @@ importers:
       assemblyscript:
         specifier: 'catalog:'
         version: 0.28.20
-
-  packages/mcp:
-    dependencies:
-      '@modelcontextprotocol/sdk':
-        specifier: 'catalog:'
-        version: 1.32.2(zod@4.6.7)
-      '@mqb/config':
-        specifier: workspace:*
-        version: link:../config
-      '@mqb/host':
-        specifier: workspace:*
-        version: link:../host
-      '@mqb/net':
-        specifier: workspace:*
-        version: link:../net
-      zod:
-        specifier: 'catalog:'
-        version: 4.6.7
-    devDependencies:
-      '@mqb/core':
-        specifier: workspace:*
-        version: link:../core
-      '@mqb/file':
-        specifier: workspace:*
-        version: link:../../plugins/file
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../../plugins/standard
 
   packages/net:
     dependencies:
@@ -1337,6 +1312,49 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
+  plugins/download:
+    dependencies:
+      '@foxglove/wasm-zstd':
+        specifier: 'catalog:'
+        version: 1.0.1
+      '@mqb/dataset':
+        specifier: workspace:*
+        version: link:../../packages/dataset
+      '@mqb/formats':
+        specifier: workspace:*
+        version: link:../../packages/formats
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      fzstd:
+        specifier: 'catalog:'
+        version: 0.1.1
+      lz4-napi:
+        specifier: 'catalog:'
+        version: 2.10.0
+      undici:
+        specifier: 'catalog:'
+        version: 7.30.2
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/http':
+        specifier: workspace:*
+        version: link:../http
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+
   plugins/encryption:
     dependencies:
       '@mqb/codecs':
@@ -1472,12 +1490,6 @@ importers:
       '@mqb/codecs':
         specifier: workspace:*
         version: link:../../packages/codecs
-      '@mqb/dataset':
-        specifier: workspace:*
-        version: link:../../packages/dataset
-      '@mqb/formats':
-        specifier: workspace:*
-        version: link:../../packages/formats
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
@@ -1663,6 +1675,37 @@ importers:
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
+
+  plugins/mcp:
+    dependencies:
+      '@modelcontextprotocol/sdk':
+        specifier: 'catalog:'
+        version: 1.32.2(zod@4.6.7)
+      '@mqb/config':
+        specifier: workspace:*
+        version: link:../../packages/config
+      '@mqb/host':
+        specifier: workspace:*
+        version: link:../../packages/host
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../file
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
 
   plugins/mongodb:
     dependencies:
@@ -2227,6 +2270,25 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
+  plugins/verify:
+    dependencies:
+      '@mqb/host':
+        specifier: workspace:*
+        version: link:../../packages/host
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      '@mqb/sql':
+        specifier: workspace:*
+        version: link:../../packages/sql
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+
   plugins/websocket:
     dependencies:
       '@mqb/net':
@@ -2520,6 +2582,9 @@ importers:
       '@mqb/dir-spool':
         specifier: workspace:*
         version: link:../../plugins/dir-spool
+      '@mqb/download':
+        specifier: workspace:*
+        version: link:../../plugins/download
       '@mqb/file':
         specifier: workspace:*
         version: link:../../plugins/file
@@ -2535,6 +2600,9 @@ importers:
       '@mqb/kafka':
         specifier: workspace:*
         version: link:../../plugins/kafka
+      '@mqb/mcp':
+        specifier: workspace:*
+        version: link:../../plugins/mcp
       '@mqb/mongodb':
         specifier: workspace:*
         version: link:../../plugins/mongodb
@@ -2568,6 +2636,9 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      '@mqb/verify':
+        specifier: workspace:*
+        version: link:../../plugins/verify
       '@mqb/websocket':
         specifier: workspace:*
         version: link:../../plugins/websocket
@@ -2643,6 +2714,9 @@ importers:
       '@mqb/dir-spool':
         specifier: workspace:*
         version: link:../../plugins/dir-spool
+      '@mqb/download':
+        specifier: workspace:*
+        version: link:../../plugins/download
       '@mqb/encryption':
         specifier: workspace:*
         version: link:../../plugins/encryption
@@ -2670,6 +2744,9 @@ importers:
       '@mqb/lookup':
         specifier: workspace:*
         version: link:../../plugins/lookup
+      '@mqb/mcp':
+        specifier: workspace:*
+        version: link:../../plugins/mcp
       '@mqb/mongodb':
         specifier: workspace:*
         version: link:../../plugins/mongodb
@@ -2718,6 +2795,9 @@ importers:
       '@mqb/transform':
         specifier: workspace:*
         version: link:../../plugins/transform
+      '@mqb/verify':
+        specifier: workspace:*
+        version: link:../../plugins/verify
       '@mqb/websocket':
         specifier: workspace:*
         version: link:../../plugins/websocket
@@ -2781,9 +2861,6 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
-      '@mqb/sql':
-        specifier: workspace:*
-        version: link:../../packages/sql
       '@mqb/sql-tests':
         specifier: workspace:*
         version: link:../sql
@@ -2799,6 +2876,9 @@ importers:
       '@mqb/transform':
         specifier: workspace:*
         version: link:../../plugins/transform
+      '@mqb/verify':
+        specifier: workspace:*
+        version: link:../../plugins/verify
       '@photostructure/sqlite':
         specifier: 'catalog:'
         version: 1.2.1
@@ -2949,6 +3029,9 @@ importers:
       '@mqb/kafka':
         specifier: workspace:*
         version: link:../../plugins/kafka
+      '@mqb/mcp':
+        specifier: workspace:*
+        version: link:../../plugins/mcp
       '@mqb/mysql':
         specifier: workspace:*
         version: link:../../plugins/mysql
@@ -2976,6 +3059,9 @@ importers:
       '@mqb/transform':
         specifier: workspace:*
         version: link:../../plugins/transform
+      '@mqb/verify':
+        specifier: workspace:*
+        version: link:../../plugins/verify
       '@photostructure/sqlite':
         specifier: 'catalog:'
         version: 1.2.1

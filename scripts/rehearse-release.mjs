@@ -31,6 +31,17 @@ try {
     assert.match(shell("mqb copy 'sqlite://shop.db?table=orders' -"), /"customer":"Grace"/);
   });
 
+  check("the optional commands, installed as their errors say", (shell) => {
+    shell("npm install --global @mqb/cli @mqb/sqlite");
+    shell("mqb copy examples/quick-start/orders.csv 'sqlite://shop.db?table=orders'");
+    for (const command of ["mqb verify sqlite://shop.db sqlite://shop.db", "mqb mcp < /dev/null"]) {
+      const installLine = /`(npm i .+?)`/.exec(shell(`! ${command} 2>&1`))?.[1];
+      assert.ok(installLine, `${command} printed no install line`);
+      shell(installLine);
+      shell(command);
+    }
+  });
+
   check("@mqb/all, installed globally", (shell) => {
     shell("npm install --global @mqb/all");
     const listed = shell("mqb plugins list");
@@ -39,6 +50,7 @@ try {
     }
     // Loads every plugin.
     shell("mqb schema");
+    shell("mqb mcp < /dev/null");
     shell("mqb copy examples/quick-start/orders.csv orders.parquet && mqb copy orders.parquet orders.jsonl.zst");
     assert.match(shell("mqb copy orders.jsonl.zst -"), /"customer":"Grace"/);
   });

@@ -9,9 +9,8 @@ const FOLDER = "apps/cli";
 const BIN = `${FOLDER}/dist/mqb.cjs`;
 const BUNDLE = `${FOLDER}/dist/main.cjs`;
 
-/** Native and WebAssembly codecs and jiti load files of their own; Parquet and the servers would slow startup. */
+/** Native and WebAssembly codecs and jiti load files of their own; Parquet and the admin server would slow startup. */
 const EXTERNAL = [
-  "@mqb/mcp",
   "@mqb/admin",
   "lz4-napi",
   "@foxglove/wasm-zstd",

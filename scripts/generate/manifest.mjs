@@ -18,7 +18,7 @@ export function pluginManifest(manifest, plugin) {
     schemes: Object.keys(plugin.schemes ?? {}),
     ...(shared.length > 0 ? { shared } : {}),
     ...(plugin.expressions ? { expressions: true } : {}),
-    ...(plugin.services?.scheduler ? { scheduler: true } : {}),
+    ...(plugin.services ? { services: Object.keys(plugin.services) } : {}),
     schema: "./schema.json",
   };
   const exports = { ...entries, "./schema.json": "./schema.json", "./package.json": own };

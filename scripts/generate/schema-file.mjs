@@ -13,7 +13,6 @@ export function schemaFile(packageName, plugin) {
     stores: mapValues(plugin.stores, ({ description, durable }) => ({ description, durable })),
     schemes: mapValues(plugin.schemes, ({ endpoint }) => ({ endpoint })),
     ...(plugin.expressions ? { expressions: true } : {}),
-    ...(plugin.services?.scheduler ? { scheduler: true } : {}),
   };
 }
 

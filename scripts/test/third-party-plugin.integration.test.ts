@@ -1,10 +1,16 @@
+import { once } from "node:events";
+import { existsSync, readdirSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { root } from "../workspace.mjs";
 import { ThirdPartyApp } from "./third-party-app.ts";
 
 const plugin = fileURLToPath(new URL("./fixtures/mqb-plugin-example", import.meta.url));
+
+const OPTIONAL = ["download", "http", "mcp", "sql", "sqlite", "verify"];
 
 const CONFIG = `
 routes:
@@ -28,7 +34,9 @@ let app: ThirdPartyApp;
 beforeAll(async () => {
   [connector, middleware, app] = [new ThirdPartyApp(), new ThirdPartyApp(), new ThirdPartyApp()];
   const tarballs = join(app.folder, "tarballs");
-  await app.sh(`node "${root}/scripts/pack.mjs" "${tarballs}"`);
+  await app.sh(`node "${root}/scripts/pack.mjs" "${tarballs}" ${OPTIONAL.map((name) => `@mqb/${name}`).join(" ")}`);
+  // These are set aside, so that the installations below get only the CLI, the SDK and the test kit.
+  await app.sh(`mkdir optional; mv ${OPTIONAL.map((name) => `tarballs/mqb-${name}-*.tgz`).join(" ")} optional`);
 
   connector.writeGuide("writing-a-connector.md");
   await connector.sh(`npm install --no-save "${tarballs}"/*.tgz; npm pack`);
@@ -141,4 +149,75 @@ describe("a third-party plugin outside the workspace", () => {
     expect(code).toBe(1);
     expect(output).toMatch(/the plugin mqb-plugin-absent is not installed/);
   });
+});
+
+describe("an optional package", () => {
+  let user: ThirdPartyApp;
+  const isInstalled = (name: string) => existsSync(join(user.folder, "node_modules", name));
+  const tarballs: Record<string, string> = {};
+
+  /** Like `npm i NAME…`, with the tarballs in place of a registry. */
+  const install = (...names: string[]) =>
+    user.sh(`npm i ${names.map((name) => `"${name}@${tarballs[name]}"`).join(" ")}`);
+
+  /** Runs a command that must fail, and returns the packages in its install line. */
+  async function missingPackages(...args: string[]): Promise<string[]> {
+    const { code, output } = await user.mqb(...args);
+    expect({ code, output }).toEqual({ code: args[0] === "copy" ? 3 : 1, output: expect.stringContaining("`npm i ") });
+    return /`npm i (.+?)`/.exec(output)![1]!.split(" ");
+  }
+
+  beforeAll(() => {
+    user = new ThirdPartyApp();
+    for (const folder of [join(app.folder, "tarballs"), join(app.folder, "optional")]) {
+      for (const file of readdirSync(folder)) {
+        tarballs[file.replace(/^mqb-(.+?)-\d.*/, "@mqb/$1")] = `file:${join(folder, file)}`;
+      }
+    }
+    // An override takes effect only if a package depends on it, so npm decides what is installed.
+    user.write("package.json", { overrides: tarballs });
+    user.write("package-lock.json", {});
+    return () => user[Symbol.dispose]();
+  });
+
+  it("is not installed with @mqb/http or the CLI", async () => {
+    await install("@mqb/core", "@mqb/http");
+    expect(["@mqb/net", "@mqb/parquet", "hyparquet"].filter(isInstalled)).toEqual(["@mqb/net"]);
+
+    await install("@mqb/cli");
+    expect(["@mqb/host", "@mqb/sql", "@modelcontextprotocol/sdk"].filter(isInstalled)).toEqual(["@mqb/host"]);
+  }, 300_000);
+
+  it("enables downloads", async () => {
+    const server = createServer((_, response) => response.end("name\nAda\n")).listen(0, "127.0.0.1");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/users.csv?proxy=none`;
+
+    await install(...(await missingPackages("copy", url, "users.jsonl")));
+    expect(existsSync(join(user.folder, "users.jsonl"))).toBe(false);
+
+    expect(await user.mqb("copy", url, "users.jsonl")).toMatchObject({ code: 0 });
+    expect(user.read("users.jsonl")).toBe('{"name":"Ada"}\n');
+  }, 300_000);
+
+  it("enables verify and switchover", async () => {
+    const tables = ["sqlite:a.db?table=users", "sqlite:b.db?table=users"];
+    const packages = await missingPackages("verify", ...tables);
+    expect(await missingPackages("switchover", ...tables)).toEqual(packages);
+    await install(...packages, "@mqb/sqlite");
+
+    user.write("users.csv", "name\nAda\n");
+    for (const table of tables) await user.mqb("copy", "users.csv", table);
+    expect(await user.mqb("verify", ...tables)).toMatchObject({ code: 0 });
+    // A mirror needs a server, but this error comes from the package.
+    expect((await user.mqb("switchover", ...tables)).output).toContain("the source is not a mirror");
+  }, 300_000);
+
+  it("enables the MCP server", async () => {
+    await install(...(await missingPackages("mcp")));
+
+    const request = JSON.stringify({ jsonrpc: "2.0", id: 1, method: "tools/list" });
+    expect(await user.sh(`echo '${request}' | node_modules/.bin/mqb mcp`)).toContain('"name":"start_route"');
+  }, 300_000);
 });

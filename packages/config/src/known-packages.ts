@@ -85,7 +85,8 @@ const PACKAGES: Readonly<Record<string, ProvidedNames>> = {
     stores: ["s3", "s3a", "gs", "gcs", "az", "azure", "abfs", "abfss"],
     schemes: ["local-store", "s3", "s3a", "gs", "gcs", "az", "azure", "abfs", "abfss"],
   },
-  "@mqb/http": { endpoints: ["http", "download"], schemes: ["http", "https"] },
+  "@mqb/http": { endpoints: ["http"], schemes: ["http", "https"] },
+  "@mqb/download": { endpoints: ["download"] },
   "@mqb/http-bulk": {
     endpoints: ["http_bulk", "http-bulk", ...SEARCH_ENGINES],
     schemes: ["http-bulk", ...SEARCH_ENGINES.flatMap(withTls)],

@@ -223,6 +223,11 @@ export const hostErrors = defineErrors("MQB_HOST", {
     message: (p) => `the routes did not stop within ${p.seconds} s and were abandoned`,
   }),
 
+  COMMAND_MISSING: errorRow<{ command: string; plugin: string }>({
+    kind: "config",
+    message: (p) => `mqb ${p.command} needs a package that is not installed`,
+    hint: (p) => `install ${p.plugin}`,
+  }),
   PLUGIN_MISSING: errorRow<{ plugin: string; from: string }>({
     kind: "config",
     message: (p) => `the plugin ${p.plugin} is not installed (searched from ${p.from})`,

@@ -1,12 +1,15 @@
 import { delimiter, resolve } from "node:path";
 import { createRedactor } from "@mqb/config";
 import { silentLogger, systemClock } from "@mqb/core/plugin";
+import { availablePlugins } from "./configuration/load.ts";
 import { libraryPaths, ProtectedPaths } from "./configuration/protected-paths.ts";
 import { configurationFiles, findDefaultFile } from "./configuration/read.ts";
 import type { HostContext } from "./context.ts";
 import { type ErrorReport, hostErrors, reportError } from "./errors.ts";
 import { type InputOf, type Operation, type OperationContext, type OutputOf, redact } from "./operation.ts";
 import * as operations from "./operations/index.ts";
+import { withInstallCommands } from "./plugins/install-command.ts";
+import { loadCommand } from "./plugins/optional-command.ts";
 import { shutdownTimeoutOf } from "./supervisor/shutdown.ts";
 import { Supervisor } from "./supervisor/supervisor.ts";
 
@@ -29,7 +32,29 @@ export interface Host {
    * @throws `MQB_HOST_INVALID_INPUT`, or the operation's error. Pass errors through `reportError` before showing them.
    */
   execute<O extends Operation>(operation: O, input: InputOf<O>, options?: ExecuteOptions): Promise<OutputOf<O>>;
+  /** Redacts an error, and adds the install command for a missing package. */
   reportError(error: unknown): ErrorReport;
+  /**
+   * Creates a Model Context Protocol server for the operations. `readOnly` omits those that change anything.
+   * @throws `MQB_HOST_COMMAND_MISSING` unless `@mqb/mcp` is installed.
+   */
+  createMcpServer(options: { readonly readOnly?: boolean | undefined }): Promise<McpServer>;
+}
+
+/** The server of the optional package `@mqb/mcp`. Call one of its `serve` methods once the supervisor runs. */
+export interface McpServer {
+  /** Serves on standard input and output. `onDisconnect` is called when the client has closed either. */
+  serveStdio(onDisconnect: () => void): Promise<void>;
+  /** Listens on `host:port` and returns the URL. Any address other than loopback requires the bearer token. */
+  serveHttp(address: string, token: string | undefined): Promise<string>;
+  /** Stops listening, cancels the running calls and waits for their batches in flight. */
+  close(): Promise<void>;
+}
+
+declare module "@mqb/core/plugin" {
+  interface PluginServices {
+    readonly mcp: (host: Host, options: { readonly readOnly?: boolean | undefined }) => McpServer;
+  }
 }
 
 /**
@@ -71,7 +96,7 @@ export function createHost(options: HostOptions): Host {
   /** Errors that were reported with the redactor of their draft. */
   const draftErrors = new WeakMap<object, ErrorReport>();
   const supervisor = new Supervisor(context);
-  return {
+  const host: Host = {
     version: options.installation.version,
     operations: Object.values(operations),
     supervisor,
@@ -90,8 +115,18 @@ export function createHost(options: HostOptions): Host {
         throw error;
       }
     },
-    reportError: (error) => draftErrors.get(error as object) ?? reportError(error, redactor),
+    reportError(error) {
+      const report = draftErrors.get(error as object) ?? reportError(error, redactor);
+      const message = withInstallCommands(report.message, environment, cwd);
+      if (report.hint === undefined) return { ...report, message };
+      return { ...report, message, hint: withInstallCommands(report.hint, environment, cwd) };
+    },
+    async createMcpServer(serverOptions) {
+      const createServer = await loadCommand("mcp", context, availablePlugins);
+      return createServer(host, serverOptions);
+    },
   };
+  return host;
 }
 
 function parseInput(operation: Operation, input: unknown): Record<string, unknown> {

@@ -3,7 +3,7 @@
 export { isConfigured } from "./configuration/read.ts";
 export type { ConfigurationSource, Installation, LoggerRequest } from "./context.ts";
 export { type ErrorReport, errorChain, hintOf, hostErrors, reportError, systemReason } from "./errors.ts";
-export { createHost, type ExecuteOptions, type Host, type HostOptions } from "./host.ts";
+export { createHost, type ExecuteOptions, type Host, type HostOptions, type McpServer } from "./host.ts";
 export type { InstanceRecord, Summary } from "./instances/record.ts";
 export { type LocalProcess, localProcesses, serveLocalSocket } from "./instances/socket.ts";
 export {
@@ -20,5 +20,14 @@ export * as operations from "./operations/index.ts";
 export type { Problem } from "./operations/problems.ts";
 export type { Field } from "./plugins/fields.ts";
 export { withInstallCommands } from "./plugins/install-command.ts";
+export type {
+  DatabasePair,
+  RowDifference,
+  SwitchoverOptions,
+  SwitchoverReport,
+  TableComparison,
+  TableReport,
+  VerifyOptions,
+} from "./plugins/verifier.ts";
 export type { RunOptions, Supervisor } from "./supervisor/supervisor.ts";
 export { DURATION_FORMAT, parseDuration } from "./supervisor/shutdown.ts";

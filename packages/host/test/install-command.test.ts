@@ -60,3 +60,12 @@ describe("a message", () => {
     expect(render(text)).toBe(text);
   });
 });
+
+it.each(["install @mqb/verify", "install @mqb/http and @mqb/download", "install @mqb/mysql or @mqb/sqlite"])(
+  "adds the command to a relayed error only once: %s",
+  (hint) => {
+    const reported = withInstallCommands(hint, {});
+    expect(reported).not.toBe(hint);
+    expect(withInstallCommands(reported, {})).toBe(reported);
+  },
+);

@@ -8,7 +8,7 @@ export { Decimal, powerOfTen } from "./decimal.ts";
 export { framingError, jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
 export { doubleText, JsonNumber, shortestFloat } from "./number.ts";
-export { type ParseOptions, parseJson } from "./parse.ts";
+export { type ParseOptions, parseJson, tryParse } from "./parse.ts";
 export { dottedPath, type FieldPath, formatPath, type JsonPath, parsePath } from "./path.ts";
 export { numberText, plainNumber, readString } from "./read.ts";
 export { type FieldEdit, spliceFields } from "./splice.ts";

@@ -179,3 +179,12 @@ class Parser {
     return jsonErrors.MALFORMED({ offset: this.at, expected });
   }
 }
+
+/** Like `parseJson`, but returns `undefined` unless the bytes are JSON. */
+export function tryParse(json: Uint8Array): JsonValue | undefined {
+  try {
+    return parseJson(json);
+  } catch {
+    return undefined;
+  }
+}

@@ -143,14 +143,6 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `cannot mirror ${p.source} into ${p.target}: ${p.reason}`,
     hint: (p) => p.hint,
   }),
-  VERIFY: errorRow<{ reason: string }>({
-    kind: "config",
-    message: (p) => `cannot compare the tables: ${p.reason}`,
-  }),
-  SWITCHOVER: errorRow<{ reason: string }>({
-    kind: "config",
-    message: (p) => `cannot switch over: ${p.reason}`,
-  }),
   NOT_MOVED: errorRow<DatabaseFailure>({
     kind: "permanent",
     message: (p) => `rows of ${p.target} were copied but not deleted: ${p.reason}`,

@@ -1,9 +1,9 @@
 export { changeCapabilities, DEFAULT_SLOT, MIRROR_TARGETS, slotEffect, slotFor } from "./change-capture.ts";
-export type { SqlxConfig, SqlxOptions } from "./config.ts";
+export { type SqlxConfig, type SqlxOptions, sqlxSchema } from "./config.ts";
 export type * from "./contract.ts";
 export { requireFilePerTable } from "./copy.ts";
 export { CopyBatch, copyColumnOf, isCopyPipeOffered, linesOf } from "./copy-pipe.ts";
-export { requiringTable, settingsOf, toDescription } from "./database.ts";
+export { driverFor, requiringTable, settingsOf, toDescription } from "./database.ts";
 export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors, invalidConfig, rejected, rejectedStatement } from "./errors.ts";
 export { countEscapes, writeEscaped, writeEscapedByte } from "./json-escape.ts";
@@ -11,12 +11,14 @@ export { SQL_CONTROL_KEYS } from "./metadata.ts";
 export { afterGrace, endPool, IDLE_LEASE_SECONDS, poolTimeout, unavailable } from "./pool.ts";
 export { IDLE_TRANSACTION_SECONDS, Reservation } from "./reservation.ts";
 export { type ConnectionWatch, type RowQuery, type ServerSession, SessionMonitor } from "./sessions.ts";
+export { storageOf } from "./sink/cast.ts";
 export type { ForeignKey, LoadPlan, TableChanges } from "./sink/load/contract.ts";
 export type { LoadJob } from "./sink/load/load-job.ts";
 export { TableRegistry } from "./sink/mirror/registry.ts";
 export { PositionTable } from "./sink/position/position-table.ts";
 export { copyVerbatim, isInteger } from "./sink/row-text.ts";
 export { OWNER_MARK } from "./sink/schema/ddl.ts";
+export { type Conversion, type Conversions, conversionsOf, convertValue } from "./sink/unstorable.ts";
 export { readText, wellFormed } from "./sink/values.ts";
 export { claimMethods, queueTypes, retryOnDeadlock } from "./source/claims.ts";
 export { followColumns } from "./source/follow-columns.ts";
@@ -32,9 +34,15 @@ export { TableStore } from "./state/table-store.ts";
 export { type MysqlQuoting, sqlSegments } from "./statement/lexer.ts";
 export { withPlaceholders } from "./statement/parse.ts";
 export type * from "./switchover/contract.ts";
-export { findSwitchover, MARKER_TABLE, mirrorName } from "./switchover/marker.ts";
-export { switchOver } from "./switchover/switchover.ts";
-export { dropIfEmpty } from "./switchover/target-state.ts";
+export {
+  createMarkerTable,
+  findSwitchover,
+  MARKER_TABLE,
+  mirrorName,
+  type SwitchoverMarker,
+  writeMarker,
+} from "./switchover/marker.ts";
+export { dropIfEmpty } from "./switchover/drop-if-empty.ts";
 export {
   mirrorTableName,
   parseTableName,
@@ -52,4 +60,3 @@ export {
 } from "./table-pattern.ts";
 export { cdcScheme, sqlScheme } from "./uri.ts";
 export { type ValueOptions, valueOptionSchemas, valueOptionsOf, writeRfc3339 } from "./value-format.ts";
-export { type TableReport, verifyTables } from "./verify/verify.ts";

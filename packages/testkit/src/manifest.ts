@@ -25,7 +25,7 @@ export function testManifest(runner: Runner, plugin: Plugin, packageJson: URL): 
       stores: Object.keys(plugin.stores ?? {}),
       schemes: Object.keys(plugin.schemes ?? {}),
       expressions: plugin.expressions !== undefined,
-      scheduler: plugin.services?.scheduler && true,
+      services: Object.keys(plugin.services ?? {}),
     };
     for (const [key, value] of Object.entries(expected)) {
       const actual: unknown = manifest[key as keyof typeof expected];

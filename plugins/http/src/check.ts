@@ -1,20 +1,10 @@
 import { checkTls } from "@mqb/net";
+import { checkCredentials, checkHeaders, parseTarget } from "@mqb/net/http-client";
 import { parseListenAddress } from "@mqb/net/http-listener";
-import {
-  type CheckContext,
-  checkTrust,
-  type Diagnostic,
-  Diagnostics,
-  errors,
-  hasTokens,
-  type Side,
-  systemClock,
-} from "@mqb/sdk";
+import { type CheckContext, checkTrust, type Diagnostic, Diagnostics, errors, hasTokens, systemClock } from "@mqb/sdk";
 import type { HttpConfig } from "./config.ts";
 import { bodyFormatOf, compileBodies } from "./sink/body.ts";
 import { compilePath } from "./sink/path-template.ts";
-import { parseTarget } from "./sink/target.ts";
-import { encodeValue, FRAMING } from "./wire/headers.ts";
 
 export function checkHttp(config: HttpConfig, { side }: CheckContext): Diagnostic[] {
   const report = new Diagnostics();
@@ -65,29 +55,6 @@ function checkBody(config: HttpConfig, report: Diagnostics): void {
   for (const name of ["stream_response_to", "idempotency_key_header"] as const)
     if (config[name] != null)
       report.error(name, `${name} needs one request per message`, "remove batch_size and body_format");
-}
-
-type Credentials = Pick<HttpConfig, "custom_headers" | "basic_auth" | "oauth2">;
-
-export function checkCredentials(config: Credentials, report: Diagnostics): void {
-  const hasHeader = Object.keys(config.custom_headers ?? {}).some((name) => name.toLowerCase() === "authorization");
-  if (config.oauth2 && (config.basic_auth || hasHeader)) {
-    const message = `"oauth2" cannot be combined with "basic_auth" or an Authorization header in "custom_headers"`;
-    report.error("oauth2", message, "remove one of them");
-  }
-}
-
-export function checkHeaders(config: Credentials, side: Side, report: Diagnostics): void {
-  for (const [name, value] of Object.entries(config.custom_headers ?? {})) {
-    const path = ["custom_headers", name];
-    const header = `the header "${name}" of custom_headers`;
-    const lower = name.toLowerCase();
-    if (lower === "authorization" && side === "output" && config.basic_auth != null)
-      report.error(path, `"basic_auth" and ${header} are both credentials`, "remove one of them");
-    else if (FRAMING.has(lower) || lower === "host") report.error(path, `${header} is set by the connection itself`);
-    else if (encodeValue(value) === undefined)
-      report.error(path, `${header} has a value with a line break or control character`);
-  }
 }
 
 const STREAM_CONFLICTS = [

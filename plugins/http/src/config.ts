@@ -1,11 +1,10 @@
 import { CODEC_NAMES } from "@mqb/codecs";
 import { maxBufferedBytesSchema, tlsSchema } from "@mqb/net";
-import { oauth2Schema, proxySchema } from "@mqb/net/http-client";
+import { headerName as name, oauth2Schema, proxySchema } from "@mqb/net/http-client";
 import { originsSchema } from "@mqb/net/http-listener";
 import { field, integer, milliseconds, trustMetadataField } from "@mqb/sdk";
 import * as z from "zod";
 import { signatureSchema } from "./webhook.ts";
-import { headerName as name } from "./wire/headers.ts";
 
 const methodName = z.string().regex(/^[A-Za-z][A-Za-z-]*$/, { error: "expected an HTTP method" });
 const input = { "x-mqb-side": "input" } as const;

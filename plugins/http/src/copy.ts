@@ -1,6 +1,6 @@
+import { rejectIndexUrl } from "@mqb/net/http-client";
 import { type CopyDefinition, type CopyRequest, hasTokens, type RawConfig, storesRecords } from "@mqb/sdk";
 import { sharedParams } from "./rewrite-uri.ts";
-import { rejectIndexUrl } from "./search-url.ts";
 
 /** The targets whose reply is the purpose of a request, so that they need GET requests too. */
 const REPLYING: ReadonlySet<string> = new Set(["grpc", "response", "static", "reader", "request", "switch"]);

@@ -1,10 +1,9 @@
 import { formatAddress, readTls } from "@mqb/net";
-import { basicAuthorization, HttpClient } from "@mqb/net/http-client";
+import { basicAuthorization, HttpClient, parseTarget, type Target } from "@mqb/net/http-client";
 import { listenError, parseListenAddress } from "@mqb/net/http-listener";
 import { codeOf, describeError, errors, type ProbeContext, type ProbeResult } from "@mqb/sdk";
 import type { HttpConfig } from "./config.ts";
 import { reasonOf } from "./errors.ts";
-import { parseTarget, type Target } from "./sink/target.ts";
 
 const CONNECT_TIMEOUT_MS = 5000;
 

@@ -2,7 +2,6 @@
 import { expandHeaderParam } from "@mqb/net";
 import { type EndpointUri, errors, nearest, percentDecode, type Side } from "@mqb/sdk";
 import { httpSchema } from "./config.ts";
-import { downloadSchema } from "./download/config.ts";
 
 type Param = EndpointUri["params"][number];
 
@@ -15,8 +14,14 @@ const LISTENER_OPTIONS: readonly string[] =
   webhook_signature required_headers fire_and_forget receive_streamable allowed_origins ignore_probes decode_forms trust_metadata forward_headers
   message_id_header idempotency_key_header request_id_header server_protocol concurrency_limit internal_buffer_size
   max_body_bytes max_buffered_bytes header_read_timeout_ms inline_response_fast_path`.split(/\s+/);
-/** The options of a download whose misspellings are unlikely to be parameters of a server. */
+/** The options of `@mqb/download`, which may not be installed. A test of that package keeps this list complete. */
 const DOWNLOAD_OPTIONS: readonly string[] =
+  `url format csv custom_headers records_at page_param offset_param cursor_param cursor_at cursor_field max_pages method
+  body body_file polling_interval_ms reconnect basic_auth oauth2 tls proxy request_timeout_ms max_message_bytes`.split(
+    /\s+/,
+  );
+/** The options of a download whose misspellings are unlikely to be parameters of a server. */
+const DISTINCTIVE_OPTIONS: readonly string[] =
   "bearer_token basic_auth custom_headers records_at page_param offset_param cursor_param polling_interval_ms".split(
     " ",
   );
@@ -73,7 +78,7 @@ function listens({ body, params }: EndpointUri): boolean {
 /** A misspelled option would go to the server, and make a listener a download without a signature check. */
 function rejectMisspelling([name, value]: Param, body: string): void {
   const head = headOf([name, value]);
-  const names = [...LISTENER_OPTIONS, ...DOWNLOAD_OPTIONS];
+  const names = [...LISTENER_OPTIONS, ...DISTINCTIVE_OPTIONS];
   const close = nearest(head, LOCAL.test(body) && value === "true" ? [...names, "listen"] : names);
   // A parameter such as `records_per` resembles an option by chance.
   const isTypo = close !== undefined && sharesLetters(head, close);
@@ -104,7 +109,7 @@ function asDownload({ scheme, body, rawQuery, params }: EndpointUri): EndpointUr
     const param = withHeaders(paramOf(pair));
     const isMethod = pair === "method=POST" || pair === "method=PUT";
     if (isMethod && !hasBody) throw ambiguousMethod(pair);
-    const isOption = isMethod || (Object.hasOwn(downloadSchema.shape, headOf(param)) && !isCommon(param));
+    const isOption = isMethod || (DOWNLOAD_OPTIONS.includes(headOf(param)) && !isCommon(param));
     if (isOption) options.push(param);
     else if (!params.some(isListenFlag)) rejectMisspelling(param, body);
     return !isOption && !isListenFlag(param);
@@ -128,7 +133,7 @@ function optionsOf(fragment: string): Param[] {
   const pairs: string[] = [];
   for (const pair of fragment.split("&")) {
     const head = headOf(withSignature(withHeaders(paramOf(pair))));
-    const isOption = head !== "body" && [httpSchema, downloadSchema].some(({ shape }) => Object.hasOwn(shape, head));
+    const isOption = head !== "body" && (Object.hasOwn(httpSchema.shape, head) || DOWNLOAD_OPTIONS.includes(head));
     pairs.push(!isOption && pairs.at(-1)?.startsWith("body=") ? `${pairs.pop()}&${pair}` : pair);
   }
   return pairs.map((pair) => (/^body=[\w%.[\]-]+=/.test(pair) ? ["body", pair.slice("body=".length)] : paramOf(pair)));

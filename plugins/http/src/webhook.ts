@@ -1,9 +1,8 @@
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
-import { valueAt } from "@mqb/net/http-client";
+import { tryParse } from "@mqb/json";
+import { headerName, valueAt } from "@mqb/net/http-client";
 import * as z from "zod";
-import { headerName } from "./wire/headers.ts";
-import { tryParse } from "./wire/json.ts";
 
 const secret = z.string().min(1, { error: "expected a secret" }).meta({ secret: true });
 

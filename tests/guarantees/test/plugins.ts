@@ -7,6 +7,7 @@ import type { Plugin } from "@mqb/core";
 import debezium from "@mqb/debezium";
 import dedup from "@mqb/dedup";
 import dirSpool from "@mqb/dir-spool";
+import download from "@mqb/download";
 import encryption from "@mqb/encryption";
 import expression from "@mqb/expression";
 import file from "@mqb/file";
@@ -16,6 +17,7 @@ import httpBulk from "@mqb/http-bulk";
 import ibmmq from "@mqb/ibmmq";
 import kafka from "@mqb/kafka";
 import lookup from "@mqb/lookup";
+import mcp from "@mqb/mcp";
 import mongodb from "@mqb/mongodb";
 import mqtt from "@mqb/mqtt";
 import mysql from "@mqb/mysql";
@@ -31,6 +33,7 @@ import sled from "@mqb/sled";
 import sqlite from "@mqb/sqlite";
 import standard from "@mqb/standard";
 import transform from "@mqb/transform";
+import verify from "@mqb/verify";
 import websocket from "@mqb/websocket";
 import zeromq from "@mqb/zeromq";
 
@@ -44,6 +47,7 @@ export const plugins: readonly Plugin[] = [
   debezium,
   dedup,
   dirSpool,
+  download,
   encryption,
   expression,
   file,
@@ -53,6 +57,7 @@ export const plugins: readonly Plugin[] = [
   ibmmq,
   kafka,
   lookup,
+  mcp,
   mongodb,
   mqtt,
   mysql,
@@ -68,6 +73,7 @@ export const plugins: readonly Plugin[] = [
   sqlite,
   standard,
   transform,
+  verify,
   websocket,
   zeromq,
 ];

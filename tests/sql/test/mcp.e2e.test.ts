@@ -20,7 +20,14 @@ it("lets the official MCP client copy a CSV file into SQLite over stdio", async 
   // The client reports every line on standard output that is not a protocol message.
   const protocolErrors: Error[] = [];
   client.onerror = (error) => protocolErrors.push(error);
-  const args = [path("apps/cli/dist/mqb.cjs"), "mcp", "--plugin", path("plugins/sqlite")];
+  const args = [
+    path("apps/cli/dist/mqb.cjs"),
+    "mcp",
+    "--plugin",
+    path("plugins/mcp"),
+    "--plugin",
+    path("plugins/sqlite"),
+  ];
   const env = { MQB_LOG_STDOUT: "1" };
   await client.connect(new StdioClientTransport({ command: process.execPath, args, cwd, env, stderr: "ignore" }));
   const call = async (name: string, input: Record<string, unknown>): Promise<unknown> => {

@@ -1,4 +1,3 @@
-import type { HttpServer } from "@mqb/mcp";
 import { Option } from "commander";
 import { CONFIG_OPTIONS, defineCommand } from "../command.ts";
 import { cliErrors } from "../errors.ts";
@@ -15,7 +14,7 @@ const DEFAULT_ADDRESS = "127.0.0.1:9092";
 export const mcp = defineCommand<McpOptions>({
   name: "mcp",
   summary: "Serve mqb to an AI assistant over the Model Context Protocol",
-  description: `The client can read and write every file and server that this process can. Its routes stop when the process exits.
+  description: `Needs the package @mqb/mcp. The client can read and write every file and server that this process can. Its routes stop when the process exits.
 
 With --transport http, any address other than loopback requires the bearer token in MQB_MCP_TOKEN.`,
   options: [
@@ -31,10 +30,8 @@ With --transport http, any address other than loopback requires the bearer token
       throw cliErrors.USAGE({ message: "--bind requires --transport http" });
     const token = runtime.environment["MQB_MCP_TOKEN"];
     if (token) output.redactor.add(token);
-    const { McpService, serveHttp, serveStdio } = await import("@mqb/mcp");
-    const service = new McpService(host, { version: host.version, readOnly: options.readOnly });
+    const server = await host.createMcpServer({ readOnly: options.readOnly });
     const disconnected = new AbortController();
-    let server: HttpServer | undefined;
     try {
       await host.supervisor.run({
         signal: AbortSignal.any([runtime.stop, disconnected.signal]),
@@ -42,14 +39,13 @@ With --transport http, any address other than loopback requires the bearer token
         keepAlive: true,
         metrics: options.run ? undefined : false,
         async onLoaded(_, log) {
-          if (options.transport === "stdio") return await serveStdio(service, () => disconnected.abort());
-          server = await serveHttp(service, { address: options.bind ?? DEFAULT_ADDRESS, token });
-          log.info(`MCP server at ${server.url}`);
+          if (options.transport === "stdio") return await server.serveStdio(() => disconnected.abort());
+          const url = await server.serveHttp(options.bind ?? DEFAULT_ADDRESS, token);
+          log.info(`MCP server at ${url}`);
         },
       });
     } finally {
-      await server?.close();
-      await service.cancelCalls();
+      await server.close();
     }
   },
 });

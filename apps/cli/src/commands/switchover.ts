@@ -9,7 +9,7 @@ export const switchover = defineCommand<{ readonly route?: string; readonly quie
   name: "switchover",
   summary: "End a database mirror, so that the application can use its target",
   description:
-    "Stop the application first; the mirror may keep running. The command catches up, compares all rows, checks the target's foreign keys, advances its sequences and auto-increment counters, and removes the mirror's replication slot, publications and state. It exits with 1 and changes nothing if the source still changes, a table differs, a foreign key is violated or a privilege is missing. It can be run again after an interruption.",
+    "Needs the package @mqb/verify. Stop the application first; the mirror may keep running. The command catches up, compares all rows, checks the target's foreign keys, advances its sequences and auto-increment counters, and removes the mirror's replication slot, publications and state. It exits with 1 and changes nothing if the source still changes, a table differs, a foreign key is violated or a privilege is missing. It can be run again after an interruption.",
   arguments: [
     new Argument("[source]", "the source of the mirror, exactly as for `mqb copy`"),
     new Argument("[target]", "the target of the mirror"),

@@ -10,7 +10,7 @@ export const verify = defineCommand<{ readonly examples?: number; readonly repai
   name: "verify",
   summary: "Compare database tables with their copies",
   description:
-    "Reads both sides once and matches rows by primary key, across database systems and collations. Memory use is bounded; unmatched rows are held in temporary files. Exits with 1 if there is a difference. Changes that a mirror has not applied yet count as differences, so pause writes first. With --repair, the exit code is still 1, because the tables differ until the mirror has copied them.",
+    "Needs the package @mqb/verify. Reads both sides once and matches rows by primary key, across database systems and collations. Memory use is bounded; unmatched rows are held in temporary files. Exits with 1 if there is a difference. Changes that a mirror has not applied yet count as differences, so pause writes first. With --repair, the exit code is still 1, because the tables differ until the mirror has copied them.",
   arguments: [
     new Argument("<source>", "a database URI with table=NAME or tables=PATTERN (default: all tables)"),
     new Argument("<target>", "a database URI; without table=NAME, tables are found as a mirror names them"),

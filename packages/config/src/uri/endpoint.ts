@@ -62,7 +62,7 @@ export class UriReader extends UriNesting {
   private typed(uri: ParsedUri, side: Side, adjust: AdjustEndpoint | undefined): Typed {
     const scheme = this.registry.scheme(uri.scheme)?.definition ?? ownScheme(uri, this.registry);
     const found = scheme && this.registry.endpoint(scheme.endpoint);
-    if (!scheme || !found) throw unknownScheme(uri.scheme, this.registry);
+    if (!scheme || !found) throw unknownScheme(uri.scheme, side, this.registry);
     const config = scheme.ownParams
       ? scheme.config(uri, side)
       : withParams(uri, side, scheme, this.schemas.field(found.definition.schema));
@@ -155,9 +155,14 @@ function encoded(text: string): string {
 }
 
 /** Creates the error for an unknown scheme, with an install hint or a spelling suggestion. */
-function unknownScheme(scheme: string, registry: Registry): Error {
+function unknownScheme(scheme: string, side: Side, registry: Registry): Error {
   const endpoint = scheme.replaceAll("-", "_");
   const provider = registry.packageFor("scheme", scheme) ?? registry.packageFor("endpoint", endpoint);
+  // Name both packages at once, so that the user does not install one only to be asked for the other.
+  if (provider === "@mqb/http" && side === "input" && !registry.endpoint("download")) {
+    const hint = "install @mqb/http and @mqb/download; a listener needs only the first";
+    return configErrors.URI_SCHEME({ scheme, known: true, installed: false, hint });
+  }
   if (provider !== undefined) return configErrors.URI_SCHEME({ scheme, ...missing(provider, registry) });
   const installed = registry.names("scheme");
   const near = properName(scheme) ?? nearest(scheme, [...installed, ...knownNames("scheme")]);

@@ -12,6 +12,8 @@ export function namesInUri(uri: ParsedUri, side: "input" | "output"): Names {
   const visit = (current: ParsedUri, depth: number): void => {
     names.schemes.add(current.scheme);
     names.endpoints.add(current.scheme).add(current.scheme.replaceAll("-", "_"));
+    // An HTTP source is a download unless it listens. The side of a nested URI is not known yet.
+    if (/^https?$/.test(current.scheme) && (side === "input" || depth > 0)) names.endpoints.add("download");
     const params = [...current.params];
     for (const middleware of current.middlewares) {
       names.middlewares.add(middleware.name);

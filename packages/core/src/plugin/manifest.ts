@@ -13,8 +13,8 @@ export interface PluginManifest {
   readonly schemes: readonly string[];
   /** Whether the plugin provides the expression language. */
   readonly expressions: boolean;
-  /** Set if the plugin provides the `scheduler` service. */
-  readonly scheduler?: true;
+  /** The keys of the plugin's `services`, such as `scheduler`. */
+  readonly services: readonly string[];
   /** The JSON Schemas of its configurations, relative to the package. */
   readonly schema?: string;
 }
@@ -48,7 +48,7 @@ export function readManifest(packageJson: unknown, packageName: string): PluginM
     stores: names("stores"),
     schemes: names("schemes"),
     expressions: raw["expressions"] === true,
-    ...(raw["scheduler"] === true && { scheduler: true }),
+    services: names("services"),
     ...(schema === undefined ? {} : { schema }),
   };
 }

@@ -11,6 +11,7 @@ describe("the manifest of a package", () => {
       schema: "./dist/schema.json",
     };
     expect(readManifest({ name: "@mqb/kafka", mqb }, "@mqb/kafka")).toEqual({
+      services: [],
       ...mqb,
       middlewares: [],
       shared: [],

@@ -1,9 +1,17 @@
 import { createBridge, type Registry, type RoutePlan } from "@mqb/core";
 import { describeError, type Logger } from "@mqb/core/plugin";
 import * as z from "zod";
-import { asDrain, errorsOf, invalidConfiguration, loadRunnable, selectRoutes } from "../configuration/load.ts";
+import {
+  asDrain,
+  availablePlugins,
+  errorsOf,
+  invalidConfiguration,
+  loadRunnable,
+  selectRoutes,
+} from "../configuration/load.ts";
 import { hostErrors } from "../errors.ts";
 import { defineOperation, type OperationContext } from "../operation.ts";
+import { loadCommand } from "../plugins/optional-command.ts";
 import { runToEnd } from "./copy/copy.ts";
 import { prepareCopy } from "./copy/prepare.ts";
 import { tableReport, toTableReport } from "./verify.ts";
@@ -33,10 +41,11 @@ export const switchover = defineOperation({
     notes: z.array(z.string()).describe("What the mirror did not carry"),
   }),
   async run(selection, context) {
+    const configuredPlugins = selection.route === undefined ? undefined : availablePlugins;
+    const switchOver = await loadCommand("switchover", context, configuredPlugins);
     const mirror = await selectMirror(selection, context);
     const { plan, registry } = mirror;
     const log = context.createLogger({ stdoutInUse: true });
-    const { switchOver } = await import("@mqb/sql");
     const { tables, foreignKeys, ...report } = await switchOver({
       ...context.bridgeOptions,
       source: plan.input.config as Record<string, unknown>,

@@ -1,10 +1,11 @@
 import { endpointFromUri, namesInUri, parseUri, uriSecrets } from "@mqb/config";
 import { systemClock } from "@mqb/core/plugin";
-import type { TableReport } from "@mqb/sql";
 import * as z from "zod";
 import { defineOperation, type OperationContext } from "../operation.ts";
 import { discoverPlugins } from "../plugins/discover.ts";
 import { loadRegistry } from "../plugins/load.ts";
+import { loadCommand } from "../plugins/optional-command.ts";
+import type { TableReport } from "../plugins/verifier.ts";
 
 const TABLES_PARAMETER = /(?<=[?&])tables=([^&|]*)&?/g;
 
@@ -65,6 +66,7 @@ export const verifyRepair = defineOperation({
 });
 
 async function compare(input: z.output<typeof verifyInput>, repair: boolean, context: OperationContext) {
+  const verifyTables = await loadCommand("verify", context);
   const { environment, redactor, cwd: baseDir, signal } = context;
   redactor.learn([input.source, input.target]);
   redactor.addLater(() => uriSecrets(`${input.source} ${input.target}`, environment));
@@ -78,7 +80,6 @@ async function compare(input: z.output<typeof verifyInput>, repair: boolean, con
   const endpoints = sides.map((side, i) => endpointFromUri(uris[i]!, side, registry, environment));
   redactor.learn(endpoints);
   const [source = {}, target = {}] = endpoints.map((endpoint) => Object.values(endpoint)[0] as Record<string, unknown>);
-  const { verifyTables } = await import("@mqb/sql");
   const log = context.createLogger({ stdoutInUse: true });
   const reports = await verifyTables({
     source,

@@ -21,13 +21,16 @@ export function installCommand(packageName: string, environment: NodeJS.ProcessE
 }
 
 /** Matches scoped or hyphenated names, which ordinary words cannot be mistaken for. */
-const INSTALL = /\binstall ((?:@[\w.-]+\/[\w.-]+|[a-z\d]+(?:-[a-z\d]+)+)(?: or @[\w.-]+\/[\w.-]+)*)/g;
+const INSTALL = /\binstall ((?:@[\w.-]+\/[\w.-]+|[a-z\d]+(?:-[a-z\d]+)+)(?: (?:or|and) @[\w.-]+\/[\w.-]+)*)/g;
 
 /** Appends the matching command to each "install PACKAGE" in a message. */
 export function withInstallCommands(text: string, environment: NodeJS.ProcessEnv, folder?: string): string {
-  return text.replace(INSTALL, (written, packages: string) => {
+  return text.replace(INSTALL, (written, packages: string, offset: number) => {
+    // An error that another process reported already has its command.
+    if (/^(?::|, e\.g\.) `/.test(text.slice(offset + written.length))) return written;
+
     const [first = "", ...others] = packages.split(" or ");
-    const command = installCommand(first, environment, folder);
+    const command = installCommand(first.replaceAll(" and ", " "), environment, folder);
     return others.length === 0 ? `${written}: \`${command}\`` : `${written}, e.g. \`${command}\``;
   });
 }

@@ -9,7 +9,7 @@ type Kind = (typeof COMPONENT_KINDS)[number];
 const LABELS = { endpoints: "endpoint", middlewares: "middleware", stores: "state store", schemes: "URI scheme" };
 
 /** The names that a route or URI uses. */
-type UsedNames = Partial<Record<Kind, Iterable<string>> & Pick<Names, "expressions" | "scheduler">>;
+type UsedNames = Partial<Record<Kind | "services", Iterable<string>> & Pick<Names, "expressions" | "scheduler">>;
 
 /**
  * Imports the listed plugins and those that provide the names. The registry also knows the names of the other plugins,
@@ -55,6 +55,10 @@ export async function importPlugin(found: FoundPlugin): Promise<Plugin> {
   return value;
 }
 
+export function providersOfService(found: readonly FoundPlugin[], name: string): FoundPlugin[] {
+  return found.filter(({ manifest, claims }) => (manifest?.services ?? claims).includes(name));
+}
+
 function declaredNames(found: readonly FoundPlugin[], kind: Kind): string[] {
   return found.flatMap((plugin) => plugin.manifest?.[kind] ?? []);
 }
@@ -78,8 +82,9 @@ function selectPlugins(found: readonly FoundPlugin[], used: readonly UsedNames[]
   }
   const languages = found.filter(({ manifest }) => manifest?.expressions);
   if (used.some((names) => names.expressions)) select("language", "expressions", languages);
-  const schedulers = found.filter(({ manifest }) => manifest?.scheduler);
-  if (used.some((names) => names.scheduler)) select("service", "scheduler", schedulers);
+  const services = used.flatMap((names) => [...(names.services ?? [])]);
+  if (used.some((names) => names.scheduler)) services.push("scheduler");
+  for (const name of services) select("service", name, providersOfService(found, name));
   for (const plugin of selected) if (plugin.problem) throw plugin.problem;
   return found.filter((plugin) => selected.has(plugin));
 }

@@ -21,6 +21,17 @@ export {
 } from "./config.ts";
 export { type ExchangeResult, type ResponseHead, ResponseTooLarge } from "./exchange.ts";
 export {
+  checkCredentials,
+  checkHeaders,
+  customHeaders,
+  decodeValue,
+  encodeValue,
+  FRAMING,
+  type HeaderPair,
+  headerName,
+  isHeaderName,
+} from "./headers.ts";
+export {
   advanceCursor,
   type CursorRules,
   followsUrls,
@@ -32,6 +43,7 @@ export {
 } from "./paging.ts";
 export { resolvePointer } from "./pointer.ts";
 export { basicAuthorization } from "./proxy.ts";
+export { rejectIndexUrl, schemeHint } from "./search-url.ts";
 export {
   createSplitter,
   formatOfStream,
@@ -41,3 +53,4 @@ export {
   type StreamItem,
 } from "./splitter.ts";
 export { errorForStatus, type HttpResponse, retryAfterMs } from "./status.ts";
+export { invalidUrl, parseTarget, type Target } from "./target.ts";

@@ -1,9 +1,8 @@
 /** Builds request bodies that differ from the payload: templates, forms, and several messages in one request. */
-import { isJsonArray, isJsonObject, type JsonValue } from "@mqb/json";
+import { isJsonArray, isJsonObject, type JsonValue, tryParse } from "@mqb/json";
 import { textOf } from "@mqb/net/http-client";
 import { asBuffer, type Clock, errors, type MessageBatch, Template } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
-import { tryParse } from "../wire/json.ts";
 
 const DEFAULT_BATCH_SIZE = 100;
 const FORM_TYPE = "application/x-www-form-urlencoded";

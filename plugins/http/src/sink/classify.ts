@@ -1,8 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { maskLogin } from "@mqb/net";
-import { errorForStatus, retryAfterMs } from "@mqb/net/http-client";
+import { errorForStatus, retryAfterMs, schemeHint } from "@mqb/net/http-client";
 import { displayUrl, errors, type MqbError } from "@mqb/sdk";
-import { schemeHint } from "../search-url.ts";
 
 /** Maximum number of body bytes in an error. */
 const MAX_SUMMARY_BYTES = 2048;

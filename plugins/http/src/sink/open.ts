@@ -1,10 +1,18 @@
 import { Codings } from "@mqb/codecs/content-encoding";
-import { basicAuthorization, HttpClient } from "@mqb/net/http-client";
+import {
+  basicAuthorization,
+  customHeaders,
+  type HeaderPair,
+  HttpClient,
+  invalidUrl,
+  parseTarget,
+  type Target,
+} from "@mqb/net/http-client";
 import { errors, HeaderEncoder, type OpenContext, type Publisher } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
 import { signer } from "../webhook.ts";
 import { forwardedHeaders } from "../wire/forwarded.ts";
-import { customHeaders, DroppedHeaders, type HeaderPair } from "../wire/headers.ts";
+import { DroppedHeaders } from "../wire/headers.ts";
 import { hasWaitingCallers } from "../wire/waiting-callers.ts";
 import { Attempts } from "./attempts.ts";
 import { compileBodies } from "./body.ts";
@@ -12,7 +20,6 @@ import { OverridePolicy } from "./overrides.ts";
 import { compilePath } from "./path-template.ts";
 import { HttpPublisher, type SinkSettings } from "./publisher.ts";
 import { RequestHeaders } from "./request-headers.ts";
-import { invalidUrl, parseTarget, type Target } from "./target.ts";
 
 const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
 const MAX_CONNECT_TIMEOUT_MS = 10_000;

@@ -1,7 +1,7 @@
+import type { Target } from "@mqb/net/http-client";
 import { configuredValue, type Logger, type Metadata } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
 import { METHOD, METHOD_HEADERS, PATH, PATH_HEADERS, QUERY, SENSITIVE } from "../wire/headers.ts";
-import type { Target } from "./target.ts";
 
 /** The metadata that chooses what a request does. */
 const ORDERS = [METHOD, PATH, QUERY, ...METHOD_HEADERS, ...PATH_HEADERS];

@@ -1,5 +1,6 @@
+import { invalidUrl, type Target } from "@mqb/net/http-client";
 import { type Clock, errors, hasTokens, type MessageBatch, Template } from "@mqb/sdk";
-import { encodePath, invalidUrl, type Target } from "./target.ts";
+import { encodePath } from "./target.ts";
 
 /** Returns the encoded path and query for a message. */
 export type PathTemplate = (batch: MessageBatch, index: number) => string;

@@ -7,6 +7,7 @@ import {
   type HttpClient,
   type ResponseHead,
   ResponseTooLarge,
+  type Target,
 } from "@mqb/net/http-client";
 import {
   AbortScope,
@@ -20,9 +21,9 @@ import {
   type MessageBatch,
   type Metadata,
   type MqbError,
-  type Outcome,
   onAbort,
   once,
+  type Outcome,
   type Publisher,
   replied,
 } from "@mqb/sdk";
@@ -37,7 +38,7 @@ import type { PathTemplate } from "./path-template.ts";
 import type { RequestHeaders } from "./request-headers.ts";
 import { ReplySource } from "./response.ts";
 import { StreamedResponse } from "./streamed-response.ts";
-import { methodOf, pathOf, type Target } from "./target.ts";
+import { methodOf, pathOf } from "./target.ts";
 
 /** Sink settings derived from the configuration. */
 export interface SinkSettings {

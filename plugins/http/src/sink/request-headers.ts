@@ -1,4 +1,5 @@
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
+import { encodeValue, FRAMING, isHeaderName } from "@mqb/net/http-client";
 import {
   type HeaderEncoder,
   type HeaderRules,
@@ -10,9 +11,6 @@ import {
 import { isForwarded } from "../wire/forwarded.ts";
 import {
   type DroppedHeaders,
-  encodeValue,
-  FRAMING,
-  isHeaderName,
   isSensitive,
   METHOD,
   PATH,

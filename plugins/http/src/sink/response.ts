@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
+import { decodeValue } from "@mqb/net/http-client";
 import {
   acceptMetadata,
   Message,
@@ -7,7 +8,7 @@ import {
   type MessageSource,
   type Metadata,
 } from "@mqb/sdk";
-import { type DroppedHeaders, decodeValue, OWN_KEYS, STATUS, VERSION } from "../wire/headers.ts";
+import { type DroppedHeaders, OWN_KEYS, STATUS, VERSION } from "../wire/headers.ts";
 
 /** How the headers of a response become metadata. */
 export interface ResponseOptions {

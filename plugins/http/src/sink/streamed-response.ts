@@ -5,6 +5,7 @@ import {
   type ResponseHead,
   type Splitter,
   type StreamItem,
+  type Target,
 } from "@mqb/net/http-client";
 import {
   batchOf,
@@ -17,8 +18,7 @@ import {
   type Publisher,
 } from "@mqb/sdk";
 import { itemMetadata } from "../wire/headers.ts";
-import { type ResponseOptions, responseMetadata } from "./response.ts";
-import type { Target } from "./target.ts";
+import { responseMetadata, type ResponseOptions } from "./response.ts";
 
 export interface StreamOptions extends ResponseOptions {
   /** The request is the message at `index` of `batch`. */

@@ -1,7 +1,8 @@
 import type { OutgoingHttpHeaders } from "node:http";
+import { encodeValue, FRAMING, isHeaderName } from "@mqb/net/http-client";
 import type { Request } from "@mqb/net/http-listener";
 import { type Message, SOURCE_PREFIX } from "@mqb/sdk";
-import { encodeValue, FRAMING, isHeaderName, STATUS, TRAILER_PREFIX } from "../wire/headers.ts";
+import { STATUS, TRAILER_PREFIX } from "../wire/headers.ts";
 
 export interface ReplyHead {
   readonly status: number;

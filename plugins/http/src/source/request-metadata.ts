@@ -1,9 +1,9 @@
+import { decodeValue } from "@mqb/net/http-client";
 import type { Request } from "@mqb/net/http-listener";
 import { acceptMetadata, SOURCE_PREFIX, unpackMetadata } from "@mqb/sdk";
 import { isForwarded } from "../wire/forwarded.ts";
 import {
   type DroppedHeaders,
-  decodeValue,
   isSensitive,
   METHOD,
   OWN_KEYS,

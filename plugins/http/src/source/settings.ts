@@ -1,9 +1,9 @@
 import { messageLimits } from "@mqb/net";
-import { type BasicAuth, basicAuth, isForeignOrigin, isLocalRequest, type Request } from "@mqb/net/http-listener";
+import { customHeaders, type HeaderPair } from "@mqb/net/http-client";
+import { basicAuth, type BasicAuth, isForeignOrigin, isLocalRequest, type Request } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../config.ts";
-import { headerCheck, type SignatureCheck, signatureCheck } from "../webhook.ts";
+import { headerCheck, signatureCheck, type SignatureCheck } from "../webhook.ts";
 import { forwardedHeaders } from "../wire/forwarded.ts";
-import { customHeaders, type HeaderPair } from "../wire/headers.ts";
 
 /** Values derived from the configuration when the source opens. */
 export interface SourceSettings {

@@ -1,12 +1,5 @@
-import { isUtf8 } from "node:buffer";
 import type { StreamItem } from "@mqb/net/http-client";
 import type { Metadata, OpenContext } from "@mqb/sdk";
-import * as z from "zod";
-
-const TOKEN = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/;
-/** Control characters other than tab, which could terminate a header. */
-const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/;
-const BEYOND_ASCII = /[^\u0000-\u007f]/;
 
 /** Metadata with this prefix becomes a response trailer. */
 export const TRAILER_PREFIX = "http_trailer.";
@@ -37,20 +30,6 @@ export const OWN_KEYS: ReadonlySet<string> = new Set([
   "tls_protocol_version",
 ]);
 
-/** Hop-by-hop and framing headers, which are never taken from metadata. */
-export const FRAMING: ReadonlySet<string> = new Set([
-  "connection",
-  "content-length",
-  "expect",
-  "http2-settings",
-  "keep-alive",
-  "proxy-connection",
-  "te",
-  "trailer",
-  "transfer-encoding",
-  "upgrade",
-]);
-
 /** Credential headers. They are stored under `SOURCE_PREFIX`, so that sinks do not forward them. */
 export const SENSITIVE: ReadonlySet<string> = new Set([
   "authorization",
@@ -71,29 +50,6 @@ export const SENSITIVE: ReadonlySet<string> = new Set([
 
 export function isSensitive(name: string): boolean {
   return SENSITIVE.has(name);
-}
-
-/** The schema of a header's name in a configuration. */
-export const headerName = z.string().regex(TOKEN, { error: "expected the name of a header" });
-
-export function isHeaderName(name: string): boolean {
-  return TOKEN.test(name);
-}
-
-/** Encodes a value as UTF-8, one character per byte. Returns `undefined` if it cannot be a header value. */
-export function encodeValue(value: string): string | undefined {
-  if (CONTROL.test(value)) return undefined;
-  if (!BEYOND_ASCII.test(value)) return value;
-  const bytes = Buffer.from(value, "utf8");
-  // A lone surrogate does not survive encoding.
-  return bytes.toString("utf8") === value ? bytes.toString("latin1") : undefined;
-}
-
-/** Decodes a received value. Returns `undefined` if it is not UTF-8. */
-export function decodeValue(value: string): string | undefined {
-  if (!BEYOND_ASCII.test(value)) return value;
-  const bytes = Buffer.from(value, "latin1");
-  return isUtf8(bytes) ? bytes.toString("utf8") : undefined;
 }
 
 /** The metadata of one item of a streamed body. `shared` is that of all its items. */
@@ -146,16 +102,4 @@ export class DroppedHeaders {
     const { log } = this.context;
     log.warn(`${noun} ${JSON.stringify(name.slice(0, 60))} ${problem}`);
   }
-}
-
-/** A lowercase header name and its encoded value. */
-export type HeaderPair = readonly [name: string, value: string];
-
-/** Encodes the configured headers, which `check` has validated. */
-export function customHeaders({
-  custom_headers: headers,
-}: {
-  readonly custom_headers?: Readonly<Record<string, string>> | null | undefined;
-}): HeaderPair[] {
-  return Object.entries(headers ?? {}).map(([name, value]) => [name.toLowerCase(), encodeValue(value) ?? ""]);
 }

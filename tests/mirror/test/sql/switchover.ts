@@ -1,6 +1,6 @@
 import { createBridge } from "@mqb/core";
 import { silentLogger, systemClock } from "@mqb/sdk";
-import { switchOver } from "@mqb/sql";
+import { switchOver } from "@mqb/verify";
 import { drain, registry } from "../../../sql/test/databases.ts";
 import type { createMirror } from "../../../sql/test/mirror.ts";
 

@@ -1,5 +1,5 @@
 import { silentLogger } from "@mqb/sdk";
-import { verifyTables } from "@mqb/sql";
+import { verifyTables } from "@mqb/verify";
 import { expect, it } from "vitest";
 import { createDatabase, type Database, drain, isPostgres, registry } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";

@@ -1,0 +1,106 @@
+import type { DatabasePair, VerifyOptions } from "@mqb/host";
+import type { TableReader } from "@mqb/sdk";
+import {
+  type Conversions,
+  conversionsOf,
+  type Dialect,
+  driverFor,
+  parseTableName,
+  settingsOf,
+  type SqlDatabase,
+  sqlxSchema,
+  type TableName,
+} from "@mqb/sql";
+import { errors } from "../errors.ts";
+import type { ReaderSide } from "./reader-side.ts";
+
+/** One side of a comparison. */
+export interface OpenDatabase {
+  readonly database: SqlDatabase;
+  readonly dialect: Dialect;
+  /** The `table` option. */
+  readonly table: TableName | undefined;
+  readonly conversions: Conversions | undefined;
+}
+
+export type Side = OpenDatabase | ReaderSide;
+type Path = "source" | "target";
+
+/** Connects to both SQL databases for the duration of `work`. Creates neither. */
+export function withDatabases<T>(
+  pair: DatabasePair,
+  targetAccess: "read" | "write",
+  work: (source: OpenDatabase, target: OpenDatabase) => Promise<T>,
+): Promise<T> {
+  return withBoth((path) => connect(pair, path, path === "source" || targetAccess === "read"), work);
+}
+
+/** Like `withDatabases`, but either side may be another system. */
+export function withSides<T>(
+  pair: VerifyOptions,
+  targetAccess: "read" | "write",
+  work: (source: Side, target: Side) => Promise<T>,
+): Promise<T> {
+  return withBoth<Side, T>(async (path) => {
+    const table = tableOf(pair[path]);
+    const reader = await pair.openReader?.(path);
+    return reader ? { reader, table } : connect(pair, path, path === "source" || targetAccess === "read");
+  }, work);
+}
+
+async function withBoth<S extends Side, T>(
+  open: (path: Path) => Promise<S>,
+  work: (source: S, target: S) => Promise<T>,
+): Promise<T> {
+  const source = await open("source");
+  try {
+    const target = await open("target");
+    try {
+      return await work(source, target);
+    } finally {
+      await connectionOf(target).close();
+    }
+  } finally {
+    await connectionOf(source).close();
+  }
+}
+
+export function connectionOf(side: Side): SqlDatabase | TableReader {
+  return "reader" in side ? side.reader : side.database;
+}
+
+function tableOf({ table, query }: DatabasePair[Path]): TableName | undefined {
+  if (query != null) throw errors.VERIFY({ reason: "a query cannot be compared; use a view" });
+  return table == null ? undefined : parseTableName(String(table), "table");
+}
+
+async function connect(pair: DatabasePair, path: Path, readOnly: boolean): Promise<OpenDatabase> {
+  const { url, username, password, tls, response_timeout_ms, invalid_dates, invalid_times, nul_characters } =
+    pair[path];
+  if (typeof url !== "string")
+    throw errors.VERIFY({ reason: `the ${path} is not a database whose tables can be compared` });
+  const table = tableOf(pair[path]);
+  const driver = driverFor(url, pair.service);
+  const config = sqlxSchema.parse({
+    url,
+    username,
+    password,
+    tls,
+    response_timeout_ms,
+    table: pair[path]["table"],
+    invalid_dates,
+    invalid_times,
+    nul_characters,
+  });
+  return {
+    table,
+    dialect: driver.dialect,
+    conversions: conversionsOf(config, driver.dialect),
+    database: await driver.connect(settingsOf(config, "input"), { ...pair, path, readOnly }),
+  };
+}
+
+/** Runs a catalog query, and returns its values as strings. NULL is the empty string. */
+export async function textRows({ database }: OpenDatabase, sql: string, ...values: string[]): Promise<string[][]> {
+  return (await database.execute(sql, values)).map((row) => row.map((value) => String(value ?? "")));
+}

@@ -1,0 +1,142 @@
+import {
+  compareTables,
+  type Dialect,
+  mirrorTableName,
+  type SourceTable,
+  sourceTableName,
+  type TableInfo,
+  type TableName,
+  TablePatterns,
+} from "@mqb/sql";
+import { errors } from "../errors.ts";
+import { connectionOf, type OpenDatabase, type Side, textRows } from "./databases.ts";
+import { openReaderTable } from "./reader-side.ts";
+
+/** A source table and its copy. */
+export interface TablePair {
+  readonly source: TableName;
+  readonly sourceInfo: TableInfo;
+  readonly target: TableName;
+  /** Absent if the target has no such table. */
+  readonly targetInfo: TableInfo | undefined;
+  /** Why a mirror skips the table. */
+  readonly skipReason: string | undefined;
+}
+
+interface ListedTable extends SourceTable {
+  readonly skipReason: string | undefined;
+}
+
+/** Each row has the schema, the table, and the reason why a mirror skips it, if there is one. */
+const LIST_TABLES: Readonly<Record<Dialect, string>> = {
+  postgres: `SELECT n.nspname, c.relname, (
+      SELECT 'a mirror skips unlogged tables, and tables with unlogged or foreign partitions' FROM pg_class p
+      WHERE p.oid = ANY (c.oid || ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid))) AND (p.relpersistence <> 'p' OR p.relkind = 'f') LIMIT 1)
+    FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+    WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'`,
+  mysql: `SELECT TABLE_SCHEMA, TABLE_NAME, IF(TABLE_TYPE = 'BASE TABLE', '', 'a mirror skips system-versioned tables')
+    FROM information_schema.TABLES
+    WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema')`,
+  sqlite: "SELECT 'main', name, '' FROM sqlite_master WHERE type = 'table' AND name NOT GLOB 'sqlite_*'",
+};
+
+/** The default schema, and a value other than 0 if table names ignore case. */
+const NAME_SETTINGS: Readonly<Record<Dialect, string>> = {
+  postgres: "SELECT current_schema(), 0",
+  mysql: "SELECT DATABASE(), @@GLOBAL.lower_case_table_names",
+  sqlite: "SELECT 'main', 1",
+};
+
+/** Lists the tables of the server that hold rows of their own. A partitioned table stands for its partitions. */
+export async function listTables(side: OpenDatabase): Promise<ListedTable[]> {
+  const rows = await textRows(side, LIST_TABLES[side.dialect]);
+  return rows
+    .map(([schema = "", table = "", reason]) => ({ schema, table, skipReason: reason || undefined }))
+    .sort(compareTables);
+}
+
+export interface PairOptions {
+  /** Patterns as in the `tables` option of a CDC endpoint. Default: the source's `table`, or all tables. */
+  readonly tables: readonly string[] | undefined;
+  /** Accept only the names that a mirror gives its tables, and patterns whose tables were dropped. */
+  readonly isMirror?: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** Selects the source's tables and finds their copies. */
+export async function pairTables(source: Side, target: Side, options: PairOptions): Promise<TablePair[]> {
+  const [[defaultSchema = "", foldsCase] = []] =
+    "reader" in source ? [[source.reader.database, "0"]] : await textRows(source, NAME_SETTINGS[source.dialect]);
+  const selected =
+    source.table && !options.tables
+      ? [{ name: source.table, skipReason: undefined }]
+      : await selectTables(source, options, defaultSchema, foldsCase !== "0");
+  if (target.table && selected.length > 1)
+    throw errors.VERIFY({ reason: "the source selects several tables, but the target names one" });
+  const pairs: TablePair[] = [];
+  for (const { name, skipReason } of selected) {
+    const sourceInfo = await describe(source, name, options.signal);
+    if (!sourceInfo) throw errors.VERIFY({ reason: `${connectionOf(source).target} has no table ${name.written}` });
+    const candidates = target.table ? [target.table] : namesInTarget(name, defaultSchema, source, target);
+    const copy = await firstExisting(target, options.isMirror ? candidates.slice(0, 1) : candidates, options.signal);
+    pairs.push({ source: name, sourceInfo, skipReason, ...copy });
+  }
+  return pairs;
+}
+
+async function selectTables(source: Side, options: PairOptions, defaultSchema: string, ignoresCase: boolean) {
+  const { tables: list = ["*"] } = options;
+  const reason = source.table ? "set either table or tables" : TablePatterns.validate(list);
+  if (reason !== undefined) throw errors.VERIFY({ reason });
+  const all =
+    "reader" in source
+      ? (await source.reader.list(options.signal))
+          .map((table) => ({ schema: defaultSchema, table, skipReason: undefined }))
+          .sort(compareTables)
+      : await listTables(source);
+  const patterns = new TablePatterns(list, defaultSchema, ignoresCase);
+  const [unmatched] = options.isMirror ? [] : patterns.unmatched(all);
+  const selected = all.filter((table) => patterns.matches(table));
+  if (unmatched !== undefined || selected.length === 0)
+    throw errors.VERIFY({
+      reason: `${connectionOf(source).target} has no table that matches "${unmatched ?? list.join()}"`,
+    });
+  return selected.map(({ schema, table, skipReason }): { name: TableName; skipReason: string | undefined } => ({
+    name: isFlat(source)
+      ? { table, written: table }
+      : { schema, table, written: sourceTableName({ schema, table }), exact: true },
+    skipReason,
+  }));
+}
+
+/** The names that a mirror, or a copy of this table alone, gives it. The likelier one is first. */
+function namesInTarget(name: TableName, defaultSchema: string, source: Side, target: Side): TableName[] {
+  const { schema = defaultSchema, table } = name;
+  const unqualified: TableName = { table, written: table };
+  if ("reader" in target) return [unqualified, { schema, table, written: `${schema}.${table}` }];
+  const mirrored = mirrorTableName(sourceTableName({ schema, table }), target.dialect);
+  if (name.schema === undefined) return isFlat(source) ? [unqualified] : [unqualified, mirrored];
+  // Between different systems, a table that was copied on its own is in the target's default schema.
+  return !("reader" in source) && source.dialect === target.dialect ? [mirrored] : [mirrored, unqualified];
+}
+
+/** Whether the side's tables are copied without the name of their schema. */
+function isFlat(side: Side): boolean {
+  return "reader" in side || side.dialect === "sqlite";
+}
+
+function describe(side: Side, name: TableName, signal: AbortSignal): Promise<TableInfo | undefined> {
+  return "reader" in side ? openReaderTable(side, name, signal) : side.database.describe(name, signal);
+}
+
+async function firstExisting(
+  side: Side,
+  names: readonly TableName[],
+  signal: AbortSignal,
+): Promise<Pick<TablePair, "target" | "targetInfo">> {
+  for (const target of names) {
+    const targetInfo = await describe(side, target, signal);
+    if (targetInfo) return { target, targetInfo };
+  }
+  return { target: names[0]!, targetInfo: undefined };
+}

@@ -1,0 +1,83 @@
+import type { TableReport, VerifyOptions } from "@mqb/host";
+import { type TableInfo, TableRegistry } from "@mqb/sql";
+import { errors } from "../errors.ts";
+import { type CompareOptions, compareTable, type OpenTable } from "./compare-table.ts";
+import { type Side, textRows, withSides } from "./databases.ts";
+import type { ReaderTable } from "./reader-side.ts";
+import { pairTables, type TablePair } from "./table-pairs.ts";
+
+/**
+ * Compares one table, or the tables that match a pattern, with their copies in another database. Without `repair`, it
+ * writes to neither.
+ */
+export function verifyTables(options: VerifyOptions): Promise<TableReport[]> {
+  return withSides(options, options.repair ? "write" : "read", async (source, target) => {
+    const reports: TableReport[] = [];
+    for (const pair of await pairTables(source, target, options)) {
+      const report = await verifyPair(source, target, pair, options);
+      if (report.equal || !options.repair) reports.push(report);
+      else {
+        const reason = "mqb verify --repair found differences";
+        const isRequested =
+          !pair.skipReason &&
+          "database" in target &&
+          (await TableRegistry.requestCopy(target.database, pair.target, reason));
+        reports.push({ ...report, repair: isRequested ? "requested" : "no_mirror" });
+      }
+    }
+    return reports;
+  });
+}
+
+export async function verifyPair(
+  source: Side,
+  target: Side,
+  pair: TablePair,
+  options: CompareOptions,
+): Promise<TableReport> {
+  const { sourceInfo, targetInfo, skipReason } = pair;
+  // A copy of one table includes the rows of the tables that inherit from it. A mirror copies each of them on its own.
+  const isOwnRowsOnly =
+    !source.table || ("database" in target && (await TableRegistry.isMirrored(target.database, pair.target)));
+  const comparison = await compareTable(
+    await openTable(source, sourceInfo, isOwnRowsOnly),
+    targetInfo && (await openTable(target, targetInfo, isOwnRowsOnly)),
+    targetInfo ? options : { ...options, maxExamples: 0 },
+  );
+  const { missing, extra, changed, missingColumns } = comparison;
+  return {
+    source: pair.source.written,
+    target: pair.target.written,
+    targetExists: targetInfo !== undefined,
+    equal: targetInfo !== undefined && missing + extra + changed + missingColumns.length === 0,
+    skipReason,
+    ...comparison,
+  };
+}
+
+async function openTable(side: Side, info: TableInfo, isOwnRowsOnly: boolean): Promise<OpenTable> {
+  if ("reader" in side) {
+    const scan: OpenTable["scan"] = (onRow, signal) =>
+      (info as ReaderTable).scan(async (rows) => {
+        for (let index = 0; index < rows.length; index++) onRow(rows.payload(index));
+      }, signal);
+    return { info, scan };
+  }
+  const { database, conversions } = side;
+  if (database.dialect === "postgres") {
+    const [[hidesRows] = []] = await textRows(side, "SELECT row_security_active(CAST(? AS text))", info.sql);
+    if (hidesRows === "t")
+      throw errors.VERIFY(
+        { reason: `row-level security may hide rows of ${info.sql} in ${database.target}` },
+        { hint: "connect as the table's owner, or as a user with BYPASSRLS" },
+      );
+  }
+  const from = isOwnRowsOnly && info.ownRows ? `SELECT * FROM ${info.ownRows}` : info;
+  const scan: OpenTable["scan"] = async (onRow, signal) => {
+    const prepared = await database.prepareScan({ from, rfc3339: false });
+    await prepared.run(async ({ bytes, starts, ends, jsonNulls }) => {
+      for (const [index, start] of starts.entries()) onRow(bytes.subarray(start, ends[index]), jsonNulls?.get(index));
+    }, signal);
+  };
+  return { info, scan, conversions };
+}
