@@ -42,6 +42,11 @@ it("finds a definition for every server that a package declares, and no port is 
   expect(ports.filter((port, i) => ports.indexOf(port) !== i)).toEqual([]);
 });
 
+it("runs tests of every library and plugin in `npm test`", () => {
+  const untested = workspacePackages().filter(({ manifest }) => manifest.exports && !manifest.scripts?.test);
+  expect(untested.map(({ name }) => name)).toEqual([]);
+});
+
 it("never runs a package with serial tests together with another user of its servers", () => {
   const servers = { reader: ["a"], both: ["a", "b"], none: undefined, A: ["a"], B: ["b"], A2: ["a"] };
   const packages = Object.entries(servers).map(([name, testServices]) => ({

@@ -1,7 +1,7 @@
 /**
  * Replays the S3 cases that were recorded with mq-bridge 1.2.0. The files in `vectors/ID` are the recordings, with
  * generated values masked. Each difference (see docs/compatibility.md) is stated where it is applied.
- * Vector 725 is in local.test.ts, and 754 in s3.integration.test.ts.
+ * Vector 725 is in local.e2e.test.ts, and 754 in s3.integration.test.ts.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";

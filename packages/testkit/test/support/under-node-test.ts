@@ -25,7 +25,7 @@ testConnector(some, {
   endpoint: "queue",
   config: { input: config, output: config },
   fixture: {
-    environmentFaults: { none: "covered by environment-fault.test.ts" },
+    environmentFaults: { none: "covered by environment-fault.e2e.test.ts" },
     waitTimeoutMs: process.env["BROKEN"] ? 1000 : 60_000,
     async fresh() {
       const endpoint = { topic: `topic ${n++}` };

@@ -12,7 +12,7 @@ export interface Row {
 const KEY = { key: Buffer.alloc(32, 7).toString("base64") };
 const GZIP = { algorithm: "gzip" };
 
-/** One row per middleware; pairs.test.ts fails if one is missing. */
+/** One row per middleware; pairs.e2e.test.ts fails if one is missing. */
 export const ROWS: Readonly<Record<string, Row>> = {
   aggregate: {
     config: {

@@ -18,7 +18,7 @@ describe("with an ephemeral system,", () => {
       config: { input: config, output: config },
       fixture: {
         ephemeral: true,
-        environmentFaults: { none: "covered by environment-fault.test.ts" },
+        environmentFaults: { none: "covered by environment-fault.e2e.test.ts" },
         async fresh() {
           const endpoint = { topic: `live ${n++}` };
           return { input: endpoint, output: endpoint };
@@ -42,7 +42,7 @@ describe("with a sink only, which the fixture reads,", () => {
       plugin: queuePlugin(),
       endpoint: "queue",
       config: { output: config },
-      fixture: { environmentFaults: { none: "covered by environment-fault.test.ts" }, fresh: oneSided("output") },
+      fixture: { environmentFaults: { none: "covered by environment-fault.e2e.test.ts" }, fresh: oneSided("output") },
     },
   );
 });

@@ -16,7 +16,7 @@ const fixture = (more: object = {}): ConnectorFixture => {
     writesPastRejection: true,
     rejectedMessage: () => new Message("reject me"),
     withKey: keyed,
-    environmentFaults: { none: "covered by environment-fault.test.ts" },
+    environmentFaults: { none: "covered by environment-fault.e2e.test.ts" },
     reportsBacklog: true,
     invalidConfigs: [
       { name: "no topic", side: "input", config: { topic: "" } },
@@ -48,7 +48,7 @@ testConnector(
     fixture: {
       fresh: fixture().fresh,
       withKey: keyed,
-      environmentFaults: { none: "covered by environment-fault.test.ts" },
+      environmentFaults: { none: "covered by environment-fault.e2e.test.ts" },
       reportsBacklog: true,
     },
   },

@@ -24,7 +24,7 @@ function fixture(): ConnectorFixture {
       const config = { topic: `uneven-${n++}` };
       return { input: config, output: config };
     },
-    environmentFaults: { none: "covered by environment-fault.test.ts" },
+    environmentFaults: { none: "covered by environment-fault.e2e.test.ts" },
     reportsBacklog: true,
   };
 }

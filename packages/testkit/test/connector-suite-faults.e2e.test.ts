@@ -58,7 +58,7 @@ function register(runner: CapturedRunner, faulty: FaultyConnector): void {
     endpoint,
     config: { input: config, output: config },
     fixture: {
-      environmentFaults: { none: "covered by environment-fault.test.ts" },
+      environmentFaults: { none: "covered by environment-fault.e2e.test.ts" },
       waitTimeoutMs: faulty.error ? 2000 : 250,
       rejectedMessage: () => new Message("reject me"),
       withKey: (message, key) => message.with({ metadata: [["key", key]] }),

@@ -35,7 +35,7 @@ function fixture(more: Partial<ConnectorFixture> = {}): ConnectorFixture {
     restart: () => server.restart(),
     kill: () => server.restart(),
     sharesConnection: ["output"],
-    environmentFaults: { none: "covered by environment-fault.test.ts" },
+    environmentFaults: { none: "covered by environment-fault.e2e.test.ts" },
     ...more,
   };
 }
