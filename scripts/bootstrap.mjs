@@ -1,7 +1,8 @@
 // Prepares a clone using only Node.js and npm: installs the pinned pnpm and the dependencies, then builds. Idempotent.
 // Runs as a script, and other scripts import its functions.
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, realpathSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { withBuildLock } from "./build/lock.mjs";
@@ -10,32 +11,39 @@ import { root, workspacePackages } from "./workspace.mjs";
 
 const MINIMUM_NODE = [20, 19];
 
+/** A minimal installation omits the tools of these packages: VitePress and the AssemblyScript compiler, about 200 MB. */
+const OMITTED_IF_MINIMAL = ["@mqb/docs", "@mqb/kernel"];
+const LOCKFILE = join(root, "pnpm-lock.yaml");
+/** Written by pnpm: the part of the lockfile that it has installed. */
+const INSTALLED_LOCKFILE = join(root, "node_modules/.pnpm/lock.yaml");
+/** The digest of both lockfiles after the last installation, because they differ after a minimal one. */
+const INSTALL_STAMP = join(root, "node_modules/.mqb-install");
+
 /**
  * Installs pnpm and the dependencies, and builds the JavaScript. Steps that are up to date are skipped. Prints one line to
  * standard error if there is work to do, and the output of a step only if it fails.
- * @param {{ build?: boolean, types?: boolean }} [options] `types` also checks the types of the sources and writes the
- * declaration files, which only type checks and packing need. `MQB_NO_BUILD` overrides only `build`.
+ * @param {object} [options]
+ * @param {boolean} [options.build] default: true, unless `MQB_NO_BUILD` is set
+ * @param {boolean} [options.types] also checks the types of the sources and writes the declaration files, for packing
+ * @param {boolean} [options.minimal] omits large tools that `./mqb` does not need; the next call without it adds them
  * @returns {NodeJS.ProcessEnv} the environment for child processes, with pnpm and the tools on the PATH
  */
-export function bootstrap({ build = true, types = false } = {}) {
+export function bootstrap({ build = true, types = false, minimal = false } = {}) {
   checkNode();
   const pnpm = pinnedPnpm();
   const env = toolEnvironment(pnpm.bin);
   const builds = build && !env["MQB_NO_BUILD"];
+  const omitted = minimal ? OMITTED_IF_MINIMAL : [];
   const hasPnpm = () => existsSync(join(pnpm.bin, "pnpm"));
-  if (!hasPnpm() || !isInstalled()) {
+  if (!hasPnpm() || !isInstalled(omitted)) {
     withBuildLock(() => {
-      if (hasPnpm() && isInstalled()) return;
+      if (hasPnpm() && isInstalled(omitted)) return;
       process.stderr.write(
         `mqb: installing the dependencies${builds ? " and building" : ""}; this takes about a minute\n`,
       );
       if (!hasPnpm()) installPnpm(pnpm);
-      runQuietly(
-        "pnpm",
-        ["install", "--frozen-lockfile", "--prefer-offline", "--config.confirmModulesPurge=false"],
-        env,
-      );
-      if (builds) runBuild(env);
+      installDependencies(omitted, env);
+      if (builds && !isBuilt(root)) runBuild(env);
     });
   }
   if (builds) buildPackages(env);
@@ -154,12 +162,30 @@ function toolEnvironment(pnpmBin) {
   return { TURBO_TELEMETRY_DISABLED: "1", ...process.env, PATH: path };
 }
 
-/** pnpm stores a copy of the lockfile that it installed. */
-function isInstalled() {
-  const installed = join(root, "node_modules", ".pnpm", "lock.yaml");
-  if (!existsSync(installed)) return false;
-  if (!readFileSync(installed).equals(readFileSync(join(root, "pnpm-lock.yaml")))) return false;
-  return workspacePackages().every(({ folder, manifest }) => {
+/**
+ * @param {string[]} omitted packages whose dependencies are not needed
+ * @param {NodeJS.ProcessEnv} env
+ */
+function installDependencies(omitted, env) {
+  const options = ["--frozen-lockfile", "--prefer-offline", "--config.confirmModulesPurge=false"];
+  runQuietly("pnpm", ["install", ...options, ...omitted.map((name) => `--filter=!${name}`)], env);
+  writeFileSync(INSTALL_STAMP, lockfileDigest());
+}
+
+function lockfileDigest() {
+  return createHash("sha256").update(readFileSync(LOCKFILE)).update(readFileSync(INSTALLED_LOCKFILE)).digest("hex");
+}
+
+/** @param {string[]} omitted packages whose dependencies are not needed */
+function isInstalled(omitted) {
+  if (!existsSync(INSTALLED_LOCKFILE)) return false;
+  if (!readFileSync(INSTALLED_LOCKFILE).equals(readFileSync(LOCKFILE))) {
+    const isUnchanged = existsSync(INSTALL_STAMP) && readFileSync(INSTALL_STAMP, "utf8") === lockfileDigest();
+    if (omitted.length === 0 || !isUnchanged) return false;
+  }
+
+  const required = workspacePackages().filter(({ name }) => !omitted.includes(name));
+  return required.every(({ folder, manifest }) => {
     const needs = { ...manifest.dependencies, ...manifest.devDependencies };
     return Object.keys(needs).length === 0 || existsSync(join(root, folder, "node_modules"));
   });
@@ -167,7 +193,7 @@ function isInstalled() {
 
 if (process.argv[1] !== undefined && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {
   try {
-    bootstrap();
+    bootstrap({ minimal: process.argv.includes("--minimal") });
   } catch (error) {
     process.stderr.write(`bootstrap: ${/** @type {Error} */ (error).message}\n`);
     process.exitCode = 1;
