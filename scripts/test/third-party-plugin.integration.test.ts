@@ -157,8 +157,12 @@ describe("an optional package", () => {
   const tarballs: Record<string, string> = {};
 
   /** Like `npm i NAME…`, with the tarballs in place of a registry. */
-  const install = (...names: string[]) =>
-    user.sh(`npm i ${names.map((name) => `"${name}@${tarballs[name]}"`).join(" ")}`);
+  async function install(...names: string[]): Promise<void> {
+    const manifest = JSON.parse(user.read("package.json"));
+    for (const name of names) manifest.dependencies[name] = tarballs[name];
+    user.write("package.json", manifest);
+    await user.sh("npm install");
+  }
 
   /** Runs a command that must fail, and returns the packages in its install line. */
   async function missingPackages(...args: string[]): Promise<string[]> {
@@ -175,8 +179,7 @@ describe("an optional package", () => {
       }
     }
     // An override takes effect only if a package depends on it, so npm decides what is installed.
-    user.write("package.json", { overrides: tarballs });
-    user.write("package-lock.json", {});
+    user.write("package.json", { dependencies: {}, overrides: tarballs });
     return () => user[Symbol.dispose]();
   });
 
