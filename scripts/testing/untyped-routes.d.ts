@@ -2,7 +2,7 @@
 // type-checked. scripts/test/library.e2e.test.ts checks the types that applications see.
 export {};
 
-declare module "../../packages/core/src/contract/config-types.ts" {
+declare module "../../packages/core/src/plugin.ts" {
   interface TypeOptions {
     readonly uncheckedRoutes: true;
   }

@@ -2,8 +2,7 @@
  * The parts of the contract that core passes on without reading them. They are empty here, and `@mqb/sdk` adds their members
  * by declaration merging. Plugins and applications do not import this module.
  *
- * It is a separate entry because an augmentation must name the module that declares an interface. Through a module that
- * only re-exports it, the result can depend on the order of a program's imports.
+ * No other entry exports these interfaces, so they are augmented through this module only (see `EndpointConfigs`).
  * @module
  */
 

@@ -13,7 +13,7 @@
  * @module
  */
 
-import type { MessageBatch } from "./message/batch.ts";
+import type { Slab } from "./message/batch.ts";
 
 export { fieldsFrom, type Slab, type SlabFields, slabBatch } from "./message/batch.ts";
 export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";
@@ -25,16 +25,14 @@ export type { Route, StopOptions } from "./route/route.ts";
 export type { ScheduleContext } from "./route/scheduler.ts";
 export { type RouteResult, type RouteState, type RouteStatus, roleOf } from "./route/status.ts";
 
-declare module "./message/batch.ts" {
+declare module "./plugin.ts" {
   interface MessageBatch {
     /** The buffer that holds all payloads, if there is one. It may also hold other data and must not be modified. */
     readonly unsafeSlab?: Slab;
     /** The size of a batch that creates its payloads on demand. The route counts it, because `byteLength` would create them. */
     readonly unsafeHeldBytes?: number;
   }
-}
 
-declare module "./contract/endpoint.ts" {
   interface Delivery {
     /**
      * Allows the source to overwrite the batch's memory. The route calls it after a commit that acked every message, and
@@ -56,16 +54,12 @@ declare module "./contract/endpoint.ts" {
      */
     unsafePrepareSend?(batch: MessageBatch): void;
   }
-}
 
-declare module "./contract/capabilities.ts" {
   interface OutputCapabilities {
     /** Guarantees that neither the sink nor its client library references a batch or its bytes after `send` settles. */
     readonly unsafeBufferReuse?: boolean;
   }
-}
 
-declare module "./contract/definition.ts" {
   interface MiddlewareDefinition<C> {
     /** Guarantees that the middleware does not reference a batch or its bytes after `commit` or `send` settles. */
     readonly unsafeBufferReuse?: boolean;

@@ -136,7 +136,7 @@ export type EntrySettings = z.output<typeof entrySchema>;
 /** The options before validation. */
 export type AggregateConfig = z.input<typeof aggregateSchema>;
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly aggregate: AggregateConfig;
   }

@@ -67,7 +67,7 @@ const controlMetadata: readonly ControlKey[] = [
 
 export type { AmqpOptions };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     amqp: AmqpOptions;
   }

@@ -46,7 +46,7 @@ const controlMetadata: readonly ControlKey[] = [
 
 export type { AwsConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     aws: AwsConfig;
   }

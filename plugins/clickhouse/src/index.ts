@@ -26,7 +26,7 @@ import { uri } from "./uri.ts";
 
 export type { ClickHouseConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     clickhouse: ClickHouseConfig;
   }

@@ -66,7 +66,7 @@ const compressionSchema = z
 export type CompressionConfig = z.input<typeof compressionSchema>;
 type Settings = z.output<typeof compressionSchema>;
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly compression: CompressionConfig;
   }

@@ -18,7 +18,7 @@ import { JSON_NULLS, RECORD, SOURCE } from "./metadata.ts";
 
 export type { DebeziumConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly debezium: DebeziumConfig;
   }

@@ -61,7 +61,7 @@ export const deduplicationSchema = z
 export type DeduplicationConfig = z.input<typeof deduplicationSchema>;
 export type DeduplicationSettings = z.output<typeof deduplicationSchema>;
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly deduplication: DeduplicationConfig;
   }

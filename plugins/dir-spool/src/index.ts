@@ -22,7 +22,7 @@ import { Spool } from "./spool.ts";
 
 export type { DirSpoolConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     dir_spool: DirSpoolConfig;
   }

@@ -4,7 +4,7 @@ import { download } from "./endpoint.ts";
 
 export type { DownloadOptions };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     download: DownloadOptions;
   }

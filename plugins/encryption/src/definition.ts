@@ -47,7 +47,7 @@ export const encryptionSchema = z
 export type EncryptionConfig = z.input<typeof encryptionSchema>;
 export type EncryptionSettings = z.output<typeof encryptionSchema>;
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly encryption: EncryptionConfig;
   }

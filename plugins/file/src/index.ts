@@ -17,7 +17,7 @@ import { fileScheme } from "./uri.ts";
 export type { FileConfig, FileOptions } from "./config.ts";
 export { fileErrors } from "./errors.ts";
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     file: FileOptions;
   }

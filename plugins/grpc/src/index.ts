@@ -21,7 +21,7 @@ import type { Request } from "./sink.ts";
 
 export type { GrpcConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     grpc: GrpcConfig;
   }

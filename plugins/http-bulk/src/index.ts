@@ -18,7 +18,7 @@ import { scheme } from "./uri.ts";
 
 export type { HttpBulkConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     http_bulk: HttpBulkConfig;
     meilisearch: z.input<typeof meilisearchSchema>;

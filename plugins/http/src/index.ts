@@ -7,7 +7,7 @@ export type { HttpConfig, HttpOptions } from "./config.ts";
 export { httpErrors } from "./errors.ts";
 export { http };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     http: HttpOptions;
   }

@@ -5,7 +5,7 @@ import { createPlugin } from "./connector.ts";
 
 export type { IbmMqConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     ibmmq: IbmMqConfig;
   }

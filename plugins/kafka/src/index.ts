@@ -6,7 +6,7 @@ import { kafkaScheme } from "./uri.ts";
 export type { KafkaConfig, KafkaOptions, KafkaToken, KafkaTokenProvider } from "./config.ts";
 export { kafkaErrors } from "./errors.ts";
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     readonly kafka: KafkaOptions;
   }

@@ -131,7 +131,7 @@ export type LookupConfig = Omit<Written, "from" | "entries"> & {
   readonly entries?: readonly WrittenEntry[] | null;
 };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly lookup: LookupConfig;
   }

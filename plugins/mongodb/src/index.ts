@@ -37,7 +37,7 @@ import { parseUrl, URL_PARAMETERS } from "./url.ts";
 
 export type { MongoDbConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     mongodb: MongoDbConfig;
   }

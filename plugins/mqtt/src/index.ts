@@ -65,7 +65,7 @@ const controlMetadata: readonly ControlKey[] = [
 
 export type { MqttConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     mqtt: MqttConfig;
   }

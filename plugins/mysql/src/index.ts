@@ -10,7 +10,7 @@ import { mysqlDatabase } from "./database.ts";
 export type { SqlxOptions } from "@mqb/sql";
 export type { CdcOptions } from "./cdc/config.ts";
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     readonly mysql_cdc: CdcOptions;
   }

@@ -66,7 +66,7 @@ const controlMetadata: readonly ControlKey[] = [
 export type { NatsConfig, NatsOptions } from "./config.ts";
 export { natsErrors } from "./errors.ts";
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     nats: NatsOptions;
   }

@@ -25,7 +25,7 @@ export type { ObjectStoreConfig };
 /** The URI schemes that are spelled differently in `url`. */
 const URL_SCHEMES: Readonly<Record<string, string>> = { "local-store": "file", gcs: "gs" };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     object_store: ObjectStoreConfig;
   }

@@ -26,7 +26,7 @@ import { embeddings } from "./embeddings.ts";
 
 export type { OpenAiChatConfig, OpenAiEmbeddingsConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     openai_embeddings: OpenAiEmbeddingsConfig;
     openai_chat: OpenAiChatConfig;

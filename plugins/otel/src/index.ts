@@ -13,7 +13,7 @@ const otelSchema = z.strictObject({
 /** The configuration of the `otel` middleware. */
 export type OtelConfig = z.input<typeof otelSchema>;
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly otel: OtelConfig;
   }

@@ -11,7 +11,7 @@ import { postgresDatabase } from "./database.ts";
 export type { SqlxOptions } from "@mqb/sql";
 export type { CdcOptions } from "./cdc/config.ts";
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     readonly postgres_cdc: CdcOptions;
   }

@@ -43,7 +43,7 @@ const controlMetadata: readonly ControlKey[] = [
 
 export type { RedisStreamsConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     redis_streams: RedisStreamsConfig;
   }

@@ -6,7 +6,7 @@ import { TYPE_KEY } from "./origin.ts";
 
 export type { SchemaRegistryConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     schema_registry: SchemaRegistryConfig;
   }

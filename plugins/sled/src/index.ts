@@ -20,7 +20,7 @@ import { copy, source, backlog } from "./source.ts";
 
 export type { SledConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     sled: SledConfig;
   }

@@ -50,7 +50,7 @@ export type {
   WeakJoinConfig,
 };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     memory: MemoryConfig;
     null: null;

@@ -89,7 +89,7 @@ export type MappingRule = z.output<typeof ruleSchema>;
 /** The options before defaults are applied. */
 export type TransformConfig = z.input<typeof transformSchema>;
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly transform: TransformConfig;
   }

@@ -11,7 +11,7 @@ export { errors } from "./errors.ts";
 
 export type { EditConfig, FlattenConfig, HandlerConfig, SplitConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly edit: EditConfig;
     readonly flatten: FlattenConfig;

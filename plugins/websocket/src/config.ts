@@ -125,7 +125,7 @@ export const websocketSchema = options.meta({
 export type WebSocketConfig = z.input<typeof websocketSchema>;
 export type WebSocketSettings = z.output<typeof websocketSchema>;
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     readonly websocket: WebSocketConfig;
   }

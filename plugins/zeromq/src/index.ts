@@ -6,7 +6,7 @@ import { source } from "./source.ts";
 
 export type { ZeroMqConfig };
 
-declare module "@mqb/sdk" {
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     zeromq: ZeroMqConfig;
   }

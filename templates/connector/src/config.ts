@@ -14,8 +14,9 @@ export const pigeonholeSchema = z.strictObject({
 
 export type PigeonholeConfig = z.output<typeof pigeonholeSchema>;
 
-// Makes `defineConfig` aware of the endpoint's options.
-declare module "@mqb/sdk" {
+// Makes `defineConfig` aware of the endpoint's options. Every plugin must name this module, or TypeScript
+// does not merge their declarations.
+declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     readonly pigeonhole: z.input<typeof pigeonholeSchema>;
   }

@@ -14,8 +14,9 @@ export const postmarkSchema = z.strictObject({
 
 export type PostmarkConfig = z.output<typeof postmarkSchema>;
 
-// Makes `defineConfig` aware of the middleware's options.
-declare module "@mqb/sdk" {
+// Makes `defineConfig` aware of the middleware's options. Every plugin must name this module, or TypeScript
+// does not merge their declarations.
+declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly postmark: z.input<typeof postmarkSchema>;
   }

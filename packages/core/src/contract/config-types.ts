@@ -5,8 +5,11 @@ import type { ScheduleConfig } from "./schedule.ts";
 
 /**
  * The configuration types of the installed endpoints, by key. Plugins augment it for `Bridge.route` and `defineConfig`.
+ *
+ * Augment the interfaces of `@mqb/core/plugin` through that entry, never through another module. TypeScript copies
+ * the interface for each such module, and a program then sees only one of the copies.
  * @example
- * declare module "@mqb/sdk" { interface EndpointConfigs { file: FileConfig } }
+ * declare module "@mqb/core/plugin" { interface EndpointConfigs { file: FileConfig } }
  */
 // biome-ignore lint/suspicious/noEmptyInterface: filled by plugins
 export interface EndpointConfigs {}
@@ -18,7 +21,7 @@ export interface MiddlewareConfigs {}
 /**
  * The endpoints that support only one side. Augmented by plugins.
  * @example
- * declare module "@mqb/sdk" { interface EndpointSides { postgres_cdc: "input" } }
+ * declare module "@mqb/core/plugin" { interface EndpointSides { postgres_cdc: "input" } }
  */
 // biome-ignore lint/suspicious/noEmptyInterface: filled by plugins
 export interface EndpointSides {}

@@ -14,7 +14,7 @@ export interface ScheduleContext extends Pick<OpenContext, "log" | "clock" | "re
 }
 
 // Declared here because the contract cannot import `Route`, which is built on it.
-declare module "../contract/schedule.ts" {
+declare module "../plugin.ts" {
   interface Scheduler {
     /** Creates the route that `Bridge.route` returns, without starting it. */
     createRoute(context: ScheduleContext): Route;
