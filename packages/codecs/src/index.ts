@@ -8,5 +8,6 @@ export {
   openCompressor,
   openDecompressor,
   openPayloadCodec,
+  requireCodec,
 } from "./open.ts";
 export type { PayloadCodec, Payloads } from "./payload-codec.ts";

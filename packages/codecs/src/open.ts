@@ -6,6 +6,17 @@ import { Lz4Decompressor, loadLz4Compressor, loadLz4Payloads } from "./lz4.ts";
 import type { PayloadCodec } from "./payload-codec.ts";
 import { loadZstdCompressor, loadZstdDecoders, loadZstdPayloads, ZSTD_LEVEL, ZstdDecompressor } from "./zstd.ts";
 
+/**
+ * Loads the package of a configured codec. An endpoint that opens the codec only with its first message or file calls this
+ * when it opens, so that a missing package fails the route at startup.
+ *
+ * @throws `MQB_CODECS_NO_CODEC`, a `config` error, if the package cannot be loaded.
+ */
+export async function requireCodec(codec: CodecName | "none"): Promise<void> {
+  if (codec === "lz4") await loadLz4();
+  if (codec === "zstd") await loadZstd();
+}
+
 /** Loads a codec's compressor. Rejects with a `config` error when its package cannot be loaded. */
 export async function openCompressor(codec: CodecName): Promise<Compressor> {
   switch (codec) {

@@ -1,3 +1,4 @@
+import { requireCodec } from "@mqb/codecs";
 import { Codings } from "@mqb/codecs/content-encoding";
 import type { HttpClient } from "@mqb/net/http-client";
 import {
@@ -46,7 +47,10 @@ export const sink: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Entry>({
     },
   }),
   hints: ({ product }) => ({ defaultBatchSize: product?.batchSize }),
-  open: (context) => new BulkWriter(context),
+  async open(context) {
+    await requireCodec(context.config.compression);
+    return new BulkWriter(context);
+  },
 });
 
 /**

@@ -1,4 +1,5 @@
 import { fork } from "node:child_process";
+import { existsSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { type ConnectContext, errors, orAborted } from "@mqb/sdk";
 import { type Config, connectionName, MAX_MESSAGE_BYTES } from "./config.ts";
@@ -16,7 +17,7 @@ export type StartHelper = (onResponse: (response: Response) => void, onExit: (er
 
 /** A process rather than a thread, because a thread cannot be stopped while it is blocked in the C client. */
 export const forkHelper: StartHelper = (onResponse, onExit) => {
-  const child = fork(new URL("../dist/helper.js", import.meta.url), {
+  const child = fork(findHelper(), {
     serialization: "advanced",
     stdio: ["ignore", "ignore", "ignore", "ipc"],
     execArgv: [],
@@ -26,6 +27,15 @@ export const forkHelper: StartHelper = (onResponse, onExit) => {
   child.on("exit", (code, signal) => onExit(new Error(`the IBM MQ helper process exited with ${signal ?? code}`)));
   return { send: (request) => child.send(request), kill: () => child.kill("SIGKILL") };
 };
+
+/** @throws A `config` error in a bundle, which does not have the helper's file and may have a path as its URL. */
+function findHelper(): URL {
+  const helper = URL.canParse(import.meta.url) && new URL("../dist/helper.js", import.meta.url);
+  if (helper && existsSync(helper)) return helper;
+
+  const hint = "install @mqb/ibmmq, and mark it as external if you bundle the application";
+  throw errors.INVALID_CONFIG({ target: "ibmmq", reason: "its helper program is missing" }, { hint });
+}
 
 const LIBRARY_PATHS: Partial<Record<NodeJS.Platform, string>> = { win32: "PATH", darwin: "DYLD_LIBRARY_PATH" };
 

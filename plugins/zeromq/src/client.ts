@@ -7,6 +7,16 @@ import { type Config, tcpAddress } from "./config.ts";
 /** Each source and sink creates its own socket, so the client is only the library. */
 export type Client = typeof zeromq;
 
+/** @throws A `config` error if the native library cannot be loaded, because reconnecting would not help. */
+export async function loadLibrary(): Promise<Client> {
+  try {
+    return await import("zeromq");
+  } catch (cause) {
+    const hint = "install zeromq, and mark it as external if you bundle the application";
+    throw errors.INVALID_CONFIG({ target: "zeromq", reason: "its native library cannot be loaded" }, { cause, hint });
+  }
+}
+
 /** Binds or connects a socket, and closes it if that fails. Connecting succeeds even if there is no peer yet. */
 export async function attach(socket: zeromq.Socket, config: Config): Promise<void> {
   const address = tcpAddress(config.url);

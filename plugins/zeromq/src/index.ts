@@ -1,5 +1,5 @@
 import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
-import { type Client, classify, probe } from "./client.ts";
+import { type Client, classify, loadLibrary, probe } from "./client.ts";
 import { type Config, check, schema, type ZeroMqConfig } from "./config.ts";
 import { sink } from "./sink.ts";
 import { source } from "./source.ts";
@@ -30,7 +30,7 @@ const plugin: Plugin = definePlugin({
       },
     },
     target: ({ url }) => `ZeroMQ socket ${url}`,
-    client: { connect: () => import("zeromq"), close() {} },
+    client: { connect: loadLibrary, close() {} },
     classify,
     commands: {
       probe,

@@ -1,3 +1,4 @@
+import { requireCodec } from "@mqb/codecs";
 import { formatOf, isEnvelope } from "@mqb/formats";
 import {
   batchOf,
@@ -101,6 +102,9 @@ export class DatasetReader implements CursorReader {
     context: OpenContext,
     position: string | undefined,
   ): Promise<DatasetReader> {
+    // Otherwise each file names its own codec.
+    if (!options.infer_format && options.format !== "parquet") await requireCodec(options.compression);
+
     const reader = new DatasetReader(dataset, options, selection, context);
     const needsFiles = position === undefined && (context.draining || "files" in selection);
     const files = await reader.list(context.signal).catch(needsFiles ? ignoring("ENOENT") : ignoring());

@@ -1,3 +1,4 @@
+import { requireCodec } from "@mqb/codecs";
 import { describeError, isTemplate, type OpenContext, type Publisher, pathProblem, TemplatedPublisher } from "@mqb/sdk";
 import { type FileConfig, folderModeOf, pathOf } from "../config.ts";
 import { isDirectoryError } from "../errors.ts";
@@ -19,6 +20,7 @@ export async function openSink(config: FileConfig, context: OpenContext): Promis
   const { path: template } = config;
   const open = (path: string, pathContext: OpenContext) => openPublisher({ ...config, path }, pathContext);
   if (isTemplate(template)) {
+    await requireCodec(config.compression);
     const protectionProblem = protectionCheck(config, context);
     const validate = (path: string) => pathProblem(path, template) ?? protectionProblem(path);
     const files = new TemplatedPublisher({ template, target: template, validate, open }, context);

@@ -1,4 +1,5 @@
 import { realpath } from "node:fs/promises";
+import { requireCodec } from "@mqb/codecs";
 import { createStamp, decoderOptions, Losses } from "@mqb/dataset";
 import { CHUNK_HEADROOM, type CsvStreamHeader, headerEnd, openUnpacker } from "@mqb/formats";
 import { type Consumer, errors, type OpenContext, type Shared, sessionKey, sleep } from "@mqb/sdk";
@@ -40,6 +41,8 @@ export const STATE = sessionKey<SourceState>("file source");
 const WAIT_FOR_FILE_MS = 250;
 
 export async function openConsumer(config: FileConfig, context: OpenContext): Promise<Consumer> {
+  await requireCodec(config.compression);
+
   const path = pathOf(config, context);
   // Also applies to a redirected file, which is read from its current position.
   if (isStdin(path)) return openStream(config, path, context);

@@ -1,3 +1,4 @@
+import { requireCodec } from "@mqb/codecs";
 import { Codings } from "@mqb/codecs/content-encoding";
 import {
   basicAuthorization,
@@ -30,6 +31,8 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
   if (config.tls?.required === true && !target.secure) {
     throw invalidUrl(target.display, "tls.required needs an https:// URL");
   }
+  await requireCodec(config.compression);
+
   const dropped = new DroppedHeaders("a request", context);
   const compress = compressionOf(config);
   const bodies = compileBodies(config, target.display, context.clock);

@@ -19,6 +19,7 @@ import { producerOptions } from "../options/producer.ts";
 import { OUTPUT_TOPICS } from "../output-topics.ts";
 import { TRANSACTION_LINK } from "../transaction-source.ts";
 import { RECORD } from "../wire/names.ts";
+import { requireCompression } from "../wire/codecs.ts";
 import type { EncodeOptions } from "./encode.ts";
 import { Producer } from "./producer.ts";
 import { KafkaPublisher } from "./publisher.ts";
@@ -166,6 +167,8 @@ function timestampFilter(config: KafkaConfig, context: OpenContext): EncodeOptio
 /** Returns the producer for these connection settings, which is shared unless `shared` is false. */
 async function producerFor(config: KafkaConfig, context: OpenContext): Promise<Shared<Producer>> {
   const { options } = producerOptions(config.producer_options);
+  await requireCompression(options.compression);
+
   const create = async (): Promise<Producer> => new Producer(await createClient(config, options, context), options);
   // A function cannot be part of the sharing key.
   if (config.shared === false || config.token_provider) {

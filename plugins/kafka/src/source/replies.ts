@@ -1,3 +1,4 @@
+import { codecErrors } from "@mqb/codecs";
 import { codeOf, groupBy, type Logger, type Message, type Metadata } from "@mqb/sdk";
 import { errorName } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
@@ -22,6 +23,7 @@ export class Replier {
   private readonly producer: Producer;
   private readonly log: Logger;
   private readonly partitioner = partitionerOf("random");
+  private hasCodec = true;
 
   constructor(client: KafkaClient, log: Logger) {
     this.producer = new Producer(client, producerOptions(null).options);
@@ -48,7 +50,7 @@ export class Replier {
       while (parts.length > 0 && !failure) {
         const rejected: (readonly number[])[] = [];
         const chunks = parts.flatMap((part) => this.encode(replies, part, partition));
-        for (const chunk of chunks) await this.producer.compress(chunk);
+        await this.compress(chunks);
         await this.producer.write(topic, chunks, ({ positions }, written) => {
           if (written.type === "failed") failure ??= written.error;
           else if (written.type === "rejected" && positions.length > 1) rejected.push(positions);
@@ -65,6 +67,17 @@ export class Replier {
     if ([NO_TOPIC, INVALID_TOPIC, NOT_AUTHORIZED, WRITE_REJECTED].some(({ code }) => code === codeOf(failure)))
       this.drop(topic, replies.length, failure.message);
     else throw failure;
+  }
+
+  /** No option selects the codec of replies, so they are sent uncompressed if its package is missing. */
+  private async compress(chunks: readonly Chunk[]): Promise<void> {
+    if (!this.hasCodec) return;
+    try {
+      for (const chunk of chunks) await this.producer.compress(chunk);
+    } catch (error) {
+      if (codeOf(error) !== codecErrors.NO_CODEC.code) throw error;
+      this.hasCodec = false;
+    }
   }
 
   private encode(replies: readonly Reply[], part: readonly number[], partition: number): Chunk[] {

@@ -1,5 +1,6 @@
 import { openPayloadCodec, type PayloadCodec } from "@mqb/codecs";
 import { loadSnappy } from "@mqb/codecs/snappy";
+import { errors, isMqbError } from "@mqb/sdk";
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
 
 /** Codec ids in record batch attributes. */
@@ -32,6 +33,21 @@ export class Codecs {
     const created = await loadCodec(codec);
     this.loaded.set(codec, created);
     return created;
+  }
+}
+
+/**
+ * Loads the package of an output's codec, so that a missing one fails the route at startup.
+ * @throws A `config` error. It names the option, because the default codec needs a package too.
+ */
+export async function requireCompression(name: CompressionName): Promise<void> {
+  if (name === "none") return;
+  try {
+    await loadCodec(CODECS[name]);
+  } catch (error) {
+    if (!isMqbError(error)) throw error;
+    const hint = `${error.hint}: set compression.type to gzip or none in producer_options (the default is lz4)`;
+    throw errors.INVALID_CONFIG({ target: "kafka", reason: error.message }, { cause: error.cause, hint });
   }
 }
 
