@@ -19,7 +19,7 @@ export default {
     },
     {
       name: "plugin-imports-core",
-      comment: "Plugins import @mqb/sdk or @mqb/sdk/unstable, which include the parts of core that they may use.",
+      comment: "Plugins import the entries of @mqb/sdk, which include the parts of core that they may use.",
       severity: "error",
       from: { path: "^(plugins|templates)/" },
       to: { path: "^packages/core/" },

@@ -1,4 +1,5 @@
-import { batchOf, type MessageBatch, type Metadata, writeChangeEvent } from "@mqb/sdk";
+import { batchOf, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { writeChangeEvent } from "@mqb/sdk/tables";
 import { slabBatch } from "@mqb/sdk/unstable";
 import { CopyBatch, linesOf } from "@mqb/sql";
 import type { ChangeChunk, ChangedTable, RowRange } from "./chunk.ts";

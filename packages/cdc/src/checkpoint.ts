@@ -4,17 +4,16 @@ import { pathToFileURL } from "node:url";
 import {
   type CheckpointContext,
   type Consumer,
-  checkpointErrors,
   type Logger,
   type OpenContext,
   orAborted,
-  type StateStore,
-  type StoredCheckpoint,
   sessionKey,
   stateStorage,
+  type StateStore,
   storedCheckpoint,
   storeScheme,
 } from "@mqb/sdk";
+import { checkpointErrors, type StoredCheckpoint } from "@mqb/sdk/unstable";
 
 /** The position that this route last read or wrote. */
 const KNOWN_POSITION = sessionKey<string | undefined>("stored position");

@@ -1,4 +1,6 @@
-import { type InputCapabilities, MAX_TIMER_MS, type TableDescription } from "@mqb/sdk";
+import type { InputCapabilities } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
+import { MAX_TIMER_MS } from "@mqb/sdk/unstable";
 import {
   changeCapabilities,
   type Dialect,

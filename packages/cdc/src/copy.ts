@@ -1,4 +1,4 @@
-import type { CopyRequest, CopySource, RawConfig } from "@mqb/sdk";
+import type { CopyRequest, CopySource, RawConfig } from "@mqb/sdk/commands";
 import { invalidConfig, requireFilePerTable } from "@mqb/sql";
 import { type CaptureConfig, consumeOf } from "./config.ts";
 

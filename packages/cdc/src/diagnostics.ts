@@ -1,11 +1,5 @@
-import {
-  type Diagnostic,
-  diagnosticOf,
-  failedProbe,
-  type MqbError,
-  type ProbeContext,
-  type ProbeResult,
-} from "@mqb/sdk";
+import { type Diagnostic, diagnosticOf, type MqbError } from "@mqb/sdk";
+import { failedProbe, type ProbeContext, type ProbeResult } from "@mqb/sdk/commands";
 import { invalidConfig } from "@mqb/sql";
 import { type CaptureConfig, consumeOf } from "./config.ts";
 

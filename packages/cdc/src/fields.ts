@@ -1,15 +1,13 @@
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
+import { idFromBytes, type MessageId, type Metadata } from "@mqb/sdk";
 import {
   changeOrder,
   formatChangeKey,
-  idFromBytes,
   JSON_NULLS,
-  type MessageId,
-  type Metadata,
   readChangeEvent,
   SOURCE_SNAPSHOT,
   writeChangeEvent,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
 import type { SlabFields } from "@mqb/sdk/unstable";
 import type { ChangeIds } from "./change-id.ts";
 import { type ChangeChunk, OPERATIONS } from "./chunk.ts";

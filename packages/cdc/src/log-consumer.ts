@@ -5,14 +5,13 @@ import {
   type Delivery,
   type Disposition,
   EMPTY_DELIVERY,
-  type EndpointStatus,
   endOfInput,
+  type EndpointStatus,
   firstNack,
-  NO_POSITIONS,
   Notifier,
   type Span,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { NO_POSITIONS } from "@mqb/sdk/unstable";
 import { batchOfRows } from "./batches.ts";
 import type { ChangeChunk, ChangedTable, RowRange } from "./chunk.ts";
 import type { FieldOptions } from "./fields.ts";

@@ -1,4 +1,4 @@
-import type { BatchPositions, OffsetRange, SourcePartition, StoredOffsets } from "@mqb/sdk";
+import type { BatchPositions, OffsetRange, SourcePartition, StoredOffsets } from "@mqb/sdk/unstable";
 import { sourceTableName } from "@mqb/sql";
 import { type ChangeChunk, TRUNCATE } from "./chunk.ts";
 

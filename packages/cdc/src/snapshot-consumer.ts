@@ -1,4 +1,5 @@
-import { type Clock, type DeferredAcks, type EndpointStatus, once } from "@mqb/sdk";
+import { type Clock, type EndpointStatus, once } from "@mqb/sdk";
+import type { DeferredAcks } from "@mqb/sdk/unstable";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import { payloadOf } from "./batches.ts";
 import { changedTable, INSERT } from "./chunk.ts";

@@ -1,4 +1,6 @@
-import { type Consumer, fencePredecessor, type OpenContext, sessionKey, type TableDescription } from "@mqb/sdk";
+import { fencePredecessor } from "@mqb/core/plugin";
+import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { ChangeIds } from "./change-id.ts";
 import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { type CaptureConfig, type ConsumeMode, consumeOf } from "./config.ts";

@@ -7,7 +7,7 @@ import {
   type Plugin,
 } from "@mqb/core/plugin";
 import * as z from "zod";
-import type { ProbeContext } from "@mqb/sdk";
+import type { ProbeContext } from "@mqb/sdk/commands";
 
 /** Runs instead of opening or probing an endpoint. */
 export type Opened = (config: unknown, context: OpenContext | ProbeContext) => never;

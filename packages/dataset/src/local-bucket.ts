@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { BigIntStats } from "node:fs";
 import { link, mkdir, open, readdir, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, resolve, sep } from "node:path";
-import { fileModes } from "@mqb/sdk";
+import { fileModes } from "@mqb/sdk/unstable";
 import { acquireFileLock, syncDirectory } from "@mqb/state";
 import {
   ABANDONED_MS,

@@ -1,6 +1,7 @@
 /** Copies files between folders under their own names, as `cp -r` and `aws s3 cp` do. */
 import { formatExtension } from "@mqb/formats";
-import { type CopyRequest, type CopyTarget, errors, isTemplate, type RawConfig } from "@mqb/sdk";
+import { errors, isTemplate } from "@mqb/sdk";
+import type { CopyRequest, CopyTarget, RawConfig } from "@mqb/sdk/commands";
 
 /** The metadata key for the path of a whole file below the source's folder. */
 export const FILE_NAME = "mqb.src.file_name";

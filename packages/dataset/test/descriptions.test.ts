@@ -1,4 +1,4 @@
-import type { ColumnType, TableDescription } from "@mqb/sdk";
+import type { ColumnType, TableDescription } from "@mqb/sdk/tables";
 import { expect, it } from "vitest";
 import { MergedDescription } from "../src/read/merge-descriptions.ts";
 import { Partitions } from "../src/read/partitions.ts";

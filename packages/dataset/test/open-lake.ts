@@ -1,11 +1,6 @@
-import {
-  batchOf,
-  classifyError,
-  Message,
-  type OpenContext,
-  resolveInputCapabilities,
-  type SourcePosition,
-} from "@mqb/sdk";
+import { resolveInputCapabilities } from "@mqb/core/plugin";
+import { batchOf, classifyError, Message, type OpenContext } from "@mqb/sdk";
+import type { SourcePosition } from "@mqb/sdk/unstable";
 import { fakeContext } from "@mqb/testkit";
 import type { Bucket } from "../src/bucket.ts";
 import type { WriteOptions } from "../src/write/options.ts";

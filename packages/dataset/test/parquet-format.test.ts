@@ -1,15 +1,6 @@
 import { ParquetReader } from "@mqb/parquet";
-import {
-  batchOf,
-  type ChangeEvent,
-  type ColumnType,
-  describeError,
-  type InputCapabilities,
-  Message,
-  systemClock,
-  type TableDescription,
-  writeChangeEvent,
-} from "@mqb/sdk";
+import { batchOf, describeError, type InputCapabilities, Message, systemClock } from "@mqb/sdk";
+import { type ChangeEvent, type ColumnType, type TableDescription, writeChangeEvent } from "@mqb/sdk/tables";
 import { describe, expect, it } from "vitest";
 import { withChangeColumns } from "../src/write/change-columns.ts";
 import type { FileEncoder } from "../src/write/file-format.ts";

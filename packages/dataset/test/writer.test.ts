@@ -1,5 +1,6 @@
 import { gunzipSync } from "node:zlib";
-import { Message, type SourcePartition, type SourcePosition } from "@mqb/sdk";
+import { Message } from "@mqb/sdk";
+import type { SourcePartition, SourcePosition } from "@mqb/sdk/unstable";
 import { eventually, isPending, turns } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { checkPartitions, type WriteOptions } from "../src/write/options.ts";

@@ -1,7 +1,7 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { Message, MqbError } from "@mqb/core/plugin";
 import expression from "@mqb/expression";
-import { METRICS, MetricsRegistry } from "@mqb/sdk";
+import { METRICS, MetricsRegistry } from "@mqb/sdk/unstable";
 import standard from "@mqb/standard";
 import { CollectingPublisher, FakeClock, fakePlugin, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";

@@ -1,6 +1,6 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { MqbError } from "@mqb/core/plugin";
-import { METRICS, MetricsRegistry } from "@mqb/sdk";
+import { METRICS, MetricsRegistry } from "@mqb/sdk/unstable";
 import standard from "@mqb/standard";
 import { CollectingPublisher, FakeClock, fakePlugin, messageBatch, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";

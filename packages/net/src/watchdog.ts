@@ -1,4 +1,5 @@
-import { type Clock, describeError, errors, type Logger, MAX_TIMER_MS, type MqbError } from "@mqb/sdk";
+import { type Clock, describeError, errors, type Logger, type MqbError } from "@mqb/sdk";
+import { MAX_TIMER_MS } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 export const DEFAULT_RESPONSE_TIMEOUT_MS = 20_000;

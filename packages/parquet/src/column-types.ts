@@ -1,4 +1,4 @@
-import type { ColumnDescription, ColumnType } from "@mqb/sdk";
+import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
 import type { SchemaTree, TimeUnit } from "hyparquet";
 import { type FieldType, formatFields, MAX_PRECISION, NULL_TYPE, parseFields } from "./field-type.ts";
 import { FRACTION_DIGITS, hasItemField } from "./to-json.ts";

@@ -1,5 +1,5 @@
 import { isJsonArray, isJsonObject, type JsonValue, parseJson } from "@mqb/json";
-import { type ColumnType, InvalidValue } from "@mqb/sdk";
+import { type ColumnType, InvalidValue } from "@mqb/sdk/tables";
 
 /** The type of a field without values. In a description, it leaves the type to inference. */
 export const NULL_TYPE = { kind: "null" } as const;

@@ -1,5 +1,5 @@
 import { isJsonArray, isJsonObject, JsonNumber, type JsonValue } from "@mqb/json";
-import { InvalidValue } from "@mqb/sdk";
+import { InvalidValue } from "@mqb/sdk/tables";
 import type { SchemaElement } from "hyparquet-writer";
 import { type Fields, type FieldType, type ScalarType, typeName } from "./field-type.ts";
 import { type Leaf, LONE_SURROGATE, leafOf } from "./leaf.ts";

@@ -9,7 +9,7 @@ import {
   readInteger,
   readTime,
   readTimestamp,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
 import type { SchemaElement } from "hyparquet-writer";
 import { fractionDigits, MAX_PRECISION, type ScalarType } from "./field-type.ts";
 

@@ -1,4 +1,5 @@
-import { batchOf, isMqbError, Message, type MessageBatch, type Metadata, type TableDescription } from "@mqb/sdk";
+import { batchOf, isMqbError, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import type * as Library from "hyparquet";
 import { describeField } from "./column-types.ts";
 import { parquetErrors } from "./errors.ts";

@@ -1,5 +1,5 @@
 import { isJsonArray, isJsonObject, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
-import { InvalidValue, readDecimal } from "@mqb/sdk";
+import { InvalidValue, readDecimal } from "@mqb/sdk/tables";
 import { type Fields, type FieldType, MAX_PRECISION, NULL_TYPE, type ScalarType, typeName } from "./field-type.ts";
 import { type Leaf, LONE_SURROGATE, leafOf } from "./leaf.ts";
 

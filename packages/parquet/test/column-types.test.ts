@@ -1,4 +1,4 @@
-import type { ColumnType } from "@mqb/sdk";
+import type { ColumnType } from "@mqb/sdk/tables";
 import { expect, it } from "vitest";
 import { ParquetReader } from "../src/index.ts";
 import { encode } from "./helpers.ts";

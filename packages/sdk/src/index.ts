@@ -1,85 +1,165 @@
-/** Building blocks for mqb connectors and middlewares. Includes everything in `@mqb/core/plugin`. */
+/**
+ * Building blocks for mqb connectors and middlewares. This entry is covered by semantic versioning.
+ *
+ * `@mqb/sdk/tables` adds typed rows and change events, and `@mqb/sdk/commands` the hooks of commands such as `mqb copy`.
+ * @module
+ */
 
-export * from "@mqb/core/plugin";
-export { type BatchFields, compileBatchFields, dottedPath, FieldKind } from "@mqb/json";
-export { bestEffort, Mutex, Notifier, once, openAll, settleAll, withTimeout } from "./async.ts";
-export * from "./avro-schema.ts";
-export type * from "./capabilities.ts";
-export { CellTypes } from "./cell-types.ts";
-export * from "./change-event.ts";
-export * from "./checkpoint.ts";
-export type * from "./commands/checkpoint.ts";
-export type * from "./commands/copy.ts";
-export * from "./commands/dead-letter.ts";
-export type * from "./commands/definition.ts";
-export type * from "./commands/probe.ts";
-export type * from "./commands/table-reader.ts";
-export * from "./connector/backlog.ts";
-export { acquireClient, type ClientDefinition, openWith } from "./connector/connection.ts";
+// Plugins and connectors. `defineConnector` combines a client, a source and a sink into an endpoint.
+export { API_VERSION, type ControlKey, definePlugin, type Plugin, type SourceBacklog } from "@mqb/core/plugin";
+export type { BacklogContext } from "./connector/backlog.ts";
+export { type Connector, type ConnectorOptions, defineConnector } from "./connector/define.ts";
+export { provision } from "./connector/provision.ts";
+export type { ClientContext, ClientOptions, ConnectContext, ConnectorContext } from "./connector/types.ts";
+
+// Options, their validation and their URI form.
 export {
-  type Connector,
-  type ConnectorCommands,
-  type ConnectorOptions,
-  defineConnector,
-  probeClient,
-} from "./connector/define.ts";
-export * from "./connector/provision.ts";
-export { sourceName } from "./connector/source-name.ts";
-export type * from "./connector/types.ts";
+  type CheckContext,
+  type Diagnostic,
+  displayUrl,
+  type EndpointConfig,
+  type EndpointUri,
+  percentDecode,
+  type SchemeDefinition,
+  type Side,
+} from "@mqb/core/plugin";
 export type { UriOptions } from "./connector/uri.ts";
-export {
-  isDatabase,
-  isPlainFolder,
-  MOVE_HINT,
-  needsEnvelopes,
-  rejectColumnSelection,
-  SELECT_HINT,
-  storesEnvelopes,
-  storesRecords,
-} from "./copy-peer.ts";
-export { creationLog } from "./creation-log.ts";
 export { Diagnostics } from "./diagnostics.ts";
-export * from "./errors.ts";
-export * from "./field-watch.ts";
-export { decimal, type FieldMeta, field, formatField, integer, MAX_TIMER_MS, milliseconds } from "./fields.ts";
-export * from "./file-modes.ts";
-export * from "./headers.ts";
-export * from "./inferred-type.ts";
-export * from "./json-nulls.ts";
-export { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
-export { outgoingMetadata, savedMetadata, withMetadata } from "./metadata.ts";
-export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
-export { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";
-export { ReconnectingPublisher, type ReconnectingPublisherOptions } from "./reconnecting-publisher.ts";
-export { withAbsoluteTimes } from "./relative-times.ts";
-export { type RouteKey, routeKey } from "./route-key.ts";
-export { type BatchSinkOptions, batchSink, type WriteLimits, type Writer } from "./sink/batch-sink.ts";
-export { Destination, type NameValidator } from "./sink/destination.ts";
-export * from "./sink/document-key.ts";
-export * from "./sink/encode-until-failure.ts";
-export { InputTables } from "./sink/input-tables.ts";
-export { withLoadMode } from "./sink/load-mode.ts";
-export * from "./sink/message-options.ts";
-export * from "./sink/templated-publisher.ts";
-export { AckTracker, firstNack, type NackPolicy, type Span } from "./source/ack-tracker.ts";
-export type { AckHandlers } from "./source/buffered-source.ts";
-export { Checkpointer, joinPosition, splitPosition } from "./source/checkpointer.ts";
-export { type CursorReader, type CursorSourceOptions, cursorSource, type Page, resumeCursor } from "./source/cursor.ts";
-export { declareUpserts, type NullRows, withNullRows } from "./source/null-rows.ts";
-export { idleBackoff, type Poller, type PollInterval, type PollSourceOptions, pollSource } from "./source/poll.ts";
-export * from "./source/push.ts";
-export { declareEmptiness, RESTART_IF_EMPTY, restartDefault } from "./source/restart.ts";
-export { openScan, type ScanPage, type ScanReader } from "./source/scan.ts";
-export { type OpenPass, type Pass, type PassRows, type PassStart, TiedCursor } from "./source/ties.ts";
-export * from "./stage/define.ts";
-export { stageConsumer } from "./stage/input.ts";
-export type * from "./stage/types.ts";
-export { cursorTable, fitIdentifier } from "./store-names.ts";
-export { templateErrors } from "./template/errors.ts";
-export { payloadPart, templateParts, tokenPart } from "./template/parts.ts";
-export { Template, type TemplateOptions } from "./template/template.ts";
-export { parseTemplate, type Segment, type Token, type TokenSource } from "./template/token.ts";
-export * from "./temporal.ts";
-export * from "./trust.ts";
-export * from "./typed-values.ts";
+export { diagnosticOf } from "./errors.ts";
+export { field, integer, milliseconds } from "./fields.ts";
+
+// Messages, batches and ids.
+export {
+  asBuffer,
+  batchOf,
+  EMPTY_BATCH,
+  freshId,
+  hashId,
+  idFromBytes,
+  idFromText,
+  idToBytes,
+  inheritPositions,
+  Message,
+  type MessageBatch,
+  type MessageId,
+  type Metadata,
+  SOURCE_PREFIX,
+} from "@mqb/core/plugin";
+
+// Sources: a subscription, a polled queue, or a log with a stored position.
+export { checkpointKey, stateStorage, storedCheckpoint } from "./checkpoint.ts";
+export type { Checkpoint, CheckpointContext } from "./commands/checkpoint.ts";
+export type { Source } from "./connector/types.ts";
+export { type CursorReader, cursorSource, type CursorSourceOptions, type Page, resumeCursor } from "./source/cursor.ts";
+export { type Poller, pollSource, type PollSourceOptions } from "./source/poll.ts";
+export { type Inbox, pushSource, type PushSourceOptions, type Subscription } from "./source/push.ts";
+
+// Sinks, and the outcome of each sent message.
+export {
+  ACCEPTED,
+  DEAD_LETTERED,
+  DEDUPLICATED,
+  failed,
+  FILTERED,
+  type Outcome,
+  replied,
+  scatter,
+} from "@mqb/core/plugin";
+export type { Sink } from "./connector/types.ts";
+export { batchSink, type BatchSinkOptions, type Writer } from "./sink/batch-sink.ts";
+export { Destination } from "./sink/destination.ts";
+export { encodeUntilFailure } from "./sink/encode-until-failure.ts";
+
+// Middlewares: a function of one batch or message, or a wrapper around a consumer or publisher.
+export {
+  defineMiddleware,
+  type MessageEffects,
+  type MessagePart,
+  type MiddlewareContext,
+  type MiddlewareDefinition,
+} from "@mqb/core/plugin";
+export { batchStage, eachMessage, inputStage, outputStage, type StageFactory } from "./stage/define.ts";
+export type { MessageResult, Rejection, Stage, StageCall, StageResult } from "./stage/types.ts";
 export { wrapConsumer, wrapPublisher } from "./wrap.ts";
+
+// The runtime's contract, for an endpoint that the sources and sinks above do not fit.
+export {
+  ACK,
+  type Consumer,
+  defineEndpoint,
+  type Delivery,
+  type Disposition,
+  EMPTY_DELIVERY,
+  endOfInput,
+  type EndpointDefinition,
+  type EndpointStatus,
+  type InputCapabilities,
+  isEndOfInput,
+  NACK,
+  nack,
+  type OpenContext,
+  type OutputCapabilities,
+  type Publisher,
+  reject,
+  reply,
+} from "@mqb/core/plugin";
+export type { SdkEndpointHints, SdkInputCapabilities, SdkOutputCapabilities } from "./capabilities.ts";
+export { AckTracker, firstNack, type Span } from "./source/ack-tracker.ts";
+
+// Metadata as headers, and metadata from senders that are not trusted.
+export { configuredValue } from "@mqb/core/plugin";
+export { HeaderEncoder, type HeaderRules, OmittedMetadata, unpackMetadata } from "./headers.ts";
+export { outgoingMetadata } from "./metadata.ts";
+export { acceptMetadata, checkTrust, trustMetadataField } from "./trust.ts";
+
+// Templates: options whose value depends on the message.
+export { hasTokens, isTemplate } from "./sink/templated-publisher.ts";
+export { templateParts } from "./template/parts.ts";
+export { Template, type TemplateOptions } from "./template/template.ts";
+
+// Errors. Their kind decides whether the route retries, reconnects, dead-letters or fails.
+export {
+  codeOf,
+  defineErrors,
+  describeError,
+  type ErrorKind,
+  errorRow,
+  findMqbError,
+  isMqbError,
+  kindOf,
+  MqbError,
+  type MqbErrorOptions,
+} from "@mqb/core/plugin";
+export { type Classifier, classifyError, type ErrorCode, errors } from "./errors.ts";
+
+// State: in memory across reconnects, or durable in a state store.
+export {
+  Session,
+  type SessionKey,
+  sessionKey,
+  type Shared,
+  type StateEntry,
+  type StateStore,
+  type StateWrite,
+  type StoreContext,
+  type StoreDefinition,
+  type StoreOptions,
+  storeScheme,
+  type WriteResult,
+} from "@mqb/core/plugin";
+export { type RouteKey, routeKey } from "./route-key.ts";
+
+// Time, cancellation, concurrency and logging.
+export {
+  AbortScope,
+  Backoff,
+  type Clock,
+  type Logger,
+  type MaybePromise,
+  onAbort,
+  orAborted,
+  silentLogger,
+  sleep,
+  systemClock,
+} from "@mqb/core/plugin";
+export { Mutex, Notifier, once, withTimeout } from "./async.ts";

@@ -1,12 +1,145 @@
 /**
- * Zero-copy optimizations: slab batches and buffer recycling, and the `Coverage` of stored positions. They are not covered by semantic versioning, and no plugin
- * needs them to be correct. See `@mqb/core/unstable`, which this module includes.
+ * Optimizations and helpers that mqb's own plugins share. This entry may change in any release.
+ *
+ * Importing it adds the `unsafe*` members to the contract types.
  * @module
  */
 
-export * from "@mqb/core/unstable";
+// Slabs and buffer recycling. Misuse corrupts payloads silently: see `@mqb/core/unstable`.
+export {
+  BufferPool,
+  fieldsFrom,
+  GrowingBuffer,
+  isSlabUtf8,
+  poisonRecycled,
+  type Slab,
+  slabBatch,
+  type SlabFields,
+} from "@mqb/core/unstable";
 export { BatchBuilder } from "./batch-builder.ts";
+
+// Stored positions, checkpoints and leases.
+export {
+  type BatchPositions,
+  type DeferredAcks,
+  NO_POSITIONS,
+  type OffsetRange,
+  type SourcePartition,
+  type SourcePosition,
+  type StoredOffsets,
+} from "@mqb/core/plugin";
+export type { CheckpointStorage, StoredCheckpoint } from "./checkpoint.ts";
+export { checkpointErrors } from "./errors.ts";
+export { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
 export { Coverage } from "./position/coverage.ts";
+export { hasExited } from "./process-identity.ts";
+export { joinPosition, splitPosition } from "./source/checkpointer.ts";
+export { cursorTable, fitIdentifier } from "./store-names.ts";
+
+// Templates, expressions and the fields of a payload.
+export type {
+  ByteSink,
+  Computation,
+  Evaluator,
+  ExpressionCompiler,
+  FieldReference,
+  Matches,
+  Predicate,
+  PredicateOptions,
+} from "@mqb/core/plugin";
+export { compileBatchFields, dottedPath } from "@mqb/json";
+export { FieldWatch, listsAllFields, templateReferences } from "./field-watch.ts";
+export {
+  headersField,
+  integerFormat,
+  messageEditor,
+  messageField,
+  MessageOption,
+  type MessageProperty,
+  type ValueFormat,
+} from "./sink/message-options.ts";
+export { checkDestination, literalsOf, pathProblem, TemplatedPublisher } from "./sink/templated-publisher.ts";
+export { payloadPart, tokenPart } from "./template/parts.ts";
+export { parseTemplate, type Segment, type Token, type TokenSource } from "./template/token.ts";
+
+// Metadata and ids.
+export {
+  idFromBigInt,
+  idFromHex,
+  type MessageSource,
+  NO_METADATA,
+  RECEIVED_PREFIX,
+  savedKey,
+  SOURCE_PART,
+} from "@mqb/core/plugin";
+export { avroSchemaOf, withAvroSchema } from "./avro-schema.ts";
+export { isRestorationKey, PACKED_METADATA } from "./headers.ts";
+export { savedMetadata, withMetadata } from "./metadata.ts";
+export { REJECTION_PREFIX, rejectionText } from "./trust.ts";
+
+// The parts of `defineConnector`.
+export type { BacklogProbe } from "@mqb/core/plugin";
+export { backlogProbe, MAX_COUNTED } from "./connector/backlog.ts";
+export { acquireClient, type ClientDefinition, openWith } from "./connector/connection.ts";
+export type { ProvisionContext } from "./connector/provision.ts";
+export { sourceName } from "./connector/source-name.ts";
+export type { Role } from "./connector/types.ts";
+export { idleBackoff } from "./source/poll.ts";
+
+// Parts of the runtime, for nested endpoints, handlers, schedules and metrics.
+export {
+  Accounting,
+  type AccountingSnapshot,
+  type BatchHandler,
+  type ChildEndpoint,
+  type EndpointSide,
+  type Handler,
+  HandlerCaller,
+  handlerEffects,
+  HandlerQueue,
+  type Idempotence,
+  type OnError,
+  type ResolvedChild,
+  type RunSummary,
+  type Scheduler,
+} from "@mqb/core/plugin";
+export {
+  coreErrors,
+  createBackoff,
+  describeGuarantee,
+  roleOf,
+  type Route,
+  type RouteResult,
+  type RouteState,
+  type RouteStatus,
+  type ScheduleContext,
+  type StopOptions,
+} from "@mqb/core/unstable";
+export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
+export { ReconnectingPublisher } from "./reconnecting-publisher.ts";
+export { stageConsumer } from "./stage/input.ts";
+
+// Other helpers.
+export {
+  asError,
+  backoffDelay,
+  type ConfigSchema,
+  findTokens,
+  groupBy,
+  isExhausted,
+  isMap,
+  isSecretName,
+  type JsonSchema,
+  maskTokens,
+  nearest,
+  tryParseJson,
+  within,
+} from "@mqb/core/plugin";
+export { bestEffort, openAll, settleAll } from "./async.ts";
+export { creationLog } from "./creation-log.ts";
+export type { Failure } from "./errors.ts";
+export { decimal, type FieldMeta, formatField, MAX_TIMER_MS } from "./fields.ts";
+export { DEFAULT_MODES, type FileModes, fileModes, PRIVATE_MODES } from "./file-modes.ts";
 
 declare module "./stage/types.ts" {
   interface Stage {

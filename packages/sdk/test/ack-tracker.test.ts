@@ -1,6 +1,7 @@
 import type { Disposition } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { AckTracker, firstNack, type NackPolicy, type Span } from "../src/index.ts";
+import { AckTracker, firstNack, type Span } from "../src/index.ts";
+import type { NackPolicy } from "../src/source/ack-tracker.ts";
 
 /** Returns a generator of integers below a limit, which depends only on the seed. */
 function seeded(seed: number): (limit: number) => number {

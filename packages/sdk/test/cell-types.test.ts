@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { CellTypes } from "../src/index.ts";
+import { CellTypes } from "../src/tables.ts";
 
 it.each([
   ["9.90 10.00 3.25 4", true],

@@ -1,6 +1,8 @@
 import { FakeClock, isPending } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
-import { type CheckpointStorage, currentProcess, hasExited, storedCheckpoint } from "../src/index.ts";
+import { storedCheckpoint } from "../src/index.ts";
+import { currentProcess } from "../src/process-identity.ts";
+import { type CheckpointStorage, hasExited } from "../src/unstable.ts";
 
 /** Above the largest pid on Linux. */
 const UNUSED_PID = 2 ** 22 + 1;

@@ -3,16 +3,16 @@ import { describe, expect, it } from "vitest";
 import {
   ACK,
   batchOf,
-  type CursorReader,
   checkpointKey,
+  type CursorReader,
   cursorSource,
   errors,
   isEndOfInput,
   Message,
   NACK,
-  parseTypedPosition,
   storedCheckpoint,
 } from "../src/index.ts";
+import { parseTypedPosition } from "../src/tables.ts";
 import { CONFIG, type Config, type FakeClient, fakeConnector, never } from "./support.ts";
 
 /** A log of the numbers 1 to 3, read one at a time. */

@@ -1,17 +1,16 @@
 import { JsonNumber } from "@mqb/json";
 import { FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
+import { batchOf, Message } from "../src/index.ts";
 import {
-  batchOf,
   type ChangeEvent,
   InputTables,
   keyId,
-  Message,
-  Placement,
   parseRowObject,
+  Placement,
   sourceKey,
   type TableDescription,
-} from "../src/index.ts";
+} from "../src/tables.ts";
 
 const row = (fields: object) => parseRowObject(JSON.stringify(fields))!;
 

@@ -3,7 +3,8 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { eventually } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
-import { currentProcess, hasExited } from "../src/index.ts";
+import { currentProcess } from "../src/process-identity.ts";
+import { hasExited } from "../src/unstable.ts";
 
 function spawnProcess(): number {
   const child = spawn("cat", { stdio: ["pipe", "ignore", "ignore"] });

@@ -1,5 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
-import { type ProvisionContext, provision, type Resource, Session } from "../src/index.ts";
+import type { Resource } from "../src/connector/provision.ts";
+import { provision, Session } from "../src/index.ts";
+import type { ProvisionContext } from "../src/unstable.ts";
 
 function setup(overrides: Partial<ProvisionContext> = {}) {
   const context: ProvisionContext = {

@@ -1,6 +1,7 @@
 import { fakeContext } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { batchOf, errors, Message, pathProblem, TemplatedPublisher } from "../src/index.ts";
+import { batchOf, errors, Message } from "../src/index.ts";
+import { pathProblem, TemplatedPublisher } from "../src/unstable.ts";
 import { never } from "./support.ts";
 
 const batch = (...names: (string | number | null)[]) =>

@@ -12,7 +12,7 @@ import {
   readJson,
   readTimestamp,
   toRfc3339,
-} from "../src/index.ts";
+} from "../src/tables.ts";
 
 it.each([
   ["2024-01-02 03:04:05+00", "2024-01-02T03:04:05Z"],

@@ -1,4 +1,6 @@
-import { type FindService, type InputCapabilities, routeKey, SOURCE_SNAPSHOT } from "@mqb/sdk";
+import type { FindService } from "@mqb/core/plugin";
+import { type InputCapabilities, routeKey } from "@mqb/sdk";
+import { SOURCE_SNAPSHOT } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "./config.ts";
 import type { ChangeCapture, ChangeSettings, Dialect, SqlDatabase, SqlDriver } from "./contract.ts";
 import { driverFor } from "./database.ts";

@@ -1,5 +1,6 @@
 import { checkTls } from "@mqb/net";
-import { type CheckContext, type Diagnostic, diagnosticOf, isMqbError, type MqbError, parseTemplate } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, diagnosticOf, isMqbError, type MqbError } from "@mqb/sdk";
+import { parseTemplate } from "@mqb/sdk/unstable";
 import { captureOf, settingsOf } from "./change-capture.ts";
 import { checkpointLocation } from "./checkpoint/checkpoint.ts";
 import { keyNames, type SqlxConfig } from "./config.ts";

@@ -1,5 +1,5 @@
 import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
-import { RESTART_IF_EMPTY } from "@mqb/sdk";
+import { RESTART_IF_EMPTY } from "@mqb/sdk/tables";
 import * as z from "zod";
 import { valueOptionSchemas } from "./value-format.ts";
 

@@ -11,7 +11,10 @@ import type {
 import type { Slab } from "@mqb/core/unstable";
 import type { FieldKind } from "@mqb/json";
 import type { TlsConfig } from "@mqb/net";
-import type { Checkpoint, CheckpointContext, CheckpointStorage, PassStart, ProbeContext, ProbeResult } from "@mqb/sdk";
+import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
+import type { PassStart } from "@mqb/sdk/tables";
+import type { CheckpointStorage } from "@mqb/sdk/unstable";
 import type { TableName } from "./table-name.ts";
 import type { ValueConfig, ValueOptions } from "./value-format.ts";
 

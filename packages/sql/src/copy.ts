@@ -1,14 +1,16 @@
-import type { CopyDefinition, CopyRequest, CopySource, RawConfig } from "@mqb/sdk";
+import { storeScheme } from "@mqb/sdk";
 import {
-  CHANGE_METADATA,
-  cursorTable,
+  type CopyDefinition,
+  type CopyRequest,
+  type CopySource,
   isPlainFolder,
+  type RawConfig,
   rejectColumnSelection,
   restartDefault,
-  sourceName,
-  storeScheme,
   storesEnvelopes,
-} from "@mqb/sdk";
+} from "@mqb/sdk/commands";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
+import { cursorTable, sourceName } from "@mqb/sdk/unstable";
 import { DEFAULT_SLOT, slotEffect } from "./change-capture.ts";
 import { invalidConfig } from "./errors.ts";
 import { SKIPPED_ROWS } from "./move-guard.ts";

@@ -1,6 +1,6 @@
 import type { FindService, OpenContext, Shared, Side } from "@mqb/core/plugin";
 import { DEFAULT_RESPONSE_TIMEOUT_MS } from "@mqb/net";
-import type { TableDescription } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "./config.ts";
 import type { ConnectSettings, Dialect, SqlDatabase, SqlDriver, TableInfo } from "./contract.ts";
 import { errors, invalidConfig } from "./errors.ts";

@@ -1,15 +1,9 @@
 import { openBacklog } from "./source/backlog.ts";
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
 import { withLogin } from "@mqb/net";
-import {
-  CHANGE_METADATA,
-  codeOf,
-  JSON_NULLS,
-  type RawConfig,
-  type RetainedLog,
-  resumeCursor,
-  withLoadMode,
-} from "@mqb/sdk";
+import { codeOf, resumeCursor } from "@mqb/sdk";
+import { type RawConfig, type RetainedLog, withLoadMode } from "@mqb/sdk/commands";
+import { CHANGE_METADATA, JSON_NULLS } from "@mqb/sdk/tables";
 import { changeCapabilities, changesOf, slotFor } from "./change-capture.ts";
 import { check } from "./check.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";

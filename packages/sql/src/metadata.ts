@@ -1,4 +1,5 @@
-import { CHANGE_CONTROL_KEYS, type ControlKey, JSON_NULLS_CONTROL_KEY, SOURCE_PREFIX } from "@mqb/sdk";
+import { type ControlKey, SOURCE_PREFIX } from "@mqb/sdk";
+import { CHANGE_CONTROL_KEYS, JSON_NULLS_CONTROL_KEY } from "@mqb/sdk/tables";
 
 /** The metadata keys of a position in a cursor. */
 export const TABLE_KEY = `${SOURCE_PREFIX}sqlx_table`;

@@ -1,13 +1,6 @@
-import {
-  acquireClient,
-  type Checkpoint,
-  type CheckpointContext,
-  type Consumer,
-  type OpenContext,
-  once,
-  openScan,
-  type ScanReader,
-} from "@mqb/sdk";
+import { type Checkpoint, type CheckpointContext, type Consumer, once, type OpenContext } from "@mqb/sdk";
+import { openScan, type ScanReader } from "@mqb/sdk/tables";
+import { acquireClient } from "@mqb/sdk/unstable";
 import { cursorCheckpoint } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { ScanSource, SqlDatabase, SqlDriver, TableInfo } from "./contract.ts";

@@ -1,11 +1,6 @@
 import {
-  CHANGE_METADATA,
-  type ChangeMode,
-  changeToApply,
-  errors as commonErrors,
   Destination,
-  declareEmptiness,
-  declareUpserts,
+  errors as commonErrors,
   kindOf,
   type MessageBatch,
   type OpenContext,
@@ -14,6 +9,7 @@ import {
   sessionKey,
   wrapPublisher,
 } from "@mqb/sdk";
+import { CHANGE_METADATA, type ChangeMode, changeToApply, declareEmptiness, declareUpserts } from "@mqb/sdk/tables";
 import { type MirrorTarget, MIRROR_TARGETS } from "./change-capture.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { SchemaDialect } from "./contract.ts";

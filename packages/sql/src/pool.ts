@@ -1,5 +1,6 @@
 /** The timeouts that the connection pools of database servers have in common. */
-import { errors, type MqbError, onAbort, systemClock, within } from "@mqb/sdk";
+import { errors, type MqbError, onAbort, systemClock } from "@mqb/sdk";
+import { within } from "@mqb/sdk/unstable";
 
 /** Grace period for work in flight after its signal aborts. */
 const ABORT_GRACE_MS = 300;

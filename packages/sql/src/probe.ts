@@ -1,5 +1,5 @@
 import type { Side } from "@mqb/core/plugin";
-import { failedProbe, type ProbeContext, type ProbeResult } from "@mqb/sdk";
+import { failedProbe, type ProbeContext, type ProbeResult } from "@mqb/sdk/commands";
 import type { SqlxConfig } from "./config.ts";
 import type { SqlDatabase } from "./contract.ts";
 import { driverFor, settingsOf } from "./database.ts";

@@ -1,5 +1,6 @@
 import type { EndpointUri, SchemeDefinition, Side } from "@mqb/core/plugin";
-import { percentDecode, type RawConfig } from "@mqb/sdk";
+import { percentDecode } from "@mqb/sdk";
+import type { RawConfig } from "@mqb/sdk/commands";
 
 /** The defaults of an output that is a URI, or is configured under the name of its database, given the fields that it sets. */
 export function outputDefaults(fields: readonly string[]): RawConfig {

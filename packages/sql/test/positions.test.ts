@@ -1,4 +1,4 @@
-import { cursorTable } from "@mqb/sdk";
+import { cursorTable } from "@mqb/sdk/unstable";
 import { describe, expect, it } from "vitest";
 import { splitTable } from "../src/state/state-store.ts";
 

@@ -1,16 +1,16 @@
 import { parsePath } from "@mqb/json";
 import {
   type CheckContext,
-  type Diagnostic,
   defineMiddleware,
+  type Diagnostic,
   diagnosticOf,
   inputStage,
   type MqbError,
   type OpenContext,
   outputStage,
   sessionKey,
-  withComputedFields,
 } from "@mqb/sdk";
+import { withComputedFields } from "@mqb/sdk/tables";
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";

@@ -1,5 +1,6 @@
 import { type JsonPath, parsePath } from "@mqb/json";
-import { type Clock, type ExpressionCompiler, isMqbError, type MqbError } from "@mqb/sdk";
+import { type Clock, isMqbError, type MqbError } from "@mqb/sdk";
+import type { ExpressionCompiler } from "@mqb/sdk/unstable";
 import type { Entry } from "./aggregator.ts";
 import type { Builtin } from "./builtin/basic.ts";
 import { parseBuiltin } from "./builtin/parse.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { parsePath } from "@mqb/json";
-import type { Clock } from "@mqb/sdk";
-import { parseTemplate, type Segment, Template } from "@mqb/sdk";
+import { type Clock, Template } from "@mqb/sdk";
+import { parseTemplate, type Segment } from "@mqb/sdk/unstable";
 import { invalidConfig } from "./errors.ts";
 import type { FieldReader, Paths } from "./field-reader.ts";
 

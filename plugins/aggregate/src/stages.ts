@@ -1,10 +1,8 @@
 import {
   ACK,
-  asError,
-  backoffDelay,
-  errors as commonErrors,
   type Disposition,
   EMPTY_BATCH,
+  errors as commonErrors,
   failed,
   type InputCapabilities,
   kindOf,
@@ -12,16 +10,16 @@ import {
   type MessageBatch,
   type MiddlewareContext,
   nack,
-  type OnError,
   type OpenContext,
-  type Outcome,
   orAborted,
+  type Outcome,
   type Rejection,
+  sleep,
   type Stage,
   type StageCall,
   type StageResult,
-  sleep,
 } from "@mqb/sdk";
+import { asError, backoffDelay, type OnError } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import type { AggregatedBatch, Mode } from "./modes/mode.ts";
 import type { Result } from "./result.ts";

@@ -1,15 +1,6 @@
 import { checkTls, tlsSchema } from "@mqb/net";
-import {
-  type CheckContext,
-  type Diagnostic,
-  Diagnostics,
-  field,
-  hasTokens,
-  headersField,
-  integer,
-  messageField,
-  milliseconds,
-} from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer, milliseconds } from "@mqb/sdk";
+import { headersField, messageField } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 /** The limit of AMQP's short strings: names, routing keys and most properties. */

@@ -1,21 +1,17 @@
 import { isUtf8 } from "node:buffer";
 import {
   asBuffer,
+  hashId,
   HeaderEncoder,
   type HeaderRules,
-  hashId,
   idFromText,
-  integerFormat,
-  isMap,
   Message,
-  type MessageProperty,
   type OpenContext,
   outgoingMetadata,
-  PACKED_METADATA,
   SOURCE_PREFIX,
-  tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
+import { integerFormat, isMap, type MessageProperty, PACKED_METADATA, tryParseJson } from "@mqb/sdk/unstable";
 import type { Message as Delivery, Options } from "amqplib";
 import { type Config, checkName, MAX_NAME_BYTES } from "./config.ts";
 import { fieldToText, readTable, textToHeader } from "./field-table.ts";

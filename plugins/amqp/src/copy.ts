@@ -1,12 +1,12 @@
+import { errors } from "@mqb/sdk";
 import {
   type CopyDefinition,
   type CopyRequest,
   type CopySource,
   type Example,
-  errors,
   type RawConfig,
   storesEnvelopes,
-} from "@mqb/sdk";
+} from "@mqb/sdk/commands";
 import { ANY_QUEUE_OFFSETS } from "./config.ts";
 
 const target = "amqp";

@@ -1,4 +1,5 @@
-import { type ConsumingQueue, codeOf, errors, hasTokens, type RetainedLog } from "@mqb/sdk";
+import { codeOf, errors, hasTokens } from "@mqb/sdk";
+import type { ConsumingQueue, RetainedLog } from "@mqb/sdk/commands";
 import type { Config } from "./config.ts";
 
 /** The broker holds these messages, not this process. */

@@ -1,6 +1,7 @@
 // Sources that read with `basic.get`. It takes no more than the route requests, and registers no consumer, so it neither
 // deletes an auto-delete queue nor becomes the single active consumer.
-import { type ConnectorContext, errors, once, pollSource, scanErrors, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, errors, once, pollSource, sessionKey } from "@mqb/sdk";
+import { scanErrors } from "@mqb/sdk/tables";
 import type { Channel, GetMessage } from "amqplib";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";

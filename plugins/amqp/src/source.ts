@@ -1,15 +1,14 @@
 import {
-  errors,
-  MOVE_HINT,
-  type OpenContext,
-  once,
-  openWith,
-  SELECT_HINT,
-  type Source,
-  sessionKey,
   type BacklogContext,
+  errors,
+  once,
+  type OpenContext,
+  sessionKey,
+  type Source,
   type SourceBacklog,
 } from "@mqb/sdk";
+import { MOVE_HINT, SELECT_HINT } from "@mqb/sdk/commands";
+import { openWith } from "@mqb/sdk/unstable";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
 import { ANY_QUEUE_OFFSETS, type Config } from "./config.ts";

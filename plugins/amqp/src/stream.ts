@@ -1,9 +1,8 @@
 import {
   batchOf,
+  checkpointKey,
   type ConnectorContext,
   type CursorReader,
-  checkpointErrors,
-  checkpointKey,
   cursorSource,
   errors,
   Notifier,
@@ -12,6 +11,7 @@ import {
   stateStorage,
   storedCheckpoint,
 } from "@mqb/sdk";
+import { checkpointErrors } from "@mqb/sdk/unstable";
 import type { Channel, ConsumeMessage } from "amqplib";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";

@@ -4,12 +4,11 @@ import {
   errors,
   freshId,
   hasTokens,
-  type ProbeContext,
-  type ProbeResult,
   provision,
-  type Side,
   sessionKey,
+  type Side,
 } from "@mqb/sdk";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import type { Channel, Replies } from "amqplib";
 import type { Client } from "./client.ts";
 import { type Config, parseUrls } from "./config.ts";

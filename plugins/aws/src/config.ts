@@ -1,16 +1,7 @@
 import { proxySchema } from "@mqb/net/http-client";
-import {
-  type CheckContext,
-  type Diagnostic,
-  Diagnostics,
-  field,
-  hasTokens,
-  headersField,
-  integer,
-  MOVE_HINT,
-  messageField,
-  SELECT_HINT,
-} from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer } from "@mqb/sdk";
+import { MOVE_HINT, SELECT_HINT } from "@mqb/sdk/commands";
+import { headersField, messageField } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 /** The maximum number of messages in one request. */

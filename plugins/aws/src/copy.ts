@@ -1,4 +1,5 @@
-import { type CopyDefinition, type Example, errors, storesEnvelopes } from "@mqb/sdk";
+import { errors } from "@mqb/sdk";
+import { type CopyDefinition, type Example, storesEnvelopes } from "@mqb/sdk/commands";
 
 export const examples: readonly Example[] = [
   { description: "Send the lines of a file", command: 'mqb copy orders.jsonl "$SQS/orders"' },

@@ -1,14 +1,14 @@
 import {
   API_VERSION,
-  type ConsumingQueue,
-  type ControlKey,
   codeOf,
+  type ControlKey,
   defineConnector,
   definePlugin,
   errors,
   hasTokens,
   type Plugin,
 } from "@mqb/sdk";
+import type { ConsumingQueue } from "@mqb/sdk/commands";
 import { type Client, close, connect } from "./client.ts";
 import { type AwsConfig, type Config, check, MAX_IN_FLIGHT, schema } from "./config.ts";
 import { copy, examples } from "./copy.ts";

@@ -1,5 +1,7 @@
 import type { Message as SqsMessage } from "@aws-sdk/client-sqs";
-import { type ConnectorContext, errors, MOVE_HINT, type Poller, SELECT_HINT, scanErrors, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, errors, type Poller, sessionKey } from "@mqb/sdk";
+import { MOVE_HINT, SELECT_HINT } from "@mqb/sdk/commands";
+import { scanErrors } from "@mqb/sdk/tables";
 import type { Client, Snapshot } from "./client.ts";
 import type { Config } from "./config.ts";
 

@@ -6,15 +6,13 @@ import {
   DEDUPLICATED,
   Destination,
   failed,
-  HeaderEncoder,
   hasTokens,
-  integerFormat,
+  HeaderEncoder,
   type MessageBatch,
-  MessageOption,
   type Metadata,
-  messageEditor,
   type Outcome,
 } from "@mqb/sdk";
+import { integerFormat, messageEditor, MessageOption } from "@mqb/sdk/unstable";
 import { type Client, sumAttributes } from "./client.ts";
 import { type Config, MAX_ENTRIES, mayBeFifo, nameProblem, QUEUE_URL, TOPIC_ARN } from "./config.ts";
 import {

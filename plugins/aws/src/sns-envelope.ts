@@ -1,5 +1,5 @@
 import type { MessageAttributeValue, Message as SqsMessage } from "@aws-sdk/client-sqs";
-import { tryParseJson } from "@mqb/sdk";
+import { tryParseJson } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 const envelope = z.object({

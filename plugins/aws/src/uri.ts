@@ -1,4 +1,5 @@
-import { type EndpointUri, errors, percentDecode, type RawConfig } from "@mqb/sdk";
+import { type EndpointUri, errors, percentDecode } from "@mqb/sdk";
+import type { RawConfig } from "@mqb/sdk/commands";
 
 /** Emulators serve plain HTTP. */
 const LOCAL_HOST = /^\/\/(?:localhost|127\.0\.0\.1|[\w.-]+\.localstack\.cloud):\d+\//;

@@ -1,4 +1,5 @@
-import type { Clock, CopyRequest } from "@mqb/sdk";
+import type { Clock } from "@mqb/sdk";
+import type { CopyRequest } from "@mqb/sdk/commands";
 import { describe, expect, it } from "vitest";
 import { Backlog } from "../src/backlog.ts";
 import { copy } from "../src/copy.ts";

@@ -1,5 +1,5 @@
 /** Queries for the definitions of tables and results. */
-import type { TableDescription } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { type Client, type QueryOptions, quoteString, quoteTable } from "./client.ts";
 import type { DescribedColumn } from "./column-types.ts";
 import { parseType } from "./types.ts";

@@ -1,6 +1,7 @@
 /** Applies change events to a ReplacingMergeTree(version, is_deleted) table, using only inserts. */
 import { JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
-import { type ChangeEvent, type Clock, errors, keyId, type Metadata, type MqbError, parseRowObject } from "@mqb/sdk";
+import { type Clock, errors, type Metadata, type MqbError } from "@mqb/sdk";
+import { type ChangeEvent, keyId, parseRowObject } from "@mqb/sdk/tables";
 import { loadEngine } from "./catalog.ts";
 import { type Client, quoteBytes, quoteName, quoteString, quoteTable } from "./client.ts";
 import { stopAtFirst } from "./errors.ts";

@@ -1,4 +1,5 @@
-import { type ColumnDescription, type ColumnType, errors } from "@mqb/sdk";
+import { errors } from "@mqb/sdk";
+import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
 import { quoteName, quoteString } from "./client.ts";
 import { isSafeType } from "./foreign-sql.ts";
 import { hasLeaf, holdsBytes, isStructured, parseType } from "./types.ts";

@@ -1,9 +1,7 @@
 import { checkTls, responseTimeoutSchema, tlsSchema } from "@mqb/net";
 import { proxySchema } from "@mqb/net/http-client";
 import {
-  type ChangeMode,
   type CheckContext,
-  changeMode,
   type Diagnostic,
   Diagnostics,
   errors,
@@ -11,8 +9,8 @@ import {
   hasTokens,
   integer,
   milliseconds,
-  RESTART_IF_EMPTY,
 } from "@mqb/sdk";
+import { type ChangeMode, changeMode, RESTART_IF_EMPTY } from "@mqb/sdk/tables";
 import * as z from "zod";
 import { parseColumn, parseLookup } from "./tokens.ts";
 

@@ -1,4 +1,5 @@
-import { type CopyDefinition, restartDefault, sourceName } from "@mqb/sdk";
+import { type CopyDefinition, restartDefault } from "@mqb/sdk/commands";
+import { sourceName } from "@mqb/sdk/unstable";
 
 /** The defaults of `mqb copy`. A target also has those of every URI, which are in `uri.ts`. */
 export const copy: CopyDefinition = {

@@ -1,27 +1,22 @@
 import { JsonNumber } from "@mqb/json";
 import {
+  type BacklogContext,
   batchOf,
-  type CursorReader,
   checkpointKey,
+  type CursorReader,
   cursorSource,
   errors,
   Message,
-  type OpenPass,
   once,
-  type PassStart,
-  parseTypedPosition,
   resumeCursor,
-  type Source,
   sessionKey,
-  splitPosition,
+  type Source,
+  type SourceBacklog,
   stateStorage,
   storedCheckpoint,
-  TiedCursor,
-  withNullRows,
-  type BacklogContext,
-  type SourceBacklog,
-  MAX_COUNTED,
 } from "@mqb/sdk";
+import { type OpenPass, parseTypedPosition, type PassStart, TiedCursor, withNullRows } from "@mqb/sdk/tables";
+import { MAX_COUNTED, splitPosition } from "@mqb/sdk/unstable";
 import { type Client, quoteName } from "./client.ts";
 import type { Config } from "./config.ts";
 import { RowConverter } from "./read-values.ts";

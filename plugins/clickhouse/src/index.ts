@@ -1,16 +1,6 @@
-import {
-  API_VERSION,
-  CHANGE_CONTROL_KEYS,
-  defineConnector,
-  definePlugin,
-  errors,
-  findMqbError,
-  hasTokens,
-  JSON_NULLS_CONTROL_KEY,
-  type Plugin,
-  type RetainedLog,
-  withLoadMode,
-} from "@mqb/sdk";
+import { API_VERSION, defineConnector, definePlugin, errors, findMqbError, hasTokens, type Plugin } from "@mqb/sdk";
+import { type RetainedLog, withLoadMode } from "@mqb/sdk/commands";
+import { CHANGE_CONTROL_KEYS, JSON_NULLS_CONTROL_KEY } from "@mqb/sdk/tables";
 import { Client } from "./client.ts";
 import { type ClickHouseConfig, type Config, check, schema, targetOf } from "./config.ts";
 import { copy } from "./copy.ts";

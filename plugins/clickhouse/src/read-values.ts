@@ -1,7 +1,8 @@
 /** The one converter from ClickHouse's JSON to payloads, for scans, cursors, lookups and comparisons. */
 import { isUtf8 } from "node:buffer";
 import { writeJson } from "@mqb/json";
-import { type ColumnDescription, errors } from "@mqb/sdk";
+import { errors } from "@mqb/sdk";
+import type { ColumnDescription } from "@mqb/sdk/tables";
 import type { Client, Settings } from "./client.ts";
 import { type DescribedColumn, describeColumn, hasMark } from "./column-types.ts";
 import { bytesOf, isText, parseRow } from "./row.ts";

@@ -1,14 +1,5 @@
-import {
-  batchOf,
-  classifyError,
-  errors,
-  Message,
-  type MessageBatch,
-  once,
-  openScan,
-  type ScanPage,
-  type Source,
-} from "@mqb/sdk";
+import { batchOf, classifyError, errors, Message, type MessageBatch, once, type Source } from "@mqb/sdk";
+import { openScan, type ScanPage } from "@mqb/sdk/tables";
 import { slabBatch } from "@mqb/sdk/unstable";
 import { type Client, quoteName } from "./client.ts";
 import type { Config } from "./config.ts";

@@ -1,4 +1,5 @@
-import { errors, type Logger, type TableDescription } from "@mqb/sdk";
+import { errors, type Logger } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { describeQuery, describeTable, loadEngine, loadLayout, subquery } from "./catalog.ts";
 import { type Client, quoteName, quoteTable } from "./client.ts";
 import type { DescribedColumn } from "./column-types.ts";

@@ -4,29 +4,31 @@ import {
   ACCEPTED,
   asBuffer,
   batchSink,
-  CHANGE_METADATA,
-  type ChangeEvent,
-  type ChangeMode,
-  type ConnectorContext,
-  changeToApply,
   classifyError,
+  type ConnectorContext,
   Destination,
-  declareEmptiness,
   errors,
   failed,
-  InputTables,
   isMqbError,
   type MessageBatch,
   type Metadata,
   type MqbError,
   type Outcome,
-  parseRowObject,
-  readChangeEvent,
   type Sink,
-  type TableDescription,
-  type Token,
   type Writer,
 } from "@mqb/sdk";
+import {
+  CHANGE_METADATA,
+  type ChangeEvent,
+  type ChangeMode,
+  changeToApply,
+  declareEmptiness,
+  InputTables,
+  parseRowObject,
+  readChangeEvent,
+  type TableDescription,
+} from "@mqb/sdk/tables";
+import type { Token } from "@mqb/sdk/unstable";
 import { loadEngine } from "./catalog.ts";
 import { type Change, ChangeWriter, changeVersion } from "./changes.ts";
 import { type Client, quoteTable, type Settings } from "./client.ts";

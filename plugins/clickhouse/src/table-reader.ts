@@ -1,4 +1,5 @@
-import { classifyError, type EndpointCommands, errors, type Logger, type ReadableTable } from "@mqb/sdk";
+import { classifyError, errors, type Logger } from "@mqb/sdk";
+import type { EndpointCommands, ReadableTable } from "@mqb/sdk/commands";
 import { describeTable, loadEngine } from "./catalog.ts";
 import { Client, quoteName, quoteTable } from "./client.ts";
 import { parseUrl, schema } from "./config.ts";

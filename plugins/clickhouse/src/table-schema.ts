@@ -1,17 +1,15 @@
 import { JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
+import { type ConnectorContext, errors, sessionKey } from "@mqb/sdk";
 import {
   type ChangeEvent,
   type ColumnDescription,
   type ColumnType,
-  type ConnectorContext,
-  creationLog,
-  errors,
   InferredType,
-  sessionKey,
   sourceKey,
   type TableDescription,
   valueFitsInferred,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
+import { creationLog } from "@mqb/sdk/unstable";
 import { loadEngine } from "./catalog.ts";
 import { type Client, quoteName, quoteString, quoteTable } from "./client.ts";
 import { columnDefinition, leafType, neutralType } from "./column-types.ts";

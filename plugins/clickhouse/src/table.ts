@@ -1,5 +1,6 @@
 import type { JsonObject } from "@mqb/json";
-import { type ColumnType, conventionHint, errors, INFERRED_TYPES, type MqbError } from "@mqb/sdk";
+import { errors, type MqbError } from "@mqb/sdk";
+import { type ColumnType, conventionHint, INFERRED_TYPES } from "@mqb/sdk/tables";
 import { describeTable } from "./catalog.ts";
 import type { Client } from "./client.ts";
 import { type DescribedColumn, hasMark, neutralType } from "./column-types.ts";

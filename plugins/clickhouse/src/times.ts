@@ -1,5 +1,5 @@
 /** Validates dates and times. Depending on its version and settings, ClickHouse clamps, wraps or moves those that do not fit. */
-import { InvalidValue, parseDate, readTime, readTimestamp } from "@mqb/sdk";
+import { InvalidValue, parseDate, readTime, readTimestamp } from "@mqb/sdk/tables";
 
 /** Returns why a string cannot be stored unchanged, or `undefined` if it can. */
 type TimeValidator = (text: string) => string | undefined;

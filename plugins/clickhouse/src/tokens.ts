@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { isJsonArray, isJsonObject, type JsonValue, parseJson } from "@mqb/json";
-import { asBuffer, errors, type MessageBatch, parseTemplate, type Token } from "@mqb/sdk";
+import { asBuffer, errors, type MessageBatch } from "@mqb/sdk";
+import { parseTemplate, type Token } from "@mqb/sdk/unstable";
 
 /** @throws A `config` error for a token that does not name a part of the message. */
 function checkToken(token: Token): Token {

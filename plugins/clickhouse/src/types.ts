@@ -1,6 +1,6 @@
 /** Parses ClickHouse's type names, and walks JSON values by them. */
 import { isJsonArray, isJsonObject, type JsonValue } from "@mqb/json";
-import type { ValueConverter } from "@mqb/sdk";
+import type { ValueConverter } from "@mqb/sdk/tables";
 
 export interface ParsedType {
   readonly name: string;

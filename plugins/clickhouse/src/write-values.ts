@@ -1,18 +1,18 @@
 /** Rewrites the values that ClickHouse would read as something other than what the input means. */
 import { JsonNumber, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
+import type { Metadata } from "@mqb/sdk";
 import {
   type ColumnDescription,
   type ColumnType,
   InvalidValue,
   isJsonNull,
   JSON_NULLS,
-  type Metadata,
   readBoolean,
   readBytes,
   readJson,
   type TableDescription,
   valueFitsInferred,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
 import { hasBinaryLeaves, hasMark, leafType } from "./column-types.ts";
 import { stringOf } from "./row.ts";
 import { type Column, inferredType, misfit, type Table } from "./table.ts";

@@ -1,14 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { createBridge, createRegistry } from "@mqb/core";
-import {
-  batchOf,
-  type ColumnType,
-  endOfInput,
-  type InputCapabilities,
-  Message,
-  systemClock,
-  type TableDescription,
-} from "@mqb/sdk";
+import { batchOf, endOfInput, type InputCapabilities, Message, systemClock } from "@mqb/sdk";
+import type { ColumnType, TableDescription } from "@mqb/sdk/tables";
 import { fakeContext, fakePlugin, recordingLogger, TempDir } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";

@@ -1,4 +1,5 @@
-import { type ColumnDescription, type ColumnType, describeError, parseRowObject } from "@mqb/sdk";
+import { describeError } from "@mqb/sdk";
+import { type ColumnDescription, type ColumnType, parseRowObject } from "@mqb/sdk/tables";
 import { expect, it } from "vitest";
 import { writeRow } from "../src/row.ts";
 import { rowConverter } from "../src/write-values.ts";

@@ -4,14 +4,13 @@ import {
   defineMiddleware,
   inputStage,
   type MessageBatch,
-  type OnError,
   type OpenContext,
   outputStage,
   type Rejection,
   type Stage,
   type StageResult,
 } from "@mqb/sdk";
-import { fieldsFrom, GrowingBuffer, slabBatch } from "@mqb/sdk/unstable";
+import { fieldsFrom, GrowingBuffer, type OnError, slabBatch } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 

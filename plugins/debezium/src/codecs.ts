@@ -21,7 +21,7 @@ import {
   readBoolean,
   readBytes,
   readDecimal,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
 import { CONNECT, DATA, PRECISION, type Schema, TIME } from "./schema.ts";
 
 /** Converts the values of one Connect schema. Both functions throw an error whose message says what is wrong. */

@@ -1,21 +1,23 @@
 import { hash } from "node:crypto";
 import { isJsonObject, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import {
-  avroSchemaOf,
-  CHANGE_PREFIX,
-  type ChangeEvent,
-  changeOrder,
-  formatChangeKey,
   type InputCapabilities,
   Message,
   type MessageBatch,
   type MessageResult,
   type MiddlewareContext,
-  type Stage,
   sessionKey,
+  type Stage,
+} from "@mqb/sdk";
+import {
+  CHANGE_PREFIX,
+  type ChangeEvent,
+  changeOrder,
+  formatChangeKey,
   type TableDescription,
   writeChangeEvent,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
+import { avroSchemaOf } from "@mqb/sdk/unstable";
 import { BoundedMap } from "./cache.ts";
 import { isMysql, jsonText } from "./codecs.ts";
 import { type Config, configuredKey } from "./config.ts";

@@ -1,21 +1,23 @@
 import { isJsonObject, JsonNumber, type JsonObject, type JsonValue, jsonEquals, parseJson } from "@mqb/json";
 import {
   batchOf,
+  Message,
+  type MessageBatch,
+  type OpenContext,
+  type Rejection,
+  type Stage,
+  type StageResult,
+} from "@mqb/sdk";
+import {
   CHANGE_METADATA,
   CHANGE_PREFIX,
   type ChangeEvent,
   type ChangeMode,
   changeMode,
   changeToApply,
-  Message,
-  type MessageBatch,
-  type OpenContext,
-  type Rejection,
-  SOURCE_PART,
-  type Stage,
-  type StageResult,
   type TableDescription,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
+import { SOURCE_PART } from "@mqb/sdk/unstable";
 import { BoundedMap } from "./cache.ts";
 import { jsonText } from "./codecs.ts";
 import type { Config } from "./config.ts";

@@ -1,7 +1,5 @@
 import {
   API_VERSION,
-  CHANGE_CONTROL_KEYS,
-  CHANGE_METADATA,
   defineMiddleware,
   definePlugin,
   inputStage,
@@ -9,8 +7,9 @@ import {
   type MessagePart,
   outputStage,
   type Plugin,
-  SOURCE_PART,
 } from "@mqb/sdk";
+import { CHANGE_CONTROL_KEYS, CHANGE_METADATA } from "@mqb/sdk/tables";
+import { SOURCE_PART } from "@mqb/sdk/unstable";
 import { type Config, type DebeziumConfig, schema } from "./config.ts";
 import { Decoder } from "./decoder.ts";
 import { Encoder } from "./encoder.ts";

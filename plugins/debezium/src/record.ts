@@ -1,5 +1,6 @@
 import { compileFields, dottedPath, FieldKind, isJsonObject, type JsonObject, parseJson } from "@mqb/json";
-import { asBuffer, avroSchemaOf, type Metadata } from "@mqb/sdk";
+import { asBuffer, type Metadata } from "@mqb/sdk";
+import { avroSchemaOf } from "@mqb/sdk/unstable";
 import { BoundedMap } from "./cache.ts";
 import { RECORD } from "./metadata.ts";
 import { fromAvro, type Schema } from "./schema.ts";

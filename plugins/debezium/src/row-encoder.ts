@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from "@mqb/json";
-import { type ColumnDescription, describeError, type TableDescription } from "@mqb/sdk";
+import { describeError } from "@mqb/sdk";
+import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import { type Codec, codecOf, isMysql } from "./codecs.ts";
 import { type Config, configuredType } from "./config.ts";
 import { rejected } from "./errors.ts";

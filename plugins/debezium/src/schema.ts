@@ -1,4 +1,4 @@
-import type { ColumnType } from "@mqb/sdk";
+import type { ColumnType } from "@mqb/sdk/tables";
 
 /** A schema as Kafka Connect's JsonConverter writes it. */
 export interface Schema {

@@ -1,4 +1,5 @@
-import { type ChangeEvent, Message, type TableDescription, writeChangeEvent } from "@mqb/sdk";
+import { Message } from "@mqb/sdk";
+import { type ChangeEvent, type TableDescription, writeChangeEvent } from "@mqb/sdk/tables";
 import { ANY_CONFIG, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { recorded, run, summarize, toMessage } from "./support.ts";

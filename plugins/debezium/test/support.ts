@@ -11,8 +11,8 @@ import {
   Message,
   type OpenContext,
   type Plugin,
-  type TableDescription,
 } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import standard from "@mqb/standard";
 import { fakePlugin, recordingLogger } from "@mqb/testkit";
 import plugin from "../src/index.ts";

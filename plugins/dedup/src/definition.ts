@@ -2,19 +2,17 @@ import { randomBytes } from "node:crypto";
 import { realpath } from "node:fs/promises";
 import {
   type CheckContext,
-  type Diagnostic,
-  Diagnostics,
   defineMiddleware,
+  type Diagnostic,
   diagnosticOf,
-  FieldWatch,
+  Diagnostics,
   type InputCapabilities,
   inputStage,
   type Message,
   type MiddlewareContext,
   type Stage,
-  templateReferences,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { FieldWatch, templateReferences } from "@mqb/sdk/unstable";
 import { type DeduplicationSettings, deduplicationSchema } from "./config.ts";
 import { errors, invalidConfig } from "./errors.ts";
 import { KeyHash } from "./key/hash.ts";

@@ -9,11 +9,11 @@ import {
   nack,
   orAborted,
   reply,
+  sessionKey,
   type Stage,
   type StageResult,
-  sessionKey,
-  within,
 } from "@mqb/sdk";
+import { within } from "@mqb/sdk/unstable";
 import { closedError, errors } from "./errors.ts";
 import type { KeyHash } from "./key/hash.ts";
 import type { KeyReader } from "./key/reader.ts";

@@ -1,5 +1,6 @@
 import { isJsonObject, JsonNumber, type JsonValue, parseJson, writeJson } from "@mqb/json";
-import { idFromText, type MessageId, type Metadata, SOURCE_PREFIX, savedMetadata } from "@mqb/sdk";
+import { idFromText, type MessageId, type Metadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { savedMetadata } from "@mqb/sdk/unstable";
 
 export interface Sidecar {
   readonly id?: MessageId | undefined;

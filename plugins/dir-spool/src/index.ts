@@ -8,11 +8,9 @@ import {
   findMqbError,
   isTemplate,
   type Plugin,
-  type ProbeContext,
-  type ProbeResult,
-  pathProblem,
-  type RetainedLog,
 } from "@mqb/sdk";
+import type { ProbeContext, ProbeResult, RetainedLog } from "@mqb/sdk/commands";
+import { pathProblem } from "@mqb/sdk/unstable";
 import { type Config, check, type DirSpoolConfig, schema } from "./config.ts";
 import { classify, codeOf, ignoreMissing } from "./errors.ts";
 import { readHolder } from "./lock.ts";

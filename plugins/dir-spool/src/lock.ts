@@ -1,5 +1,6 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
-import { type ConnectorContext, errors, hasExited, once } from "@mqb/sdk";
+import { type ConnectorContext, errors, once } from "@mqb/sdk";
+import { hasExited } from "@mqb/sdk/unstable";
 import { acquireFileLock } from "@mqb/state";
 import type { Config } from "./config.ts";
 import { codeOf } from "./errors.ts";

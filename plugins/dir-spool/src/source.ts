@@ -1,16 +1,16 @@
 import { constants, lstat, readFile, rmdir, unlink } from "node:fs/promises";
 import {
+  type BacklogContext,
   type ConnectorContext,
-  type CopyDefinition,
   describeError,
   errors,
   Message,
   type Poller,
   pollSource,
   sessionKey,
-  type BacklogContext,
   type SourceBacklog,
 } from "@mqb/sdk";
+import type { CopyDefinition } from "@mqb/sdk/commands";
 import type { Config } from "./config.ts";
 import { decodeSidecar, type Sidecar } from "./convert.ts";
 import { codeOf, ignoreMissing, spoolErrors } from "./errors.ts";

@@ -1,6 +1,7 @@
 import { lstat, mkdir, opendir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { DEFAULT_MODES, type OpenContext, PRIVATE_MODES, type ProvisionContext, provision } from "@mqb/sdk";
+import { type OpenContext, provision } from "@mqb/sdk";
+import { DEFAULT_MODES, PRIVATE_MODES, type ProvisionContext } from "@mqb/sdk/unstable";
 import { syncDirectory as sync } from "@mqb/state";
 import { type Config, suffixOf } from "./config.ts";
 import { codeOf, ignoreMissing } from "./errors.ts";

@@ -1,7 +1,8 @@
 import { withBackslashNull } from "@mqb/dataset";
 import { checkTls } from "@mqb/net";
 import { checkCredentials, checkHeaders, parseTarget, rejectIndexUrl } from "@mqb/net/http-client";
-import { defineEndpoint, describeError, type Diagnostic, Diagnostics, openScan } from "@mqb/sdk";
+import { defineEndpoint, describeError, type Diagnostic, Diagnostics } from "@mqb/sdk";
+import { openScan } from "@mqb/sdk/tables";
 import { type DownloadConfig, downloadSchema } from "./config.ts";
 import { methodOf, Requests } from "./requests.ts";
 

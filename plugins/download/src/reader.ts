@@ -11,11 +11,9 @@ import {
   type MessageBatch,
   onAbort,
   type OpenContext,
-  type ScanPage,
-  type ScanReader,
   sleep,
-  type TableDescription,
 } from "@mqb/sdk";
+import type { ScanPage, ScanReader, TableDescription } from "@mqb/sdk/tables";
 import type { DownloadConfig } from "./config.ts";
 import { reportedError } from "./envelope.ts";
 import { eventsOf } from "./events.ts";

@@ -1,5 +1,6 @@
-import { asBuffer, batchOf, Message, type MessageBatch, type Metadata, mapOldRow } from "@mqb/sdk";
-import { fieldsFrom, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
+import { asBuffer, batchOf, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { mapOldRow } from "@mqb/sdk/tables";
+import { fieldsFrom, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
 import { type Cipher, TAG_BYTES } from "./cipher.ts";
 import { BoundMetadata, encodeHeader, type Header, Nonces, nonceBytes, parseHeader } from "./envelope.ts";
 import { errors } from "./errors.ts";

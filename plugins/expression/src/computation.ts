@@ -1,5 +1,6 @@
 import { parseJson } from "@mqb/json";
-import type { Computation, MessageBatch } from "@mqb/sdk";
+import type { MessageBatch } from "@mqb/sdk";
+import type { Computation } from "@mqb/sdk/unstable";
 import { compile } from "./compile/compile.ts";
 import { Fields } from "./compile/fields.ts";
 import { Frame } from "./compile/frame.ts";

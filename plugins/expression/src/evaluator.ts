@@ -1,4 +1,5 @@
-import { batchOf, type Evaluator, type Message, type PredicateOptions } from "@mqb/sdk";
+import { batchOf, type Message } from "@mqb/sdk";
+import type { Evaluator, PredicateOptions } from "@mqb/sdk/unstable";
 import { compileWriter } from "./compile/compile.ts";
 import { Fields } from "./compile/fields.ts";
 import { Frame } from "./compile/frame.ts";

@@ -1,12 +1,6 @@
 import { FieldKind, formatPath } from "@mqb/json";
-import {
-  type FieldReference,
-  isMqbError,
-  type Matches,
-  type MessageBatch,
-  type Predicate,
-  type PredicateOptions,
-} from "@mqb/sdk";
+import { isMqbError, type MessageBatch } from "@mqb/sdk";
+import type { FieldReference, Matches, Predicate, PredicateOptions } from "@mqb/sdk/unstable";
 import { type BulkTest, TestResult } from "./compile/bulk.ts";
 import { compileTest } from "./compile/compile.ts";
 import { Fields } from "./compile/fields.ts";

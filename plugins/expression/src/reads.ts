@@ -1,4 +1,5 @@
-import type { MessagePart, PredicateOptions } from "@mqb/sdk";
+import type { MessagePart } from "@mqb/sdk";
+import type { PredicateOptions } from "@mqb/sdk/unstable";
 import { compile } from "./compile/compile.ts";
 import { chainOf, Fields } from "./compile/fields.ts";
 import { isZoneName } from "./dates/create.ts";

@@ -1,6 +1,7 @@
 import { checkPartitions, checkRecordsAt, rollingFields } from "@mqb/dataset";
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
-import { type CheckContext, checkDestination, type Diagnostic, isTemplate, literalsOf, type Side } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, isTemplate, type Side } from "@mqb/sdk";
+import { checkDestination, literalsOf } from "@mqb/sdk/unstable";
 import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, folderModeOf, modeOf } from "./config.ts";
 
 type Problem = Pick<Diagnostic, "level" | "code">;

@@ -1,14 +1,13 @@
 import { keptNamesOfCopy, recordsOfCopy, wholeFilesOfCopy, withBackslashNull } from "@mqb/dataset";
 import { isJsonLinesPath, partExtension } from "@mqb/formats";
+import { isTemplate, type Side } from "@mqb/sdk";
 import {
   type CopyDefinition,
   type CopyRequest,
   isPlainFolder,
-  isTemplate,
   needsEnvelopes,
   type RawConfig,
-  type Side,
-} from "@mqb/sdk";
+} from "@mqb/sdk/commands";
 import type { FileConfig } from "./config.ts";
 import { TABLE_TOKEN } from "./sink/empty-files.ts";
 import { isStdin } from "./source/stream-input.ts";

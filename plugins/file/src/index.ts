@@ -1,7 +1,8 @@
 import { openBacklog } from "./source/backlog.ts";
 import { localCheckpointStore, writeCapabilities } from "@mqb/dataset";
 import { FORMAT_CONTROL_KEYS, formatOf, isEnvelope } from "@mqb/formats";
-import { defineEndpoint, definePlugin, findMqbError, isTemplate, type RetainedLog } from "@mqb/sdk";
+import { defineEndpoint, definePlugin, findMqbError, isTemplate } from "@mqb/sdk";
+import type { RetainedLog } from "@mqb/sdk/commands";
 import type {} from "@mqb/sdk/unstable";
 import { checkFile } from "./check.ts";
 import { deletes, type FileConfig, type FileOptions, fileConfig, folderModeOf, modeOf } from "./config.ts";

@@ -1,6 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { type FileModes, Mutex, type OpenContext, routeKey } from "@mqb/sdk";
+import { Mutex, type OpenContext, routeKey } from "@mqb/sdk";
+import type { FileModes } from "@mqb/sdk/unstable";
 import { acquireFileLock } from "@mqb/state";
 import { fileErrors, reasonOf } from "./errors.ts";
 

@@ -1,4 +1,4 @@
-import { hasExited } from "@mqb/sdk";
+import { hasExited } from "@mqb/sdk/unstable";
 
 /** Names the process that wrote a temporary file. */
 export interface ProcessStamp {

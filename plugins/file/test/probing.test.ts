@@ -3,7 +3,7 @@ import { link, mkdir, symlink, writeFile } from "node:fs/promises";
 import { gzipSync } from "node:zlib";
 import type { Side } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import type { ProbeResult } from "@mqb/sdk";
+import type { ProbeResult } from "@mqb/sdk/commands";
 import { type FileOptions, fileConfig } from "../src/config.ts";
 import { file } from "../src/index.ts";
 import { Workspace } from "./support.ts";

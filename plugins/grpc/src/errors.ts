@@ -1,5 +1,6 @@
 import type { ServiceError } from "@grpc/grpc-js";
-import { defineErrors, errorRow, errors, type Failure, type MqbError } from "@mqb/sdk";
+import { defineErrors, errorRow, errors, type MqbError } from "@mqb/sdk";
+import type { Failure } from "@mqb/sdk/unstable";
 
 export const grpcErrors = defineErrors("MQB_GRPC", {
   CALL_FAILED: errorRow<Failure>({

@@ -1,18 +1,17 @@
 import {
   API_VERSION,
   batchSink,
-  type ClientDefinition,
   type ConnectorContext,
   defineConnector,
   definePlugin,
-  type EndpointCommands,
   type Inbox,
   type Message,
   type Plugin,
-  probeClient,
   pushSource,
   type Subscription,
 } from "@mqb/sdk";
+import { type EndpointCommands, probeClient } from "@mqb/sdk/commands";
+import type { ClientDefinition } from "@mqb/sdk/unstable";
 import type { Channel } from "./client.ts";
 import { type Config, check, type GrpcConfig, isDynamic, schema, TOPIC_KEY, targetOf } from "./config.ts";
 import { classify } from "./errors.ts";

@@ -11,7 +11,8 @@ import {
   loadFiles,
   parseProto,
 } from "@mqb/protobuf";
-import { type ClientContext, describeError, errors, type ProbeContext } from "@mqb/sdk";
+import { type ClientContext, describeError, errors } from "@mqb/sdk";
+import type { ProbeContext } from "@mqb/sdk/commands";
 import { Channel, callMetadata } from "./client.ts";
 import { type Config, hasLocalDescriptor, requestTimeoutMs } from "./config.ts";
 import { requestFiles } from "./reflection.ts";

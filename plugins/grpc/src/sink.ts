@@ -2,8 +2,8 @@ import {
   AbortScope,
   ACCEPTED,
   type ConnectorContext,
-  Destination,
   describeError,
+  Destination,
   errors,
   failed,
   idFromText,
@@ -11,10 +11,10 @@ import {
   Message,
   type MessageId,
   type Outcome,
-  REJECTION_PREFIX,
   replied,
   type Writer,
 } from "@mqb/sdk";
+import { REJECTION_PREFIX } from "@mqb/sdk/unstable";
 import { type Channel, callMetadata, inParallel } from "./client.ts";
 import { type Config, DEFAULT_MAX_MESSAGE_BYTES, isDynamic, requestTimeoutMs, topicName } from "./config.ts";
 import { grpcErrors, rejection, tooLarge } from "./errors.ts";

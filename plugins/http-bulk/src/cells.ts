@@ -1,5 +1,6 @@
 import { JsonNumber, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
-import { batchOf, CellTypes, errors, type MessageBatch, parseRowObject, type TableDescription } from "@mqb/sdk";
+import { batchOf, errors, type MessageBatch } from "@mqb/sdk";
+import { CellTypes, parseRowObject, type TableDescription } from "@mqb/sdk/tables";
 import type { Product } from "./api.ts";
 
 /** What a double holds. */

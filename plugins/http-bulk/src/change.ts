@@ -1,16 +1,14 @@
 import { isUtf8 } from "node:buffer";
 import { type BatchFields, compileBatchFields, FieldKind, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
+import { batchOf, hasTokens, type MessageBatch } from "@mqb/sdk";
 import {
-  batchOf,
   CHANGE_METADATA,
   type ChangeEvent,
-  hasTokens,
-  type MessageBatch,
   parseRowObject,
   sourceKey,
   type TableDescription,
   withoutRowKey,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
 import { type Api, MQB_ID } from "./api.ts";
 import { tryParse } from "./json.ts";
 import type { RowConverter } from "./values.ts";

@@ -1,5 +1,6 @@
 import { checkBaseUrl } from "@mqb/net/http-client";
-import { type Diagnostic, describeError, errors, parseTemplate, type Side } from "@mqb/sdk";
+import { describeError, type Diagnostic, errors, type Side } from "@mqb/sdk";
+import { parseTemplate } from "@mqb/sdk/unstable";
 import type { Api } from "./api.ts";
 import type { Config, Query, Read, Upsert } from "./config.ts";
 

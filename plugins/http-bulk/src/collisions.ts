@@ -1,7 +1,8 @@
 import { crc32 } from "node:zlib";
 import { isJsonObject, JsonNumber, type JsonValue } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
-import { CHANGE_METADATA, type ChangeEvent, type ConnectorContext, errors, templateParts } from "@mqb/sdk";
+import { type ConnectorContext, errors, templateParts } from "@mqb/sdk";
+import { CHANGE_METADATA, type ChangeEvent } from "@mqb/sdk/tables";
 import { type Api, MAX_INDEXES } from "./api.ts";
 import type { At } from "./change.ts";
 

@@ -5,13 +5,11 @@ import {
   type ConnectorOptions,
   defineConnector,
   displayUrl,
-  type EndpointCommands,
   errors,
   hasTokens,
-  probeClient,
-  type ProbeResult,
-  type Role,
 } from "@mqb/sdk";
+import { type EndpointCommands, probeClient, type ProbeResult } from "@mqb/sdk/commands";
+import type { Role } from "@mqb/sdk/unstable";
 import type { Api } from "./api.ts";
 import { REQUEST_TIMEOUT_MS } from "./config.ts";
 import { check, toDiagnostics } from "./check.ts";

@@ -1,22 +1,17 @@
 import { isJsonObject, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
+import { asBuffer, type ConnectorContext, errors, kindOf, type MessageBatch, Template } from "@mqb/sdk";
 import {
-  asBuffer,
   CHANGE_METADATA,
   type ChangeEvent,
   type ChangeMode,
-  type ConnectorContext,
   changeMode,
   changeToApply,
-  errors,
   InputTables,
-  kindOf,
-  type MessageBatch,
-  Placement,
   parseRowObject,
+  Placement,
   sourceKey,
-  Template,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
 import type { Api, WriteKind } from "./api.ts";
 import { Cells } from "./cells.ts";
 import { type At, type Change, type ChangeOptions, PlainReader, readChange } from "./change.ts";

@@ -1,4 +1,6 @@
-import { type CopyDefinition, errors, isMap, type RawConfig } from "@mqb/sdk";
+import { errors } from "@mqb/sdk";
+import type { CopyDefinition, RawConfig } from "@mqb/sdk/commands";
+import { isMap } from "@mqb/sdk/unstable";
 
 const STORES_POSITION = "stores its position in checkpoint_store";
 

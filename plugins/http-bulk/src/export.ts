@@ -1,7 +1,8 @@
 /** Reads a whole index of a server whose export cannot be resumed. */
 import { isJsonObject, type JsonValue, writeJson } from "@mqb/json";
 import { createSplitter, type HttpClient } from "@mqb/net/http-client";
-import { batchOf, errors, Message, openScan, type Source } from "@mqb/sdk";
+import { batchOf, errors, Message, type Source } from "@mqb/sdk";
+import { openScan } from "@mqb/sdk/tables";
 import type { Api } from "./api.ts";
 import { arrayAt, at, numberOf, textOf, tryParse } from "./json.ts";
 

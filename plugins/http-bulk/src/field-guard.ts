@@ -1,5 +1,6 @@
 import type { HttpClient } from "@mqb/net/http-client";
-import { type ConnectorContext, errors, parseRowObject } from "@mqb/sdk";
+import { type ConnectorContext, errors } from "@mqb/sdk";
+import { parseRowObject } from "@mqb/sdk/tables";
 import type { Api } from "./api.ts";
 import type { Location, Write } from "./convert.ts";
 import { textOf } from "./json.ts";

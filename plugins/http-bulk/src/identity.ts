@@ -1,7 +1,8 @@
 /** Decides the id of a document, and where the document holds it. */
 import { isJsonObject, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
-import { type ConnectorContext, errors, hasTokens, keyId, Placement, parseRowObject, Template } from "@mqb/sdk";
+import { type ConnectorContext, errors, hasTokens, Template } from "@mqb/sdk";
+import { keyId, parseRowObject, Placement } from "@mqb/sdk/tables";
 import { type Api, MQB_ID } from "./api.ts";
 import type { At, Change } from "./change.ts";
 import { textOf } from "./json.ts";

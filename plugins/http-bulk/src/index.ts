@@ -1,5 +1,6 @@
 import { apiSchemes } from "@mqb/net/http-client";
-import { API_VERSION, CHANGE_CONTROL_KEYS, type Connector, definePlugin, type Plugin } from "@mqb/sdk";
+import { API_VERSION, type Connector, definePlugin, type Plugin } from "@mqb/sdk";
+import { CHANGE_CONTROL_KEYS } from "@mqb/sdk/tables";
 import type * as z from "zod";
 import { type HttpBulkConfig, schema } from "./config.ts";
 import { bulkConnector, resumeCursor } from "./connector.ts";

@@ -1,6 +1,7 @@
 import { isJsonArray, isJsonObject, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
 import type { HttpClient, HttpResponse } from "@mqb/net/http-client";
-import { type ColumnType, type ConnectorContext, describeError, type TableDescription } from "@mqb/sdk";
+import { type ConnectorContext, describeError } from "@mqb/sdk";
+import type { ColumnType, TableDescription } from "@mqb/sdk/tables";
 import { type Api, MAX_INDEXES } from "./api.ts";
 import type { Change } from "./change.ts";
 import { at, tryParse } from "./json.ts";

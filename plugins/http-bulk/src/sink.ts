@@ -4,7 +4,6 @@ import type { HttpClient } from "@mqb/net/http-client";
 import {
   batchSink,
   type ConnectorContext,
-  changeMode,
   errors,
   failed,
   kindOf,
@@ -14,6 +13,7 @@ import {
   templateParts,
   type Writer,
 } from "@mqb/sdk";
+import { changeMode } from "@mqb/sdk/tables";
 import type { Api, WriteKind } from "./api.ts";
 import { Converter, type Write } from "./convert.ts";
 import { BulkActions } from "./elasticsearch.ts";

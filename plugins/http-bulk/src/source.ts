@@ -2,10 +2,9 @@ import { type JsonValue, jsonEquals, writeJson } from "@mqb/json";
 import { followsUrls, type HttpClient, nextCursor } from "@mqb/net/http-client";
 import {
   batchOf,
+  checkpointKey,
   type ConnectorContext,
   type CursorReader,
-  checkpointErrors,
-  checkpointKey,
   cursorSource,
   errors,
   Message,
@@ -14,6 +13,7 @@ import {
   stateStorage,
   storedCheckpoint,
 } from "@mqb/sdk";
+import { checkpointErrors } from "@mqb/sdk/unstable";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
 import { advance, cursorOf, END, formatPosition, invalidResponse, isCounting, readRequest } from "./cursor.ts";

@@ -1,6 +1,7 @@
 import { isJsonArray, isJsonObject, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import type { HttpClient, HttpResponse } from "@mqb/net/http-client";
-import { type ConnectorContext, errors, parseRowObject } from "@mqb/sdk";
+import { type ConnectorContext, errors } from "@mqb/sdk";
+import { parseRowObject } from "@mqb/sdk/tables";
 import type { Api } from "./api.ts";
 import type { Location, Write } from "./convert.ts";
 import { Journal } from "./journal.ts";

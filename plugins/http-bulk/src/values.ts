@@ -13,7 +13,7 @@ import {
   type TableDescription,
   toRfc3339,
   type ValueConverter,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
 
 type Convert = ValueConverter<JsonValue>;
 

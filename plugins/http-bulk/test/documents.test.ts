@@ -1,4 +1,5 @@
-import type { OpenContext, TableDescription } from "@mqb/sdk";
+import type { OpenContext } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { httpStub, type StubResponse } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { change, output } from "./support.ts";

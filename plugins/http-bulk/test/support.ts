@@ -1,13 +1,5 @@
-import {
-  batchOf,
-  type ChangeEvent,
-  Message,
-  type OpenContext,
-  type Outcome,
-  type Side,
-  systemClock,
-  writeChangeEvent,
-} from "@mqb/sdk";
+import { batchOf, Message, type OpenContext, type Outcome, type Side, systemClock } from "@mqb/sdk";
+import { type ChangeEvent, writeChangeEvent } from "@mqb/sdk/tables";
 import standard from "@mqb/standard";
 import { fakeContext } from "@mqb/testkit";
 import { onTestFinished } from "vitest";

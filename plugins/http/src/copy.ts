@@ -1,5 +1,6 @@
 import { rejectIndexUrl } from "@mqb/net/http-client";
-import { type CopyDefinition, type CopyRequest, hasTokens, type RawConfig, storesRecords } from "@mqb/sdk";
+import { hasTokens } from "@mqb/sdk";
+import { type CopyDefinition, type CopyRequest, type RawConfig, storesRecords } from "@mqb/sdk/commands";
 import { sharedParams } from "./rewrite-uri.ts";
 
 /** The targets whose reply is the purpose of a request, so that they need GET requests too. */

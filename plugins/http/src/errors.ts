@@ -1,4 +1,5 @@
-import { defineErrors, errorRow, type Failure, findMqbError, isMqbError } from "@mqb/sdk";
+import { defineErrors, errorRow, findMqbError, isMqbError } from "@mqb/sdk";
+import type { Failure } from "@mqb/sdk/unstable";
 
 /** The transport errors of an output. As in mq-bridge, and unlike `CONNECT_FAILED` and `CONNECTION_LOST`, they are retryable. */
 export const httpErrors = defineErrors("MQB_HTTP", {

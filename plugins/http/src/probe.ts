@@ -1,7 +1,8 @@
 import { formatAddress, readTls } from "@mqb/net";
 import { basicAuthorization, HttpClient, parseTarget, type Target } from "@mqb/net/http-client";
 import { listenError, parseListenAddress } from "@mqb/net/http-listener";
-import { codeOf, describeError, errors, type ProbeContext, type ProbeResult } from "@mqb/sdk";
+import { codeOf, describeError, errors } from "@mqb/sdk";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import type { HttpConfig } from "./config.ts";
 import { reasonOf } from "./errors.ts";
 

@@ -1,6 +1,7 @@
 /** Separates the parts of an `http:` URI that are for mqb from those that are for the server. */
 import { expandHeaderParam } from "@mqb/net";
-import { type EndpointUri, errors, nearest, percentDecode, type Side } from "@mqb/sdk";
+import { type EndpointUri, errors, percentDecode, type Side } from "@mqb/sdk";
+import { nearest } from "@mqb/sdk/unstable";
 import { httpSchema } from "./config.ts";
 
 type Param = EndpointUri["params"][number];

@@ -1,4 +1,5 @@
-import { batchOf, type CopyRequest, Message } from "@mqb/sdk";
+import { batchOf, Message } from "@mqb/sdk";
+import type { CopyRequest } from "@mqb/sdk/commands";
 import { CollectingPublisher, eventually, fakePlugin, httpStub } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { copy } from "../src/copy.ts";

@@ -1,4 +1,5 @@
-import { type CopyDefinition, errors, type RawConfig } from "@mqb/sdk";
+import { errors } from "@mqb/sdk";
+import type { CopyDefinition, RawConfig } from "@mqb/sdk/commands";
 
 const target = "ibmmq";
 const SUBSCRIPTION_HINT = "define a subscription with a destination queue (DEFINE SUB), and read that queue";

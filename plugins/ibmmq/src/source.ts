@@ -1,4 +1,5 @@
-import { pollSource, scanErrors, sessionKey } from "@mqb/sdk";
+import { pollSource, sessionKey } from "@mqb/sdk";
+import { scanErrors } from "@mqb/sdk/tables";
 import type { Client } from "./client.ts";
 import { type Config, destinationOf } from "./config.ts";
 import { toMessage } from "./convert.ts";

@@ -1,5 +1,6 @@
 import { checkTls } from "@mqb/net";
-import { type CheckContext, checkDestination, type Diagnostic, isTemplate, type Side, SOURCE_PREFIX } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, isTemplate, type Side, SOURCE_PREFIX } from "@mqb/sdk";
+import { checkDestination } from "@mqb/sdk/unstable";
 import { usesOAuth } from "./client/oauth.ts";
 import { securityOf } from "./client/open.ts";
 import { isPattern, type KafkaConfig, keyOption, newestCount, topicsOf } from "./config.ts";

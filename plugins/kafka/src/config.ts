@@ -1,5 +1,6 @@
 import { tlsSchema } from "@mqb/net";
-import { headersField, isTemplate, literalsOf, messageField } from "@mqb/sdk";
+import { isTemplate } from "@mqb/sdk";
+import { headersField, literalsOf, messageField } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { parseBrokers } from "./client/settings.ts";
 import { PARTITIONERS } from "./wire/partitioner.ts";

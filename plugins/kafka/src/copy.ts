@@ -1,13 +1,13 @@
+import { errors } from "@mqb/sdk";
 import {
   type CopyDefinition,
   type CopyRequest,
   type CopySource,
   type Example,
-  errors,
   type RawConfig,
   storesEnvelopes,
   withAbsoluteTimes,
-} from "@mqb/sdk";
+} from "@mqb/sdk/commands";
 import { RECORD, SOURCE } from "./wire/names.ts";
 
 export const examples: readonly Example[] = [

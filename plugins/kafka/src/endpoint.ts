@@ -6,9 +6,9 @@ import {
   isTemplate,
   type OpenContext,
   type OutputCapabilities,
-  type RetainedLog,
   sessionKey,
 } from "@mqb/sdk";
+import type { RetainedLog } from "@mqb/sdk/commands";
 import type {} from "@mqb/sdk/unstable";
 import { checkKafka, readsConsumerGroup } from "./check.ts";
 import { asEnvironmentFault } from "./classify.ts";

@@ -1,4 +1,5 @@
-import { literalsOf, routeKey } from "@mqb/sdk";
+import { routeKey } from "@mqb/sdk";
+import { literalsOf } from "@mqb/sdk/unstable";
 
 interface OutputTopic {
   readonly clusterId: string | undefined;

@@ -1,12 +1,5 @@
-import {
-  failedProbe,
-  isMqbError,
-  isTemplate,
-  onAbort,
-  type ProbeContext,
-  type ProbeResult,
-  templateProbe,
-} from "@mqb/sdk";
+import { isMqbError, isTemplate, onAbort } from "@mqb/sdk";
+import { failedProbe, type ProbeContext, type ProbeResult, templateProbe } from "@mqb/sdk/commands";
 import type { KafkaClient } from "./client/client.ts";
 import { usesOAuth } from "./client/oauth.ts";
 import { createClient } from "./client/open.ts";

@@ -1,4 +1,5 @@
-import { type EndpointUri, errors, percentDecode, type SchemeDefinition, tryParseJson } from "@mqb/sdk";
+import { type EndpointUri, errors, percentDecode, type SchemeDefinition } from "@mqb/sdk";
+import { tryParseJson } from "@mqb/sdk/unstable";
 import { parseBrokers } from "./client/settings.ts";
 import { FIELD_NAMES } from "./options/connection.ts";
 import { isConsumerOption } from "./options/consumer.ts";

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { batchOf, Message } from "@mqb/core/plugin";
-import { CHANGE_METADATA } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { AdvertisingProxy, API } from "./advertising-proxy.ts";

@@ -1,5 +1,5 @@
-import type { EndpointConfig } from "@mqb/sdk";
-import { field, integer, MAX_TIMER_MS } from "@mqb/sdk";
+import { type EndpointConfig, field, integer } from "@mqb/sdk";
+import { MAX_TIMER_MS } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 const from = z

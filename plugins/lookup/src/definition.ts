@@ -3,18 +3,15 @@ import {
   type CheckContext,
   defineMiddleware,
   inputStage,
-  isMap,
   type MessageEffects,
   type MiddlewareContext,
-  openAll,
   outputStage,
-  payloadPart,
-  ReconnectingPublisher,
+  sessionKey,
   type Side,
   type StageFactory,
-  sessionKey,
-  withComputedFields,
 } from "@mqb/sdk";
+import { withComputedFields } from "@mqb/sdk/tables";
+import { isMap, openAll, payloadPart, ReconnectingPublisher } from "@mqb/sdk/unstable";
 import { ResultCache } from "./cache.ts";
 import { check, parseInto } from "./check.ts";
 import { LookupClient } from "./client.ts";

@@ -1,5 +1,5 @@
-import type { MessageBatch, Metadata, OnError, Rejection, StageResult } from "@mqb/sdk";
-import { BatchBuilder, GrowingBuffer } from "@mqb/sdk/unstable";
+import type { MessageBatch, Metadata, Rejection, StageResult } from "@mqb/sdk";
+import { BatchBuilder, GrowingBuffer, type OnError } from "@mqb/sdk/unstable";
 
 const FOUND = "lookup.found";
 const ERROR = "lookup.error";

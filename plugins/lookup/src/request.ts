@@ -5,11 +5,10 @@ import {
   Message,
   type MessageBatch,
   type Metadata,
-  RECEIVED_PREFIX,
   Template,
   type TemplateOptions,
 } from "@mqb/sdk";
-import { type SlabFields, slabBatch } from "@mqb/sdk/unstable";
+import { RECEIVED_PREFIX, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
 import type { EntrySettings } from "./config.ts";
 import { HTTP_STATUS } from "./result.ts";
 

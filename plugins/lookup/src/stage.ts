@@ -1,14 +1,14 @@
 import { formatPath } from "@mqb/json";
 import {
-  errors as commonErrors,
   type EndpointStatus,
+  errors as commonErrors,
   kindOf,
   type Publisher,
   type Side,
   type Stage,
   type StageResult,
-  settleAll,
 } from "@mqb/sdk";
+import { settleAll } from "@mqb/sdk/unstable";
 import { Enricher, type Lookup, type Policies } from "./enricher.ts";
 import { invalidConfig } from "./errors.ts";
 

@@ -1,4 +1,5 @@
-import { batchOf, errors, Message, openScan, orAborted, type ScanReader, type Source } from "@mqb/sdk";
+import { batchOf, errors, Message, orAborted, type Source } from "@mqb/sdk";
+import { openScan, type ScanReader } from "@mqb/sdk/tables";
 import type { Collection, Document, MongoClient } from "mongodb";
 import { collectionType } from "./collection.ts";
 import { type Config, collectionOf } from "./config.ts";

@@ -1,25 +1,25 @@
 import { parseJson } from "@mqb/json";
 import {
   batchOf,
-  CHANGE_METADATA,
-  type ChangeOperation,
   type Checkpoint,
   type ConnectorContext,
   type CursorReader,
   errors,
-  formatChangeKey,
   Message,
-  NO_POSITIONS,
   type Page,
-  SOURCE_PREFIX,
-  SOURCE_SNAPSHOT,
-  type SourcePartition,
-  type SourcePosition,
   sessionKey,
   sleep,
+  SOURCE_PREFIX,
+} from "@mqb/sdk";
+import {
+  CHANGE_METADATA,
+  type ChangeOperation,
+  formatChangeKey,
+  SOURCE_SNAPSHOT,
   type TableDescription,
   writeChangeEvent,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
+import { NO_POSITIONS, type SourcePartition, type SourcePosition } from "@mqb/sdk/unstable";
 import { BSONType, type ChangeStream, type Collection, type Document, type MongoClient, type Timestamp } from "mongodb";
 import { collectionType } from "./collection.ts";
 import { type Config, capturesChanges, collectionOf, modeOf, unwrapOf } from "./config.ts";

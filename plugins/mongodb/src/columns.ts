@@ -14,7 +14,7 @@ import {
   type TableDescription,
   toRfc3339,
   type ValueConverter,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
 import { BSON } from "mongodb";
 import type { Config } from "./config.ts";
 import { ConversionError, type Fields, toBson, toFields } from "./to-bson.ts";

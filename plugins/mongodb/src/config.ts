@@ -1,17 +1,7 @@
 import { checkTls, type TlsConfig, tlsSchema } from "@mqb/net";
-import {
-  type ChangeMode,
-  type CheckContext,
-  changeMode,
-  type Diagnostic,
-  Diagnostics,
-  field,
-  hasTokens,
-  integer,
-  milliseconds,
-  parseTemplate,
-  RESTART_IF_EMPTY,
-} from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer, milliseconds } from "@mqb/sdk";
+import { type ChangeMode, changeMode, RESTART_IF_EMPTY } from "@mqb/sdk/tables";
+import { parseTemplate } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { AGGREGATION_OPTIONS, analyzeLookup, parseFilter, sourceStages, streamFilter, TOKEN } from "./query.ts";
 import { collectionProblem, parseUrl } from "./url.ts";

@@ -1,15 +1,13 @@
+import { errors, storeScheme } from "@mqb/sdk";
 import {
   type CopyDefinition,
   type CopyRequest,
   type CopySource,
-  cursorTable,
-  errors,
   type RawConfig,
   rejectColumnSelection,
   restartDefault,
-  sourceName,
-  storeScheme,
-} from "@mqb/sdk";
+} from "@mqb/sdk/commands";
+import { cursorTable, sourceName } from "@mqb/sdk/unstable";
 import { type Config, modeOf } from "./config.ts";
 
 /** Targets whose columns cannot hold a value such as `{"$oid":…}`. */

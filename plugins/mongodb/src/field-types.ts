@@ -1,4 +1,4 @@
-import type { ColumnDescription, ColumnType } from "@mqb/sdk";
+import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
 import { BSONType, type Collection, type Document } from "mongodb";
 import type { Members } from "./convert.ts";
 import { ignore } from "./errors.ts";

@@ -1,20 +1,16 @@
 import {
   API_VERSION,
-  acquireClient,
-  CHANGE_CONTROL_KEYS,
   type ClientContext,
-  type ClientDefinition,
   codeOf,
   defineConnector,
   definePlugin,
   errors,
   hasTokens,
   type Plugin,
-  type ProbeContext,
-  type ProbeResult,
-  type RetainedLog,
-  withLoadMode,
 } from "@mqb/sdk";
+import { type ProbeContext, type ProbeResult, type RetainedLog, withLoadMode } from "@mqb/sdk/commands";
+import { CHANGE_CONTROL_KEYS } from "@mqb/sdk/tables";
+import { acquireClient, type ClientDefinition } from "@mqb/sdk/unstable";
 import type { MongoClient } from "mongodb";
 import { connect } from "./client.ts";
 import {

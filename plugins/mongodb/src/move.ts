@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import type { ChangeEvent, ConnectorContext } from "@mqb/sdk";
+import type { ConnectorContext } from "@mqb/sdk";
+import type { ChangeEvent } from "@mqb/sdk/tables";
 import type { ClientSession, Collection, Db, MongoClient } from "mongodb";
 import { exactName } from "./columns.ts";
 import type { Config } from "./config.ts";

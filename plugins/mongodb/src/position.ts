@@ -1,13 +1,12 @@
 import {
   type Checkpoint,
   type CheckpointContext,
-  checkpointErrors,
   checkpointKey,
-  cursorTable,
   stateStorage,
   storedCheckpoint,
   storeScheme,
 } from "@mqb/sdk";
+import { checkpointErrors, cursorTable } from "@mqb/sdk/unstable";
 import type { MongoClient } from "mongodb";
 import * as z from "zod";
 import { type Config, collectionOf, usesChangeStream } from "./config.ts";

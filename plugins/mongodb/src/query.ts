@@ -1,5 +1,5 @@
 import { isJsonArray, isJsonObject, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
-import { parseTemplate } from "@mqb/sdk";
+import { parseTemplate } from "@mqb/sdk/unstable";
 
 export const TOKEN = /\$\{(?:payload|metadata|message|gen):[^}]*\}/g;
 /** Stands for a token while a template is analyzed. It is a private-use character. */

@@ -1,4 +1,5 @@
-import { type ConnectorContext, freshId, type Message, type Poller, sessionKey, MAX_COUNTED } from "@mqb/sdk";
+import { type ConnectorContext, freshId, type Message, type Poller, sessionKey } from "@mqb/sdk";
+import { MAX_COUNTED } from "@mqb/sdk/unstable";
 import type { Collection, Document, MongoClient } from "mongodb";
 import { provisionCollection } from "./collection.ts";
 import { type Config, collectionOf, unwrapOf } from "./config.ts";

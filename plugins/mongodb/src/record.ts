@@ -1,22 +1,24 @@
 import { isJsonObject, JsonNumber, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import {
   batchOf,
-  CellTypes,
-  CHANGE_METADATA,
-  type ChangeEvent,
   type ConnectorContext,
   Destination,
   hasTokens,
   type Message,
   type MessageBatch,
-  Placement,
+  Template,
+} from "@mqb/sdk";
+import {
+  CellTypes,
+  CHANGE_METADATA,
+  type ChangeEvent,
   parseRowObject,
+  Placement,
   sourceKey,
   type TableDescription,
-  Template,
   TOMBSTONE_REMEDY,
   withoutRowKey,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
 import { BSON, type MongoClient } from "mongodb";
 import { ColumnConverter } from "./columns.ts";
 import { type Config, collectionOf, type Format, formatOf, upsertsRows } from "./config.ts";

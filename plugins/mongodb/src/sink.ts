@@ -1,14 +1,6 @@
-import {
-  batchSink,
-  type CheckContext,
-  declareEmptiness,
-  declareUpserts,
-  hasTokens,
-  type Idempotence,
-  payloadPart,
-  templateParts,
-  type Writer,
-} from "@mqb/sdk";
+import { batchSink, type CheckContext, hasTokens, templateParts, type Writer } from "@mqb/sdk";
+import { declareEmptiness, declareUpserts } from "@mqb/sdk/tables";
+import { type Idempotence, payloadPart } from "@mqb/sdk/unstable";
 import type { MongoClient } from "mongodb";
 import { type Config, changeModeOf, collectionOf, formatOf, isLookup, upsertsRows } from "./config.ts";
 import { ignore, UNAUTHORIZED } from "./errors.ts";

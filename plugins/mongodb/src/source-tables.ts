@@ -1,4 +1,5 @@
-import { CHANGE_METADATA, type ConnectorContext, errors } from "@mqb/sdk";
+import { type ConnectorContext, errors } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import type { Db, MongoClient } from "mongodb";
 import { type Config, collectionOf } from "./config.ts";
 

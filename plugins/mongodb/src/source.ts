@@ -1,15 +1,15 @@
 import {
+  type BacklogContext,
   type Checkpoint,
   cursorSource,
   errors,
   pollSource,
   resumeCursor,
-  SOURCE_PREFIX,
-  SOURCE_SNAPSHOT,
   type Source,
-  type BacklogContext,
+  SOURCE_PREFIX,
   type SourceBacklog,
 } from "@mqb/sdk";
+import { SOURCE_SNAPSHOT } from "@mqb/sdk/tables";
 import type { MongoClient } from "mongodb";
 import { type Config, capturesChanges, isAggregation, modeOf, usesChangeStream } from "./config.ts";
 import { checkpointOf, tracksPositions } from "./position.ts";

@@ -3,21 +3,21 @@ import { randomInt } from "node:crypto";
 import { withLogin } from "@mqb/net";
 import {
   asBuffer,
-  type Clock,
   classifyError,
-  cursorTable,
+  type Clock,
   describeError,
   errors,
   once,
-  type RawConfig,
   type StateEntry,
   type StateStore,
   type StateWrite,
   type StoreDefinition,
   type StoreOptions,
-  type WriteResult,
   withTimeout,
+  type WriteResult,
 } from "@mqb/sdk";
+import type { RawConfig } from "@mqb/sdk/commands";
+import { cursorTable } from "@mqb/sdk/unstable";
 import type { Binary, Collection, Document } from "mongodb";
 import { type ConnectOptions, connect } from "./client.ts";
 import { writeUnordered } from "./collection.ts";

@@ -3,25 +3,21 @@ import {
   ACCEPTED,
   Backoff,
   batchOf,
-  type ChangeEvent,
-  type ChangeMode,
-  type ConnectorContext,
-  changeToApply,
   classifyError,
+  type ConnectorContext,
   DEDUPLICATED,
   errors,
   failed,
   freshId,
-  InputTables,
   type Message,
   type MessageBatch,
   type MqbError,
   type Outcome,
-  parseRowObject,
   replied,
   sleep,
   type Writer,
 } from "@mqb/sdk";
+import { type ChangeEvent, type ChangeMode, changeToApply, InputTables, parseRowObject } from "@mqb/sdk/tables";
 import { BSON, type Collection, type Db, type Document, type MongoClient } from "mongodb";
 import { type Operation, provisionCollection, writeOrdered, writeUnordered } from "./collection.ts";
 import { type Config, changeModeOf, formatOf } from "./config.ts";

@@ -1,4 +1,5 @@
-import { CHANGE_METADATA, type ChangeEvent, describeError, Message, writeChangeEvent } from "@mqb/sdk";
+import { describeError, Message } from "@mqb/sdk";
+import { CHANGE_METADATA, type ChangeEvent, writeChangeEvent } from "@mqb/sdk/tables";
 import standard from "@mqb/standard";
 import { eventually, fakeContext } from "@mqb/testkit";
 import { BSON, Decimal128, Double, Long, ObjectId, UUID } from "mongodb";

@@ -1,4 +1,5 @@
-import { describeError, type FieldScheme, type InputCapabilities } from "@mqb/sdk";
+import type { FieldScheme } from "@mqb/core/plugin";
+import { describeError, type InputCapabilities } from "@mqb/sdk";
 import { expect, it } from "vitest";
 import { formatOf, schema } from "../src/config.ts";
 import plugin from "../src/index.ts";

@@ -1,17 +1,8 @@
 import { createHash } from "node:crypto";
 import { type Address, checkTls, tlsSchema } from "@mqb/net";
-import {
-  type CheckContext,
-  type Diagnostic,
-  Diagnostics,
-  field,
-  formatField,
-  hasTokens,
-  headersField,
-  integer,
-  messageField,
-  type ProbeContext,
-} from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer } from "@mqb/sdk";
+import type { ProbeContext } from "@mqb/sdk/commands";
+import { formatField, headersField, messageField } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { filterProblem, stringProblem, topicProblem, wildcardsOf } from "./topic.ts";
 

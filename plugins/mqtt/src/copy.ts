@@ -1,14 +1,14 @@
+import { errors } from "@mqb/sdk";
 import {
   type CopyDefinition,
   type CopyRequest,
   type CopySource,
   type CopyTarget,
   type Example,
-  errors,
   type RawConfig,
   storesEnvelopes,
   storesRecords,
-} from "@mqb/sdk";
+} from "@mqb/sdk/commands";
 import { V3_LOOP_REMEDY, V3_LOOP_RISK } from "./config.ts";
 import { filterPattern, isShared, SAME_TOPIC, wildcardsOf } from "./topic.ts";
 

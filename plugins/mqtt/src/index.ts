@@ -6,8 +6,8 @@ import {
   definePlugin,
   type EndpointDefinition,
   type Plugin,
-  type ProbeContext,
 } from "@mqb/sdk";
+import type { ProbeContext } from "@mqb/sdk/commands";
 import { Client } from "./client.ts";
 import {
   brokerOf,

@@ -6,10 +6,9 @@ import {
   FILTERED,
   hasTokens,
   type MessageBatch,
-  MessageOption,
-  messageEditor,
   type Outcome,
 } from "@mqb/sdk";
+import { messageEditor, MessageOption } from "@mqb/sdk/unstable";
 import type { Packet } from "mqtt";
 import type { Client, Publication } from "./client.ts";
 import { type Config, qosOf, topicOf } from "./config.ts";

@@ -1,7 +1,7 @@
 import { describeError } from "@mqb/core/plugin";
 import { FaultProxy } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { CopyRequest } from "@mqb/sdk";
+import type { CopyRequest } from "@mqb/sdk/commands";
 import { copy } from "../src/copy.ts";
 import { addressOf, main, peer, startBroker, unique } from "./broker.ts";
 import { testBridge } from "./routes.ts";

@@ -1,4 +1,4 @@
-import type { ColumnType } from "@mqb/sdk";
+import type { ColumnType } from "@mqb/sdk/tables";
 
 const INTEGER_BITS: ReadonlyMap<string, 8 | 16 | 32 | 64> = new Map([
   ["tinyint", 8],

@@ -2,18 +2,15 @@ import {
   freshId,
   HeaderEncoder,
   type HeaderRules,
-  idFromBigInt,
-  idFromHex,
   idFromText,
   Message,
   type MessageId,
   type Metadata,
   type OpenContext,
-  PACKED_METADATA,
   SOURCE_PREFIX,
-  tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
+import { idFromBigInt, idFromHex, PACKED_METADATA, tryParseJson } from "@mqb/sdk/unstable";
 import type { Msg } from "nats";
 import * as z from "zod";
 import { type HeaderRecord, readRawHeaders } from "./raw-headers.ts";

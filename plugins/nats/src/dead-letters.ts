@@ -1,4 +1,5 @@
-import { codeOf, hasTokens, type RetainedLog } from "@mqb/sdk";
+import { codeOf, hasTokens } from "@mqb/sdk";
+import type { RetainedLog } from "@mqb/sdk/commands";
 import { type NatsConfig, UNLIMITED } from "./config.ts";
 import { natsErrors } from "./errors.ts";
 import { hasWildcard } from "./subjects.ts";

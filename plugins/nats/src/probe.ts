@@ -1,4 +1,5 @@
-import type { ClientContext, ProbeContext, ProbeResult } from "@mqb/sdk";
+import type { ClientContext } from "@mqb/sdk";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import type { NatsClient } from "./client.ts";
 import { type NatsConfig, required } from "./config.ts";
 import { Streams } from "./streams.ts";

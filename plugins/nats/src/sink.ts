@@ -3,24 +3,23 @@ import {
   batchSink,
   type ConnectorContext,
   DEDUPLICATED,
-  Destination,
   describeError,
+  Destination,
   errors,
   failed,
   hashId,
   Message,
   type MessageId,
   type Metadata,
-  messageEditor,
   Notifier,
   type Outcome,
-  PACKED_METADATA,
   type Publisher,
   replied,
   type Sink,
-  type Writer,
   wrapPublisher,
+  type Writer,
 } from "@mqb/sdk";
+import { messageEditor, PACKED_METADATA } from "@mqb/sdk/unstable";
 import type { ApiError, Msg } from "nats";
 import { type NatsClient, permissionDenied } from "./client.ts";
 import { DEFAULTS, type NatsConfig, required } from "./config.ts";

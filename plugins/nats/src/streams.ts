@@ -1,12 +1,5 @@
-import {
-  type ClientContext,
-  creationLog,
-  errors,
-  hasTokens,
-  type OpenContext,
-  type ProvisionContext,
-  provision,
-} from "@mqb/sdk";
+import { type ClientContext, errors, hasTokens, type OpenContext, provision } from "@mqb/sdk";
+import { creationLog, type ProvisionContext } from "@mqb/sdk/unstable";
 import type { ConsumerInfo, JetStreamManager, NatsError, StreamInfo } from "nats";
 import type { NatsClient } from "./client.ts";
 import { DEFAULTS, type NatsConfig, required } from "./config.ts";

@@ -1,5 +1,5 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import type { CopyRequest, RawConfig } from "@mqb/sdk";
+import type { CopyRequest, RawConfig } from "@mqb/sdk/commands";
 import { CollectingPublisher, fakePlugin, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { copy } from "../src/copy.ts";

@@ -7,7 +7,8 @@ import {
   withBackslashNull,
 } from "@mqb/dataset";
 import { EXTENSIONS, formatExtension } from "@mqb/formats";
-import { type CopyDefinition, type EndpointCommands, errors, isTemplate, type RawConfig } from "@mqb/sdk";
+import { errors, isTemplate } from "@mqb/sdk";
+import type { CopyDefinition, EndpointCommands, RawConfig } from "@mqb/sdk/commands";
 
 /** The options that only a folder has. */
 const FOLDER_OPTIONS = [

@@ -1,6 +1,7 @@
 import { datasetErrors } from "@mqb/dataset";
 import { formatOf, isEnvelope } from "@mqb/formats";
-import { codeOf, isTemplate, type RetainedLog } from "@mqb/sdk";
+import { codeOf, isTemplate } from "@mqb/sdk";
+import type { RetainedLog } from "@mqb/sdk/commands";
 import type { Config } from "./config.ts";
 
 const WHOLE_BUCKET = /^(?!file:)\w+:\/\/[^/]*$/;

@@ -1,6 +1,7 @@
 import { configuredNaming, hasPositions, openWriter, writeCapabilities, writeModeOf } from "@mqb/dataset";
 import { formatOf, isEnvelope } from "@mqb/formats";
-import { once, openWith, type Sink } from "@mqb/sdk";
+import { once, type Sink } from "@mqb/sdk";
+import { openWith } from "@mqb/sdk/unstable";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
 import { outputFolder } from "./output-folders.ts";

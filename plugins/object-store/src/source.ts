@@ -1,15 +1,15 @@
 import { type Dataset, DatasetReader, listFiles, unreadBytes } from "@mqb/dataset";
 import { formatOf, isEnvelope } from "@mqb/formats";
 import {
+  type BacklogContext,
   checkpointKey,
   cursorSource,
   errors,
-  type ProbeResult,
+  type SourceBacklog,
   stateStorage,
   storedCheckpoint,
-  type BacklogContext,
-  type SourceBacklog,
 } from "@mqb/sdk";
+import type { ProbeResult } from "@mqb/sdk/commands";
 import { omissions } from "./check.ts";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";

@@ -1,6 +1,7 @@
 import { tlsSchema } from "@mqb/net";
 import { authSchema, checkBaseUrl, orJsonText, proxySchema, toHttpUrl } from "@mqb/net/http-client";
-import { type Diagnostic, Diagnostics, describeError, field, integer, milliseconds, parseTemplate } from "@mqb/sdk";
+import { describeError, type Diagnostic, Diagnostics, field, integer, milliseconds } from "@mqb/sdk";
+import { parseTemplate } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 export const EMBEDDINGS_SCHEME = "openai-embeddings";

@@ -5,10 +5,9 @@ import {
   type ConnectorOptions,
   defineConnector,
   definePlugin,
-  type EndpointCommands,
   type Plugin,
-  probeClient,
 } from "@mqb/sdk";
+import { type EndpointCommands, probeClient } from "@mqb/sdk/commands";
 import { chat } from "./chat.ts";
 import { client } from "./client.ts";
 import {

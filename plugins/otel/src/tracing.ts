@@ -1,4 +1,5 @@
-import { type MessageBatch, type Metadata, withMetadata } from "@mqb/sdk";
+import type { MessageBatch, Metadata } from "@mqb/sdk";
+import { withMetadata } from "@mqb/sdk/unstable";
 import type * as otel from "@opentelemetry/api";
 
 /** The OpenTelemetry API, which is imported when a route opens. */

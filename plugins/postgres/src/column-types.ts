@@ -1,4 +1,4 @@
-import type { ColumnType } from "@mqb/sdk";
+import type { ColumnType } from "@mqb/sdk/tables";
 
 const SIMPLE_TYPES: ReadonlyMap<string, ColumnType> = new Map<string, ColumnType>([
   ["boolean", { kind: "boolean" }],

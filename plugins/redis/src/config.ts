@@ -1,15 +1,6 @@
 import { checkTls, tlsSchema } from "@mqb/net";
-import {
-  type CheckContext,
-  type Diagnostic,
-  Diagnostics,
-  field,
-  headersField,
-  integer,
-  isTemplate,
-  messageField,
-  milliseconds,
-} from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, field, integer, isTemplate, milliseconds } from "@mqb/sdk";
+import { headersField, messageField } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { parseUrl } from "./url.ts";
 

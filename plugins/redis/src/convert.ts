@@ -4,16 +4,14 @@ import { isJsonArray, isJsonObject, type JsonValue, parseJson, writeJson } from 
 import {
   asBuffer,
   idFromBytes,
-  idFromHex,
   Message,
   type MessageBatch,
   type MessageId,
   outgoingMetadata,
-  PACKED_METADATA,
   SOURCE_PREFIX,
-  tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
+import { idFromHex, PACKED_METADATA, tryParseJson } from "@mqb/sdk/unstable";
 import type { Config } from "./config.ts";
 
 /** A stream entry. `fields` alternates names and values. */

@@ -1,12 +1,12 @@
+import { errors } from "@mqb/sdk";
 import {
   type CopyDefinition,
   type CopyRequest,
   type CopySource,
   type Example,
-  errors,
   type RawConfig,
   withAbsoluteTimes,
-} from "@mqb/sdk";
+} from "@mqb/sdk/commands";
 import { WRITE_KEYS } from "./config.ts";
 
 const ENDS = "the last entry that existed at the start";

@@ -3,15 +3,15 @@ import {
   ACCEPTED,
   asBuffer,
   batchSink,
-  CHANGE_METADATA,
   type ConnectorContext,
   Destination,
   errors,
   failed,
-  MessageOption,
   OmittedMetadata,
   type Outcome,
 } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
+import { MessageOption } from "@mqb/sdk/unstable";
 import type { Redis } from "ioredis";
 import type { Config } from "./config.ts";
 import type { Value } from "./convert.ts";

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { isJsonArray, isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
-import { type Metadata, outgoingMetadata, PACKED_METADATA, SOURCE_PREFIX } from "@mqb/sdk";
+import { type Metadata, outgoingMetadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { PACKED_METADATA } from "@mqb/sdk/unstable";
 import {
   DOCUMENTED_ID,
   FIELDS_AS_PAYLOAD,

@@ -1,4 +1,5 @@
-import { type ClientContext, hasTokens, type ProbeContext, type ProbeResult } from "@mqb/sdk";
+import { type ClientContext, hasTokens } from "@mqb/sdk";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import type { Redis } from "ioredis";
 import { groupInfo } from "./client.ts";
 import { type Config, groupOf, joinsGroup, kindOf, streamOf } from "./config.ts";

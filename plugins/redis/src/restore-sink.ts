@@ -1,4 +1,5 @@
-import { ACCEPTED, asBuffer, batchSink, errors, failed, type Outcome, tryParseJson } from "@mqb/sdk";
+import { ACCEPTED, asBuffer, batchSink, errors, failed, type Outcome } from "@mqb/sdk";
+import { tryParseJson } from "@mqb/sdk/unstable";
 import type { Redis } from "ioredis";
 import * as z from "zod";
 import { databaseId } from "./client.ts";

@@ -8,11 +8,9 @@ import {
   failed,
   isTemplate,
   type MessageBatch,
-  MessageOption,
-  messageEditor,
   type Outcome,
-  type ValueFormat,
 } from "@mqb/sdk";
+import { messageEditor, MessageOption, type ValueFormat } from "@mqb/sdk/unstable";
 import type { Redis } from "ioredis";
 import { type Addition, addWithScript } from "./add-script.ts";
 import { type Config, streamOf } from "./config.ts";

@@ -2,7 +2,6 @@ import { randomBytes } from "node:crypto";
 import {
   classifyError,
   errors,
-  failedProbe,
   once,
   type StateEntry,
   type StateStore,
@@ -12,6 +11,7 @@ import {
   type StoreOptions,
   type WriteResult,
 } from "@mqb/sdk";
+import { failedProbe } from "@mqb/sdk/commands";
 import type { Redis } from "ioredis";
 import { close, connect, disconnect } from "./client.ts";
 import { classify } from "./errors.ts";

@@ -1,4 +1,5 @@
-import { batchOf, type CopyRequest, Message, type RawConfig } from "@mqb/sdk";
+import { batchOf, Message } from "@mqb/sdk";
+import type { CopyRequest, RawConfig } from "@mqb/sdk/commands";
 import { fakeContext } from "@mqb/testkit";
 import type { Redis } from "ioredis";
 import { describe, expect, it, onTestFinished } from "vitest";

@@ -1,4 +1,5 @@
-import { describeError, type Scheduler } from "@mqb/sdk";
+import { describeError } from "@mqb/sdk";
+import type { Scheduler } from "@mqb/sdk/unstable";
 import { Cron } from "croner";
 
 /** Compiles a cron expression. Without a callback, `Cron` only computes times and starts no timer. */

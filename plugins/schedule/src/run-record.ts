@@ -1,18 +1,13 @@
 import { randomUUID } from "node:crypto";
+import { type Clock, onAbort, type OpenContext, orAborted, stateStorage, type StateStore } from "@mqb/sdk";
 import {
-  type Clock,
   checkpointErrors,
   isMap,
   Lease,
   type LeasedRecord,
   type LeaseHolder,
-  type OpenContext,
-  onAbort,
-  orAborted,
   type RunSummary,
-  type StateStore,
-  stateStorage,
-} from "@mqb/sdk";
+} from "@mqb/sdk/unstable";
 
 /** A time that is further ahead was written by a replica with a wrong clock, and would suppress every run until then. */
 const MAX_CLOCK_SKEW_MS = 3_600_000;

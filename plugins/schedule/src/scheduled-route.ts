@@ -1,6 +1,5 @@
 import {
   AbortScope,
-  Accounting,
   codeOf,
   describeError,
   findMqbError,
@@ -8,21 +7,22 @@ import {
   type Message,
   type MessageBatch,
   orAborted,
-  type RunSummary,
   sleep,
-  within,
 } from "@mqb/sdk";
 import {
+  Accounting,
   coreErrors,
   createBackoff,
   describeGuarantee,
+  roleOf,
   type Route,
   type RouteResult,
   type RouteState,
   type RouteStatus,
-  roleOf,
+  type RunSummary,
   type ScheduleContext,
   type StopOptions,
+  within,
 } from "@mqb/sdk/unstable";
 import { scheduleErrors } from "./errors.ts";
 import { type RunClaim, type RunRecord, runRecord } from "./run-record.ts";

@@ -1,5 +1,4 @@
-import type { AccountingSnapshot } from "@mqb/sdk";
-import type { RouteResult } from "@mqb/sdk/unstable";
+import type { AccountingSnapshot, RouteResult } from "@mqb/sdk/unstable";
 
 /** The counters of one or more runs. */
 export type Totals = Pick<RouteResult, "accounting" | "drops">;

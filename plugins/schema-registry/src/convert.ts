@@ -1,16 +1,16 @@
 import {
   asBuffer,
   batchOf,
-  Destination,
   describeError,
+  Destination,
   errors,
   isMqbError,
   Message,
   type MessageBatch,
   type MqbError,
   type OpenContext,
-  withAvroSchema,
 } from "@mqb/sdk";
+import { withAvroSchema } from "@mqb/sdk/unstable";
 import type { Config } from "./config.ts";
 import { conversionErrors } from "./errors.ts";
 import { type Origin, originOf, TYPE_KEY, withOrigin } from "./origin.ts";

@@ -2,7 +2,8 @@ import { randomInt } from "node:crypto";
 import { existsSync, statSync } from "node:fs";
 import { mkdir, realpath, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type ConnectorContext, errors, Notifier, PRIVATE_MODES, provision, type Shared } from "@mqb/sdk";
+import { type ConnectorContext, errors, Notifier, provision, type Shared } from "@mqb/sdk";
+import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { acquireFileLock } from "@mqb/state";
 import type { Config } from "./config.ts";
 

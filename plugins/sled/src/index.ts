@@ -11,9 +11,9 @@ import {
   errors,
   isTemplate,
   type Plugin,
-  type ProbeResult,
-  savedMetadata,
 } from "@mqb/sdk";
+import type { ProbeResult } from "@mqb/sdk/commands";
+import { savedMetadata } from "@mqb/sdk/unstable";
 import { type Config, type SledConfig, schema } from "./config.ts";
 import { DATABASE_FILE, loadSqlite, type NewRow, NOT_CREATED, openDatabase, rejectNativeSled } from "./database.ts";
 import { copy, source, backlog } from "./source.ts";

@@ -1,11 +1,5 @@
-import {
-  type CopyDefinition,
-  Message,
-  pollSource,
-  sessionKey,
-  type BacklogContext,
-  type SourceBacklog,
-} from "@mqb/sdk";
+import { type BacklogContext, Message, pollSource, sessionKey, type SourceBacklog } from "@mqb/sdk";
+import type { CopyDefinition } from "@mqb/sdk/commands";
 import type { Config } from "./config.ts";
 import { type Context, Cursor, type Database, openDatabase, type Row } from "./database.ts";
 

@@ -1,4 +1,4 @@
-import type { ColumnType } from "@mqb/sdk";
+import type { ColumnType } from "@mqb/sdk/tables";
 import { affinityOf } from "./convert.ts";
 
 /** The digits of a decimal number that survive a conversion to a double. */

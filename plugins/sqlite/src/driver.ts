@@ -1,5 +1,5 @@
 import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
-import { PRIVATE_MODES } from "@mqb/sdk";
+import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { type ConnectContext, invalidConfig, type SqlDatabase, type SqlDriver } from "@mqb/sql";
 import { classify, isTransient } from "./client/classify.ts";
 import { collectStatements, loadProvider } from "./client/provider.ts";

@@ -1,22 +1,18 @@
 import {
   type Clock,
   type Consumer,
-  errors as commonErrors,
   type EndpointStatus,
-  type FieldMeta,
+  errors as commonErrors,
   failed,
   type MessageBatch,
+  orAborted,
   type Outcome,
   type OutputCapabilities,
-  openAll,
-  orAborted,
-  type ProbeResult,
   type Publisher,
-  type ResolvedChild,
   type Side,
-  settleAll,
-  within,
 } from "@mqb/sdk";
+import type { ProbeResult } from "@mqb/sdk/commands";
+import { type FieldMeta, openAll, type ResolvedChild, settleAll, within } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 

@@ -9,11 +9,10 @@ import {
   type OpenContext,
   replied,
   sessionKey,
-  withMetadata,
   wrapConsumer,
   wrapPublisher,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { withMetadata } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 const key = z.string().min(1, { error: "expected a metadata key" });

@@ -3,33 +3,27 @@ import {
   type CheckContext,
   type Clock,
   configuredValue,
-  DEAD_LETTER,
   DEAD_LETTERED,
-  type Diagnostic,
   defineMiddleware,
   describeError,
+  type Diagnostic,
   type EndpointConfig,
   type EndpointStatus,
   failed,
-  findTokens,
   integer,
-  isExhausted,
   isMqbError,
-  isSecretName,
   kindOf,
   type Logger,
   type MessageBatch,
   type Metadata,
   type MqbError,
-  maskTokens,
   type Outcome,
-  outputDigest,
   type Publisher,
-  SOURCE_PREFIX,
   sessionKey,
-  toLetterRecord,
+  SOURCE_PREFIX,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { DEAD_LETTER, outputDigest, toLetterRecord } from "@mqb/sdk/commands";
+import { findTokens, isExhausted, isSecretName, maskTokens } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { allFailed, endpointField, statusWith } from "./composite.ts";
 import { errors } from "./errors.ts";

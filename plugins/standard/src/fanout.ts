@@ -4,7 +4,6 @@ import {
   defineEndpoint,
   type EndpointConfig,
   type EndpointStatus,
-  isExhausted,
   kindOf,
   type Logger,
   type MessageBatch,
@@ -12,6 +11,7 @@ import {
   type Publisher,
   sessionKey,
 } from "@mqb/sdk";
+import { isExhausted } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import {
   closeAll,

@@ -1,19 +1,18 @@
 import {
   type CheckContext,
   type Clock,
-  type Diagnostic,
   defineMiddleware,
+  type Diagnostic,
   inputStage,
   type MessageBatch,
   type OpenContext,
-  type Stage,
   sessionKey,
+  type Stage,
   systemClock,
   Template,
   templateParts,
-  withMetadata,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { withMetadata } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 

@@ -1,12 +1,11 @@
 import {
   type Clock,
   type Consumer,
-  type Delivery,
   defineMiddleware,
+  type Delivery,
   EMPTY_DELIVERY,
   errors,
   type InputCapabilities,
-  MAX_TIMER_MS,
   type MiddlewareContext,
   Notifier,
   type OpenContext,
@@ -16,6 +15,7 @@ import {
   wrapConsumer,
   wrapPublisher,
 } from "@mqb/sdk";
+import { MAX_TIMER_MS } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 const limiterSchema = z

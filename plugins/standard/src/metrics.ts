@@ -1,21 +1,18 @@
 import {
   type Clock,
   type Consumer,
-  type Delivery,
   defineMiddleware,
+  type Delivery,
   isEndOfInput,
   kindOf,
-  METRICS,
   type MessageBatch,
-  MetricsRegistry,
   type OpenContext,
   type Outcome,
   type Publisher,
-  type SideMetrics,
   wrapConsumer,
   wrapPublisher,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { METRICS, MetricsRegistry, type SideMetrics } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 const metricsSchema = z.strictObject({});

@@ -1,5 +1,5 @@
-import { errors, type MessageBatch, type Metadata, SOURCE_PREFIX, savedKey } from "@mqb/sdk";
-import type { Slab } from "@mqb/sdk/unstable";
+import { errors, type MessageBatch, type Metadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { savedKey, type Slab } from "@mqb/sdk/unstable";
 
 export const FRAME_FORMATS = ["mqb", "benthos_binary"] as const;
 

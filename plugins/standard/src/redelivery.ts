@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { asBuffer, DEAD_LETTER, type MessageBatch, type Metadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { asBuffer, type MessageBatch, type Metadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { DEAD_LETTER } from "@mqb/sdk/commands";
 
 /** Source metadata that is not a position: request credentials, sender marks and the subject. */
 const NON_POSITION_KEYS = /^mqb\.src\.(?:http_|received\.|nats_subject$)/;

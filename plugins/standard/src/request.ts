@@ -2,14 +2,13 @@ import {
   ACCEPTED,
   batchOf,
   type CheckContext,
-  type Diagnostic,
   defineEndpoint,
   describeError,
+  type Diagnostic,
   type EndpointConfig,
   type EndpointStatus,
   errors,
   field,
-  isMap,
   kindOf,
   type Logger,
   type Message,
@@ -18,8 +17,8 @@ import {
   type Outcome,
   type OutputCapabilities,
   type Publisher,
-  ReconnectingPublisher,
 } from "@mqb/sdk";
+import { isMap, ReconnectingPublisher } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import {
   closeAll,

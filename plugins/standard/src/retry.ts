@@ -4,25 +4,21 @@ import {
   Backoff,
   batchOf,
   type Clock,
-  decimal,
   defineMiddleware,
   failed,
   field,
   inheritPositions,
   integer,
-  isExhausted,
   isMqbError,
   kindOf,
-  MAX_TIMER_MS,
-  METRICS,
   type MessageBatch,
-  MetricsRegistry,
   milliseconds,
   type Outcome,
   type Publisher,
   sleep,
   wrapPublisher,
 } from "@mqb/sdk";
+import { decimal, isExhausted, MAX_TIMER_MS, METRICS, MetricsRegistry } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { allFailed } from "./composite.ts";
 import { errors } from "./errors.ts";

@@ -1,4 +1,4 @@
-import type { ConfigSchema, JsonSchema } from "@mqb/sdk";
+import type { ConfigSchema, JsonSchema } from "@mqb/sdk/unstable";
 
 /**
  * Allows a string in place of an object: `filter: "a > 1"` for `filter: { expression: "a > 1" }`. Errors come from the

@@ -3,15 +3,14 @@ import {
   type CheckContext,
   type Clock,
   type Consumer,
-  errors as commonErrors,
+  defineEndpoint,
   type Diagnostic,
   Diagnostics,
-  defineEndpoint,
   type EndpointStatus,
+  errors as commonErrors,
   field,
   type InputCapabilities,
   integer,
-  MAX_TIMER_MS,
   type MessageBatch,
   type OpenContext,
   type Outcome,
@@ -19,6 +18,7 @@ import {
   type Publisher,
   wrapConsumer,
 } from "@mqb/sdk";
+import { MAX_TIMER_MS } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { allFailed, type Part, sendParts } from "./composite.ts";
 import { errors } from "./errors.ts";

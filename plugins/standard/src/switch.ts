@@ -1,26 +1,28 @@
 import {
   ACCEPTED,
   type CheckContext,
-  type ChildEndpoint,
   type Clock,
+  defineEndpoint,
   type Diagnostic,
   Diagnostics,
-  defineEndpoint,
   type EndpointConfig,
   type EndpointStatus,
-  type ExpressionCompiler,
-  FILTERED,
-  type FieldReference,
-  FieldWatch,
   failed,
+  FILTERED,
   type Logger,
   type MessageBatch,
   type MessageEffects,
   type OpenContext,
   type Outcome,
-  type Predicate,
   type Publisher,
 } from "@mqb/sdk";
+import {
+  type ChildEndpoint,
+  type ExpressionCompiler,
+  type FieldReference,
+  FieldWatch,
+  type Predicate,
+} from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { range } from "./batch/join.ts";
 import {

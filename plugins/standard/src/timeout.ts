@@ -2,17 +2,15 @@ import {
   AbortScope,
   defineMiddleware,
   failed,
-  isExhausted,
   kindOf,
   type MiddlewareContext,
   milliseconds,
   type Outcome,
   type OutputCapabilities,
   type Publisher,
-  within,
   wrapPublisher,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { isExhausted, within } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 

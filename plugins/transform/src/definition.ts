@@ -4,16 +4,15 @@ import { type JsonValue, parseJson } from "@mqb/json";
 import {
   batchStage,
   type CheckContext,
-  type Diagnostic,
-  Diagnostics,
   defineMiddleware,
+  type Diagnostic,
   diagnosticOf,
-  FieldWatch,
+  Diagnostics,
   type OpenContext,
   sessionKey,
-  type TableDescription,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import type { TableDescription } from "@mqb/sdk/tables";
+import { FieldWatch } from "@mqb/sdk/unstable";
 import { type TransformSettings, toJsonValue, transformSchema } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
 import { ExpressionStage } from "./expression.ts";

@@ -1,14 +1,6 @@
 import { compileFields, type FieldFinder, FieldKind } from "@mqb/json";
-import {
-  type ByteSink,
-  describeError,
-  EMPTY_BATCH,
-  type Evaluator,
-  type ExpressionCompiler,
-  isMqbError,
-  Message,
-  type MessageBatch,
-} from "@mqb/sdk";
+import { describeError, EMPTY_BATCH, isMqbError, Message, type MessageBatch } from "@mqb/sdk";
+import type { ByteSink, Evaluator, ExpressionCompiler } from "@mqb/sdk/unstable";
 import { type Failure, parseFailure } from "./failure.ts";
 
 const NOT_AN_OBJECT = "expression requires a structured JSON object payload";

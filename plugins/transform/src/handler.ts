@@ -3,15 +3,9 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type BatchCommandResult, batchCommand, type CommandResult, command, parseJson } from "@mqb/handlers";
 import {
-  type BatchHandler,
   batchOf,
   defineMiddleware,
   failed,
-  type Handler,
-  HandlerCaller,
-  HandlerQueue,
-  handlerEffects,
-  isExhausted,
   isTemplate,
   kindOf,
   Message,
@@ -22,10 +16,18 @@ import {
   type OutputCapabilities,
   outputStage,
   type Rejection,
-  type Stage,
   sessionKey,
+  type Stage,
   Template,
 } from "@mqb/sdk";
+import {
+  type BatchHandler,
+  type Handler,
+  HandlerCaller,
+  handlerEffects,
+  HandlerQueue,
+  isExhausted,
+} from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors, invalidConfig } from "./errors.ts";
 

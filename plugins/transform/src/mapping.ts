@@ -9,8 +9,9 @@ import {
   spliceFields,
   writeJson,
 } from "@mqb/json";
-import type { ByteSink, FieldReference, MessageBatch, TableDescription } from "@mqb/sdk";
-import { GrowingBuffer } from "@mqb/sdk/unstable";
+import type { MessageBatch } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
+import { type ByteSink, type FieldReference, GrowingBuffer } from "@mqb/sdk/unstable";
 import type { MappingRule } from "./config.ts";
 import { toJsonValue } from "./config.ts";
 import { invalidConfig } from "./errors.ts";

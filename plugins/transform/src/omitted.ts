@@ -1,5 +1,6 @@
 import { isJsonArray, isJsonObject, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
-import { CHANGE_METADATA, type Metadata } from "@mqb/sdk";
+import type { Metadata } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 
 /**
  * The fields that an update omits because it did not change them, such as large values in PostgreSQL. Sinks keep the stored

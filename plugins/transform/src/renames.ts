@@ -1,5 +1,6 @@
 import { isJsonArray, isJsonObject, type JsonValue, writeJson } from "@mqb/json";
-import { CHANGE_METADATA, type Metadata, type TableDescription } from "@mqb/sdk";
+import type { Metadata } from "@mqb/sdk";
+import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
 import { tryParse } from "./omitted.ts";
 
 const JSON_NULLS = "mqb.sql.json_nulls";

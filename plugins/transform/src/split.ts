@@ -4,18 +4,17 @@ import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import {
   asBuffer,
   batchStage,
-  CHANGE_METADATA,
-  Diagnostics,
   defineMiddleware,
+  Diagnostics,
   eachMessage,
   field,
   idFromBytes,
   integer,
   Message,
-  SOURCE_PART,
   type Stage,
-  withComputedFields,
 } from "@mqb/sdk";
+import { CHANGE_METADATA, withComputedFields } from "@mqb/sdk/tables";
+import { SOURCE_PART } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
 import { rejected } from "./errors.ts";

@@ -2,19 +2,16 @@ import { isUtf8 } from "node:buffer";
 import { spliceFields } from "@mqb/json";
 import { Pieces } from "@mqb/kernel";
 import {
-  type ByteSink,
   batchOf,
-  CHANGE_METADATA,
-  type FieldWatch,
   Message,
   type MessageBatch,
   type Metadata,
-  mapOldRow,
   type Rejection,
   type Stage,
   type StageResult,
 } from "@mqb/sdk";
-import { BatchBuilder, BufferPool, GrowingBuffer, isSlabUtf8 } from "@mqb/sdk/unstable";
+import { CHANGE_METADATA, mapOldRow } from "@mqb/sdk/tables";
+import { BatchBuilder, BufferPool, type ByteSink, type FieldWatch, GrowingBuffer, isSlabUtf8 } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import type { ExpressionStage } from "./expression.ts";
 import { type Failure, keySegment, parseFailure } from "./failure.ts";

@@ -1,5 +1,6 @@
 import expression from "@mqb/expression";
-import { batchOf, describeError, Message, type TableDescription } from "@mqb/sdk";
+import { batchOf, describeError, Message } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { CollectingPublisher, fakeContext, slabOf } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";

@@ -1,16 +1,7 @@
 import { checkTls } from "@mqb/net";
 import { listenError } from "@mqb/net/http-listener";
-import {
-  type CheckContext,
-  checkTrust,
-  type Diagnostic,
-  Diagnostics,
-  describeError,
-  diagnosticOf,
-  type ProbeContext,
-  type ProbeResult,
-  probeClient,
-} from "@mqb/sdk";
+import { type CheckContext, checkTrust, describeError, type Diagnostic, diagnosticOf, Diagnostics } from "@mqb/sdk";
+import { probeClient, type ProbeContext, type ProbeResult } from "@mqb/sdk/commands";
 import { isClientSource, listenAddress, listenTarget, serverUrl } from "./address.ts";
 import { serverClient } from "./client.ts";
 import type { WebSocketSettings } from "./config.ts";

@@ -1,7 +1,8 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { readTls, tlsFailure } from "@mqb/net";
-import { type ClientDefinition, type ConnectContext, errors, type MqbError } from "@mqb/sdk";
+import { type ConnectContext, errors, type MqbError } from "@mqb/sdk";
+import type { ClientDefinition } from "@mqb/sdk/unstable";
 import { redactUrl, serverUrl } from "./address.ts";
 import type { WebSocketSettings } from "./config.ts";
 import { isLink, LINK_HEADER, LINK_VERSION, MAX_BUFFERED_BYTES } from "./convert.ts";

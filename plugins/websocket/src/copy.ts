@@ -1,4 +1,4 @@
-import type { CopyDefinition } from "@mqb/sdk";
+import type { CopyDefinition } from "@mqb/sdk/commands";
 import { REMOTE_URL } from "./address.ts";
 
 export const WILDCARD = /^\/\/(?:0\.0\.0\.0|\*|\[::\]|):\d/;

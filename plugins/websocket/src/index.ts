@@ -1,13 +1,13 @@
 import { expandHeaderParam, formatAddress } from "@mqb/net";
 import {
   API_VERSION,
-  acquireClient,
   defineEndpoint,
   definePlugin,
   type EndpointUri,
   type SchemeDefinition,
   type Side,
 } from "@mqb/sdk";
+import { acquireClient } from "@mqb/sdk/unstable";
 import { isClientSource, listenAddress, REMOTE_URL } from "./address.ts";
 import { check, probe } from "./check.ts";
 import { serverClient } from "./client.ts";

@@ -15,21 +15,19 @@ import {
   respondEarly,
 } from "@mqb/net/http-listener";
 import {
-  bestEffort,
-  type ClientDefinition,
   type ConnectorContext,
   errors,
   hashId,
-  type Inbox,
   idFromText,
+  type Inbox,
   Message,
   type MessageId,
   type Metadata,
   type OpenContext,
-  rejectionText,
   type Shared,
   type Subscription,
 } from "@mqb/sdk";
+import { bestEffort, type ClientDefinition, rejectionText } from "@mqb/sdk/unstable";
 import type { WebSocket } from "ws";
 import { isClientSource, listenAddress, listenPath, listenTarget } from "./address.ts";
 import type { WebSocketSettings } from "./config.ts";

@@ -1,5 +1,5 @@
-import { batchSink, isRestorationKey, OmittedMetadata } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { batchSink, OmittedMetadata } from "@mqb/sdk";
+import { isRestorationKey } from "@mqb/sdk/unstable";
 import type { WebSocketSettings } from "./config.ts";
 import { type Frame, TEXT, toFrame, toPreamble } from "./convert.ts";
 import type { Peer } from "./peer.ts";

@@ -1,7 +1,5 @@
 import {
-  acquireClient,
   type Consumer,
-  type EndpointSide,
   errors,
   type InputCapabilities,
   Message,
@@ -9,6 +7,7 @@ import {
   pushSource,
   wrapConsumer,
 } from "@mqb/sdk";
+import { acquireClient, type EndpointSide } from "@mqb/sdk/unstable";
 import { isClientSource, serverUrl } from "./address.ts";
 import { NORMAL_CLOSURE, serverClient } from "./client.ts";
 import type { WebSocketSettings } from "./config.ts";

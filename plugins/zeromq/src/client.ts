@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
-import { type ClientContext, errors, type MqbError, type ProbeContext, type ProbeResult } from "@mqb/sdk";
+import { type ClientContext, errors, type MqbError } from "@mqb/sdk";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import type * as zeromq from "zeromq";
 import { type Config, tcpAddress } from "./config.ts";
 

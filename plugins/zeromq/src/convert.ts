@@ -3,13 +3,12 @@ import {
   acceptMetadata,
   asBuffer,
   idFromText,
-  isMap,
   Message,
   type Metadata,
   outgoingMetadata,
   SOURCE_PREFIX,
-  tryParseJson,
 } from "@mqb/sdk";
+import { isMap, tryParseJson } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import type { Config } from "./config.ts";
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import type { Plugin } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
-import type { Example } from "@mqb/sdk";
+import type { Example } from "@mqb/sdk/commands";
 import { commandsOf, ROOT } from "./shell.ts";
 
 const tests = readdirSync(`${ROOT}/tests/copy/test`).map((name) =>

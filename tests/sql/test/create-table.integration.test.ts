@@ -1,5 +1,6 @@
 import { writeFile } from "node:fs/promises";
-import { type ChangeEvent, Message, writeChangeEvent } from "@mqb/sdk";
+import { Message } from "@mqb/sdk";
+import { type ChangeEvent, writeChangeEvent } from "@mqb/sdk/tables";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { copy, createDatabase, openSink, uri } from "./databases.ts";

@@ -1,4 +1,5 @@
-import { type ChangeOperation, Message, writeChangeEvent } from "@mqb/sdk";
+import { Message } from "@mqb/sdk";
+import { type ChangeOperation, writeChangeEvent } from "@mqb/sdk/tables";
 import { describe, expect, it } from "vitest";
 import { createDatabase, isPostgres, openSink, type Server } from "./databases.ts";
 

@@ -5,17 +5,9 @@ import file from "@mqb/file";
 import mongodb from "@mqb/mongodb";
 import mysql from "@mqb/mysql";
 import postgres from "@mqb/postgres";
-import {
-  batchOf,
-  type Consumer,
-  DEAD_LETTER,
-  describeError,
-  endOfInput,
-  Message,
-  type OpenContext,
-  type Publisher,
-  type TableDescription,
-} from "@mqb/sdk";
+import { batchOf, type Consumer, describeError, endOfInput, Message, type OpenContext, type Publisher } from "@mqb/sdk";
+import { DEAD_LETTER } from "@mqb/sdk/commands";
+import type { TableDescription } from "@mqb/sdk/tables";
 import sqlite from "@mqb/sqlite";
 import standard from "@mqb/standard";
 import { type FakeEndpoint, fakePlugin, recordingLogger } from "@mqb/testkit";

@@ -1,6 +1,6 @@
 import type { Registry } from "@mqb/core";
 import { isMap, type Side } from "@mqb/core/plugin";
-import type { CopyRequest, CopySource, CopyTarget } from "@mqb/sdk";
+import type { CopyRequest, CopySource, CopyTarget } from "@mqb/sdk/commands";
 import type { Environment } from "../document/substitute.ts";
 import { splitEndpoint } from "./canonical.ts";
 import { type AdjustEndpoint, endpointFromUri } from "./endpoint.ts";

@@ -103,7 +103,7 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
   readonly readOnly?: boolean;
   /** `send` can return `replied` outcomes. Default: `false`. */
   readonly replies: boolean;
-  /** The sink applies change events (see `changeMode` in `@mqb/sdk`), so the route's policy defaults to `fail`. */
+  /** The sink applies change events (see `changeMode` in `@mqb/sdk/tables`), so the route's policy defaults to `fail`. */
   readonly appliesChanges?: boolean;
   /**
    * Metadata keys that give the sink orders, which it takes from the configuration but not from a sender. The route marks

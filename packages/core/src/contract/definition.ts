@@ -125,7 +125,7 @@ export interface EndpointDefinition<C = unknown> {
   children?(config: C, side: Side, references: References): readonly ChildEndpoint[];
   /** Validates rules that the schema cannot express. May read local files, but must not use the network. */
   check?(config: C, context: CheckContext): readonly Diagnostic[];
-  /** Hooks for commands such as `mqb copy`. A route never calls them; `@mqb/sdk` declares their types. */
+  /** Hooks for commands such as `mqb copy`. A route never calls them; `@mqb/sdk/commands` has their types. */
   readonly commands?: EndpointCommandsSlot<C>;
 }
 
@@ -175,6 +175,6 @@ export interface MiddlewareDefinition<C = unknown> {
   outputCapabilities?(inner: OutputCapabilities, config: C): OutputCapabilities;
   children?(config: C, side: Side, references: References): readonly ChildEndpoint[];
   check?(config: C, context: CheckContext): readonly Diagnostic[];
-  /** Hooks for commands such as `mqb copy`. A route never calls them; `@mqb/sdk` declares their types. */
+  /** Hooks for commands such as `mqb copy`. A route never calls them; `@mqb/sdk/commands` has their types. */
   readonly commands?: MiddlewareCommandsSlot;
 }

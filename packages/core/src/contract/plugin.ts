@@ -23,7 +23,7 @@ export interface StoreDefinition {
    */
   readonly readOnly?: true;
   open(url: string, context: StoreContext, options?: StoreOptions): MaybePromise<StateStore>;
-  /** Hooks for commands such as `mqb doctor`. A route never calls them; `@mqb/sdk` declares their types. */
+  /** Hooks for commands such as `mqb doctor`. A route never calls them; `@mqb/sdk/commands` has their types. */
   readonly commands?: StoreCommandsSlot;
 }
 

@@ -13,15 +13,8 @@ import {
   readStreamHeader,
 } from "@mqb/formats";
 import { ParquetReader } from "@mqb/parquet";
-import {
-  batchOf,
-  type ColumnDescription,
-  errors,
-  Message,
-  type MessageBatch,
-  type OpenContext,
-  type TableDescription,
-} from "@mqb/sdk";
+import { batchOf, errors, Message, type MessageBatch, type OpenContext } from "@mqb/sdk";
+import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import type { Bucket } from "../bucket.ts";
 import { datasetErrors } from "../errors.ts";
 import { FILE_NAME } from "../whole-files.ts";

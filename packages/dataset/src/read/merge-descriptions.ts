@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import { type ColumnDescription, type ColumnType, errors, type TableDescription } from "@mqb/sdk";
+import { errors } from "@mqb/sdk";
+import type { ColumnDescription, ColumnType, TableDescription } from "@mqb/sdk/tables";
 
 const INTEGER_DIGITS = { 8: 3, 16: 5, 32: 10, 64: 20 } as const;
 const WIDER_INTEGER = { 8: 16, 16: 32, 32: 64, 64: undefined } as const;

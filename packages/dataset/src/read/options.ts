@@ -15,7 +15,8 @@ import {
   parseDelimiter,
   type RecordFormat,
 } from "@mqb/formats";
-import { type CopyRequest, type EndpointUri, errors, isDatabase, type RawConfig, type Side } from "@mqb/sdk";
+import { type EndpointUri, errors, type Side } from "@mqb/sdk";
+import { type CopyRequest, isDatabase, type RawConfig } from "@mqb/sdk/commands";
 import * as z from "zod";
 import { datasetErrors } from "../errors.ts";
 

@@ -1,5 +1,6 @@
 import { compileFields, type FieldFinder, FieldKind } from "@mqb/json";
-import { type ColumnDescription, type ColumnType, type MessageBatch, percentDecode } from "@mqb/sdk";
+import { type MessageBatch, percentDecode } from "@mqb/sdk";
+import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
 import { fieldsFrom, slabBatch } from "@mqb/sdk/unstable";
 
 const NULL_VALUE = "__HIVE_DEFAULT_PARTITION__";

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { checkpointErrors, joinPosition, splitPosition } from "@mqb/sdk";
+import { checkpointErrors, joinPosition, splitPosition } from "@mqb/sdk/unstable";
 import { compareKeys, type ObjectInfo } from "../bucket.ts";
 
 const DIGEST_LENGTH = 16;

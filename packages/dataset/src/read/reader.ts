@@ -9,8 +9,8 @@ import {
   type OpenContext,
   type Page,
   sessionKey,
-  type TableDescription,
 } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { datasetErrors } from "../errors.ts";
 import { Losses } from "../losses.ts";
 import { ignoring } from "../status.ts";

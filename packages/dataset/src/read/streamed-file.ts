@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { Readable } from "node:stream";
 import { sniffCodec } from "@mqb/codecs";
-import type { TableDescription } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import type { Bucket } from "../bucket.ts";
 import { Spool } from "../write/spool.ts";
 import { type DecoderContext, FileDecoder, type Records } from "./file-decoder.ts";

@@ -12,7 +12,8 @@ import {
   skipValue,
 } from "@mqb/formats";
 import { isJsonObject, type JsonObject, type JsonValue, parseJson, readString } from "@mqb/json";
-import { asBuffer, type CopyRequest, type Diagnostic, type RawConfig } from "@mqb/sdk";
+import { asBuffer, type Diagnostic } from "@mqb/sdk";
+import type { CopyRequest, RawConfig } from "@mqb/sdk/commands";
 import { datasetErrors } from "../errors.ts";
 import { findRecords, leavesOf, omitsData } from "./find-records.ts";
 

@@ -1,6 +1,7 @@
 import { isJsonObject, type JsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
 import type { Fields, FieldType } from "@mqb/parquet";
-import { batchOf, type ChangeEvent, type MessageBatch, readChangeEvent } from "@mqb/sdk";
+import { batchOf, type MessageBatch } from "@mqb/sdk";
+import { type ChangeEvent, readChangeEvent } from "@mqb/sdk/tables";
 
 const OLD_ROW = "_mqb_old_row";
 const STRING = { kind: "string" } as const;

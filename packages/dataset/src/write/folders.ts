@@ -1,12 +1,5 @@
-import {
-  Destination,
-  describeError,
-  errors,
-  literalsOf,
-  type MessageBatch,
-  type OpenContext,
-  Template,
-} from "@mqb/sdk";
+import { describeError, Destination, errors, type MessageBatch, type OpenContext, Template } from "@mqb/sdk";
+import { literalsOf } from "@mqb/sdk/unstable";
 import { compileLevels, type Level, type PartitionOptions } from "./partition-levels.ts";
 
 /** Leaves room for the name within the 1,024 bytes of a key. */

@@ -8,17 +8,16 @@ import {
   parseRow,
   uniteFields,
 } from "@mqb/parquet";
+import type { MessageBatch, OpenContext } from "@mqb/sdk";
 import {
   type ColumnType,
   InputTables,
   InvalidValue,
-  type MessageBatch,
-  type OpenContext,
   readBytes,
   readChangeEvent,
   readJson,
   type TableDescription,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
 import * as z from "zod";
 import { addChangeColumns, CHANGE_COLUMNS, sourceColumnName } from "./change-columns.ts";
 

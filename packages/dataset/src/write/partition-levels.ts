@@ -1,4 +1,5 @@
-import { type Clock, errors, type MessageBatch, readTimestamp, Template } from "@mqb/sdk";
+import { type Clock, errors, type MessageBatch, Template } from "@mqb/sdk";
+import { readTimestamp } from "@mqb/sdk/tables";
 
 export interface PartitionOptions {
   readonly partition_by?: string | readonly string[] | null | undefined;

@@ -1,6 +1,5 @@
 import {
   Backoff,
-  bestEffort,
   errors,
   freshId,
   isMqbError,
@@ -10,6 +9,7 @@ import {
   type Outcome,
   sleep,
 } from "@mqb/sdk";
+import { bestEffort } from "@mqb/sdk/unstable";
 import { ABANDONED_MS, type Staging } from "../bucket.ts";
 import { CommitLog, type StagedFile } from "./commit-log.ts";
 import type { DataFile } from "./data-file.ts";

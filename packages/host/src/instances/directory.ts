@@ -10,7 +10,7 @@ import {
   unlinkSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { hasExited } from "@mqb/sdk";
+import { hasExited } from "@mqb/sdk/unstable";
 import { EXPIRES_MS, type InstanceRecord, instanceSchema, isFresh, MAX_RECORD_BYTES } from "./record.ts";
 
 /**

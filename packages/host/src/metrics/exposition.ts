@@ -1,5 +1,5 @@
 import type { Histogram, RouteRole, RouteStatus, ScheduleStatus } from "@mqb/core";
-import type { SideMetrics } from "@mqb/sdk";
+import type { SideMetrics } from "@mqb/sdk/unstable";
 import { Counter, collectDefaultMetrics, Gauge, Registry } from "prom-client";
 
 /** The counters of the routes and of their `metrics` middlewares. */

@@ -1,6 +1,7 @@
 import type { Registry, RoutePlan } from "@mqb/core";
 import * as z from "zod";
-import type { Checkpoint, CheckpointValue } from "@mqb/sdk";
+import type { Checkpoint } from "@mqb/sdk";
+import type { CheckpointValue } from "@mqb/sdk/commands";
 import { errorsOf, invalidConfiguration, loadRunnable, selectRoutes } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";

@@ -1,7 +1,7 @@
 import { formatPath, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
 import { AbortScope, codeOf, describeError, isMqbError, type Logger, orAborted } from "@mqb/core/plugin";
 import * as z from "zod";
-import type { ProbeResult } from "@mqb/sdk";
+import type { ProbeResult } from "@mqb/sdk/commands";
 import { errorsOf, load, selectRoutes } from "../configuration/load.ts";
 import { endpointsOf, type StoreReference, storesOf } from "../configuration/plan.ts";
 import { defineOperation, type OperationContext } from "../operation.ts";

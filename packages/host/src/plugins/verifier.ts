@@ -1,5 +1,7 @@
 /** The contract between the operations `verify` and `switchover` and the optional package `@mqb/verify`. */
-import type { CheckpointContext, FindService, Logger, TableReader } from "@mqb/sdk";
+import type { FindService } from "@mqb/core/plugin";
+import type { CheckpointContext, Logger } from "@mqb/sdk";
+import type { TableReader } from "@mqb/sdk/commands";
 
 declare module "@mqb/core/plugin" {
   interface PluginServices {

@@ -3,7 +3,8 @@ import { type AppSettings, parseFilter, renderProblem } from "@mqb/config";
 import type { Bridge, Route, RoutePlan } from "@mqb/core";
 import { describeError, type Logger, within } from "@mqb/core/plugin";
 import { renewCertificates } from "@mqb/net";
-import { METRICS, MetricsRegistry, Mutex, Notifier, withTimeout } from "@mqb/sdk";
+import { Mutex, Notifier, withTimeout } from "@mqb/sdk";
+import { METRICS, MetricsRegistry } from "@mqb/sdk/unstable";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import {
   errorsOf,

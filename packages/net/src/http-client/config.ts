@@ -1,4 +1,5 @@
-import { type Diagnostic, errors, tryParseJson, type UriOptions } from "@mqb/sdk";
+import { type Diagnostic, errors, type UriOptions } from "@mqb/sdk";
+import { tryParseJson } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { checkTls, type TlsConfig } from "../config.ts";
 

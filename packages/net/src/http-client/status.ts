@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { type ErrorCode, errors, type Failure, type MqbError } from "@mqb/sdk";
+import { type ErrorCode, errors, type MqbError } from "@mqb/sdk";
+import type { Failure } from "@mqb/sdk/unstable";
 
 /** A complete response. */
 export interface HttpResponse {

@@ -1,4 +1,4 @@
-import type { CheckpointStorage } from "@mqb/sdk";
+import type { CheckpointStorage } from "@mqb/sdk/unstable";
 import type { SqlDatabase } from "../contract.ts";
 import { quoteIdentifier } from "../table-name.ts";
 

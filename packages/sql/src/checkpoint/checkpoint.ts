@@ -2,13 +2,12 @@ import {
   type Checkpoint,
   type CheckpointContext,
   checkpointKey,
-  creationLog,
-  cursorTable,
-  parseTypedPosition,
   stateStorage,
   storedCheckpoint,
   storeScheme,
 } from "@mqb/sdk";
+import { parseTypedPosition } from "@mqb/sdk/tables";
+import { creationLog, cursorTable } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { driverFor } from "../database.ts";

@@ -1,4 +1,5 @@
-import { bisect, DEDUPLICATED, kindOf, type MessageBatch, type Outcome } from "@mqb/sdk";
+import { bisect } from "@mqb/core/plugin";
+import { DEDUPLICATED, kindOf, type MessageBatch, type Outcome } from "@mqb/sdk";
 import { type BulkGroup, positionsOf, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
 
 /** Writes a batch and records its failures and results in `attempt`. May throw only before it has written anything. */

@@ -13,7 +13,7 @@ import {
   shortestFloat,
   writeJson,
 } from "@mqb/json";
-import type { ColumnDescription, ColumnType } from "@mqb/sdk";
+import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
 import type { ColumnInfo, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { kindAt } from "./members.ts";

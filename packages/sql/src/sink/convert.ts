@@ -1,5 +1,5 @@
 import { FieldKind, JsonNumber, readString } from "@mqb/json";
-import { type ColumnType, conventionHint, fitsInferred } from "@mqb/sdk";
+import { type ColumnType, conventionHint, fitsInferred } from "@mqb/sdk/tables";
 import type { Coercion, ColumnInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { BOOLEANS, type Converter, castByKind, castFor, type SourceType, storageOf } from "./cast.ts";

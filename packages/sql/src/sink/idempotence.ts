@@ -1,11 +1,6 @@
-import {
-  type CheckContext,
-  type MessagePart,
-  type OutputCapabilities,
-  type ReplayHazard,
-  templateParts,
-  tokenPart,
-} from "@mqb/sdk";
+import type { ReplayHazard } from "@mqb/core/plugin";
+import { type CheckContext, type MessagePart, type OutputCapabilities, templateParts } from "@mqb/sdk";
+import { tokenPart } from "@mqb/sdk/unstable";
 import { keyNames, type SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { invalidConfig } from "../errors.ts";

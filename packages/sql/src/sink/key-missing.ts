@@ -1,4 +1,4 @@
-import { nearest } from "@mqb/sdk";
+import { nearest } from "@mqb/sdk/unstable";
 import { errors } from "../errors.ts";
 
 /** The error for a payload whose top-level `fields` lack a key column. It names the field that the user may have meant. */

@@ -1,4 +1,5 @@
-import { type ChangeMode, changeMode, hasTokens, type OutputCapabilities } from "@mqb/sdk";
+import { hasTokens, type OutputCapabilities } from "@mqb/sdk";
+import { type ChangeMode, changeMode } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 
 /** Whether the sink writes each change event to the table that the event names. */

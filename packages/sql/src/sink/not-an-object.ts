@@ -1,5 +1,6 @@
 import { framingError } from "@mqb/json";
-import { type MqbError, TOMBSTONE_REMEDY } from "@mqb/sdk";
+import type { MqbError } from "@mqb/sdk";
+import { TOMBSTONE_REMEDY } from "@mqb/sdk/tables";
 import { errors } from "../errors.ts";
 
 const HEAD_BYTES = 64;

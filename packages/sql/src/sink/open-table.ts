@@ -1,13 +1,13 @@
 import {
-  changeToApply,
   codeOf,
-  errors as commonErrors,
   describeError,
+  errors as commonErrors,
   kindOf,
   type MessageBatch,
   MqbError,
   type OpenContext,
 } from "@mqb/sdk";
+import { changeToApply } from "@mqb/sdk/tables";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
 import { changeMetadata } from "../copy-pipe.ts";

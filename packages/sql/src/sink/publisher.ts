@@ -1,17 +1,17 @@
 import {
   ACCEPTED,
   codeOf,
-  errors as commonErrors,
   describeError,
   type EndpointStatus,
+  errors as commonErrors,
   failed,
   kindOf,
   type MessageBatch,
-  type Outcome,
   orAborted,
+  type Outcome,
   type Publisher,
-  type TableDescription,
 } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { Attempt, type BatchWriter } from "./attempt.ts";
 import type { Preparation } from "./schema/table-schema.ts";
 import type { SchemaCache } from "./schema-cache.ts";

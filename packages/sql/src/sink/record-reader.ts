@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { FieldKind } from "@mqb/json";
-import { isJsonNull, type MessageBatch } from "@mqb/sdk";
+import type { MessageBatch } from "@mqb/sdk";
+import { isJsonNull } from "@mqb/sdk/tables";
 import type { ColumnInfo, Kind, ValueWriter } from "../contract.ts";
 import { errors, rejected } from "../errors.ts";
 import type { Converter } from "./cast.ts";

@@ -1,14 +1,14 @@
 import {
   ACCEPTED,
-  errors as commonErrors,
   type EndpointStatus,
+  errors as commonErrors,
   failed,
   kindOf,
   type MessageBatch,
   type Outcome,
   type Publisher,
-  type TableDescription,
 } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { copyLinesOf } from "../copy-pipe.ts";
 import type { TableName } from "../table-name.ts";
 import type { SqlPublisher } from "./publisher.ts";

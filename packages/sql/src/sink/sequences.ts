@@ -1,5 +1,6 @@
 /** PostgreSQL, unlike MySQL and SQLite, does not advance a sequence when a row supplies its own value. */
-import { bestEffort, creationLog, type OpenContext } from "@mqb/sdk";
+import type { OpenContext } from "@mqb/sdk";
+import { bestEffort, creationLog } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { quoteIdentifier, quoteString, type TableName } from "../table-name.ts";

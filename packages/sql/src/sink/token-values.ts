@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
 import { type BatchFields, compileBatchFields, dottedPath, FieldKind, framingError } from "@mqb/json";
-import { isJsonNull } from "@mqb/sdk";
+import { isJsonNull } from "@mqb/sdk/tables";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
 import type { Bound, ColumnInfo, Encoder, Kind, PreparedInsert, ValueWriter } from "../contract.ts";
 import { errors, rejected } from "../errors.ts";

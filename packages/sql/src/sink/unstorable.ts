@@ -1,6 +1,7 @@
 /** The options `invalid_dates`, `invalid_times` and `nul_characters`, for values that some databases cannot store. */
 import { FieldKind, isJsonArray, isJsonObject, type JsonValue, parseJson, readString, writeJson } from "@mqb/json";
-import { type ColumnType, describeError, kindOf, type TableDescription } from "@mqb/sdk";
+import { describeError, kindOf } from "@mqb/sdk";
+import type { ColumnType, TableDescription } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 import type { ColumnInfo, Dialect, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";

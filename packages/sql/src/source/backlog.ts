@@ -1,13 +1,6 @@
 import { countUpTo } from "./selection.ts";
-import {
-  type BacklogContext,
-  type BacklogProbe,
-  backlogProbe,
-  MAX_COUNTED,
-  type OpenContext,
-  type Shared,
-  type SourceBacklog,
-} from "@mqb/sdk";
+import type { BacklogContext, OpenContext, Shared, SourceBacklog } from "@mqb/sdk";
+import { type BacklogProbe, backlogProbe, MAX_COUNTED } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { driverFor, openDatabase } from "../database.ts";

@@ -1,19 +1,14 @@
 import {
+  type BacklogContext,
+  codeOf,
   type ConnectorContext,
   type CursorReader,
-  checkpointErrors,
-  codeOf,
   cursorSource,
-  type OpenPass,
-  parseTypedPosition,
-  type SourcePartition,
   sessionKey,
-  splitPosition,
-  TiedCursor,
-  type BacklogContext,
-  MAX_COUNTED,
   type SourceBacklog,
 } from "@mqb/sdk";
+import { type OpenPass, parseTypedPosition, TiedCursor } from "@mqb/sdk/tables";
+import { checkpointErrors, MAX_COUNTED, type SourcePartition, splitPosition } from "@mqb/sdk/unstable";
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
 import type { Fences, PreparedPages, SqlDatabase } from "../contract.ts";

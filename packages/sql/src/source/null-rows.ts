@@ -1,4 +1,5 @@
-import { type ConnectorContext, type CursorReader, withNullRows } from "@mqb/sdk";
+import type { ConnectorContext, CursorReader } from "@mqb/sdk";
+import { withNullRows } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase, TableInfo } from "../contract.ts";
 import { driverFor, settingsOf } from "../database.ts";

@@ -1,14 +1,8 @@
 import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, numberText, readString } from "@mqb/json";
-import {
-  JSON_NULLS,
-  type MessageBatch,
-  type Metadata,
-  NO_POSITIONS,
-  type Page,
-  type PassRows,
-  type PassStart,
-} from "@mqb/sdk";
+import type { MessageBatch, Metadata, Page } from "@mqb/sdk";
+import { JSON_NULLS, type PassRows, type PassStart } from "@mqb/sdk/tables";
+import { NO_POSITIONS } from "@mqb/sdk/unstable";
 import type { PreparedPages, RowPage } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { CURSOR_KEY, TABLE_KEY } from "../metadata.ts";

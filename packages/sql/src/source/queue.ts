@@ -1,4 +1,5 @@
-import { type ConnectorContext, groupBy, Message, type Poller, pollSource, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, Message, type Poller, pollSource, sessionKey } from "@mqb/sdk";
+import { groupBy } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
 import { driverFor } from "../database.ts";

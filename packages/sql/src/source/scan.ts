@@ -1,5 +1,6 @@
 import { slabBatch } from "@mqb/core/unstable";
-import { JSON_NULLS, type Logger, type Metadata, type ScanPage, type ScanReader } from "@mqb/sdk";
+import type { Logger, Metadata } from "@mqb/sdk";
+import { JSON_NULLS, type ScanPage, type ScanReader } from "@mqb/sdk/tables";
 import type { CopyPage, PipedScan, PreparedScan, RowPage, SqlDatabase } from "../contract.ts";
 import { CopyBatch, linesOf } from "../copy-pipe.ts";
 import { toDescription } from "../database.ts";

@@ -1,5 +1,6 @@
 /** The option `tables`, for SQLite. The servers have the snapshots of their CDC endpoints instead. */
-import { CHANGE_METADATA, type Logger, type ScanReader } from "@mqb/sdk";
+import type { Logger } from "@mqb/sdk";
+import { CHANGE_METADATA, type ScanReader } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { toDescription } from "../database.ts";

@@ -8,7 +8,9 @@ import {
   type StoreOptions,
 } from "@mqb/core/plugin";
 import { responseTimeoutSchema } from "@mqb/net";
-import { cursorTable, errors as commonErrors, fitIdentifier, type ProbeResult } from "@mqb/sdk";
+import { errors as commonErrors } from "@mqb/sdk";
+import type { ProbeResult } from "@mqb/sdk/commands";
+import { cursorTable, fitIdentifier } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase, SqlDriver, SqlStateStore, TableInfo, TablePurpose } from "../contract.ts";
 import { settingsOf } from "../database.ts";

@@ -1,5 +1,6 @@
 import type { Clock, StateEntry, StateStore, StateWrite, WriteResult } from "@mqb/core/plugin";
-import { errors as commonErrors, systemClock, within } from "@mqb/sdk";
+import { errors as commonErrors, systemClock } from "@mqb/sdk";
+import { within } from "@mqb/sdk/unstable";
 import type { SqlDatabase } from "../contract.ts";
 import { chunks, placeholders, retryOnConflict, withCurrent } from "./batches.ts";
 

@@ -1,4 +1,4 @@
-import type { ReplayHazard } from "@mqb/sdk";
+import type { ReplayHazard } from "@mqb/core/plugin";
 import { sqlSegments } from "./lexer.ts";
 import type { Statement } from "./parse.ts";
 

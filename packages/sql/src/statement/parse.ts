@@ -1,4 +1,4 @@
-import { parseTemplate, type TokenSource } from "@mqb/sdk";
+import { parseTemplate, type TokenSource } from "@mqb/sdk/unstable";
 import type { StatementPieces } from "../contract.ts";
 import { invalidConfig } from "../errors.ts";
 import { sqlSegments } from "./lexer.ts";

@@ -2,7 +2,7 @@ import { constants } from "node:fs";
 import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { describeError } from "@mqb/core/plugin";
-import type { ProbeResult } from "@mqb/sdk";
+import type { ProbeResult } from "@mqb/sdk/commands";
 import { parseDocument } from "./document.ts";
 
 /** Inspects the state file and its directory without creating either. */

@@ -1,13 +1,6 @@
 import { randomUUID } from "node:crypto";
-import {
-  Lease,
-  type LeasedRecord,
-  type LeaseHolder,
-  type OpenContext,
-  type StateStore,
-  sessionKey,
-  stateStorage,
-} from "@mqb/sdk";
+import { type OpenContext, sessionKey, stateStorage, type StateStore } from "@mqb/sdk";
+import { Lease, type LeasedRecord, type LeaseHolder } from "@mqb/sdk/unstable";
 import { errors } from "../errors.ts";
 
 /** Reused across reconnects, in case the leases could not be released. */

@@ -1,5 +1,5 @@
-import { type Computation, describeError, type ExpressionCompiler } from "@mqb/sdk";
-import type { GrowingBuffer } from "@mqb/sdk/unstable";
+import { describeError } from "@mqb/sdk";
+import type { Computation, ExpressionCompiler, GrowingBuffer } from "@mqb/sdk/unstable";
 import { errors } from "../errors.ts";
 import type { FieldReader } from "../field-reader.ts";
 import type { Reducer } from "./reducer.ts";

@@ -1,6 +1,6 @@
 import { type BatchFields, compileBatchFields, dottedPath, FieldKind, type FieldPath } from "@mqb/json";
-import type { MessageBatch, Segment } from "@mqb/sdk";
-import { GrowingBuffer } from "@mqb/sdk/unstable";
+import type { MessageBatch } from "@mqb/sdk";
+import { GrowingBuffer, type Segment } from "@mqb/sdk/unstable";
 import { KeyKind } from "./hash.ts";
 import { type Env, type KeyConfig, parseKey } from "./template.ts";
 

@@ -1,4 +1,5 @@
-import { isMqbError, parseTemplate, type Segment } from "@mqb/sdk";
+import { isMqbError } from "@mqb/sdk";
+import { parseTemplate, type Segment } from "@mqb/sdk/unstable";
 import { invalidConfig } from "../errors.ts";
 
 export type Env = Readonly<Record<string, string | undefined>>;

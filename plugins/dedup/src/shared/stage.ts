@@ -1,16 +1,16 @@
 import {
   AbortScope,
   ACK,
-  bestEffort,
   type Disposition,
   EMPTY_BATCH,
   type MessageBatch,
   nack,
+  sleep,
   type Stage,
   type StageCall,
   type StageResult,
-  sleep,
 } from "@mqb/sdk";
+import { bestEffort } from "@mqb/sdk/unstable";
 import { closedError, errors, storeUnavailable } from "../errors.ts";
 import { type DeduplicationContext, failedOf, MAX_WAIT_MS, warnMissingKeys } from "../stage.ts";
 import type { KeyEncoder } from "./claims.ts";

@@ -1,5 +1,5 @@
 import { formatPath } from "@mqb/json";
-import type { PredicateOptions } from "@mqb/sdk";
+import type { PredicateOptions } from "@mqb/sdk/unstable";
 import { METHODS } from "../dates/methods.ts";
 import { Moment } from "../dates/moment.ts";
 import { expressionErrors } from "../errors.ts";

@@ -1,5 +1,5 @@
 import type { JsonPath } from "@mqb/json";
-import type { FieldReference } from "@mqb/sdk";
+import type { FieldReference } from "@mqb/sdk/unstable";
 import type { Node } from "../syntax/tree.ts";
 
 /** The distinct message fields that an expression reads, collected during compilation. */

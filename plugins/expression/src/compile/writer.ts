@@ -1,5 +1,5 @@
 import { FieldKind } from "@mqb/json";
-import type { ByteSink } from "@mqb/sdk";
+import type { ByteSink } from "@mqb/sdk/unstable";
 import type { MessageSource } from "../message-source.ts";
 import { toJson, type Value } from "../value.ts";
 import type { Code, Frame } from "./frame.ts";

@@ -21,18 +21,17 @@ import {
 } from "@mqb/parquet";
 import {
   ACCEPTED,
-  DEFAULT_MODES,
   errors,
   failed,
-  fileModes,
   isMqbError,
   type MessageBatch,
   Mutex,
+  once,
   type OpenContext,
   type Outcome,
-  once,
   type Publisher,
 } from "@mqb/sdk";
+import { DEFAULT_MODES, fileModes } from "@mqb/sdk/unstable";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, isDirectoryError, notRegularError, reasonOf } from "../errors.ts";
 import {

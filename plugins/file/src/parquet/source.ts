@@ -1,6 +1,7 @@
 import { withOrigin } from "@mqb/dataset";
 import { ParquetReader } from "@mqb/parquet";
-import { acquireClient, type Consumer, cursorSource, type OpenContext } from "@mqb/sdk";
+import { type Consumer, cursorSource, type OpenContext } from "@mqb/sdk";
+import { acquireClient } from "@mqb/sdk/unstable";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, isDirectoryError, notRegularError, reasonOf } from "../errors.ts";
 import { close, fstat, open, readAt, statIfExists } from "../fs-calls.ts";

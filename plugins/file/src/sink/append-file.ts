@@ -1,8 +1,8 @@
 import { type BigIntStats, constants, fstatSync, statSync, writevSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { OpenContext, Shared } from "@mqb/sdk";
-import { errors, type FileModes, fileModes } from "@mqb/sdk";
+import { errors, type OpenContext, type Shared } from "@mqb/sdk";
+import { type FileModes, fileModes } from "@mqb/sdk/unstable";
 import { fileErrors, isDirectoryError, reasonOf, settingsConflictError, systemCodeOf } from "../errors.ts";
 import { close, fstat, open, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
 import { type PathLock, pathLock } from "../paths.ts";

@@ -1,14 +1,7 @@
 import { appendFile } from "node:fs/promises";
 import { CsvEncoder, openPacker } from "@mqb/formats";
-import {
-  CHANGE_METADATA,
-  isTemplate,
-  type OpenContext,
-  once,
-  type Publisher,
-  type TableDescription,
-  wrapPublisher,
-} from "@mqb/sdk";
+import { isTemplate, once, type OpenContext, type Publisher, wrapPublisher } from "@mqb/sdk";
+import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
 import { type FileConfig, pathOf, recordSettings } from "../config.ts";
 import { statIfExists } from "../fs-calls.ts";
 import { compressChunks } from "./encode.ts";

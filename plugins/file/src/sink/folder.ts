@@ -1,6 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import { localKey, openLocal, openWriter, type WriteMode } from "@mqb/dataset";
-import { fileModes, isMqbError, isTemplate, type MqbError, type OpenContext, type Publisher } from "@mqb/sdk";
+import { isMqbError, isTemplate, type MqbError, type OpenContext, type Publisher } from "@mqb/sdk";
+import { fileModes } from "@mqb/sdk/unstable";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 

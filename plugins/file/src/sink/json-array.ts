@@ -3,16 +3,8 @@ import { realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Compressor } from "@mqb/codecs";
 import { createEncoder, JSON_ARRAY, openPacker } from "@mqb/formats";
-import {
-  encodeUntilFailure,
-  errors,
-  fileModes,
-  Mutex,
-  type OpenContext,
-  once,
-  type Publisher,
-  sessionKey,
-} from "@mqb/sdk";
+import { encodeUntilFailure, errors, Mutex, once, type OpenContext, type Publisher, sessionKey } from "@mqb/sdk";
+import { fileModes } from "@mqb/sdk/unstable";
 import { type FileConfig, recordSettings } from "../config.ts";
 import { fileErrors, reasonOf, settingsConflictError } from "../errors.ts";
 import { close, fstat, open, readAt, sync, syncDirectory, truncate, write } from "../fs-calls.ts";

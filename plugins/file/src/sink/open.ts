@@ -1,5 +1,6 @@
 import { requireCodec } from "@mqb/codecs";
-import { describeError, isTemplate, type OpenContext, type Publisher, pathProblem, TemplatedPublisher } from "@mqb/sdk";
+import { describeError, isTemplate, type OpenContext, type Publisher } from "@mqb/sdk";
+import { pathProblem, TemplatedPublisher } from "@mqb/sdk/unstable";
 import { type FileConfig, folderModeOf, pathOf } from "../config.ts";
 import { isDirectoryError } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";

@@ -1,5 +1,6 @@
 import { optionsOfFile, unreadBytes } from "@mqb/dataset";
-import { type BacklogContext, type BacklogProbe, backlogProbe, type OpenContext } from "@mqb/sdk";
+import type { BacklogContext, OpenContext } from "@mqb/sdk";
+import { type BacklogProbe, backlogProbe } from "@mqb/sdk/unstable";
 import { type FileConfig, modeOf, pathOf, recordSettings } from "../config.ts";
 import { statIfExists } from "../fs-calls.ts";
 import { listSource } from "./file-list.ts";

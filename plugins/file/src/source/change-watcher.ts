@@ -1,6 +1,6 @@
 import { type FSWatcher, watch } from "node:fs";
-import type { Clock } from "@mqb/sdk";
-import { idleBackoff, Notifier } from "@mqb/sdk";
+import { type Clock, Notifier } from "@mqb/sdk";
+import { idleBackoff } from "@mqb/sdk/unstable";
 
 /** Poll interval, because not every file system reports changes. */
 export const POLL_MS = 250;

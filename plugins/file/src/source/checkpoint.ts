@@ -1,6 +1,7 @@
 import { rm, stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { type Checkpoint, type CheckpointContext, errors, PRIVATE_MODES } from "@mqb/sdk";
+import { type Checkpoint, type CheckpointContext, errors } from "@mqb/sdk";
+import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { type FileConfig, modeOf } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { readIfExists } from "./offset-file.ts";

@@ -1,17 +1,17 @@
 import { checkHeader, type FileDecoderOptions, type Losses, openDecoder, reportOversize } from "@mqb/dataset";
 import type { CsvStreamHeader, DecodedBatch, RecordDecoder, Stamp } from "@mqb/formats";
 import {
-  type Accounting,
   type Clock,
   type Consumer,
   type Delivery,
   EMPTY_DELIVERY,
-  type EndpointStatus,
   endOfInput,
+  type EndpointStatus,
   errors,
   type Logger,
   Notifier,
 } from "@mqb/sdk";
+import type { Accounting } from "@mqb/sdk/unstable";
 import type { ByteInput, Chunk } from "./input.ts";
 import { type Acked, RecordQueue } from "./record-queue.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";

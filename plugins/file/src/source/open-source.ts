@@ -2,15 +2,9 @@ import { stat } from "node:fs/promises";
 import { resolve, sep } from "node:path";
 import { type DataFile, DatasetReader, describeCsv, FileDecoder, localKey, optionsOfFile } from "@mqb/dataset";
 import { type CsvStreamHeader, formatExtension } from "@mqb/formats";
-import {
-  acquireClient,
-  type Consumer,
-  cursorSource,
-  literalsOf,
-  type OpenContext,
-  sessionKey,
-  type TableDescription,
-} from "@mqb/sdk";
+import { type Consumer, cursorSource, type OpenContext, sessionKey } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
+import { acquireClient, literalsOf } from "@mqb/sdk/unstable";
 import { deletes, type FileConfig, modeOf, pathOf } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { openParquetConsumer } from "../parquet/source.ts";

@@ -1,12 +1,6 @@
 import { holdPort } from "@mqb/net";
-import {
-  type ConnectorContext,
-  type Inbox,
-  type Message,
-  rejectionText,
-  type Subscription,
-  sessionKey,
-} from "@mqb/sdk";
+import { type ConnectorContext, type Inbox, type Message, sessionKey, type Subscription } from "@mqb/sdk";
+import { rejectionText } from "@mqb/sdk/unstable";
 import { type Config, isDynamic, topicName } from "../config.ts";
 import { loadMethod } from "../method.ts";
 import { ACKED, fromMessage, toMessage } from "../protocol.ts";

@@ -1,4 +1,5 @@
-import { backoffDelay, type Clock, errors, isMqbError, type Logger, MqbError, sleep } from "@mqb/sdk";
+import { type Clock, errors, isMqbError, type Logger, MqbError, sleep } from "@mqb/sdk";
+import { backoffDelay } from "@mqb/sdk/unstable";
 import { httpErrors } from "../errors.ts";
 
 const BACKOFF = { initialMs: 100, maxMs: 30_000 };

@@ -1,13 +1,7 @@
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import { encodeValue, FRAMING, isHeaderName } from "@mqb/net/http-client";
-import {
-  type HeaderEncoder,
-  type HeaderRules,
-  type MessageBatch,
-  type Metadata,
-  PACKED_METADATA,
-  SOURCE_PREFIX,
-} from "@mqb/sdk";
+import { type HeaderEncoder, type HeaderRules, type MessageBatch, type Metadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { PACKED_METADATA } from "@mqb/sdk/unstable";
 import { isForwarded } from "../wire/forwarded.ts";
 import {
   type DroppedHeaders,

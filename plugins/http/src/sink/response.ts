@@ -1,13 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { decodeValue } from "@mqb/net/http-client";
-import {
-  acceptMetadata,
-  Message,
-  type MessageBatch,
-  type MessageId,
-  type MessageSource,
-  type Metadata,
-} from "@mqb/sdk";
+import { acceptMetadata, Message, type MessageBatch, type MessageId, type Metadata } from "@mqb/sdk";
+import type { MessageSource } from "@mqb/sdk/unstable";
 import { type DroppedHeaders, OWN_KEYS, STATUS, VERSION } from "../wire/headers.ts";
 
 /** How the headers of a response become metadata. */

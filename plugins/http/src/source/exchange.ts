@@ -9,16 +9,8 @@ import {
   respondEarly,
   setIdleTimeout,
 } from "@mqb/net/http-listener";
-import {
-  type Disposition,
-  freshId,
-  hashId,
-  idFromText,
-  Message,
-  type MessageId,
-  type MessageSource,
-  type Metadata,
-} from "@mqb/sdk";
+import { type Disposition, freshId, hashId, idFromText, Message, type MessageId, type Metadata } from "@mqb/sdk";
+import type { MessageSource } from "@mqb/sdk/unstable";
 import { slackChallenge } from "../webhook.ts";
 import type { SourceContext, TlsInfo } from "./context.ts";
 import { type Entry, type OpenRequest, OUT_OF_MEMORY, type Owner } from "./entry.ts";

@@ -1,4 +1,5 @@
-import { CHANGE_METADATA, idToBytes, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { idToBytes, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { RECORD, TOMBSTONE } from "../wire/names.ts";
 import type { Partitioner } from "../wire/partitioner.ts";
 import { RecordWriter } from "../wire/record-writer.ts";

@@ -1,16 +1,17 @@
 import { createHash } from "node:crypto";
-import type { OpenContext, Publisher, Shared } from "@mqb/sdk";
 import {
   codeOf,
-  creationLog,
   isTemplate,
   OmittedMetadata,
   onAbort,
   once,
+  type OpenContext,
   provision,
-  TemplatedPublisher,
+  type Publisher,
+  type Shared,
   wrapPublisher,
 } from "@mqb/sdk";
+import { creationLog, TemplatedPublisher } from "@mqb/sdk/unstable";
 import { createClient } from "../client/open.ts";
 import { ensureTopic, findTopic } from "../client/topic.ts";
 import { type KafkaConfig, keyOption, TOPIC, topicsOf } from "../config.ts";

@@ -1,4 +1,5 @@
-import { type Clock, errors, groupBy, type MqbError, sleep } from "@mqb/sdk";
+import { type Clock, errors, type MqbError, sleep } from "@mqb/sdk";
+import { groupBy } from "@mqb/sdk/unstable";
 import {
   authorizationError,
   CODE,

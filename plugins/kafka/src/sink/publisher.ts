@@ -1,5 +1,4 @@
 import {
-  bestEffort,
   type Clock,
   describeError,
   type EndpointStatus,
@@ -11,6 +10,7 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/sdk";
+import { bestEffort } from "@mqb/sdk/unstable";
 import { Outcomes } from "./outcomes.ts";
 
 /** Writes batches to the brokers. */

@@ -1,13 +1,5 @@
-import {
-  compileBatchFields,
-  dottedPath,
-  errors,
-  isTemplate,
-  type MessageBatch,
-  type OpenContext,
-  sessionKey,
-  Template,
-} from "@mqb/sdk";
+import { errors, isTemplate, type MessageBatch, type OpenContext, sessionKey, Template } from "@mqb/sdk";
+import { compileBatchFields, dottedPath } from "@mqb/sdk/unstable";
 import { RECORD } from "../wire/names.ts";
 
 const WARNED = sessionKey("kafka partition_key warning");

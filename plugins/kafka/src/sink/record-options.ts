@@ -1,18 +1,8 @@
 // The options `value`, `tombstone`, `key_separator`, `timestamp`, `partition` and `headers` of an output.
 
-import {
-  asBuffer,
-  errors,
-  integerFormat,
-  type Message,
-  type MessageBatch,
-  MessageOption,
-  type Metadata,
-  messageEditor,
-  type OpenContext,
-  parseTimestamp,
-  type ValueFormat,
-} from "@mqb/sdk";
+import { asBuffer, errors, type Message, type MessageBatch, type Metadata, type OpenContext } from "@mqb/sdk";
+import { parseTimestamp } from "@mqb/sdk/tables";
+import { integerFormat, messageEditor, MessageOption, type ValueFormat } from "@mqb/sdk/unstable";
 import { fieldTemplate, type KafkaConfig } from "../config.ts";
 import { RECORD, TOMBSTONE } from "../wire/names.ts";
 

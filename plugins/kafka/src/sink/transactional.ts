@@ -1,11 +1,9 @@
 import {
   ACCEPTED,
   batchOf,
-  bestEffort,
   type EndpointStatus,
   errors,
   failed,
-  groupBy,
   kindOf,
   type MessageBatch,
   type MqbError,
@@ -13,6 +11,7 @@ import {
   type Publisher,
   sleep,
 } from "@mqb/sdk";
+import { bestEffort, groupBy } from "@mqb/sdk/unstable";
 import {
   asEnvironmentFault,
   authorizationError,

@@ -1,4 +1,5 @@
-import { type BacklogProbe, type OpenContext, sessionKey } from "@mqb/sdk";
+import { type OpenContext, sessionKey } from "@mqb/sdk";
+import type { BacklogProbe } from "@mqb/sdk/unstable";
 import { createClient } from "../client/open.ts";
 import { type KafkaConfig, newestCount, topicsOf } from "../config.ts";
 import { consumerOptions } from "../options/consumer.ts";

@@ -1,5 +1,5 @@
 import type { Clock, OpenContext } from "@mqb/sdk";
-import { bestEffort } from "@mqb/sdk";
+import { bestEffort } from "@mqb/sdk/unstable";
 import type { CommittedOffset, GenerationEnd, GroupMember } from "./group.ts";
 import type { Partition } from "./partition.ts";
 

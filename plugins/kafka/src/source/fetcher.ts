@@ -1,4 +1,5 @@
-import { AbortScope, errors, groupBy, Notifier, sleep } from "@mqb/sdk";
+import { AbortScope, errors, Notifier, sleep } from "@mqb/sdk";
+import { groupBy } from "@mqb/sdk/unstable";
 import { CODE, errorName, isLeaderChange, isNetworkFailure, readError } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";

@@ -1,4 +1,5 @@
-import { bestEffort, codeOf, errors, groupBy, sleep } from "@mqb/sdk";
+import { codeOf, errors, sleep } from "@mqb/sdk";
+import { bestEffort, groupBy } from "@mqb/sdk/unstable";
 import { authorizationError, CODE, errorName } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";

@@ -1,4 +1,5 @@
-import { groupBy, sleep } from "@mqb/sdk";
+import { sleep } from "@mqb/sdk";
+import { groupBy } from "@mqb/sdk/unstable";
 import { authorizationError, CODE, errorName, isLeaderChange, readError } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";

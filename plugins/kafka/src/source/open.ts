@@ -1,5 +1,6 @@
 import { startOf } from "./start-offsets.ts";
-import { type Consumer, errors, freshId, type OpenContext, onAbort, sessionKey, stageConsumer } from "@mqb/sdk";
+import { type Consumer, errors, freshId, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
+import { stageConsumer } from "@mqb/sdk/unstable";
 import { createClient } from "../client/open.ts";
 import { type KafkaConfig, newestCount, topicsOf } from "../config.ts";
 import { consumerOptions } from "../options/consumer.ts";

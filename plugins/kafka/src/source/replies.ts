@@ -1,5 +1,6 @@
 import { codecErrors } from "@mqb/codecs";
-import { codeOf, groupBy, type Logger, type Message, type Metadata } from "@mqb/sdk";
+import { codeOf, type Logger, type Message, type Metadata } from "@mqb/sdk";
+import { groupBy } from "@mqb/sdk/unstable";
 import { errorName } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { TOPIC } from "../config.ts";

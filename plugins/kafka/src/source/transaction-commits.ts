@@ -1,4 +1,5 @@
-import { bestEffort, type Clock, kindOf, sleep } from "@mqb/sdk";
+import { type Clock, kindOf, sleep } from "@mqb/sdk";
+import { bestEffort } from "@mqb/sdk/unstable";
 import type { TransactionLink } from "../transaction-source.ts";
 import type { Commits } from "./commits.ts";
 import type { Partition } from "./partition.ts";

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import { type Metadata, tryParseJson } from "@mqb/sdk";
+import type { Metadata } from "@mqb/sdk";
+import { tryParseJson } from "@mqb/sdk/unstable";
 import { EXACT_HEADERS, isReserved, isUnlisted, TOMBSTONE } from "./names.ts";
 
 /** A record header, whose value is bytes or null. */

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import { idFromBigInt, idFromHex, type MessageId, type Metadata } from "@mqb/sdk";
+import type { MessageId, Metadata } from "@mqb/sdk";
+import { idFromBigInt, idFromHex } from "@mqb/sdk/unstable";
 import type { RecordChunk } from "./chunk.ts";
 import { MAX_EXACT_LENGTH, MAX_HEADERS, serializeHeaders } from "./exact-headers.ts";
 import { EXACT_HEADERS, FOREIGN_ID_HEADER, ID_HEADER, isReserved, RECORD, SOURCE, TOMBSTONE } from "./names.ts";

@@ -1,4 +1,4 @@
-import { groupBy } from "@mqb/sdk";
+import { groupBy } from "@mqb/sdk/unstable";
 
 export const PRODUCE = 0;
 /** Version 7 supports zstd. Version 3 is for brokers before 2.1. */

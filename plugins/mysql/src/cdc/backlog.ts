@@ -1,5 +1,6 @@
 import { CONFIRMED, consumeOf } from "@mqb/cdc";
-import { type BacklogProbe, backlogProbe, type OpenContext } from "@mqb/sdk";
+import type { OpenContext } from "@mqb/sdk";
+import { type BacklogProbe, backlogProbe } from "@mqb/sdk/unstable";
 import type { MysqlPool } from "../client/pool.ts";
 import { target } from "../client/url.ts";
 import { bytesAfter, parsePosition } from "./binlog-position.ts";

@@ -1,5 +1,6 @@
 import { type ChangeCheckpoint, checkpointValue } from "@mqb/cdc";
-import { type Checkpoint, type CheckpointContext, checkpointErrors } from "@mqb/sdk";
+import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
+import { checkpointErrors } from "@mqb/sdk/unstable";
 import { parsePosition } from "./binlog-position.ts";
 import type { CdcConfig } from "./config.ts";
 import { connectCdc, openCheckpoint, sourceOf } from "./resources.ts";

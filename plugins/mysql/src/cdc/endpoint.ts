@@ -11,7 +11,8 @@ import {
   selectsChangedTables,
 } from "@mqb/cdc";
 import { checkTls } from "@mqb/net";
-import { type Diagnostic, defineEndpoint, type ProbeContext, type ProbeResult } from "@mqb/sdk";
+import { defineEndpoint, type Diagnostic } from "@mqb/sdk";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import { splitTableList, TablePatterns } from "@mqb/sql";
 import type { MysqlPool } from "../client/pool.ts";
 import { parseAddress, target as targetOf } from "../client/url.ts";

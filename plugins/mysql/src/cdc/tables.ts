@@ -1,5 +1,5 @@
 import { describeChangedTable, type MirrorTable, type TablePart } from "@mqb/cdc";
-import type { TableDescription } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { type SourceTable, sourceTableName, TablePatterns } from "@mqb/sql";
 import { describe } from "../catalog.ts";
 import type { Session } from "../client/session.ts";

@@ -1,4 +1,4 @@
-import type { CheckpointStorage } from "@mqb/sdk";
+import type { CheckpointStorage } from "@mqb/sdk/unstable";
 import { sqlErrors } from "@mqb/sql";
 import { describe } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";

@@ -1,5 +1,4 @@
 import {
-  backoffDelay,
   type ConnectorContext,
   errors,
   findMqbError,
@@ -9,6 +8,7 @@ import {
   type Poller,
   sessionKey,
 } from "@mqb/sdk";
+import { backoffDelay } from "@mqb/sdk/unstable";
 import type { ConsumerInfo, Msg, StreamInfo } from "nats";
 import { type NatsClient, permissionDenied } from "../client.ts";
 import { DEFAULTS, type NatsConfig } from "../config.ts";

@@ -1,11 +1,5 @@
-import {
-  type Clock,
-  errors,
-  type OffsetRange,
-  type OpenContext,
-  type SourcePartition,
-  type SourcePosition,
-} from "@mqb/sdk";
+import { type Clock, errors, type OpenContext } from "@mqb/sdk";
+import type { OffsetRange, SourcePartition, SourcePosition } from "@mqb/sdk/unstable";
 import type { ConsumerInfo } from "nats";
 import type { DeliveryInfo } from "../convert.ts";
 import type { Streams } from "../streams.ts";

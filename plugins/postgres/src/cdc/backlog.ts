@@ -1,5 +1,6 @@
 import { consumeOf } from "@mqb/cdc";
-import type { BacklogProbe, OpenContext } from "@mqb/sdk";
+import type { OpenContext } from "@mqb/sdk";
+import type { BacklogProbe } from "@mqb/sdk/unstable";
 import { rawRows } from "../client/query.ts";
 import { type CdcConfig, slotOf } from "./config.ts";
 import { connect, disconnect } from "./server/connection.ts";

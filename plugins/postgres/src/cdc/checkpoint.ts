@@ -1,6 +1,6 @@
 import { type ChangeCheckpoint, checkpointValue, consumeOf } from "@mqb/cdc";
 import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
-import { checkpointErrors } from "@mqb/sdk";
+import { checkpointErrors } from "@mqb/sdk/unstable";
 import type pg from "pg";
 import { rawRows } from "../client/query.ts";
 import { target as targetOf } from "../client/url.ts";

@@ -1,6 +1,6 @@
 import { CONSUME_MODES, captureOptions } from "@mqb/cdc";
 import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
-import { fitIdentifier } from "@mqb/sdk";
+import { fitIdentifier } from "@mqb/sdk/unstable";
 import { DEFAULT_SLOT, valueOptionSchemas } from "@mqb/sql";
 import * as z from "zod";
 

@@ -1,7 +1,8 @@
 import { openBacklog } from "./backlog.ts";
 import { captureCapabilities, captureCopy, consumeOf, OptionReport, selectsChangedTables } from "@mqb/cdc";
 import { checkTls } from "@mqb/net";
-import { type Diagnostic, defineEndpoint, type RawConfig } from "@mqb/sdk";
+import { defineEndpoint, type Diagnostic } from "@mqb/sdk";
+import type { RawConfig } from "@mqb/sdk/commands";
 import { DEFAULT_SLOT, invalidConfig, slotEffect, slotFor, TablePatterns } from "@mqb/sql";
 import { parseAddress } from "../client/url.ts";
 import { checkpointCdc } from "./checkpoint.ts";

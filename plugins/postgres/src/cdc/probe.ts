@@ -1,5 +1,5 @@
 import { consumeOf, type ProbeReport, probeCapture } from "@mqb/cdc";
-import type { ProbeContext, ProbeResult } from "@mqb/sdk";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import { sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../client/query.ts";

@@ -1,18 +1,16 @@
 import {
   ACK,
   batchStage,
-  type Disposition,
   defineMiddleware,
-  FieldWatch,
+  type Disposition,
   field,
   type MessageBatch,
   type OpenContext,
-  type Predicate,
   reject,
   type Stage,
   type StageResult,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { FieldWatch, type Predicate } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "../errors.ts";
 import { withShorthand } from "../shorthand.ts";

@@ -1,4 +1,4 @@
-import { literalsOf } from "@mqb/sdk";
+import { literalsOf } from "@mqb/sdk/unstable";
 
 /** A parsed `topic`: an in-process topic, an IPC address, or a validation error. */
 type Address =

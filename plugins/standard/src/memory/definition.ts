@@ -1,9 +1,8 @@
 import {
   type CheckContext,
-  checkDestination,
+  defineEndpoint,
   type Diagnostic,
   Diagnostics,
-  defineEndpoint,
   errors,
   field,
   type InputCapabilities,
@@ -14,9 +13,8 @@ import {
   type OutputCapabilities,
   type Publisher,
   sessionKey,
-  TemplatedPublisher,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { checkDestination, TemplatedPublisher } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { parseAddress } from "./address.ts";
 import { MemoryConsumer } from "./consumer.ts";

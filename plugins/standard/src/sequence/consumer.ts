@@ -1,10 +1,9 @@
 import {
   type Clock,
   type Consumer,
-  type DeferredAcks,
   type Delivery,
-  type Disposition,
   describeError,
+  type Disposition,
   EMPTY_DELIVERY,
   type EndpointStatus,
   errors,
@@ -12,7 +11,7 @@ import {
   type Logger,
   Notifier,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import type { DeferredAcks } from "@mqb/sdk/unstable";
 
 /** Delay before warning that unsettled batches block the next phase. */
 const HANDOVER_WARNING_MS = 30_000;

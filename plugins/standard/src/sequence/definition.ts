@@ -3,17 +3,16 @@ import {
   type Checkpoint,
   type CheckpointContext,
   type Consumer,
-  checkpointErrors,
+  defineEndpoint,
   type Diagnostic,
   Diagnostics,
-  defineEndpoint,
   type EndpointConfig,
   type InputCapabilities,
   type OpenContext,
-  type ResolvedChild,
-  type StateStore,
   sessionKey,
+  type StateStore,
 } from "@mqb/sdk";
+import { checkpointErrors, type ResolvedChild } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { probeComposite } from "../composite.ts";
 import { SequenceConsumer } from "./consumer.ts";

@@ -1,5 +1,5 @@
-import { acceptMetadata, idFromBytes, type MessageId, type Metadata, NO_METADATA } from "@mqb/sdk";
-import type { SlabFields } from "@mqb/sdk/unstable";
+import { acceptMetadata, idFromBytes, type MessageId, type Metadata } from "@mqb/sdk";
+import { NO_METADATA, type SlabFields } from "@mqb/sdk/unstable";
 import { HAS_IDS, HAS_METADATA, ID_BYTES } from "../pack-format.ts";
 
 const DIGITS = Buffer.from("0123456789abcdef");

@@ -1,5 +1,5 @@
 import { ACK, NACK } from "@mqb/core/plugin";
-import { METRICS, MetricsRegistry } from "@mqb/sdk";
+import { METRICS, MetricsRegistry } from "@mqb/sdk/unstable";
 import { CollectingPublisher, FakeScope, fakeContext, messageBatch, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";

@@ -1,5 +1,5 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { METRICS, MetricsRegistry } from "@mqb/sdk";
+import { METRICS, MetricsRegistry } from "@mqb/sdk/unstable";
 import { fakePlugin, messageBatch, ScriptedConsumer, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";

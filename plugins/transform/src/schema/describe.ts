@@ -1,4 +1,4 @@
-import type { ColumnDescription, ColumnType, TableDescription } from "@mqb/sdk";
+import type { ColumnDescription, ColumnType, TableDescription } from "@mqb/sdk/tables";
 import type { SchemaNode, TypeName } from "./node.ts";
 
 /** The column types whose values keep their meaning when they are coerced to a JSON Schema type. */

@@ -1,5 +1,6 @@
 import { type BatchFields, compileBatchFields, FieldKind } from "@mqb/json";
-import type { ByteSink, MessageBatch } from "@mqb/sdk";
+import type { MessageBatch } from "@mqb/sdk";
+import type { ByteSink } from "@mqb/sdk/unstable";
 import type { SchemaNode } from "./node.ts";
 import { isInteger, isPlainInteger, plainNumberEnd } from "./number-text.ts";
 

@@ -1,7 +1,7 @@
 import { type JsonObject, jsonEquals, jsonErrors, numberText, parseJson, readString, writeJson } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
-import { type ByteSink, isMqbError, type MessageBatch } from "@mqb/sdk";
-import { GrowingBuffer } from "@mqb/sdk/unstable";
+import { isMqbError, type MessageBatch } from "@mqb/sdk";
+import { type ByteSink, GrowingBuffer } from "@mqb/sdk/unstable";
 import { type Failure, jsonSyntaxError, parseFailure, type Reason } from "../failure.ts";
 import { FlatSchema } from "./flat.ts";
 import type { Members } from "./members.ts";

@@ -1,5 +1,6 @@
 import { canonicalJson, isJsonArray, isJsonObject, JsonNumber, type JsonValue, parseJson } from "@mqb/json";
-import { type ColumnType, compileConverter, type ReadableColumn, type ValueConverter } from "@mqb/sdk";
+import type { ReadableColumn } from "@mqb/sdk/commands";
+import { type ColumnType, compileConverter, type ValueConverter } from "@mqb/sdk/tables";
 import { type ColumnInfo, storageOf } from "@mqb/sql";
 import { readableOf } from "./reader-side.ts";
 

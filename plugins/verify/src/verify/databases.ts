@@ -1,5 +1,5 @@
 import type { DatabasePair, VerifyOptions } from "@mqb/host";
-import type { TableReader } from "@mqb/sdk";
+import type { TableReader } from "@mqb/sdk/commands";
 import {
   type Conversions,
   conversionsOf,

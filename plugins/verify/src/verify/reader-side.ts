@@ -1,4 +1,4 @@
-import type { ReadableColumn, ReadableTable, TableReader } from "@mqb/sdk";
+import type { ReadableColumn, ReadableTable, TableReader } from "@mqb/sdk/commands";
 import type { ColumnInfo, TableInfo, TableName } from "@mqb/sql";
 
 /** One side of a comparison that a connector reads, because it is not a SQL database. */

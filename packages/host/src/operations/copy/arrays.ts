@@ -1,6 +1,6 @@
 import type { CopyEndpoints } from "@mqb/config";
 import { isMap } from "@mqb/core/plugin";
-import { type RawConfig, storesRecords } from "@mqb/sdk";
+import { type RawConfig, storesRecords } from "@mqb/sdk/commands";
 
 /** The middlewares that mean the same for a row of an array as for a message of its own. */
 const PER_ROW: ReadonlySet<string> = new Set(["filter", "edit", "deduplication", "retry", "dlq", "limiter", "timeout"]);

@@ -1,7 +1,7 @@
 import type { CopyFlags } from "@mqb/config";
 import type { RoutePlan } from "@mqb/core";
 import { isMqbError } from "@mqb/core/plugin";
-import type { CopySource, RawConfig } from "@mqb/sdk";
+import type { CopySource, RawConfig } from "@mqb/sdk/commands";
 import { hostErrors } from "../../errors.ts";
 import type { Notice } from "../../operation.ts";
 import type { CopyInput } from "./input.ts";

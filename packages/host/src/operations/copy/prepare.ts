@@ -16,7 +16,7 @@ import {
 } from "@mqb/config";
 import { formatPath, type Problem, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
 import { isMap, isMqbError } from "@mqb/core/plugin";
-import type { CopySource } from "@mqb/sdk";
+import type { CopySource } from "@mqb/sdk/commands";
 import { checkStdio, rejectCode } from "../../configuration/isolation.ts";
 import type { HostContext } from "../../context.ts";
 import { hostErrors } from "../../errors.ts";

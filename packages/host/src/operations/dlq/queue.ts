@@ -20,7 +20,7 @@ import {
   type RawConfig,
   type RetainedLog,
   toLetterRecord,
-} from "@mqb/sdk";
+} from "@mqb/sdk/commands";
 import { fingerprint } from "../../configuration/fingerprint.ts";
 import { hostErrors } from "../../errors.ts";
 

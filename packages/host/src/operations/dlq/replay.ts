@@ -13,7 +13,7 @@ import {
   RECEIVED_PREFIX,
   SENDER_PREFIX,
 } from "@mqb/core/plugin";
-import { DEAD_LETTER, outputDigest } from "@mqb/sdk";
+import { DEAD_LETTER, outputDigest } from "@mqb/sdk/commands";
 import { hostErrors } from "../../errors.ts";
 import type { Capture, DeadLetterQueue, Letter, Settler } from "./queue.ts";
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Redactor } from "@mqb/config";
 import * as z from "zod";
-import { DEAD_LETTER } from "@mqb/sdk";
+import { DEAD_LETTER } from "@mqb/sdk/commands";
 import { verbatim } from "../../operation.ts";
 import { messageViewSchema, toMessageView } from "../messages.ts";
 import type { Letter } from "./queue.ts";

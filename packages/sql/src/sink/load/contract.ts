@@ -1,4 +1,5 @@
-import type { MessageBatch, Outcome, TableDescription } from "@mqb/sdk";
+import type { MessageBatch, Outcome } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import type { SqlConnection, TableInfo } from "../../contract.ts";
 import type { TableName } from "../../table-name.ts";
 

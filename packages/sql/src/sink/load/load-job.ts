@@ -1,5 +1,7 @@
 import { hash, randomBytes } from "node:crypto";
-import { creationLog, describeError, kindOf, sleep, type TableDescription } from "@mqb/sdk";
+import { describeError, kindOf, sleep } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
+import { creationLog } from "@mqb/sdk/unstable";
 import type { SqlConnection, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { ROUTE_SOURCE } from "../../route-source.ts";

@@ -1,14 +1,14 @@
+import type { LoadLink } from "@mqb/core/plugin";
 import {
   codeOf,
-  errors as commonErrors,
-  declareEmptiness,
   describeError,
+  errors as commonErrors,
   kindOf,
-  type LoadLink,
   type MessageBatch,
   type OpenContext,
   type Publisher,
 } from "@mqb/sdk";
+import { declareEmptiness } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../../config.ts";
 import { driverFor, openDatabase } from "../../database.ts";
 import { errors, invalidConfig } from "../../errors.ts";

@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import { type ChangeEvent, errors as commonErrors, type MessageBatch, readChangeEvent } from "@mqb/sdk";
+import { errors as commonErrors, type MessageBatch } from "@mqb/sdk";
+import { type ChangeEvent, readChangeEvent } from "@mqb/sdk/tables";
 import type { Bound, ColumnInfo, Encoder, KeyedTable, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import type { Mapping } from "../column-map.ts";

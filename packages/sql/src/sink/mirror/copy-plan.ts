@@ -1,4 +1,5 @@
-import type { OpenContext, TableDescription } from "@mqb/sdk";
+import type { OpenContext } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { keyNames, type SqlxConfig } from "../../config.ts";
 import type { ColumnInfo, SqlDatabase, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";

@@ -1,4 +1,4 @@
-import type { ColumnDescription, TableDescription } from "@mqb/sdk";
+import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import type { ColumnInfo, TableInfo } from "../../contract.ts";
 import { ColumnMap, UNNAMED_COLUMN } from "../column-map.ts";
 import type { TableDdl } from "../schema/ddl.ts";

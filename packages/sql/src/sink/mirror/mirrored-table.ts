@@ -1,4 +1,5 @@
-import { describeError, type OpenContext, type TableDescription } from "@mqb/sdk";
+import { describeError, type OpenContext } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import type { MirrorTarget } from "../../change-capture.ts";
 import type { SqlxConfig } from "../../config.ts";
 import type { SqlDatabase, TableTraits } from "../../contract.ts";

@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import { type ColumnType, codeOf } from "@mqb/sdk";
+import { codeOf } from "@mqb/sdk";
+import type { ColumnType } from "@mqb/sdk/tables";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";

@@ -1,13 +1,13 @@
 import {
   ACCEPTED,
-  CHANGE_METADATA,
   codeOf,
-  errors as commonErrors,
   describeError,
+  errors as commonErrors,
   type MessageBatch,
   type Outcome,
   type Publisher,
 } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import type { SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import type { MirroredTable } from "./mirrored-table.ts";

@@ -1,6 +1,5 @@
 import {
   ACCEPTED,
-  CHANGE_METADATA,
   failed,
   isMqbError,
   kindOf,
@@ -9,6 +8,7 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { Coverage } from "@mqb/sdk/unstable";
 import type { SqlConnection } from "../../contract.ts";
 import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";

@@ -1,4 +1,5 @@
-import { CHANGE_METADATA, type MessageBatch, readChangeEvent } from "@mqb/sdk";
+import type { MessageBatch } from "@mqb/sdk";
+import { CHANGE_METADATA, readChangeEvent } from "@mqb/sdk/tables";
 import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
 import type { Attempt } from "../attempt.ts";
 import type { CopyPipe } from "../pipe.ts";

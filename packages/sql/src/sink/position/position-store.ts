@@ -1,19 +1,16 @@
+import type { PositionLink } from "@mqb/core/plugin";
 import {
   describeError,
   kindOf,
   type MessageBatch,
   Mutex,
-  NO_POSITIONS,
+  once,
   type OpenContext,
   type Outcome,
-  once,
-  type PositionLink,
   type Publisher,
-  type SourcePartition,
-  type SourcePosition,
   wrapPublisher,
 } from "@mqb/sdk";
-import { Coverage } from "@mqb/sdk/unstable";
+import { Coverage, NO_POSITIONS, type SourcePartition, type SourcePosition } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../../config.ts";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors, invalidConfig } from "../../errors.ts";

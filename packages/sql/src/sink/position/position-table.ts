@@ -1,5 +1,6 @@
 import { hash, randomUUID } from "node:crypto";
-import { codeOf, errors as commonErrors, describeError, kindOf, orAborted, systemClock, within } from "@mqb/sdk";
+import { codeOf, describeError, errors as commonErrors, kindOf, orAborted, systemClock } from "@mqb/sdk";
+import { within } from "@mqb/sdk/unstable";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";

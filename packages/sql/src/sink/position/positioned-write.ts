@@ -1,15 +1,13 @@
 import {
   ACCEPTED,
-  errors as commonErrors,
   DEDUPLICATED,
+  errors as commonErrors,
   failed,
   kindOf,
   type MessageBatch,
   type Outcome,
-  type SourcePartition,
-  type SourcePosition,
 } from "@mqb/sdk";
-import type { Coverage } from "@mqb/sdk/unstable";
+import type { Coverage, SourcePartition, SourcePosition } from "@mqb/sdk/unstable";
 
 export interface WriteSetup {
   readonly target: string;

@@ -1,4 +1,5 @@
-import { type ColumnDescription, kindOf, type TableDescription } from "@mqb/sdk";
+import { kindOf } from "@mqb/sdk";
+import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import type { Dialect, SchemaDialect, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { qualifiedName, type TableName } from "../../table-name.ts";

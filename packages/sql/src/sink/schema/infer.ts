@@ -1,4 +1,5 @@
-import { type ColumnType, INFERRED_TYPES, type InferredType, type MessageBatch } from "@mqb/sdk";
+import type { MessageBatch } from "@mqb/sdk";
+import { type ColumnType, INFERRED_TYPES, type InferredType } from "@mqb/sdk/tables";
 import type { ColumnInfo } from "../../contract.ts";
 import { kindAt, Members, type Shape } from "../members.ts";
 import { payloadAt } from "../rows.ts";

@@ -1,4 +1,5 @@
-import type { ColumnDescription, ColumnType, MessageBatch } from "@mqb/sdk";
+import type { MessageBatch } from "@mqb/sdk";
+import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
 import type { Dialect } from "../../contract.ts";
 import { Members } from "../members.ts";
 import { payloadAt } from "../rows.ts";

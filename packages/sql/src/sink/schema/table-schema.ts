@@ -1,20 +1,16 @@
 import { hash } from "node:crypto";
 import { FieldKind } from "@mqb/json";
+import { describeError, errors as commonErrors, type MessageBatch, Mutex, type OpenContext } from "@mqb/sdk";
 import {
   CHANGE_METADATA,
   type ChangeMode,
   type ColumnDescription,
   type ColumnType,
-  errors as commonErrors,
-  creationLog,
-  describeError,
   InferredType,
-  type MessageBatch,
-  Mutex,
-  type OpenContext,
   readChangeEvent,
   type TableDescription,
-} from "@mqb/sdk";
+} from "@mqb/sdk/tables";
+import { creationLog } from "@mqb/sdk/unstable";
 import { keyNames, type SqlxConfig } from "../../config.ts";
 import type { ColumnInfo, Dialect, SqlDatabase, TableInfo } from "../../contract.ts";
 import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";

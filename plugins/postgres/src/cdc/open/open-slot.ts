@@ -1,4 +1,5 @@
-import { creationLog, sessionKey, sleep } from "@mqb/sdk";
+import { sessionKey, sleep } from "@mqb/sdk";
+import { creationLog } from "@mqb/sdk/unstable";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";

@@ -1,5 +1,6 @@
 import { ACKED, type ChangeFilter, type StreamConsumer } from "@mqb/cdc";
-import { checkpointErrors, sessionKey } from "@mqb/sdk";
+import { sessionKey } from "@mqb/sdk";
+import { checkpointErrors } from "@mqb/sdk/unstable";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";

@@ -1,5 +1,6 @@
 import { cdcErrors, consumeOf, describeChangedTable, type PartialProgress, rejectSwitchedOver } from "@mqb/cdc";
-import { type Consumer, endOfInput, type OpenContext, onAbort, type TableDescription } from "@mqb/sdk";
+import { type Consumer, endOfInput, onAbort, type OpenContext } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { describe } from "../../catalog.ts";

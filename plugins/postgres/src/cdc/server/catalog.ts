@@ -1,4 +1,4 @@
-import { groupBy } from "@mqb/sdk";
+import { groupBy } from "@mqb/sdk/unstable";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";

@@ -1,5 +1,6 @@
 import { cdcErrors } from "@mqb/cdc";
-import { creationLog, type Logger } from "@mqb/sdk";
+import type { Logger } from "@mqb/sdk";
+import { creationLog } from "@mqb/sdk/unstable";
 import { invalidConfig, quoteIdentifier, type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";

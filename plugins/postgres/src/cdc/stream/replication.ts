@@ -1,5 +1,6 @@
 import { DecodeError } from "@mqb/cdc";
-import { bestEffort, type Clock } from "@mqb/sdk";
+import type { Clock } from "@mqb/sdk";
+import { bestEffort } from "@mqb/sdk/unstable";
 import type pg from "pg";
 import { destroyConnection, socketOf } from "../../client/connect.ts";
 import { disconnect } from "../server/connection.ts";

@@ -1,7 +1,8 @@
 import { constants } from "node:fs";
 import { access, lstat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { describeError, type ProbeContext, type ProbeResult } from "@mqb/sdk";
+import { describeError } from "@mqb/sdk";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import type { IpcAddress } from "../address.ts";
 import { isListening } from "./claim.ts";
 import { resolveConnectPath, type SocketEnvironment, START_CONSUMER_HINT, socketEnvironment } from "./socket-path.ts";

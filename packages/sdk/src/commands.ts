@@ -1,0 +1,39 @@
+/**
+ * The hooks through which an endpoint supports commands such as `mqb copy`, `mqb doctor` and `mqb dlq`. A route needs none
+ * of them. They follow the commands, so this entry may change in a minor release.
+ * @module
+ */
+
+// `mqb doctor`: probes.
+export type { ProbeContext, ProbeResult } from "./commands/probe.ts";
+export { probeClient } from "./connector/define.ts";
+export { failedProbe } from "./errors.ts";
+export { templateProbe } from "./sink/templated-publisher.ts";
+
+// The hooks, and helpers that implement them.
+export type { CheckpointValue } from "./commands/checkpoint.ts";
+export type { CopyDefinition, CopyRequest, CopySource, CopyTarget, Example, RawConfig } from "./commands/copy.ts";
+export {
+  type ConsumingQueue,
+  DEAD_LETTER,
+  fromLetterRecord,
+  outputDigest,
+  type RetainedLog,
+  toLetterRecord,
+} from "./commands/dead-letter.ts";
+export type { EndpointCommands, MiddlewareCommands, StoreCommands } from "./commands/definition.ts";
+export type { ReadableColumn, ReadableTable, TableReader } from "./commands/table-reader.ts";
+export type { ConnectorCommands } from "./connector/define.ts";
+export {
+  isDatabase,
+  isPlainFolder,
+  MOVE_HINT,
+  needsEnvelopes,
+  rejectColumnSelection,
+  SELECT_HINT,
+  storesEnvelopes,
+  storesRecords,
+} from "./copy-peer.ts";
+export { withAbsoluteTimes } from "./relative-times.ts";
+export { withLoadMode } from "./sink/load-mode.ts";
+export { restartDefault } from "./source/restart.ts";

@@ -1,0 +1,64 @@
+/**
+ * Building blocks for connectors of databases and other systems with typed rows. This entry is covered by semantic versioning.
+ * @module
+ */
+
+// Descriptions of tables, and the types of undescribed input.
+export { type ColumnDescription, type ColumnType, type TableDescription, withComputedFields } from "@mqb/core/plugin";
+export { CellTypes } from "./cell-types.ts";
+export { conventionHint, fitsInferred, INFERRED_TYPES, InferredType, valueFitsInferred } from "./inferred-type.ts";
+export { InputTables } from "./sink/input-tables.ts";
+
+// Exact values of each column type.
+export { isJsonNull, JSON_NULLS, JSON_NULLS_CONTROL_KEY } from "./json-nulls.ts";
+export {
+  formatDate,
+  formatIsoInstant,
+  formatTime,
+  formatTimestamp,
+  InvalidValue,
+  parseDate,
+  parseTime,
+  parseTimestamp,
+} from "./temporal.ts";
+export {
+  compileConverter,
+  readBoolean,
+  readBytes,
+  readDate,
+  readDecimal,
+  readFloat,
+  readInteger,
+  readJson,
+  readTime,
+  readTimestamp,
+  toRfc3339,
+  type ValueConverter,
+} from "./typed-values.ts";
+
+// Change events and document keys.
+export { CHANGE_PREFIX, SOURCE_SNAPSHOT } from "@mqb/core/plugin";
+export {
+  CHANGE_CONTROL_KEYS,
+  CHANGE_METADATA,
+  type ChangeEvent,
+  type ChangeMode,
+  changeMode,
+  type ChangeOperation,
+  changeOrder,
+  changeToApply,
+  formatChangeKey,
+  mapOldRow,
+  readChangeEvent,
+  TOMBSTONE_REMEDY,
+  writeChangeEvent,
+} from "./change-event.ts";
+export { keyId, parseRowObject, Placement, sourceKey, withoutRowKey } from "./sink/document-key.ts";
+
+// Reading a table once, or by a cursor column.
+export { parseTypedPosition } from "./checkpoint.ts";
+export { scanErrors } from "./errors.ts";
+export { declareUpserts, withNullRows } from "./source/null-rows.ts";
+export { declareEmptiness, RESTART_IF_EMPTY } from "./source/restart.ts";
+export { openScan, type ScanPage, type ScanReader } from "./source/scan.ts";
+export { type OpenPass, type PassRows, type PassStart, TiedCursor } from "./source/ties.ts";
