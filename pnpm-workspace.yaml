@@ -41,6 +41,7 @@ catalog:
   "@gorules/zen-engine": 0.52.1
   "@grpc/grpc-js": 1.14.7
   "@hono/node-server": 2.1.13
+  "@microsoft/api-extractor": 7.61.0
   "@noble/ciphers": 2.4.0
   "@opentelemetry/api": 1.9.0 # the newest minor that the 2.x SDK accepts; the 3.x SDK needs Node 22
   "@opentelemetry/exporter-trace-otlp-proto": 0.223.2

@@ -60,7 +60,10 @@ export const sections = [
       page("packages/testkit/README.md", "testkit.md"),
     ],
   },
-  { title: "Reference", pages: [...docsIn("reference"), ...docsIn("types"), doc("compatibility.md")] },
+  {
+    title: "Reference",
+    pages: [...docsIn("reference"), ...docsIn("types"), doc("compatibility.md"), doc("stability.md")],
+  },
   {
     title: "Project",
     pages: [

@@ -1,0 +1,113 @@
+// Writes the public API of the package in the working directory to its `api` folder, one report per entry.
+// With `--check`, fails if a report is out of date instead. Both read the declaration files of `pnpm build`.
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join, resolve, sep } from "node:path";
+import { parseArgs } from "node:util";
+import { CompilerState, Extractor, ExtractorConfig, ExtractorLogLevel } from "@microsoft/api-extractor";
+import { root } from "./workspace.mjs";
+
+const FOLDER = "api";
+
+const { values } = parseArgs({ options: { check: { type: "boolean" } } });
+const manifest = JSON.parse(readFileSync("package.json", "utf8"));
+const reports = createReports();
+
+if (values.check) check();
+else write();
+
+/** @returns {Map<string, string>} the reports by file name */
+function createReports() {
+  const scratch = mkdtempSync(join(tmpdir(), "mqb-api-"));
+  try {
+    const created = new Map();
+    for (const [subpath, { types }] of Object.entries(manifest.exports)) {
+      if (types === undefined) continue;
+      if (!existsSync(types)) throw new Error(`${types} of ${manifest.name} does not exist; run pnpm build`);
+      const name = `${subpath === "." ? "index" : basename(subpath)}.api.md`;
+      created.set(name, extract(resolve(types), name, scratch));
+    }
+    return created;
+  } finally {
+    rmSync(scratch, { recursive: true });
+  }
+}
+
+/**
+ * @param {string} entry the absolute path of a declaration file
+ * @param {string} name the file name of its report
+ * @param {string} scratch a folder for API Extractor's output
+ */
+function extract(entry, name, scratch) {
+  const compilerOptions = {
+    module: "nodenext",
+    lib: ["es2023", "esnext.disposable"],
+    types: ["node"],
+    typeRoots: [join(root, "node_modules/@types")],
+    strict: true,
+    skipLibCheck: true,
+  };
+  const config = ExtractorConfig.prepare({
+    configObjectFullPath: undefined,
+    packageJsonFullPath: resolve("package.json"),
+    configObject: {
+      projectFolder: process.cwd(),
+      mainEntryPointFilePath: entry,
+      newlineKind: "lf",
+      compiler: { overrideTsconfig: { compilerOptions, files: [entry] } },
+      apiReport: {
+        enabled: true,
+        reportFileName: name,
+        reportFolder: scratch,
+        reportTempFolder: scratch,
+        // A type that a signature mentions is part of the API, even if it cannot be imported.
+        includeForgottenExports: true,
+      },
+      messages: { compilerMessageReporting: { default: { logLevel: ExtractorLogLevel.Error } } },
+    },
+  });
+
+  const compilerState = CompilerState.create(config);
+  const { succeeded } = Extractor.invoke(config, {
+    compilerState,
+    localBuild: true,
+    messageCallback(message) {
+      message.handled = message.logLevel !== ExtractorLogLevel.Error;
+    },
+  });
+  if (!succeeded) throw new Error(`API Extractor failed on ${entry}`);
+
+  return readFileSync(join(scratch, name), "utf8") + augmentations(compilerState);
+}
+
+/**
+ * Lists the package's `declare module` blocks that an entry loads, because API Extractor omits them.
+ * @param {CompilerState} compilerState
+ */
+function augmentations(compilerState) {
+  const program = /** @type {{ getSourceFiles(): { fileName: string, text: string }[] }} */ (compilerState.program);
+  const blocks = program
+    .getSourceFiles()
+    .filter(({ fileName }) => resolve(fileName).startsWith(resolve("dist") + sep))
+    .flatMap(({ text }) => text.replaceAll("\r\n", "\n").match(/^declare module .*?^\}/gms) ?? [])
+    .map((block) => block.replace(/^ *\/\*\*.*?\*\/\n/gms, ""))
+    .sort();
+  return blocks.length === 0 ? "" : `\n## Augmentations\n\n\`\`\`ts\n${blocks.join("\n\n")}\n\`\`\`\n`;
+}
+
+function write() {
+  rmSync(FOLDER, { recursive: true, force: true });
+  mkdirSync(FOLDER);
+  for (const [name, report] of reports) writeFileSync(join(FOLDER, name), report);
+}
+
+function check() {
+  const names = existsSync(FOLDER) ? readdirSync(FOLDER) : [];
+  const committed = new Map(names.map((name) => [name, readFileSync(join(FOLDER, name), "utf8")]));
+  const stale = [...new Set([...names, ...reports.keys()])].filter((name) => committed.get(name) !== reports.get(name));
+  if (stale.length === 0) return;
+
+  console.error(`The API report of ${manifest.name} is out of date: ${stale.join(", ")}.`);
+  console.error(`Run "pnpm build && pnpm --filter ${manifest.name} api", then review and commit the difference.`);
+  process.exitCode = 1;
+}
