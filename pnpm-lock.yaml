@@ -566,6 +566,9 @@ importers:
 
   apps/docs:
     devDependencies:
+      '@microsoft/api-extractor':
+        specifier: 'catalog:'
+        version: 7.61.0(@types/node@20.19.43)
       github-slugger:
         specifier: 'catalog:'
         version: 2.0.0
@@ -2360,9 +2363,6 @@ importers:
         specifier: workspace:*
         version: link:../packages/core
     devDependencies:
-      '@microsoft/api-extractor':
-        specifier: 'catalog:'
-        version: 7.61.0(@types/node@20.19.43)
       es-module-lexer:
         specifier: 'catalog:'
         version: 2.3.2

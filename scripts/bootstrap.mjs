@@ -11,7 +11,7 @@ import { root, workspacePackages } from "./workspace.mjs";
 
 const MINIMUM_NODE = [20, 19];
 
-/** A minimal installation omits the tools of these packages: VitePress and the AssemblyScript compiler, about 200 MB. */
+/** A minimal installation omits the tools of these packages: VitePress, API Extractor and AssemblyScript, over 200 MB. */
 const OMITTED_IF_MINIMAL = ["@mqb/docs", "@mqb/kernel"];
 const LOCKFILE = join(root, "pnpm-lock.yaml");
 /** Written by pnpm: the part of the lockfile that it has installed. */

@@ -24,7 +24,7 @@ const folder = mkdtempSync(join(tmpdir(), "mqb-api-"));
 
 function report(declarations: string, ...args: string[]) {
   writeFileSync(join(folder, "dist/index.d.ts"), declarations);
-  return capture(process.execPath, [join(root, "scripts/api-report.mjs"), ...args], folder);
+  return capture(process.execPath, [join(root, "apps/docs/api-report.mjs"), ...args], folder);
 }
 
 beforeAll(async () => {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { basename, join, resolve, sep } from "node:path";
 import { parseArgs } from "node:util";
 import { CompilerState, Extractor, ExtractorConfig, ExtractorLogLevel } from "@microsoft/api-extractor";
-import { root } from "./workspace.mjs";
+import { root } from "../../scripts/workspace.mjs";
 
 const FOLDER = "api";
 
