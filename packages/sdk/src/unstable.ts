@@ -17,6 +17,7 @@ export {
   type SlabFields,
 } from "@mqb/core/unstable";
 export { BatchBuilder } from "./batch-builder.ts";
+export type {} from "./stage/unsafe-members.ts";
 
 // Stored positions, checkpoints and leases.
 export {
@@ -140,18 +141,3 @@ export { creationLog } from "./creation-log.ts";
 export type { Failure } from "./errors.ts";
 export { decimal, type FieldMeta, formatField, MAX_TIMER_MS } from "./fields.ts";
 export { DEFAULT_MODES, type FileModes, fileModes, PRIVATE_MODES } from "./file-modes.ts";
-
-declare module "./stage/types.ts" {
-  interface Stage {
-    /**
-     * Guarantees that `process` is synchronous and has no visible effects. An output then runs it for a queued batch while an
-     * earlier one is being written. See `Publisher.unsafePrepareSend`.
-     */
-    readonly unsafeRunsEarly?: boolean;
-  }
-
-  interface StageResult {
-    /** Recycles the memory of `batch`. Called only if buffer reuse is on, when nothing references the batch any more. */
-    unsafeRelease?(): void;
-  }
-}

@@ -13,7 +13,7 @@ import {
   within,
 } from "@mqb/core/plugin";
 import { once } from "../async.ts";
-import type {} from "../unstable.ts";
+import type {} from "./unsafe-members.ts";
 import { partsBefore, StageRunner } from "./runner.ts";
 import type { Remainder, Stage, StageResult } from "./types.ts";
 

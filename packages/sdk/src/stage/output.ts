@@ -13,7 +13,7 @@ import {
 } from "@mqb/core/plugin";
 import { once } from "../async.ts";
 import { errors } from "../errors.ts";
-import type {} from "../unstable.ts";
+import type {} from "./unsafe-members.ts";
 import { partsBefore, runAll, StageRunner } from "./runner.ts";
 import type { Rejection, Stage, StageResult } from "./types.ts";
 
