@@ -47,7 +47,7 @@ export function bootstrap({ build = true, types = false, minimal = false } = {})
     });
   }
   if (builds) buildPackages(env);
-  if (types) buildTypes(env);
+  if (types) withBuildLock(() => buildTypes(env));
   return env;
 }
 

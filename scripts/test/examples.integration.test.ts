@@ -65,7 +65,7 @@ describe("the examples", () => {
     env["PATH"] = [root, env["PATH"]].join(delimiter);
   });
 
-  it.for(examples)("%s produces its expected output", { timeout: 120_000 }, async (name, context) => {
+  it.for(examples)("%s produces its expected output", async (name, context) => {
     const exampleEnv = exampleEnvironment(name);
     if (!exampleEnv) return context.skip(`needs ${NEEDS[name]!.map(([server]) => server).join(", ")}`);
     if (name === "search-index") exampleEnv["POSTGRES_URL"] = createDatabase(exampleEnv["POSTGRES_URL"]!);

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Plugin } from "@mqb/core";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { bootstrap } from "../bootstrap.mjs";
 import { pluginPackages, root, workspacePackages } from "../workspace.mjs";
 import { capture } from "./workspace-copy.ts";
 
@@ -59,10 +60,8 @@ function createApplication(imports: readonly string[]): string {
 }
 
 // This does nothing after `pnpm build`. Otherwise it writes only declaration files, so running tests are not affected.
-beforeAll(async () => {
-  const projects = plugins.map(({ folder }) => folder);
-  const result = await capture(process.execPath, [COMPILERS["7"], "--build", ...projects], root);
-  if (result.code !== 0) throw new Error(result.output);
+beforeAll(() => {
+  bootstrap({ build: false, types: true });
 });
 
 describe.each(Object.entries(COMPILERS))("with TypeScript %s, a program that imports every plugin", (_, compiler) => {

@@ -4,7 +4,7 @@ import { runProcess, within } from "../src/index.ts";
 
 const MINUTE = 60_000;
 
-describe("under node:test", { timeout: MINUTE }, () => {
+describe("under node:test", () => {
   it("the suites pass", async () => {
     await using child = nodeTest({});
     const { code } = await within(child.ended, "the end of the tests", MINUTE);

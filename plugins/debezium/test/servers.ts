@@ -23,7 +23,7 @@ export async function createDatabase() {
   const query = async (text: string) => (await client.query<[string]>({ text, rowMode: "array" })).rows?.flat();
   onTestFinished(async () => {
     const active = `SELECT 1 FROM pg_replication_slots WHERE active AND database = '${name}'`;
-    await expect.poll(() => query(active), { timeout: 30_000 }).toEqual([]);
+    await expect.poll(() => query(active)).toEqual([]);
     await client.end();
     await admin.query(`DROP DATABASE ${name} WITH (FORCE)`);
     await admin.end();

@@ -144,7 +144,7 @@ it("reloads and a certificate renewal under load refuse no request and lose none
   );
 });
 
-it("a reload opens the listener again if its settings change", { timeout: 120_000 }, async () => {
+it("a reload opens the listener again if its settings change", async () => {
   const { child, port, configure, reload } = await serve();
   configure({}, { server_protocol: "http1_only" });
   await reload();
@@ -152,7 +152,7 @@ it("a reload opens the listener again if its settings change", { timeout: 120_00
   expect(await post(port, "body", false)).toMatchObject({ status: 202 });
 });
 
-it("a route keeps its encryption key while the key file is incomplete", { timeout: 120_000 }, async () => {
+it("a route keeps its encryption key while the key file is incomplete", async () => {
   const { child, port, path, configure, reload } = await serve();
   const key = (byte: number): string => Buffer.alloc(32, byte).toString("base64");
   const starts = () => child.stderr.match(/route hooks started/g)?.length;
@@ -169,7 +169,7 @@ it("a route keeps its encryption key while the key file is incomplete", { timeou
   expect(starts()).toBe(2);
 });
 
-it("a shared listener responds with 503 for a stopped route during the shutdown", { timeout: 120_000 }, async () => {
+it("a shared listener responds with 503 for a stopped route during the shutdown", async () => {
   const { child, port, path, reload } = await serve();
   const sink = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void sink.close().closeAllConnections());

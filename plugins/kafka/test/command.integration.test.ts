@@ -18,7 +18,7 @@ async function mqb(dir: TempDir, ...args: readonly string[]): Promise<string> {
 
 await withKafka(() => {
   describe("the command", () => {
-    it("prints a topic from the beginning without joining a group or committing", { timeout: 120_000 }, async () => {
+    it("prints a topic from the beginning without joining a group or committing", async () => {
       await using dir = await TempDir.create();
       const topic = freshName();
       await createTopic(topic, { numPartitions: 2 });
@@ -38,7 +38,7 @@ await withKafka(() => {
       expect([FETCH, OFFSET_COMMIT, JOIN_GROUP].filter((api) => apis.has(api))).toEqual([FETCH]);
     });
 
-    it("commits nothing in a dry run, and resumes after a limit", { timeout: 120_000 }, async () => {
+    it("commits nothing in a dry run, and resumes after a limit", async () => {
       await using dir = await TempDir.create();
       const topic = freshName();
       await createTopic(topic, { numPartitions: 2 });

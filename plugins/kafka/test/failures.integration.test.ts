@@ -79,7 +79,7 @@ await withKafka(() => {
     await (await openOutput({ url: KAFKA_URL, topic }, context)).close();
     await withAdmin(async (admin) => {
       await admin.deleteTopics({ topics: [topic] });
-      await expect.poll(() => admin.listTopics(), { timeout: 10_000 }).not.toContain(topic);
+      await expect.poll(() => admin.listTopics()).not.toContain(topic);
     });
     const reopening = openOutput({ url: KAFKA_URL, topic }, context);
     await expect(reopening).rejects.toMatchObject({ code: "MQB_NOT_FOUND", kind: "connection" });

@@ -23,7 +23,7 @@ describe("a missing collection", () => {
     const route = await testBridge().start({ input: from.endpoint({ consume: "delete" }), output: to.endpoint() });
     await to.collection.drop();
     await from.collection.insertOne({ n: 1 });
-    await expect.poll(() => route.status().error, { timeout: 10_000 }).toContain("was deleted");
+    await expect.poll(() => route.status().error).toContain("was deleted");
     expect(await exists(to.collection.collectionName)).toBe(false);
     await createTarget();
     await expect.poll(() => to.collection.countDocuments(), { timeout: WAIT_MS }).toBe(1);

@@ -17,7 +17,7 @@ async function mqb(dir: TempDir, ...args: readonly string[]): Promise<string> {
 
 await withServer("nats", NATS_URL, () => {
   describe("the command", () => {
-    it("acknowledges nothing in a dry run, and continues after a limit", { timeout: 120_000 }, async () => {
+    it("acknowledges nothing in a dry run, and continues after a limit", async () => {
       await using dir = await TempDir.create();
       const stream = freshName();
       const numbers = Array.from({ length: COUNT }, (_, n) => n);

@@ -80,5 +80,5 @@ describe("a sequence of tables", () => {
     await again.start();
     await again.done;
     expect((await written()).slice(900)).toEqual(['{"id":301,"source":"three"}']);
-  }, 180_000);
+  });
 });

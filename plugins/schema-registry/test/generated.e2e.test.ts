@@ -35,7 +35,7 @@ function expectSameValueOrFailure(codec: Codec, body: Buffer, label: string): vo
   expect(jsonEquals(parseJson(second.json), parseJson(first.json)), `${label} ${body.toString("hex")}`).toBe(true);
 }
 
-it("encodes the JSON of generated Avro values to the same bytes", { timeout: 20_000 * SCALE }, () => {
+it("encodes the JSON of generated Avro values to the same bytes", () => {
   for (let seed = 0; seed < 200 * SCALE; seed++) {
     const random = randomFrom(seed);
     const type = generateAvro(random);
@@ -48,7 +48,7 @@ it("encodes the JSON of generated Avro values to the same bytes", { timeout: 20_
   }
 });
 
-it("encodes the JSON of generated Protobuf values to the same bytes", { timeout: 20_000 * SCALE }, async () => {
+it("encodes the JSON of generated Protobuf values to the same bytes", async () => {
   for (let seed = 0; seed < 50 * SCALE; seed++) {
     const random = randomFrom(seed);
     const { source, messages } = generateProtobuf(random, "generated");

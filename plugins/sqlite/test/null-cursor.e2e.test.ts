@@ -83,16 +83,16 @@ it("skips them in a plain route", async () => {
 it("delivers each of them once while it follows", async () => {
   const { from, start, ids } = await setUp("(1, 1, 1), (2, NULL, 2)", KEYLESS);
   const route = await start({ cursor_nulls: "reread" }, {}, {});
-  await expect.poll(ids, { timeout: 10_000 }).toEqual([1, 2]);
+  await expect.poll(ids).toEqual([1, 2]);
   from.exec("INSERT INTO t VALUES (3, NULL, 3)");
-  await expect.poll(ids, { timeout: 10_000 }).toEqual([1, 2, 3]);
+  await expect.poll(ids).toEqual([1, 2, 3]);
   await route.stop();
 });
 
 it("stops following when one appears that the target could duplicate", async () => {
   const { from, start, ids } = await setUp("(1, 1, 1)", KEYLESS);
   const route = await start({ cursor_nulls: "auto" }, {}, {});
-  await expect.poll(ids, { timeout: 10_000 }).toEqual([1]);
+  await expect.poll(ids).toEqual([1]);
   from.exec("INSERT INTO t VALUES (2, NULL, 2)");
   expect(describeError((await route.done).error)).toContain("cursor_column a is NULL");
 });

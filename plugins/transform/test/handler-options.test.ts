@@ -45,7 +45,7 @@ async function run(
   });
   await route.start();
   await publisher.send(batchOf(messages), AbortSignal.timeout(10_000));
-  await expect.poll(() => sent.length + dead.length, { timeout: 10_000 }).toBe(count);
+  await expect.poll(() => sent.length + dead.length).toBe(count);
   await Promise.all([route.stop(), publisher.close()]);
   return { calls, sent, dead };
 }

@@ -19,7 +19,7 @@ it("every example of mqb describe is a command of a tested recipe", async () => 
   }
   expect(examples.length).toBeGreaterThan(30);
   expect(examples.map(({ command }) => command).filter((command) => !tested.has(command))).toEqual([]);
-}, 60_000);
+});
 
 it("every command of the README's table is a command of a tested recipe", () => {
   const cells = [...readFileSync(`${ROOT}/README.md`, "utf8").matchAll(/\| `(mqb copy .*)` \|$/gm)];

@@ -78,7 +78,7 @@ async function setUp(variables: Record<string, string> = {}) {
 const orders = Array.from({ length: 9 }, (_, n) => `{"n":${n},"amount":${n * 25}}`);
 const records = orders.map((value, n) => ({ value, key: `k${n}`, partition: n % 3, timestamp: `${NOW + n}` }));
 
-it("prints a topic, its newest records, and what a group has not read", { timeout: 120_000 }, async () => {
+it("prints a topic, its newest records, and what a group has not read", async () => {
   const { shell, name, succeed, start } = await setUp();
   await first.create(name("orders"), records);
   const printed = async (text: string) => (await succeed(command(text))).lines;
@@ -112,7 +112,7 @@ const users: Message[] = [
   { key: "4", value: '{"name":"Bob"}', headers: { "mqb.change.previous_key": '{"id":1}' } },
 ];
 
-it("applies a compacted topic to a table, whatever its headers say", { timeout: 120_000 }, async () => {
+it("applies a compacted topic to a table, whatever its headers say", async () => {
   const { name, run, succeed } = await setUp();
   await first.create(name("users"), users, { numPartitions: 1 });
   await postgres.run("CREATE TABLE users (id bigint PRIMARY KEY, name text)");
@@ -129,7 +129,7 @@ it("applies a compacted topic to a table, whatever its headers say", { timeout: 
   expect(await rows()).toEqual(["1,Ada", "4,Bob"]);
 });
 
-it("does not let a record delete another row through a unique index", { timeout: 120_000 }, async () => {
+it("does not let a record delete another row through a unique index", async () => {
   const connection = await createConnection(serverUrl("MARIADB"));
   const table = uniqueName();
   onTestFinished(() => connection.query(`DROP TABLE ${table}`).then(() => connection.end()));
@@ -142,7 +142,7 @@ it("does not let a record delete another row through a unique index", { timeout:
   expect(code).toBe(1);
 });
 
-it("applies a compacted topic to a collection", { timeout: 120_000 }, async () => {
+it("applies a compacted topic to a collection", async () => {
   const url = new URL(serverUrl("MONGODB"));
   url.pathname = uniqueName();
   url.searchParams.set("collection", "users");
@@ -161,7 +161,7 @@ it("applies a compacted topic to a collection", { timeout: 120_000 }, async () =
   ]);
 });
 
-it("keys the rows of a file by a field, in the partitions that Java chooses", { timeout: 120_000 }, async () => {
+it("keys the rows of a file by a field, in the partitions that Java chooses", async () => {
   const { shell, name, run, succeed } = await setUp();
   const rows = Array.from({ length: 12 }, (_, id) => ({ key: `${id}`, value: `{"id":${id}}` }));
   await shell.dir.write("events.jsonl", rows.map(({ value }) => `${value}\n`).join(""));
@@ -178,7 +178,7 @@ it("keys the rows of a file by a field, in the partitions that Java chooses", { 
   expect(mistyped).toMatchObject({ code: 1, stderr: expect.stringContaining("cannot resolve the key") });
 });
 
-it("sets the value, timestamp, partition and headers of a record from its row", { timeout: 120_000 }, async () => {
+it("sets the value, timestamp, partition and headers of a record from its row", async () => {
   const { shell, name, run } = await setUp();
   await first.create(name("events"), []);
   const at = new Date(NOW).toISOString();
@@ -209,7 +209,7 @@ it("sets the value, timestamp, partition and headers of a record from its row", 
   ]);
 });
 
-it("writes a tombstone for each key", { timeout: 120_000 }, async () => {
+it("writes a tombstone for each key", async () => {
   const { shell, name, succeed } = await setUp();
   await first.create(name("events"), [], { numPartitions: 1 });
   await shell.dir.write("deleted.csv", "id\nuser-2\n");
@@ -217,7 +217,7 @@ it("writes a tombstone for each key", { timeout: 120_000 }, async () => {
   expect(await first.read(name("events"))).toMatchObject([{ key: Buffer.from("user-2"), value: null }]);
 });
 
-it("splits lines into key and value at the first separator", { timeout: 120_000 }, async () => {
+it("splits lines into key and value at the first separator", async () => {
   const { shell, name, run } = await setUp();
   await first.create(name("events"), [], { numPartitions: 1 });
   await shell.dir.write("lines.txt", 'é:{"a":"b:c"}\n007:\nno separator\n');
@@ -229,7 +229,7 @@ it("splits lines into key and value at the first separator", { timeout: 120_000 
   expect(records.map(({ key, value }) => `${key} ${value}`)).toEqual(['é {"a":"b:c"}', "007 "]);
 });
 
-it("copies topics to another cluster with their partitions, records and settings", { timeout: 120_000 }, async () => {
+it("copies topics to another cluster with their partitions, records and settings", async () => {
   const { name, succeed } = await setUp();
   const settings = { "cleanup.policy": "compact", "retention.ms": "-1", "min.compaction.lag.ms": "86400000" };
   const configEntries = Object.entries(settings).map(([name, value]) => ({ name, value }));
@@ -257,7 +257,7 @@ it("copies topics to another cluster with their partitions, records and settings
   );
 });
 
-it("restores old records into a topic that does not let them expire", { timeout: 120_000 }, async () => {
+it("restores old records into a topic that does not let them expire", async () => {
   const { name, succeed } = await setUp();
   const old = records.map((record) => ({ ...record, timestamp: String(Date.UTC(2020, 0, 1)) }));
   await first.create(name("orders"), old, { configEntries: [{ name: "retention.ms", value: "-1" }] });
@@ -270,7 +270,7 @@ it("restores old records into a topic that does not let them expire", { timeout:
   expect(described!.configEntries).toMatchObject([{ configValue: "-1" }]);
 });
 
-it("knows the key, the position and the headers of a record by their short names", { timeout: 120_000 }, async () => {
+it("knows the key, the position and the headers of a record by their short names", async () => {
   const { name, succeed } = await setUp();
   await first.create(
     name("orders"),

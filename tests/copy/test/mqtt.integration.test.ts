@@ -35,7 +35,7 @@ async function setUp() {
   return { id, shell, own, watch };
 }
 
-it("publishes retained messages, and reads them again without leaving a session", { timeout: 120_000 }, async () => {
+it("publishes retained messages, and reads them again without leaving a session", async () => {
   const { shell, own, watch } = await setUp();
   const broker = await watch(MQTT);
   await shell.dir.write("readings.csv", "id,celsius\na,20\n");
@@ -53,7 +53,7 @@ it("publishes retained messages, and reads them again without leaving a session"
   expect(following.stdout).toBe(`${reading}\nnew\n`);
 });
 
-it("saves messages with their topics and retain flags, and restores them", { timeout: 120_000 }, async () => {
+it("saves messages with their topics and retain flags, and restores them", async () => {
   const { id, shell, own, watch } = await setUp();
   const [a, b] = [await watch(MQTT), await watch(MQTT2)];
   await a.publish("sensors/lamp", "on", true);
@@ -66,7 +66,7 @@ it("saves messages with their topics and retain flags, and restores them", { tim
   expect(b.lines).toEqual(["sensors/lamp on (retained)", "sensors/bell on"]);
 });
 
-it("deletes the retained messages of a tree", { timeout: 120_000 }, async () => {
+it("deletes the retained messages of a tree", async () => {
   const { id, shell, own, watch } = await setUp();
   const broker = await watch(MQTT);
   for (const topic of ["old/a", "old/b/c", "kept"]) await broker.publish(topic, "on", true);
@@ -77,7 +77,7 @@ it("deletes the retained messages of a tree", { timeout: 120_000 }, async () => 
   expect(broker.lines.slice(3).sort()).toEqual(["old/a  (retained)", "old/b/c  (retained)"]);
 });
 
-it("sets MQTT 5 properties from the rows", { timeout: 120_000 }, async () => {
+it("sets MQTT 5 properties from the rows", async () => {
   const { id, shell } = await setUp();
   const client = await connectAsync(MQTT2, { protocolVersion: 5, reconnectPeriod: 0 });
   onTestFinished(() => client.endAsync());
@@ -92,7 +92,7 @@ it("sets MQTT 5 properties from the rows", { timeout: 120_000 }, async () => {
   });
 });
 
-it("collects the messages of a persistent session, which cannot be peeked", { timeout: 120_000 }, async () => {
+it("collects the messages of a persistent session, which cannot be peeked", async () => {
   const { id, shell, own, watch } = await setUp();
   const broker = await watch(MQTT);
   const collect = own(command("client_id"));
@@ -107,7 +107,7 @@ it("collects the messages of a persistent session, which cannot be peeked", { ti
   });
 });
 
-it("check and doctor say that MQTT 3.1.1 cannot prevent an echo between processes", { timeout: 120_000 }, async () => {
+it("check and doctor say that MQTT 3.1.1 cannot prevent an echo between processes", async () => {
   const { shell } = await setUp();
   const input = { mqtt: { url: MQTT2, topic: "t/#" } };
   await shell.dir.write(
@@ -120,7 +120,7 @@ it("check and doctor say that MQTT 3.1.1 cannot prevent an echo between processe
   }
 });
 
-it("bridges two brokers in both directions without an echo", { timeout: 120_000 }, async () => {
+it("bridges two brokers in both directions without an echo", async () => {
   const { shell, own, watch } = await setUp();
   const [a, b] = [await watch(MQTT), await watch(MQTT2)];
   await a.publish("sensors/a", "a", true);
@@ -139,7 +139,7 @@ it("bridges two brokers in both directions without an echo", { timeout: 120_000 
   expect(b.lines.sort()).toEqual([...expected, "site-1/sensors/a a (retained)"]);
 });
 
-it("stops following at a message whose template cannot be resolved", { timeout: 120_000 }, async () => {
+it("stops following at a message whose template cannot be resolved", async () => {
   const { shell, own, watch } = await setUp();
   await (await watch(MQTT)).publish("sensors/a", "{}", true);
   const { code, stderr } = await shell.run(

@@ -113,7 +113,7 @@ it("follows a subject that no stream captures", async () => {
   const { dir, named, start, succeed } = await setUp(0);
   await dir.write("orders.jsonl", `${[1, 2, 3].map(row).join("\n")}\n`);
   const subscriber = start(named(command("--limit 3")));
-  await expect.poll(() => subscriber.stderr, { timeout: 30_000 }).toContain("only new messages");
+  await expect.poll(() => subscriber.stderr).toContain("only new messages");
   await succeed("no_jetstream");
   expect(await subscriber.ended).toMatchObject({ code: 0 });
   expect(subscriber.stdout).toBe(await dir.read("orders.jsonl"));

@@ -369,7 +369,7 @@ describe("an incremental load", () => {
     start(incremental("--follow"));
     for (const id of [5, 6]) {
       await my.run(`INSERT INTO orders VALUES (${id}, 1, '2024-01-04')`);
-      await expect.poll(totals, { timeout: 30_000 }).toHaveLength(id);
+      await expect.poll(totals).toHaveLength(id);
     }
     expect(await totals()).toEqual(["0", "0", "0", "0", "1", "1"]);
   });

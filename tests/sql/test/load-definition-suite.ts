@@ -5,7 +5,7 @@ import { createMirror } from "./mirror.ts";
 
 /** New copies of a mirror, which are loads with another definition. */
 export function definitionSuite(server: Server): void {
-  it("keeps the objects that the user added, or fails and names them", { timeout: 120_000 }, async () => {
+  it("keeps the objects that the user added, or fails and names them", async () => {
     const mirror = await createMirror(
       "postgres",
       server,

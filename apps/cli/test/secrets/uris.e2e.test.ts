@@ -43,44 +43,40 @@ const POSITIONS: readonly (readonly [string, (secret: string, encoded: string) =
 const LEVELS = ["trace", "info", "off", "warn"];
 
 describe("copy and init print no part of a secret in", () => {
-  it.each(POSITIONS)(
-    "%s",
-    async (place, uriOf) => {
-      const lines: string[] = [];
-      let silent = 0;
-      for (const [index, secret] of SECRETS.entries()) {
-        const encoded = encodeURIComponent(secret);
-        const uri = uriOf(secret, encoded);
-        const cwd = join(scratch.path, `${place}-${index}`.replace(/\W/g, "_"));
-        mkdirSync(cwd);
-        const env = {
-          SECRET: encoded,
-          SECRET_URI: `amqp://user:${encoded}@h:1/q?queue=t`,
-          RUST_LOG: LEVELS[index % LEVELS.length]!,
-        };
-        const commands = [
-          ["copy", uri, "null:", "--drain", "-v"],
-          ["copy", "static:?body=x", uri, "--drain", "--limit", "1"],
-          ["copy", "--from", uri, "--to", uri, "--drain", "--filter", "(", "-v"],
-          ["copy", uri, "null:", "--resume", "--drain"],
-          ["init", "--from", uri, "--to", "null:", "--out", "-"],
-          ["init", "--from", "static:?body=x", "--to", uri, "--out", "c.yml"],
-          // The URI is passed where something else is expected.
-          ["run", "-c", uri],
-          [uri],
-        ];
-        for (const command of commands) {
-          const { stdout, stderr } = await runMain([...command, "--plugin", LEAKING_PLUGIN], { cwd, env });
-          const file = join(cwd, "c.yml");
-          const written = existsSync(file) ? readFileSync(file, "utf8") : "";
-          rmSync(file, { force: true });
-          if (stdout + stderr + written === "") silent += 1;
-          lines.push(...leaks(stdout, stderr, written).map((line) => `${command.slice(0, 2).join(" ")}: ${line}`));
-        }
+  it.each(POSITIONS)("%s", async (place, uriOf) => {
+    const lines: string[] = [];
+    let silent = 0;
+    for (const [index, secret] of SECRETS.entries()) {
+      const encoded = encodeURIComponent(secret);
+      const uri = uriOf(secret, encoded);
+      const cwd = join(scratch.path, `${place}-${index}`.replace(/\W/g, "_"));
+      mkdirSync(cwd);
+      const env = {
+        SECRET: encoded,
+        SECRET_URI: `amqp://user:${encoded}@h:1/q?queue=t`,
+        RUST_LOG: LEVELS[index % LEVELS.length]!,
+      };
+      const commands = [
+        ["copy", uri, "null:", "--drain", "-v"],
+        ["copy", "static:?body=x", uri, "--drain", "--limit", "1"],
+        ["copy", "--from", uri, "--to", uri, "--drain", "--filter", "(", "-v"],
+        ["copy", uri, "null:", "--resume", "--drain"],
+        ["init", "--from", uri, "--to", "null:", "--out", "-"],
+        ["init", "--from", "static:?body=x", "--to", uri, "--out", "c.yml"],
+        // The URI is passed where something else is expected.
+        ["run", "-c", uri],
+        [uri],
+      ];
+      for (const command of commands) {
+        const { stdout, stderr } = await runMain([...command, "--plugin", LEAKING_PLUGIN], { cwd, env });
+        const file = join(cwd, "c.yml");
+        const written = existsSync(file) ? readFileSync(file, "utf8") : "";
+        rmSync(file, { force: true });
+        if (stdout + stderr + written === "") silent += 1;
+        lines.push(...leaks(stdout, stderr, written).map((line) => `${command.slice(0, 2).join(" ")}: ${line}`));
       }
-      expect(lines).toEqual([]);
-      expect(silent).toBe(0);
-    },
-    60_000,
-  );
+    }
+    expect(lines).toEqual([]);
+    expect(silent).toBe(0);
+  });
 });

@@ -40,7 +40,7 @@ function changesOf(postgres: string, slot: string, dir: TempDir): string {
   return `${postgres.replace(/^\w+/, "postgres-cdc")}?publication=p&consume=capture_all&${position}`;
 }
 
-it("creates a table for a change stream with a composite key, and keeps it equal", { timeout: 180_000 }, async () => {
+it("creates a table for a change stream with a composite key, and keeps it equal", async () => {
   const { name, dir, source, postgres, clickhouse, run } = await setUp(
     `CREATE TABLE t (tenant text, k bytea, at timestamptz, n int, doc jsonb, big bytea, PRIMARY KEY (tenant, k, at));
     ALTER TABLE t ALTER big SET STORAGE EXTERNAL; CREATE PUBLICATION p FOR TABLE t`,
@@ -61,7 +61,7 @@ it("creates a table for a change stream with a composite key, and keeps it equal
   expect(await run("verify", `${clickhouse}?table=t`, postgres)).toMatchObject({ code: 0 });
 });
 
-it("does not merge the equal rows of a table without a key", { timeout: 180_000 }, async () => {
+it("does not merge the equal rows of a table without a key", async () => {
   const { name, dir, postgres, clickhouse, run } = await setUp(
     "CREATE TABLE t (v int NOT NULL); ALTER TABLE t REPLICA IDENTITY FULL; CREATE PUBLICATION p FOR TABLE t",
     "INSERT INTO t VALUES (1), (1)",
@@ -71,7 +71,7 @@ it("does not merge the equal rows of a table without a key", { timeout: 180_000 
   expect(await queryClickHouse(`SHOW TABLES FROM ${name}`)).toEqual([]);
 });
 
-it("compares a prepared table by meaning, and finds each kind of difference", { timeout: 180_000 }, async () => {
+it("compares a prepared table by meaning, and finds each kind of difference", async () => {
   const { name, postgres, clickhouse, run } = await setUp(
     "CREATE TABLE t (id int PRIMARY KEY, price numeric, code text, bytes bytea, local timestamp, at timestamptz, f real)",
     `INSERT INTO t SELECT g, 1.50, 'ab', 'ab', '2024-07-01 12:00:00.5', '2024-07-01 12:00Z', 'NaN' FROM generate_series(1, 5) g`,

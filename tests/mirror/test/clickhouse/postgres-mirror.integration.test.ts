@@ -116,7 +116,7 @@ it("equals the source after a snapshot and random inserts, updates, key changes 
   }
 });
 
-it("equals the source after a replay from any position", { timeout: 180_000 }, async () => {
+it("equals the source after a replay from any position", async () => {
   const { run, drain, send, expectEqual } = await setUp();
   await drain();
   await run(insert(9), "UPDATE t SET total = 2", "TRUNCATE t");
@@ -139,7 +139,7 @@ it("equals the source after a replay from any position", { timeout: 180_000 }, a
   }
 });
 
-it("waits for a column that was added to the source", { timeout: 180_000 }, async () => {
+it("waits for a column that was added to the source", async () => {
   const { name, run, drain, send } = await setUp();
   await drain();
   await run("ALTER TABLE t ADD extra int DEFAULT 5", insert(1));

@@ -39,7 +39,7 @@ async function setUp(ddl: string) {
   onTestFinished(async () => {
     await bridge.stop();
     const slots = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE '@%'";
-    await expect.poll(() => run(slots), { timeout: 30_000 }).toBeDefined();
+    await expect.poll(() => run(slots)).toBeDefined();
   });
   const mongo = { url: MONGODB_URL, database, collection: name };
   /** Returns the error and its hint, or `undefined`. */
@@ -275,7 +275,7 @@ it("gives changes positions, so that a SQL sink skips exactly those that a crash
   await client.withSession((session) =>
     session.withTransaction(() => source.insertMany([{ _id: 1 }, { _id: 2 }], { session })),
   );
-  await expect.poll(ids, { timeout: 30_000 }).toEqual([1, 2]);
+  await expect.poll(ids).toEqual([1, 2]);
   await route.stop();
   await db.command({ collMod: cursors.collectionName, validator: {} });
   await source.insertOne({ _id: 0 });

@@ -37,7 +37,7 @@ export async function setUp(engine: Engine, ddl = "", indexes = ["@"]) {
   onTestFinished(async () => {
     await bridge.stop();
     const slots = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE '@%'";
-    await expect.poll(() => run(slots), { timeout: 30_000 }).toBeDefined();
+    await expect.poll(() => run(slots)).toBeDefined();
     for (const index of indexes) await engine.drop(named(index));
   });
   const collection = mongo.db(database).collection<Doc & { _id: ObjectId | string | number }>(name);

@@ -5,7 +5,7 @@ import { onTestFinished } from "vitest";
 
 export const installation = {
   version: "0.0.0",
-  folder: fileURLToPath(new URL("..", import.meta.url)),
+  folder: fileURLToPath(new URL("../..", import.meta.url)),
   importPlugin: (name: string) => import(name),
 };
 

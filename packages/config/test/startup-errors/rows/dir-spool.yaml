@@ -55,23 +55,23 @@
 - what: "the producer role is held (given: a live process owns /tmp/s/PRODUCER)"
   yaml: "{output: {dir_spool: {path: /tmp/s, claim: exclusive}}}"
   error: ["is held by process"]
-  start: plugins/dir-spool/test/spool.integration.test.ts
+  start: plugins/dir-spool/test/spool.e2e.test.ts
 - what: "the consumer role is held (given: a live process owns /tmp/s/CONSUMER)"
   yaml: "{input: {dir_spool: {path: /tmp/s, claim: exclusive}}}"
   error: ["is held by process"]
-  start: plugins/dir-spool/test/spool.integration.test.ts
+  start: plugins/dir-spool/test/spool.e2e.test.ts
 - what: "the role is held, claim: warn"
   yaml: "{output: {dir_spool: {path: /tmp/s, claim: warn}}}"
   warning: ["is held by process"]
-  start: plugins/dir-spool/test/spool.integration.test.ts
+  start: plugins/dir-spool/test/spool.e2e.test.ts
 - what: "drain_on_read: false while a draining consumer holds the directory"
   yaml: "{input: {dir_spool: {path: /tmp/s, drain_on_read: false}}}"
   warning: ["is being drained by process"]
-  start: plugins/dir-spool/test/spool.integration.test.ts
+  start: plugins/dir-spool/test/spool.e2e.test.ts
 - what: "subdirectories the reader is not set up to enter (given: /tmp/s/000/000 exists)"
   yaml: "{input: {dir_spool: {path: /tmp/s, shard_depth: 0}}}"
   warning: ["shard_depth", "shard_width"]
-  start: plugins/dir-spool/test/spool.integration.test.ts
+  start: plugins/dir-spool/test/spool.e2e.test.ts
 - what: "claim outside its values"
   yaml: "{output: {dir_spool: {path: /tmp/s, claim: maybe}}}"
   error: ["claim", "exclusive", "warn", "off"]

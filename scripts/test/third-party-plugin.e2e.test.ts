@@ -101,7 +101,7 @@ describe("a third-party plugin outside the workspace", () => {
     expect(output.match(/^ *not ok .*(?:\n.*){0,15}/gm)).toBeNull();
     expect({ code, output }).toMatchObject({ code: 0, output: expect.stringMatching(/pass [1-9]\d+/) });
     expect(output).toMatch(/fail 0/);
-  }, 180_000);
+  });
 
   it("has its options validated, with their location in the file", async () => {
     app.write("wrong.yaml", CONFIG.replace("from: 3", "form: 3"));
