@@ -57,6 +57,8 @@ const ROUTES: readonly (readonly [name: string, missing: string, route: object])
   ["a folder input", ZSTD, { input: { file: { path: "../files", compression: "zstd" } } }],
   ["an object store input", ZSTD, { input: { object_store: { url: bucket, compression: "zstd" } } }],
   ["an object store output", ZSTD, { output: { object_store: { url: bucket, compression: "zstd" } } }],
+  ["a Parquet folder", ZSTD, { output: { file: { path: "lake/", format: "parquet", compression: "zstd" } } }],
+  ["a Parquet bucket", LZ4, { output: { object_store: { url: bucket, format: "parquet", compression: "lz4" } } }],
   ["the default compression middleware", ZSTD, { output: { null: null, middlewares: [{ compression: {} }] } }],
   ["a ZeroMQ output", "zeromq", { output: { zeromq: { url: "tcp://127.0.0.1:1" } } }],
   [

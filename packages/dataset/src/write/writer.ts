@@ -1,4 +1,5 @@
 import { tmpdir } from "node:os";
+import { requireCodec } from "@mqb/codecs";
 import { isJsonLinesPath, nameHash, openEncryption, openPacker, type Packing, partExtension } from "@mqb/formats";
 import {
   ACCEPTED,
@@ -61,6 +62,9 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
     cipher: openEncryption(options.encryption, context),
   };
   const packer = await openPacker(packing);
+  // Parquet compresses its own columns, and would otherwise load the codec only with the first message.
+  if (options.format === "parquet") await requireCodec(options.compression);
+
   const { clock, log } = context;
   const folderContext = { clock, log, target, assertWritable: isLocal ? context.assertWritable : undefined };
   const folders = new Folders(
