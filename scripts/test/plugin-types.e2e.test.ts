@@ -53,7 +53,7 @@ function createApplication(imports: readonly string[]): string {
   }
   symlinkSync(join(root, "node_modules/@types"), join(application, "node_modules/@types"));
 
-  const compilerOptions = { strict: true, noEmit: true, skipLibCheck: true, module: "nodenext", types: ["node"] };
+  const compilerOptions = { strict: true, noEmit: true, module: "nodenext", types: ["node"] };
   writeFileSync(join(application, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["app.mts"] }));
   writeFileSync(join(application, "app.mts"), imports.map((name) => `import "${name}";\n`).join("") + PROGRAM);
   return application;

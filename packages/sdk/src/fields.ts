@@ -26,10 +26,17 @@ export function field<S extends z.ZodType, F extends z.output<S>>(schema: S, fal
 }
 
 /** The `format` option of an endpoint whose formats include `raw`. It also accepts mq-bridge's newer name, `payload`. */
-export function formatField<const F extends string>(formats: readonly F[], fallback: NoInfer<F>, meta: FieldMeta) {
+export function formatField<const F extends string>(
+  formats: readonly F[],
+  fallback: NoInfer<F>,
+  meta: FieldMeta,
+): z.ZodPipe<
+  z.ZodOptional<z.ZodNullable<z.ZodType<F | "payload", F | "payload">>>,
+  z.ZodTransform<F, F | "payload" | null | undefined>
+> {
   const description = `${meta.description} \`payload\` is an alias of \`raw\`.`;
-  return z
-    .enum([...formats, "payload"])
+  const names: z.ZodType<F | "payload", F | "payload"> = z.enum([...formats, "payload"]);
+  return names
     .nullish()
     .meta({ default: fallback, ...meta, description })
     .transform((format) => (format === "payload" ? "raw" : (format ?? fallback)) as F);

@@ -1,5 +1,6 @@
 import { turns } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
+import { defineConnector } from "../src/connector/define.ts";
 import { batchSink, type ClientOptions, errors } from "../src/index.ts";
 import { CONFIG, type Config, type FakeClient, fakeConnector } from "./support.ts";
 
@@ -108,4 +109,9 @@ describe("the ping of a client", () => {
     await fresh.close();
     expect(clock.pending).toBe(0);
   });
+});
+
+it("rejects the hook of a command outside of `commands`", () => {
+  const options = { name: "acme", probe: async () => [] };
+  expect(() => defineConnector(options as never)).toThrow('connector "acme": move `probe` into `commands`');
 });

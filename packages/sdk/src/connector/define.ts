@@ -70,6 +70,8 @@ export type Connector = Required<Pick<PluginDefinition, "endpoints" | "schemes">
  * });
  */
 export function defineConnector<Config, Client>(options: ConnectorOptions<Config, Client>): Connector {
+  rejectMisplacedHooks(options);
+
   const { name, uri, source, sink, target: _target, client: _client, classify: _classify, ...rest } = options;
   const { destination, backlog, ...passthrough } = rest;
   const side = <Capabilities, End>(
@@ -200,3 +202,22 @@ const CHECKS = new Map([
   [errors.PERMISSION_DENIED.code, "permissions"],
   [errors.NOT_FOUND.code, "exists"],
 ]);
+
+/** TypeScript rejects these too, but in a JavaScript plugin they would silently never be called. */
+function rejectMisplacedHooks(options: { readonly name: string }): void {
+  const hooks: Record<keyof EndpointCommands, true> = {
+    copy: true,
+    examples: true,
+    resume: true,
+    withLoadMode: true,
+    recoveryFields: true,
+    resumesByDefault: true,
+    stateStore: true,
+    deadLetterStore: true,
+    openTables: true,
+    checkpoint: true,
+    probe: true,
+  };
+  const misplaced = Object.keys(hooks).find((hook) => hook in options);
+  if (misplaced) throw new TypeError(`connector "${options.name}": move \`${misplaced}\` into \`commands\``);
+}
