@@ -22,6 +22,8 @@ export {
   percentDecode,
   type SchemeDefinition,
   type Side,
+  type Slice,
+  type SlowStep,
 } from "@mqb/core/plugin";
 export type { UriOptions } from "./connector/uri.ts";
 export { Diagnostics } from "./diagnostics.ts";

@@ -144,7 +144,7 @@ export const dlq = defineMiddleware({
       letters: await context.openPublisher(settings.endpoint, "endpoint"),
       state: context.session.ensure(STATE, () => ({ recent: new RecentLetters(), budget: new Budget(limits) })),
       limits,
-      keepsOrder: context.below.rewindsOnNack === true && context.accounting.policy.redelivers,
+      keepsOrder: context.keepsOrder === true && context.accounting.policy.redelivers,
       keepsCredentials: settings.keep_credentials === true,
       writesRecords: settings.as_record === true,
       redact: context.redact ?? maskTokens,

@@ -97,7 +97,8 @@ export const handler = defineMiddleware<Settings>({
   readOnly: ({ pure }) => pure === true || "its code could have any effect; if it has none, set pure: true",
   effects: ({ deterministic }) => handlerEffects(deterministic ?? false),
   // One batch at a time, so that an outer `retry` or `dlq` has settled a failure before the next batch starts.
-  outputCapabilities: (inner, { key }) => (key ? { ...inner, ordered: true, rewindsOnNack: true } : inner),
+  outputCapabilities: (inner, { key }) =>
+    key ? { ...inner, ordered: true, keepsOrder: "has a handler with a key" } : inner,
   output: outputStage(open),
 });
 

@@ -44,6 +44,10 @@ export interface OpenScope
     | "outputAppliesChanges"
     | "requiredDelivery"
     | "failsToRoute"
+    | "keepsOrder"
+    | "ownership"
+    | "retries"
+    | "deadLetters"
     | "receivesAll"
     | "storesDeadLetters"
   > {

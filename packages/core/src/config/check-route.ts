@@ -5,6 +5,7 @@ import { handlerEffects } from "../contract/effects.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { type InferredGuarantee, inferGuarantee, isWeaker, type ReachedSink } from "../route/guarantee.ts";
+import { inferOrder, type RouteOrder } from "../route/order.ts";
 import { checkLoad } from "./check-load.ts";
 import { checkSchedule, checkScheduledInput, type SchedulePlan } from "./check-schedule.ts";
 import { followMessages, HANDLER_REMEDY, type Stage } from "./message-flow.ts";
@@ -22,7 +23,9 @@ export interface RoutePlan {
   readonly options: RouteOptions;
   readonly input: ResolvedEndpoint;
   readonly output: ResolvedEndpoint;
+  readonly deadLetter: ResolvedEndpoint | undefined;
   readonly guarantee: InferredGuarantee;
+  readonly order: RouteOrder;
   /** The input must add its `mqb.src.*` metadata. See `OpenContext.positions`. */
   readonly positions: boolean;
   /** Set if a sink stores source positions. */
@@ -44,6 +47,7 @@ export interface CheckedRoute {
 /** The code that a route runs in addition to its configuration. */
 export interface RouteCode {
   readonly handler?: unknown;
+  readonly handlerKey?: unknown;
   /**
    * The payload and metadata that the handler returns depend only on those of the message, so an output that is keyed by
    * them can be `effectively_once`. Default: `false`.
@@ -62,7 +66,7 @@ export function checkRoute(
   code: RouteCode = {},
 ): CheckedRoute {
   const problems = new Problems();
-  const plan = isMap(raw) ? planOf(name, raw, { registry, references }, handlerStage(code), problems) : undefined;
+  const plan = isMap(raw) ? planOf(name, raw, { registry, references }, code, problems) : undefined;
   if (!isMap(raw))
     problems.error("MQB_CONFIG_TYPE", `a route is a map with "input" and "output", not ${typeName(raw)}`);
   return { ...(plan && problems.errors.length === 0 ? { plan } : {}), problems: problems.list };
@@ -78,7 +82,7 @@ function planOf(
   name: string,
   raw: Readonly<Record<string, unknown>>,
   known: Pick<ResolveScope, "registry" | "references">,
-  handler: Stage | undefined,
+  code: RouteCode,
   problems: Problems,
 ): RoutePlan | undefined {
   const options = readRouteOptions(raw, problems);
@@ -94,6 +98,10 @@ function planOf(
     routeInput: input.input!,
   };
   const output = resolveEndpoint(raw["output"], "output", { ...scope, ...upstream }, problems.at("output"));
+  const deadLetter =
+    raw["dead_letter"] == null
+      ? undefined
+      : resolveEndpoint(raw["dead_letter"], "output", scope, problems.at("dead_letter"));
   if (!input || !output) return undefined;
   for (const warning of [input, output].flatMap((one) => endpointWarnings(one, options.concurrency)))
     problems.add(warning);
@@ -101,7 +109,7 @@ function planOf(
   checkPositions(input, output, problems.at("output"));
   const sinks: ReachedSink[] = [];
   const checkReferences = checkMetadataReferences(input.type, problems);
-  followMessages({ input, output }, handler, (component, flow, isSink) => {
+  followMessages({ input, output }, handlerStage(code), (component, flow, isSink) => {
     checkReferences(component, flow, isSink);
     if (isSink && "type" in component) sinks.push({ endpoint: component, flow });
   });
@@ -120,7 +128,9 @@ function planOf(
     options: { ...options, batchSize },
     input,
     output,
+    deadLetter,
     guarantee,
+    order: inferOrder(input, output, code.handlerKey !== undefined),
     positions,
     storedPositions,
     load,

@@ -31,6 +31,7 @@ const NUMBERS = {
   startupTimeoutMs: ["startup_timeout_ms", 5000, 0, MAX_TIMER],
   reconnectIntervalMs: ["reconnect_interval_ms", 5000, 0, MAX_TIMER],
   emptyBatchDelayMs: ["empty_batch_delay_ms", 10, 0, MAX_TIMER],
+  maxAttempts: ["max_attempts", 10, 1, 1_000_000],
   maxInFlightBytes: ["max_in_flight_bytes", 64 * 1024 * 1024, 1, Number.MAX_SAFE_INTEGER],
 } as const satisfies Record<string, NumberRow>;
 
@@ -47,6 +48,7 @@ export const ROUTE_FIELDS: readonly (keyof RouteConfig)[] = [
   "schedule",
   "required_delivery",
   "on_error",
+  "dead_letter",
 ];
 
 export function isRouteField(name: string): boolean {

@@ -22,6 +22,14 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
    */
   readonly orderedCommit: boolean;
   /**
+   * Whether messages arrive in the order in which they were sent. If `OpenContext.keepsOrder` is set, that must also hold after
+   * a crash or a reconnect: the unacknowledged messages come first.
+   * - `kept`: they do, at least per partition. The default with `orderedCommit`.
+   * - `single-reader`: they do unless several readers compete for them. The default otherwise.
+   * - `none`: the system has no order, like a standard SQS queue.
+   */
+  readonly order?: "kept" | "single-reader" | "none" | undefined;
+  /**
    * Whether the source can add its position (`mqb.src.*` metadata) to each message.
    * - `none` (default): it cannot.
    * - `transient`: it can, but a message may have a different position when it is read again.
@@ -91,10 +99,10 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
    */
   readonly ordered: boolean;
   /**
-   * A later message must not overtake one that is nacked, so the route reconnects after a nack and the source starts again
-   * at its oldest unacknowledged message. Default: `false`.
+   * Set if no message may overtake one that has failed. The value is a clause for `mqb explain` that follows the name of the
+   * output, such as `has batch_concurrency: 1`. `appliesChanges` and `idempotent.values` imply it.
    */
-  readonly rewindsOnNack?: boolean;
+  readonly keepsOrder?: string | undefined;
   /** Set if writing a message again has no effect, provided that the listed parts are unchanged. Default: `false`. */
   readonly idempotent: Idempotence | false;
   /** For a sink that is not idempotent: why, and the setting that would change it. */

@@ -1,18 +1,20 @@
 import { setMaxListeners } from "node:events";
 import { closeEndpoint } from "../bridge/close.ts";
-import { forwardsAll } from "../bridge/context.ts";
-import { openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bridge/open.ts";
+import { forwardsAll, withoutLinks } from "../bridge/context.ts";
+import { openConsumer, openPublisher, reserveInput } from "../bridge/open.ts";
 import { GuardedKeys } from "../bridge/provenance.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
+import type { DeadLetters } from "../contract/failures.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError } from "../errors/mqb-error.ts";
 import { Accounting } from "./accounting.ts";
 import { AckGate } from "./ack-gate.ts";
+import { routeDeadLetters } from "./dead-letters.ts";
 import { HandlerRunner, type RouteHandler } from "./handler.ts";
 import { Injector } from "./injector.ts";
 import { RouteLoad } from "./load.ts";
@@ -56,6 +58,7 @@ export class Connection {
   private consumer: Consumer | undefined;
   private publisher: Publisher | undefined;
   private deadLetter: Publisher | undefined;
+  private deadLetters: DeadLetters | undefined;
 
   constructor(settings: ConnectionSettings) {
     this.settings = settings;
@@ -92,7 +95,8 @@ export class Connection {
       accounting,
       routeInput: plan.input.input!,
       outputAppliesChanges: plan.output.output!.appliesChanges,
-      failsToRoute: true,
+      failsToRoute: !plan.deadLetter,
+      keepsOrder: plan.order.scope === "all",
       receivesAll: !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAll),
       sessions,
       willReconnect: () => this.willReconnect(),
@@ -160,21 +164,19 @@ export class Connection {
       step = "output";
       // Open the output first, so that nothing is consumed while it is unavailable.
       this.publisher = await openPublisher(plan.output, this.scope);
-      const policy = this.settings.handler?.onHandlerError;
-      if (policy) {
+      if (plan.deadLetter) {
         step = "handler";
-        const endpoint = resolveToOpen(policy.deadLetter, "output", ["onHandlerError", "deadLetter"], this.scope);
-        this.deadLetter = await openPublisher(endpoint, {
-          ...this.scope,
-          positionLink: undefined,
-          load: undefined,
-          deferredAcks: undefined,
-          failsToRoute: false,
+        this.deadLetter = await openPublisher(plan.deadLetter, {
+          ...withoutLinks(this.scope),
+          describeInput: undefined,
+          receivesAll: false,
           storesDeadLetters: true,
         });
+        this.deadLetters = routeDeadLetters(this.deadLetter, route);
       }
       step = "input";
-      this.consumer = await openConsumer(plan.input, this.scope, this.injector);
+      const inputScope = { ...this.scope, keepsOrder: plan.order.scope !== "none", deadLetters: this.deadLetters };
+      this.consumer = await openConsumer(plan.input, inputScope, this.injector);
     } catch (error) {
       const middleware = this.failedMiddlewares.get(error);
       if (codeOf(error) !== coreErrors.STOPPED.code)
@@ -215,7 +217,7 @@ export class Connection {
     const context = { plan, clock: bridge.clock, policy: accounting.policy, deadLetter: this.deadLetter };
     const runner = handler && new HandlerRunner(handler, context);
     const keepsKeyOrder =
-      handler?.handlerKey !== undefined || withDescendants(plan.output).some(({ output }) => output?.rewindsOnNack);
+      handler?.handlerKey !== undefined || withDescendants(plan.output).some(({ output }) => output?.keepsOrder);
     const { injector } = this;
     const settings = { ...this.settings, accounting, recycleBuffers, handler: runner, gate, keepsKeyOrder, injector };
     this.pump = new Pump(this.load?.wrap(this.consumer!) ?? this.consumer!, this.publisher!, settings);

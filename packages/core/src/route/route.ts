@@ -30,7 +30,7 @@ import {
   roleOf,
 } from "./status.ts";
 
-export interface RouteRunOptions extends Omit<RouteCode, "handler">, HandlerOptions {
+export interface RouteRunOptions extends Omit<RouteCode, "handler" | "handlerKey">, HandlerOptions {
   /** Endpoints for `ref` that this route uses instead of the bridge's endpoints of the same name. */
   readonly endpoints?: Readonly<Record<string, unknown>>;
   /** Ends the route after exactly this many delivered messages. A positive integer. */
