@@ -118,6 +118,11 @@ export const checkpointErrors = defineErrors("MQB_CHECKPOINT", {
     message: (p) => `the checkpoint "${p.id}" is in use by the route ${p.route} (process ${p.pid} on ${p.host})`,
     hint: "stop that process, or use another cursor_id to read independently",
   }),
+  NOT_STORED: errorRow<{ id: string }>({
+    kind: "connection",
+    message: (p) => `the checkpoint "${p.id}" cannot be written, so a restart or a standby would repeat messages`,
+    hint: "check that the checkpoint's store is reachable and writable",
+  }),
   LEASE_LOST: errorRow<{ id: string }>({
     kind: "connection",
     message: (p) => `another process has taken over or changed the checkpoint "${p.id}"`,

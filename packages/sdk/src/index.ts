@@ -106,7 +106,7 @@ export {
   reply,
 } from "@mqb/core/plugin";
 export type { SdkEndpointHints, SdkInputCapabilities, SdkOutputCapabilities } from "./capabilities.ts";
-export { AckTracker, firstNack, type Span } from "./source/ack-tracker.ts";
+export { AckTracker, finishedPrefix, firstNack, type Span } from "./source/ack-tracker.ts";
 
 // Metadata as headers, and metadata from senders that are not trusted.
 export { configuredValue } from "@mqb/core/plugin";
