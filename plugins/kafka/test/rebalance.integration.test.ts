@@ -114,7 +114,7 @@ await withKafka(() => {
       const input = await topicWithRecords(2, 20);
       const options = {
         ...input,
-        consumer_options: [...FAST_OPTIONS!, ["max.poll.interval.ms", "12000"] as [string, string]],
+        consumer_options: [...FAST_OPTIONS!, ["max.poll.interval.ms", "8000"] as [string, string]],
       };
       const slow = await openInput(options);
       const held = await receive(slow, 20);
