@@ -53,7 +53,11 @@ export const lookup = defineMiddleware({
 });
 
 function stageFactory(side: Side): StageFactory<LookupSettings> {
-  return async (settings, context) => lookupStage(await openLookups(settings, context), settings, side);
+  return async (settings, context) => {
+    const lookups = await openLookups(settings, context);
+    const isSlow = side === "output" && lookups.some(({ client }) => !client.setup.batchedReplies);
+    return lookupStage(lookups, settings, side, isSlow ? context.slowStep(settings.concurrency) : undefined);
+  };
 }
 
 function effects(settings: LookupSettings, { children }: CheckContext): MessageEffects {
@@ -76,7 +80,9 @@ function openLookups(settings: LookupSettings, context: Context): Promise<readon
   return openAll(
     configuredLookups(settings).map((configured, i) => {
       const batchedReplies = context.children[i]?.hints?.batchedReplies ?? false;
-      return openLookup(configured, settings, context, batchedReplies);
+      // An ordered endpoint takes one request at a time, and the others must not use up their timeout while they wait.
+      const concurrency = context.children[i]?.output?.ordered ? 1 : settings.concurrency;
+      return openLookup(configured, { ...settings, concurrency }, context, batchedReplies);
     }),
     ({ client }) => client.setup.publisher.close(),
   );

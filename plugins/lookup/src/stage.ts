@@ -5,10 +5,13 @@ import {
   kindOf,
   type Publisher,
   type Side,
+  type Slice,
+  type SlowStep,
   type Stage,
   type StageResult,
 } from "@mqb/sdk";
 import { settleAll } from "@mqb/sdk/unstable";
+import type { Gate } from "./client.ts";
 import { Enricher, type Lookup, type Policies } from "./enricher.ts";
 import { invalidConfig } from "./errors.ts";
 
@@ -16,11 +19,16 @@ import { invalidConfig } from "./errors.ts";
  * Enriches each batch. On an output, a failed lookup fails only its message. On an input, permanent failures follow
  * `on_error`; after a transient one the route reconnects, and the source redelivers the whole batch.
  */
-export function lookupStage(lookups: readonly Lookup[], policies: Policies, side: Side): Stage {
+export function lookupStage(lookups: readonly Lookup[], policies: Policies, side: Side, step?: SlowStep): Stage {
+  // A batched lookup queries all messages at once, and would repeat that for those that the route sends again.
+  const endsEarly = lookups.every(({ client }) => !client.setup.batchedReplies);
   const enricher = new Enricher(lookups, policies);
   return {
     async process(batch, { signal }) {
-      const enriched = await enricher.run(batch, signal);
+      const slice = step?.begin();
+      const enriched = await enricher.run(batch, signal, slice && endsEarly ? gateOf(slice) : undefined);
+      slice?.end();
+
       if (side === "input") throwIfTransient(enriched, batch.length);
       return enriched;
     },
@@ -38,6 +46,16 @@ function throwIfTransient({ rejected = [] }: StageResult, length: number): void 
   if (config) throw invalidConfig("a lookup endpoint cannot be used as it is configured", { cause: config.error });
   const reason = `the lookups of ${transient.length} of ${length} received messages failed; the batch is nacked`;
   throw commonErrors.UNAVAILABLE({ target: "a lookup endpoint", reason }, { cause: transient[0]!.error });
+}
+
+/** Once one lookup of a message has started, its other lookups may start too. */
+function gateOf(slice: Slice): Gate {
+  let started = 0;
+  return (index) => {
+    if (index >= started && slice.isOver(started)) return false;
+    started = Math.max(started, index + 1);
+    return true;
+  };
 }
 
 /** Combines the status of the wrapped endpoint and all lookup endpoints. */

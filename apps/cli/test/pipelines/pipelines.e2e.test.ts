@@ -1,4 +1,4 @@
-import { ACCEPTED, defineMiddleware, type MessageBatch, type Publisher } from "@mqb/core/plugin";
+import { ACCEPTED, batchOf, defineMiddleware, type MessageBatch, type Publisher } from "@mqb/core/plugin";
 import { ANY_CONFIG, fakePlugin } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { runPipeline } from "./run.ts";
@@ -34,7 +34,13 @@ const repeating: Send = async (inner, batch, signal) => {
   return inner.send(batch, signal);
 };
 
+const reversing: Send = async (inner, batch, signal) => {
+  const outcomes = await inner.send(batchOf([...batch].reverse()), signal);
+  return outcomes?.toReversed();
+};
+
 it.each([
+  ["reorders messages", reversing, "ends at an old version"],
   ["loses messages", losing, "was acknowledged and is nowhere"],
   ["sends messages twice", repeating, "came 2 times, not 1"],
 ])(

@@ -3,6 +3,7 @@ import type { Accounting } from "../route/accounting.ts";
 import type { EndpointHints, Guarantee, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
 import type { DeferredAcks } from "./deferred-acks.ts";
+import type { MessageEffects } from "./effects.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { DeadLetters, Retries } from "./failures.ts";
@@ -187,7 +188,11 @@ export interface MiddlewareContext<Capabilities> extends OpenContext {
 export interface WrappedEndpoint {
   readonly type: string;
   readonly config: unknown;
-  readonly middlewares: readonly { readonly name: string; readonly config: unknown }[];
+  readonly middlewares: readonly {
+    readonly name: string;
+    readonly config: unknown;
+    readonly effects?: MessageEffects | undefined;
+  }[];
 }
 
 /** A validated nested endpoint. Its capabilities include changes made by its middlewares. */

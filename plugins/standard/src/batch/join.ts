@@ -21,6 +21,8 @@ export function joinBatches(parts: readonly MessageBatch[]): MessageBatch {
   const joined = slabs.every((slab) => slab !== undefined) ? joinSlabs(slabs, partIndex) : joinMessages(parts);
   if (parts.every((part) => part.positions || part.length === 0))
     joined.positions = (index) => partIndex.read(index, (part, at) => part.positions!(at));
+  if (parts.every((part) => part.locate || part.length === 0))
+    joined.locate = (index) => partIndex.read(index, (part, at) => part.locate!(at));
   return joined;
 }
 
@@ -104,6 +106,14 @@ export function joinDeliveries(parts: readonly Delivery[]): Delivery {
         const to = from + part.batch.length;
         await part.commit(to > from ? dispositions?.slice(from, to) : undefined);
         from = to;
+      }
+    },
+    async commitPart(dispositions) {
+      let from = 0;
+      for (const part of parts) {
+        const own = dispositions.slice(from, from + part.batch.length);
+        if (own.some((disposition) => disposition !== undefined)) await part.commitPart?.(own);
+        from += own.length;
       }
     },
     unsafeRecycle() {
