@@ -52,6 +52,5 @@ export {
 export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.ts";
 export { Accounting, type AccountingSnapshot, type RejectOptions, type Settlement } from "./route/accounting.ts";
 export { type FailureAction, FailurePolicy } from "./route/failure-policy.ts";
-export type { HandlerErrorPolicy } from "./route/handler.ts";
-export { HandlerCaller, type HandlerCallerOptions, type HandlerResults } from "./route/handler-caller.ts";
+export { HandlerCaller, type HandlerCallerOptions, type HandlerCalls } from "./route/handler-caller.ts";
 export { HandlerQueue } from "./route/handler-queue.ts";

@@ -26,6 +26,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
   const {
     bridge,
     sessions,
+    pacer,
     reentries: _reentries,
     guarded: _guarded,
     onMiddlewareFailed: _onFailed,
@@ -40,7 +41,8 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     side,
     stopsAtFailure: scope.failsToRoute && scope.accounting.policy.action() === "stop",
     describeInput: scope.describeInput ?? describeNothing,
-    slowStep: () => UNPACED,
+    slowStep: (concurrency) =>
+      (side === "output" && pacer?.register({ path, isSink: isEndpoint(component) }, concurrency)) || UNPACED,
     session: getOrCreate(sessions, path, () => new Session()),
 
     log: bridge.log.module?.(name) ?? bridge.log,
@@ -119,6 +121,7 @@ export function withoutLinks(scope: OpenScope): OpenScope {
     deferredAcks: undefined,
     keepsOrder: false,
     ownership: undefined,
+    pacer: undefined,
     retries: undefined,
     deadLetters: undefined,
   };

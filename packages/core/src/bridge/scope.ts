@@ -4,6 +4,7 @@ import type { StoreContext } from "../contract/plugin.ts";
 import type { Session } from "../contract/session.ts";
 import type { Registry } from "../plugin/registry.ts";
 import type { AckGate } from "../route/ack-gate.ts";
+import type { Pacer } from "../route/pacer.ts";
 import type { GuardedKeys } from "./provenance.ts";
 import type { Reentry } from "./reentry.ts";
 import type { SharedResources } from "./shared.ts";
@@ -53,6 +54,7 @@ export interface OpenScope
   > {
   readonly bridge: BridgeScope;
   readonly deferredAcks?: AckGate | undefined;
+  readonly pacer?: Pacer | undefined;
   /** Absent outside a route. */
   readonly guarded?: GuardedKeys;
   /** By path; outlives reconnects. */

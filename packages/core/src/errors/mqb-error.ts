@@ -97,6 +97,11 @@ export function outageOf(error: unknown): MqbError["outage"] {
   return link && (link.outage ?? "overloaded");
 }
 
+/** The last error of the cause chain. */
+export function rootCause(error: unknown): unknown {
+  return [...chain(error)].at(-1);
+}
+
 /** The longest `retryAfterMs` of an error and its causes, or 0. */
 export function requestedDelay(error: unknown): number {
   return Math.max(0, ...[...chain(error)].filter(isMqbError).map(({ retryAfterMs = 0 }) => retryAfterMs));

@@ -15,10 +15,11 @@ import { codeOf, describeError } from "../errors/mqb-error.ts";
 import { Accounting } from "./accounting.ts";
 import { AckGate } from "./ack-gate.ts";
 import { routeDeadLetters } from "./dead-letters.ts";
-import { HandlerRunner, type RouteHandler } from "./handler.ts";
+import { Dispatcher } from "./dispatcher.ts";
 import { Injector } from "./injector.ts";
 import { RouteLoad } from "./load.ts";
 import { idleTimer } from "./open-timeout.ts";
+import { Pacer } from "./pacer.ts";
 import { isFailure, Pump, type PumpEnd, type PumpSettings } from "./pump.ts";
 import type { FailureLocation, RouteStatus } from "./status.ts";
 
@@ -27,9 +28,8 @@ const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoin
 
 /** Settings shared by all connections of a route. */
 export interface ConnectionSettings
-  extends Omit<PumpSettings, "recycleBuffers" | "handler" | "gate" | "keepsKeyOrder" | "injector"> {
+  extends Omit<PumpSettings, "recycleBuffers" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector"> {
   readonly bridge: BridgeScope;
-  readonly handler: RouteHandler | undefined;
   /** See `RouteRunOptions.interactive`. */
   readonly interactive: boolean;
   readonly fieldChecks: OpenScope["fieldChecks"];
@@ -45,6 +45,8 @@ export class Connection {
   readonly reentries: Map<string, Reentry> | undefined;
   private readonly settings: ConnectionSettings;
   private readonly scope: OpenScope;
+  private readonly dispatcher: Dispatcher;
+  private readonly pacer: Pacer;
   private readonly load: RouteLoad | undefined;
   /** Aborted when opening is canceled, and after the endpoints are closed. */
   private readonly lifetime = new AbortController();
@@ -74,7 +76,12 @@ export class Connection {
     this.load = plan.load && new RouteLoad(plan, accounting);
     const defersAcks = !plan.load && withDescendants(plan.output).some(({ output }) => output?.defersAcks);
     const { listener } = plan.input.input!;
+    this.dispatcher = new Dispatcher(plan, bridge.clock);
+    this.pacer = new Pacer(plan, settings.handler, bridge.clock);
     this.scope = {
+      ownership: this.dispatcher,
+      pacer: this.pacer,
+      retries: settings.retries.isEnabled ? settings.retries : undefined,
       load: this.load,
       deferredAcks: defersAcks ? new AckGate(bridge.clock, { listener, draining }) : undefined,
       reentries: this.reentries,
@@ -214,12 +221,8 @@ export class Connection {
     const recycleBuffers =
       bridge.reuseBuffers && plan.output.output!.unsafeBufferReuse === true && !ends.some(retainsBatches) && !handler;
     const { accounting, deferredAcks: gate } = this.scope;
-    const context = { plan, clock: bridge.clock, policy: accounting.policy, deadLetter: this.deadLetter };
-    const runner = handler && new HandlerRunner(handler, context);
-    const keepsKeyOrder =
-      handler?.handlerKey !== undefined || withDescendants(plan.output).some(({ output }) => output?.keepsOrder);
-    const { injector } = this;
-    const settings = { ...this.settings, accounting, recycleBuffers, handler: runner, gate, keepsKeyOrder, injector };
+    const { injector, dispatcher, pacer, deadLetters } = this;
+    const settings = { ...this.settings, accounting, recycleBuffers, gate, injector, dispatcher, pacer, deadLetters };
     this.pump = new Pump(this.load?.wrap(this.consumer!) ?? this.consumer!, this.publisher!, settings);
     if (this.lifetime.signal.aborted) this.pump.stop();
     const end = await this.pump.run();
@@ -259,6 +262,8 @@ export class Connection {
     if (this.consumer) await closeEndpoint(this.consumer, "input", this.scope);
     if (this.publisher) await closeEndpoint(this.publisher, "output", this.scope);
     if (this.deadLetter) await closeEndpoint(this.deadLetter, "dead-letter endpoint", this.scope);
+    this.dispatcher.cancelTimer();
+    this.settings.retries.disconnected();
     const { name: route, input } = this.settings.plan;
     const redelivers = input.input!.redelivery !== "none";
     const inFlightCount = this.scope.accounting.get("inFlight");

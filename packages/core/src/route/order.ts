@@ -25,9 +25,14 @@ export function sourceOrder({ order, orderedCommit, listener }: InputCapabilitie
   return order ?? (orderedCommit || listener ? "kept" : "single-reader");
 }
 
+/** See `RouteOrder.condition`. */
+export function readerCondition({ type, input }: ResolvedEndpoint): string | undefined {
+  return sourceOrder(input!) === "single-reader" ? `the input "${type}" has no other reader` : undefined;
+}
+
 export function inferOrder(input: ResolvedEndpoint, output: ResolvedEndpoint, hasHandlerKey: boolean): RouteOrder {
   const order = sourceOrder(input.input!);
-  const condition = order === "single-reader" ? `the input "${input.type}" has no other reader` : undefined;
+  const condition = readerCondition(input);
   const requirement = requirementOf(output);
 
   let obstacle: string | undefined;

@@ -167,9 +167,26 @@ function identifyingSettings({ definition, config }: ResolvedEndpoint): string {
   return (identifying.length > 0 ? identifying : strings.flatMap(format).slice(0, 1)).join(", ");
 }
 
-function ordering({ options: { concurrency, batchSize }, input, output }: RoutePlan): string[] {
+function orderAfterFailure({ order, deadLetter, output }: RoutePlan): string[] {
+  if (order.scope === "none")
+    return [`The route keeps no order: ${order.reason}. Later messages may pass a failed one.`];
+
+  const waiting = order.scope === "key" ? "later messages of its key" : "all later messages";
+  const result = [`The route keeps the order: ${order.reason}. While a message fails, ${waiting} wait.`];
+  if (order.condition) result.push(`The order holds only if ${order.condition}.`);
+  if (deadLetter || output.middlewares.some(({ definition }) => definition.deadLetters))
+    result.push("A dead letter gives up the order of its key: replaying it can replace a newer value.");
+  return result;
+}
+
+function ordering(plan: RoutePlan): string[] {
+  const { input, output } = plan;
+  const { concurrency, batchSize } = plan.options;
   const batches = concurrency === 1 ? "One batch is" : `Up to ${concurrency} batches are`;
-  const result = [`${batches} processed at a time, each with at most ${batchSize} messages.`];
+  const result = [
+    ...orderAfterFailure(plan),
+    `${batches} processed at a time, each with at most ${batchSize} messages.`,
+  ];
   if (output.output!.ordered) result.push(`The output "${output.type}" writes batches in the order of receipt.`);
   else if (concurrency > 1) result.push("A batch may reach the output before an older one.");
   if (input.input!.orderedCommit) result.push(`The input "${input.type}" is acknowledged in the order of receipt.`);
