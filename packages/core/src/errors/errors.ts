@@ -113,6 +113,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
     "return nothing, or an array with one entry per message; null publishes nothing for its message",
   ),
   RETURNED: connection<object>(() => "the message was returned to the source before it was finished"),
+  UNREADABLE: connection<object>(() => "a received message cannot be read", "this is a bug in the connector"),
   KEEPS_FAILING: retryable<{ record: string }>((p) => `${p.record} keeps failing`),
   ONLY_DEAD_LETTERS: retryable<{ count: number }>(
     (p) => `${p.count} messages in a row became dead letters, so the route writes at most one a minute`,

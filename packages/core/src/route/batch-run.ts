@@ -261,7 +261,11 @@ export class BatchRun {
         this.recordError(this.tasks[index]!, handlerFailure(error, this.batch, index, plan.name)),
     });
 
-    void calls.then(() => {
+    const onUnreadable = (cause: unknown): void => {
+      this.fatal = failed(coreErrors.UNREADABLE({}, { cause }));
+      this.haltAt = 0;
+    };
+    void calls.catch(onUnreadable).then(() => {
       for (const task of selected) if (task.state === "handling") task.state = "new";
       pacer.measured("handler", started, clock.monotonic() - startedAt);
       this.isCalling = false;
@@ -422,7 +426,9 @@ export class BatchRun {
   }
 
   private redeliveryKey({ index }: Task): string {
-    return redeliveryKey(this.batch, index, this.context.plan.input.input!.stableIds);
+    const { input, options } = this.context.plan;
+    // Mistaking a message for an equal one only lengthens its backoff, but a drain would give up too early.
+    return redeliveryKey(this.batch, index, input.input!.stableIds || options.exitOnEmpty);
   }
 
   private nack(task: Task): void {

@@ -43,7 +43,7 @@ export class HandlerCaller {
     this.options = options;
   }
 
-  /** Resolves when every call has ended. Never rejects. */
+  /** Resolves when every call has ended. Rejects only if a callback throws. */
   run(calls: HandlerCalls): Promise<void> {
     const { handler, queue } = this.options;
     if (typeof handler === "function") {
