@@ -15,6 +15,6 @@ export function returnsToBroker(error: unknown, { keepsOrder, accounting }: Open
 
   const kind = kindOf(error, "retryable");
   // With `on_error: fail`, an invalid message stops the route, and closing the source returns it.
-  if (kind === "permanent") return isExhausted(error) || accounting.policy.action() !== "stop";
+  if (kind === "permanent") return isExhausted(error) || accounting.policy.actionFor(error) !== "stop";
   return kind === "retryable";
 }

@@ -21,8 +21,7 @@ export function joinBatches(parts: readonly MessageBatch[]): MessageBatch {
   const joined = slabs.every((slab) => slab !== undefined) ? joinSlabs(slabs, partIndex) : joinMessages(parts);
   if (parts.every((part) => part.positions || part.length === 0))
     joined.positions = (index) => partIndex.read(index, (part, at) => part.positions!(at));
-  if (parts.every((part) => part.locate || part.length === 0))
-    joined.locate = (index) => partIndex.read(index, (part, at) => part.locate!(at));
+  if (parts.every((part) => part.locate || part.length === 0)) joined.locate = partIndex.locate.bind(partIndex);
   return joined;
 }
 
@@ -45,6 +44,10 @@ class PartIndex {
     this.starts = new Uint32Array(parts.length + 1);
     for (let i = 0; i < parts.length; i++) this.starts[i + 1] = this.starts[i]! + parts[i]!.length;
     this.length = this.starts[parts.length]!;
+  }
+
+  locate(index: number): string {
+    return this.read(index, (part, at) => part.locate!(at));
   }
 
   /** Calls `read` with the part and the position within it. */
@@ -111,9 +114,9 @@ export function joinDeliveries(parts: readonly Delivery[]): Delivery {
     async commitPart(dispositions) {
       let from = 0;
       for (const part of parts) {
-        const own = dispositions.slice(from, from + part.batch.length);
-        if (own.some((disposition) => disposition !== undefined)) await part.commitPart?.(own);
-        from += own.length;
+        const to = from + part.batch.length;
+        await part.commitPart?.(dispositions.slice(from, to));
+        from = to;
       }
     },
     unsafeRecycle() {
