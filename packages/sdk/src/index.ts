@@ -53,6 +53,7 @@ export { checkpointKey, stateStorage, storedCheckpoint } from "./checkpoint.ts";
 export type { Checkpoint, CheckpointContext } from "./commands/checkpoint.ts";
 export type { Source } from "./connector/types.ts";
 export { type CursorReader, cursorSource, type CursorSourceOptions, type Page, resumeCursor } from "./source/cursor.ts";
+export type { PendingMessages } from "./source/pending-first.ts";
 export { type Poller, pollSource, type PollSourceOptions } from "./source/poll.ts";
 export { type Inbox, pushSource, type PushSourceOptions, type Subscription } from "./source/push.ts";
 

@@ -17,7 +17,7 @@ function openQueue(claims: readonly Claim[], free: () => number, draining: boole
     takeUncertain: () => [],
     remove: async () => {},
     release: async () => {},
-    renew: async (claim) => claim,
+    renew: async ({ token }, ids) => ({ token, count: ids.length }),
     pending: async () => free(),
     ...overrides,
   };
@@ -61,7 +61,7 @@ it("counts pending rows only in a drain", async () => {
 it("releases rows with the token of their latest lease", async () => {
   const released: string[] = [];
   const { consumer, clock } = await openQueue([ROW], () => 0, false, {
-    renew: async (claim) => ({ ...claim, token: `${claim.token}+` }),
+    renew: async (claim) => ({ token: `${claim.token}+`, count: 1 }),
     release: async ({ token }) => void released.push(token),
   });
   const delivery = await consumer.receive(10, never);

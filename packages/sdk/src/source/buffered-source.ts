@@ -57,7 +57,11 @@ export interface AckHandlers<Item> extends StatusHandlers {
   timeOf?(item: Item): number | undefined;
   /** Sends a reply to the sender of an item. Called before `ack`. */
   reply?(item: Item, message: Message): MaybePromise<unknown>;
-  /** Extends the visibility timeout or lock of all unsettled items periodically. A failure is logged. */
+  /**
+   * Extends the visibility timeout or lock of all unsettled items periodically. `renew` resolves with `false` if a lease has
+   * expired, so that another reader may have the item: the route then abandons its messages and reconnects. An error is
+   * logged, and also causes a reconnect if the route keeps an order.
+   */
   readonly lease?: { readonly renewEveryMs: number; renew(items: readonly Item[]): Promise<unknown> } | undefined;
   /**
    * In a drain, tells whether the server has no further messages for this source, including messages in transit. Used
@@ -183,6 +187,11 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
 
   /** Called after messages were taken from the buffer. */
   protected taken(): void {}
+
+  /** Runs the handlers that settle the items of one commit. */
+  protected acknowledge(send: () => Promise<void>): Promise<void> {
+    return send();
+  }
 
   /** Resolves when no more items can enter the buffer. */
   protected async quiesce(): Promise<void> {}
@@ -482,10 +491,12 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
 
     this.commitsInFlight += 1;
     try {
+      await this.acknowledge(async () => {
       if (replies.length > 0) await Promise.all(replies.map(async (reply) => await handlers.reply?.(...reply)));
       if (rejected.length > 0) await handlers.reject?.(rejected);
       if (acked.length > 0) await handlers.ack?.(acked);
       if (nacked.length > 0) await handlers.nack?.(nacked);
+});
     } catch (error) {
       this.fail(error);
       // Let `close` requeue them.
@@ -534,11 +545,15 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     this.cancelRenewal = this.context.clock.timer(lease.renewEveryMs, () => {
       const items = [...this.unsettledEntries(), ...this.buffer.peek()].map(({ item }) => item);
       this.renewal = (async () => {
-        if (items.length > 0) await lease.renew(items);
+        if (items.length === 0 || (await lease.renew(items)) !== false || this.stopped) return;
+        this.fail(leaseLost(this.connection.target));
+        this.context.ownership?.lose();
       })()
         .catch((error: unknown) => {
           const message = `failed to renew the lease of ${items.length} messages from ${this.connection.target}`;
           this.context.log.warn(`${message}; they may be delivered twice`, { error });
+// They could return after newer messages.
+if (this.context.keepsOrder) this.fail(error);
         })
         .finally(() => {
           this.renewal = undefined;
@@ -546,6 +561,11 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
         });
     });
   }
+}
+
+export function leaseLost(target: string): MqbError {
+  const reason = "the lease of unacknowledged messages has expired, so another reader may have them";
+  return errors.UNAVAILABLE({ target, reason });
 }
 
 function without<T>(values: readonly T[], indexes: ReadonlySet<number> | undefined): readonly T[] {
