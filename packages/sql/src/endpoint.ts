@@ -147,7 +147,7 @@ function inputOrder(config: SqlxConfig): InputCapabilities["order"] {
   if (isMove(config)) return "single-reader";
   if (config.peek) return "kept";
   // Only the statement knows which leases belong to its rows, and how long they last.
-  if (config.select_query != null && isQueue(config)) return /\blocked_until\b/i.test(config.select_query) ? "none" : "single-reader";
+  if (config.select_query != null) return /\blocked_until\b/i.test(config.select_query) ? "none" : "single-reader";
   return isQueue(config) ? "single-reader" : "kept";
 }
 
@@ -170,7 +170,7 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
     replies,
     // With concurrent batches, an older value could overwrite a newer one.
     ordered: !replies && (isUpsert(config) || isSequential || overwrites),
-keepsOrder: overwrites && !replies ? "changes existing rows" : undefined,
+    keepsOrder: overwrites && !replies ? "changes existing rows" : undefined,
     ...replayCapabilities(config, context),
     storesPositions,
     load,

@@ -23,7 +23,7 @@ it("a route abandons a document that another reader has locked", async () => {
   const queue = testCollection(db);
   await queue.collection.insertOne({ _id: 1 });
   const { sink, start, log } = testBridge();
-  sink.hold();
+  sink.stall();
   await start({ input: queue.endpoint({ consume: "delete", lock_timeout_ms: 1000 }) });
   await eventually(() => sink.sends.length > 0, "the send", WAIT_MS);
 

@@ -23,7 +23,13 @@ const WARNED = sessionKey("redis channel without subscribers");
 
 /** Subscribes to a Pub/Sub channel, or to a pattern of channels. */
 export const channelSource = pushSource<Config, Redis, Publication>({
-  capabilities: () => ({ redelivery: "none", orderedCommit: false, order: "kept", advances: false, originKeys: [CHANNEL] }),
+  capabilities: () => ({
+    redelivery: "none",
+    orderedCommit: false,
+    order: "kept",
+    advances: false,
+    originKeys: [CHANNEL],
+  }),
   readOnly: true,
   toMessage: ({ channel, payload }) => new Message(payload, { [CHANNEL]: channel }),
   async subscribe({ client, config }, inbox) {

@@ -22,7 +22,13 @@ export const DUMP_LINK = routeKey<DumpLink>("@mqb/redis dumps", () => ({}));
 
 /** Reads each key that matches a pattern once, as a JSON object with its name and value. */
 export const keysSource = pollSource<Config, Redis, string>({
-  capabilities: () => ({ redelivery: "in-process", orderedCommit: false, order: "none", bounded: true, advances: false }),
+  capabilities: () => ({
+    redelivery: "in-process",
+    orderedCommit: false,
+    order: "none",
+    bounded: true,
+    advances: false,
+  }),
   readOnly: true,
   toMessage: (row) => new Message(row),
   async open(context) {

@@ -53,7 +53,14 @@ export const listSource = pollSource<Config, Redis, Element>({
 });
 
 /** One command reads the whole list, because its indexes shift when another client pushes or pops. */
-async function openSnapshot({ client, config, draining, readOnly, session, target }: Context): Promise<Poller<Element>> {
+async function openSnapshot({
+  client,
+  config,
+  draining,
+  readOnly,
+  session,
+  target,
+}: Context): Promise<Poller<Element>> {
   if (!draining && !readOnly) {
     const hint = "set exit_on_empty: true to read it once, or delete_acked: true to take its elements as they arrive";
     throw errors.INVALID_CONFIG({ target, reason: "a list has no position from which to follow it" }, { hint });

@@ -492,11 +492,11 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     this.commitsInFlight += 1;
     try {
       await this.acknowledge(async () => {
-      if (replies.length > 0) await Promise.all(replies.map(async (reply) => await handlers.reply?.(...reply)));
-      if (rejected.length > 0) await handlers.reject?.(rejected);
-      if (acked.length > 0) await handlers.ack?.(acked);
-      if (nacked.length > 0) await handlers.nack?.(nacked);
-});
+        if (replies.length > 0) await Promise.all(replies.map(async (reply) => await handlers.reply?.(...reply)));
+        if (rejected.length > 0) await handlers.reject?.(rejected);
+        if (acked.length > 0) await handlers.ack?.(acked);
+        if (nacked.length > 0) await handlers.nack?.(nacked);
+      });
     } catch (error) {
       this.fail(error);
       // Let `close` requeue them.
@@ -552,8 +552,8 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
         .catch((error: unknown) => {
           const message = `failed to renew the lease of ${items.length} messages from ${this.connection.target}`;
           this.context.log.warn(`${message}; they may be delivered twice`, { error });
-// They could return after newer messages.
-if (this.context.keepsOrder) this.fail(error);
+          // They could return after newer messages.
+          if (this.context.keepsOrder) this.fail(error);
         })
         .finally(() => {
           this.renewal = undefined;

@@ -49,12 +49,15 @@ export function claimMethods<Connection>(
   const uncertain: Claim[] = [];
   return {
     async claim(max, leaseMs, signal, inOrder) {
-const lock = inOrder ? "FOR UPDATE" : "FOR UPDATE SKIP LOCKED";
+      const lock = inOrder ? "FOR UPDATE" : "FOR UPDATE SKIP LOCKED";
       // Commits only after the rows have arrived, so that rows lost in transit are free again immediately.
       return retryOnDeadlock(async () => {
         let claim: Claim | undefined;
         try {
-          return await pool.transaction(async (connection) => (claim = await lease(connection, max, leaseMs, lock)), signal);
+          return await pool.transaction(
+            async (connection) => (claim = await lease(connection, max, leaseMs, lock)),
+            signal,
+          );
         } catch (error) {
           // The server may have committed.
           if (claim && claim.ids.length > 0) uncertain.push(claim);

@@ -54,7 +54,7 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
     async poll(max, signal) {
       const claimRows = async (): Promise<Row[]> => {
         const { ids, payloads, token } = await queue.claim(max, LEASE_MS, signal, context.keepsOrder);
-heldRows += ids.length;
+        heldRows += ids.length;
         return ids.map((id, i) => ({ id, payload: payloads[i]!, token }));
       };
       try {
@@ -69,13 +69,13 @@ heldRows += ids.length;
     locate,
     async ack(rows) {
       if (deletes) for (const { claim } of byLease(rows)) await queue.remove(claim, claim.ids);
-heldRows -= rows.length;
+      heldRows -= rows.length;
       repeats?.settled(rows);
     },
     async nack(rows) {
       for (const row of rows) row.nacked = true;
       for (const { claim } of byLease(rows)) await queue.release(claim, claim.ids);
-heldRows -= rows.length;
+      heldRows -= rows.length;
       repeats?.settled(rows);
     },
     lease: {
@@ -84,9 +84,9 @@ heldRows -= rows.length;
         for (const { claim, rows } of byLease(unsettled)) {
           const { token, count } = await queue.renew(claim, claim.ids, LEASE_MS);
           for (const row of rows) if (row.token === claim.token) row.token = token;
-if (count < rows.length) return false;
+          if (count < rows.length) return false;
         }
-return true;
+        return true;
       },
     },
     async close(unsettled) {

@@ -39,7 +39,9 @@ export function openQueue(pool: Connections, { sql, columns }: MysqlTable): SqlQ
     async renew(claim, ids, leaseMs) {
       const { rows } = await run(`SELECT ${expiryAfter(leaseMs)}`);
       const token = String(rows[0]![0]);
-      const { affectedRows } = await run(`UPDATE ${sql} SET locked_until = ${textLiteral(token)} WHERE ${isLeased(ids, claim.token)}`);
+      const { affectedRows } = await run(
+        `UPDATE ${sql} SET locked_until = ${textLiteral(token)} WHERE ${isLeased(ids, claim.token)}`,
+      );
       return { token, count: affectedRows };
     },
     async leases(withinMs) {

@@ -1,11 +1,4 @@
-import {
-  type ConnectorContext,
-  type Message,
-  Notifier,
-  orAborted,
-  type Poller,
-  sessionKey,
-} from "@mqb/sdk";
+import { type ConnectorContext, type Message, Notifier, orAborted, type Poller, sessionKey } from "@mqb/sdk";
 import type { ConsumerInfo, Msg, StreamInfo } from "nats";
 import { type NatsClient, permissionDenied } from "../client.ts";
 import { DEFAULTS, type NatsConfig } from "../config.ts";
@@ -260,8 +253,7 @@ class StreamPoller implements Poller<Received> {
   /** Returns a failed message to the server, so that it does not block the others. */
   release(item: Received, error: unknown): boolean {
     const { accounting, client } = this.context;
-    if (!item.ackSubject || accounting.isClosing || client.closed.aborted || client.connection.isClosed())
-      return false;
+    if (!item.ackSubject || accounting.isClosing || client.closed.aborted || client.connection.isClosed()) return false;
     if (this.countFailure(item) >= (this.context.config.max_deliveries ?? Infinity)) this.terminate(item, error);
     else if (this.isLastDelivery(item)) return false;
     else this.respond(item, "-NAK");

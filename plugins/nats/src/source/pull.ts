@@ -34,7 +34,11 @@ export class Puller<Item> {
   private failure: unknown;
 
   /** @param accept Converts a message, or returns `undefined` to skip it. */
-  constructor(context: ConnectorContext<unknown, NatsClient>, consumer: ConsumerInfo, accept: (msg: Msg) => Item | undefined) {
+  constructor(
+    context: ConnectorContext<unknown, NatsClient>,
+    consumer: ConsumerInfo,
+    accept: (msg: Msg) => Item | undefined,
+  ) {
     const { client, clock } = context;
     this.context = context;
     this.consumer = consumer;
@@ -48,9 +52,9 @@ export class Puller<Item> {
           this.lastActivity = clock.monotonic();
           if (!msg.reply) return this.onStatus(msg);
           this.outstanding = Math.max(0, this.outstanding - 1);
-const item = accept(msg);
-if (item === undefined) this.changed.notify();
-else this.add(item, msg.data.length);
+          const item = accept(msg);
+          if (item === undefined) this.changed.notify();
+          else this.add(item, msg.data.length);
         } catch (cause) {
           this.fail(cause);
         }

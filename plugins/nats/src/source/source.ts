@@ -88,7 +88,10 @@ export const source: Source<NatsConfig, NatsClient> = {
 function checkMaxDeliveries({ config, keepsOrder, deadLetters, target }: Context): void {
   if (config.max_deliveries == null || (!keepsOrder && !deadLetters)) return;
   const reason = `max_deliveries does not apply to a route that ${deadLetters ? "has a dead_letter" : "keeps an order"}`;
-  throw errors.INVALID_CONFIG({ target, reason }, { hint: "remove it, and use the route's max_attempts and dead_letter" });
+  throw errors.INVALID_CONFIG(
+    { target, reason },
+    { hint: "remove it, and use the route's max_attempts and dead_letter" },
+  );
 }
 
 /** Whether the input subscribes to its subject if no stream captures it. */

@@ -19,7 +19,9 @@ export function openQueue(pool: Connections, { sql, columns }: TableInfo): SqlQu
     return claimOf((await run(select, [])).rows);
   };
   return {
-    ...claimMethods(pool, async (client, max, leaseMs, lock) => claimOf(await lastRows(client, claimSql(max, leaseMs, lock)))),
+    ...claimMethods(pool, async (client, max, leaseMs, lock) =>
+      claimOf(await lastRows(client, claimSql(max, leaseMs, lock))),
+    ),
     peek: (max) => read(free, max),
     browse: (after, max) => read(after === undefined ? "true" : `id > ${after}`, max),
     async remove({ token }, ids) {

@@ -15,12 +15,12 @@ export function openQueue(session: Access, { sql, columns }: TableInfo): SqlQueu
   /** Runs an UPDATE or DELETE for the rows that still have this lease, and counts them. */
   const changeLeased = (statement: string, values: readonly string[], ids: readonly string[], token: string) =>
     session.transaction(() => {
-let count = 0;
+      let count = 0;
       for (const chunk of chunks(ids.map(BigInt), MAX_IDS)) {
         const isLeased = `id IN (${chunk.map(() => "?").join(", ")}) AND locked_until = ?`;
         count += Number(session.prepare(`${statement} WHERE ${isLeased}`).run(...values, ...chunk, token).changes);
       }
-return count;
+      return count;
     });
   const read = async (where: string, max: number, ...values: bigint[]): Promise<Omit<Claim, "token">> => {
     const select = `SELECT id, ${textAsBytes("payload")} FROM ${sql} WHERE ${where} ORDER BY id LIMIT ?`;
