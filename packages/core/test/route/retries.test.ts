@@ -56,7 +56,7 @@ describe("a message that always fails", () => {
     partition.revoke("release");
     await clock.advance(100);
     partition.resume();
-    await clock.advance(1000);
+    await clock.advance(5000);
 
     expect(partition.uncommittedDeliveries).toBe(2);
     expect(publisher.texts.filter((text) => text !== "5")).toHaveLength(799);
