@@ -70,7 +70,8 @@ export const progressFaults: Faults = {
   },
   "requeues the neighbors of a failed message": {
     scenario: "poison message: without an order, the others",
-    error: REPEATED,
+    // The requeued batch is repeated, and can also hold up the later ones.
+    error: /written again after their success|missing: \d/,
     fault: nacksWholeBatches,
   },
   "lets the ack deadline expire during retries": {
