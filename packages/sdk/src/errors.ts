@@ -57,7 +57,7 @@ export const errors = defineErrors("MQB", {
   MESSAGE_TOO_LARGE: common(
     "permanent",
     (target) => `the message is too large for ${target}`,
-    "raise the limit, or add a dlq middleware to keep such messages",
+    "raise the limit, or add a dead_letter or a dlq to keep such messages",
   ),
   REJECTED: common("permanent", (target) => `the message was rejected by ${target}`),
   NOT_ATTEMPTED: common("connection", (target) => `not written to ${target}, because an earlier message failed`),

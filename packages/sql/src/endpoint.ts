@@ -167,6 +167,8 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
   return {
     appliesChanges,
     confirms: true,
+    // A statement can bind metadata.
+    payloadOnly: config.insert_query == null,
     replies,
     // With concurrent batches, an older value could overwrite a newer one.
     ordered: !replies && (isUpsert(config) || isSequential || overwrites),

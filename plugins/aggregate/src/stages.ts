@@ -35,7 +35,8 @@ const NO_MESSAGES: StageResult = { batch: EMPTY_BATCH, origins: new Uint32Array(
  * Whether invalid messages are nacked while the route continues, as REFERENCE specifies for `on_error: fail` with a broker.
  * A bounded source would never get past them, so there the route stops.
  */
-export function requeuesInvalid(onError: OnError | undefined, { below }: InputContext): boolean {
+export function requeuesInvalid(onError: OnError | undefined, { below, deadLetters }: InputContext): boolean {
+  if (deadLetters) return false;
   return onError === "fail" && below.redelivery !== "none" && !below.bounded && !below.listener;
 }
 
@@ -89,6 +90,17 @@ export class AggregateInput implements Stage {
       origins: aggregated.kept,
       rejected: requeues ? undefined : rejectionsOf(aggregated, this.onError),
       counted: requeues,
+      onCommitPart: async (dispositions) => {
+        try {
+          await stored;
+        } catch {
+          // `onCommit` reports the failure and nacks the batch.
+          return dispositions.map(() => undefined);
+        }
+        const finished = dispositions.slice();
+        if (requeues) for (const { index } of rejected) finished[index] = undefined;
+        return finished;
+      },
       onCommit: async (dispositions) => {
         try {
           if (stored) await stored;

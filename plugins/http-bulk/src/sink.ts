@@ -41,6 +41,7 @@ export const sink: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Entry>({
     confirms: !product?.unconfirmed,
     ordered: true,
     keepsOrder: upsert ? "replaces documents by id" : undefined,
+    payloadOnly: true,
     idempotent: product !== undefined && {
       key: templateParts(product.idField),
       values: ["payload", ...templateParts(upsert?.path)],

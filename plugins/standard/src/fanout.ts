@@ -11,7 +11,7 @@ import {
   type Publisher,
   sessionKey,
 } from "@mqb/sdk";
-import { isExhausted, isNotAttempted } from "@mqb/sdk/unstable";
+import { isExhausted, isNotAttempted, redeliveryKey } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import {
   closeAll,
@@ -24,7 +24,6 @@ import {
   probeComposite,
   sendParts,
 } from "./composite.ts";
-import { redeliveryKey } from "./redelivery.ts";
 
 const fanoutSchema = z
   .array(
@@ -120,7 +119,7 @@ class FanoutPublisher implements Publisher {
     const { accepted, clock } = this.setup;
     if (accepted.size === 0) return undefined;
     accepted.evict(clock.monotonic());
-    const keys = Array.from({ length: batch.length }, (_, index) => redeliveryKey(batch, index));
+    const keys = Array.from({ length: batch.length }, (_, index) => redeliveryKey(batch.at(index)));
     const cached = keys.map((key) => accepted.get(key));
 
     // In order, the failed messages come first. An unknown one before them means that the source has rewound: the legs get
@@ -148,7 +147,7 @@ class FanoutPublisher implements Publisher {
       if (mayBeRedelivered(outcome)) {
         const succeeded = legs.map((item) => (item.type === "failed" ? undefined : item));
         if (this.setup.keepsOrder || succeeded.some((item) => item !== undefined))
-          accepted.set(redeliveryKey(batch, index), succeeded, clock.monotonic());
+          accepted.set(redeliveryKey(batch.at(index)), succeeded, clock.monotonic());
       } else if (legs.filter((item) => item.type === "replied").length > 1) ignored++;
       return outcome;
     });

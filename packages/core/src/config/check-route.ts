@@ -6,6 +6,7 @@ import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { type InferredGuarantee, inferGuarantee, isWeaker, type ReachedSink } from "../route/guarantee.ts";
 import { inferOrder, type RouteOrder } from "../route/order.ts";
+import { checkDeadLetter } from "./check-dead-letter.ts";
 import { checkLoad } from "./check-load.ts";
 import { checkSchedule, checkScheduledInput, type SchedulePlan } from "./check-schedule.ts";
 import { followMessages, HANDLER_REMEDY, type Stage } from "./message-flow.ts";
@@ -101,10 +102,16 @@ function planOf(
   const deadLetter =
     raw["dead_letter"] == null
       ? undefined
-      : resolveEndpoint(raw["dead_letter"], "output", scope, problems.at("dead_letter"));
+      : resolveEndpoint(
+          raw["dead_letter"],
+          "output",
+          { ...scope, requiredDelivery: undefined },
+          problems.at("dead_letter"),
+        );
   if (!input || !output) return undefined;
-  for (const warning of [input, output].flatMap((one) => endpointWarnings(one, options.concurrency)))
-    problems.add(warning);
+  if (deadLetter) checkDeadLetter(input, deadLetter, problems);
+  const endpoints = deadLetter ? [input, output, deadLetter] : [input, output];
+  for (const warning of endpoints.flatMap((one) => endpointWarnings(one, options.concurrency))) problems.add(warning);
   if (schedule) checkScheduledInput(input.type, input.input!, problems);
   checkPositions(input, output, problems.at("output"));
   const sinks: ReachedSink[] = [];
@@ -122,7 +129,7 @@ function planOf(
   const batchSize = (raw["batch_size"] ?? output.hints.defaultBatchSize ?? options.batchSize) as number;
   const load = checkLoad({ input, output }, sinks, draining, problems);
   const onError = options.onError ?? (output.output!.appliesChanges || load ? "fail" : "drop");
-  const positions = output.output!.requiresPositions !== undefined || [input, output].some(referencesSourceMetadata);
+  const positions = output.output!.requiresPositions !== undefined || endpoints.some(referencesSourceMetadata);
   return {
     name,
     options: { ...options, batchSize },

@@ -85,6 +85,8 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
   readonly advances: boolean;
   /** The source is a pipe. Reading consumes it whether or not messages are acked, and each run reads a whole data set. */
   readonly isPipe?: boolean;
+  /** The source copies whole tables to its sink and keeps them equal, as `consume: mirror` does. */
+  readonly mirrors?: boolean;
   /** At some point the source delivers nothing more until earlier messages are acked, as between two phases. */
   readonly awaitsAcks?: boolean;
 }
@@ -123,6 +125,8 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
    * the addresses of other systems that a broker delivers, as with `guardedKeys`. Default: `false`.
    */
   readonly savesMetadata?: boolean;
+  /** The sink stores no metadata, like a table. As a route's `dead_letter`, it gets each letter as a JSON record. */
+  readonly payloadOnly?: boolean;
   /**
    * Set if the sink needs source positions. The value is the responsible setting, such as `name_by: source_position`,
    * and appears in the error for an input without positions. The input is opened with `OpenContext.positions`.

@@ -1,21 +1,21 @@
 import { setMaxListeners } from "node:events";
 import { closeEndpoint } from "../bridge/close.ts";
-import { forwardsAll, withoutLinks } from "../bridge/context.ts";
+import { forwardsAll, ownContext, withoutLinks } from "../bridge/context.ts";
 import { openConsumer, openPublisher, reserveInput } from "../bridge/open.ts";
 import { GuardedKeys } from "../bridge/provenance.ts";
-import type { Reentry } from "../bridge/reentry.ts";
+import { type Reentry, shareForReplay } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
+import { writesLetterRecords } from "../config/check-dead-letter.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
-import type { DeadLetters } from "../contract/failures.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError } from "../errors/mqb-error.ts";
 import { Accounting } from "./accounting.ts";
 import { AckGate } from "./ack-gate.ts";
-import { routeDeadLetters } from "./dead-letters.ts";
 import { Dispatcher } from "./dispatcher.ts";
+import { DeadLetterWriter } from "./dead-letters.ts";
 import { Injector } from "./injector.ts";
 import { RouteLoad } from "./load.ts";
 import { idleTimer } from "./open-timeout.ts";
@@ -60,7 +60,7 @@ export class Connection {
   private consumer: Consumer | undefined;
   private publisher: Publisher | undefined;
   private deadLetter: Publisher | undefined;
-  private deadLetters: DeadLetters | undefined;
+  private deadLetters: DeadLetterWriter | undefined;
 
   constructor(settings: ConnectionSettings) {
     this.settings = settings;
@@ -177,9 +177,16 @@ export class Connection {
           ...withoutLinks(this.scope),
           describeInput: undefined,
           receivesAll: false,
+          requiredDelivery: undefined,
           storesDeadLetters: true,
         });
-        this.deadLetters = routeDeadLetters(this.deadLetter, route);
+        const context = { ...ownContext(plan.deadLetter, "output", this.scope), log: bridge.log };
+        const writesRecords = writesLetterRecords(plan.deadLetter);
+        this.deadLetters = new DeadLetterWriter(this.deadLetter, context, { writesRecords });
+        if (this.reentries) {
+          const entry = { path: context.path, below: plan.output.output! };
+          this.publisher = shareForReplay(this.publisher, entry, this.reentries, this.scope.deferredAcks);
+        }
       }
       step = "input";
       const inputScope = { ...this.scope, keepsOrder: plan.order.scope !== "none", deadLetters: this.deadLetters };
@@ -261,6 +268,7 @@ export class Connection {
     this.scope.deferredAcks?.cancelTimers();
     if (this.consumer) await closeEndpoint(this.consumer, "input", this.scope);
     if (this.publisher) await closeEndpoint(this.publisher, "output", this.scope);
+    this.deadLetters?.flushLog();
     if (this.deadLetter) await closeEndpoint(this.deadLetter, "dead-letter endpoint", this.scope);
     this.dispatcher.cancelTimer();
     this.settings.retries.disconnected();

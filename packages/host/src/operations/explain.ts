@@ -112,12 +112,13 @@ function explainPlan(plan: RoutePlan, now: number): z.input<typeof explanationSc
 }
 
 /** The last entry of a middleware list runs first. */
-function stepsOf({ input, output }: RoutePlan): Step[] {
+function stepsOf({ input, output, deadLetter }: RoutePlan): Step[] {
   return [
     ...endpointSteps(input, "source"),
     ...input.middlewares.toReversed().flatMap(middlewareSteps),
     ...output.middlewares.toReversed().flatMap(middlewareSteps),
     ...endpointSteps(output, "sink"),
+    ...(deadLetter ? endpointSteps(deadLetter, "nested") : []),
   ];
 }
 

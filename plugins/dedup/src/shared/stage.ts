@@ -134,6 +134,12 @@ export class SharedDeduplicator implements Stage {
       batch: origins ? batch.select(origins) : batch,
       origins,
       counted: true,
+      onCommitPart: async (given) => {
+        await this.storeEarly(claim, (index) => given[kept[index]!] !== undefined);
+        const finished = given.slice();
+        for (const duplicate of waiting) if (!isStoredEarly(duplicate)) finished[duplicate.at] = undefined;
+        return finished;
+      },
       onCommit: async (given) => {
         await this.storeKeys(inFlight, failedOf(given && kept.map((at) => given[at]!)));
         if (waiting.length === 0) return given;
@@ -142,6 +148,16 @@ export class SharedDeduplicator implements Stage {
         return dispositions;
       },
     };
+  }
+
+  private async storeEarly(claim: Claim, isFinished: (index: number) => boolean): Promise<void> {
+    if (this.closing.signal.aborted) throw closedError();
+    try {
+      await this.options.claims.acceptEarly(claim, isFinished, this.context.clock.now() + this.options.ttlMs);
+    } catch (error) {
+      throw storeUnavailable(error);
+    }
+    if (this.closing.signal.aborted) throw closedError();
   }
 
   /** `failed` is in the order of the kept messages, like the claim's keys. */
@@ -248,6 +264,10 @@ export class SharedDeduplicator implements Stage {
   }
 }
 
+function isStoredEarly({ key, inFlight }: Duplicate): boolean {
+  return inFlight?.claim.early.has(inFlight.indexByKey.get(key)!) ?? false;
+}
+
 function allFailed({ claim }: InFlight): Uint8Array {
-  return new Uint8Array(claim.keys.length).fill(1);
+  return Uint8Array.from(claim.keys, (_, index) => Number(!claim.early.has(index)));
 }
