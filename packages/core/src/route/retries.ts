@@ -1,5 +1,6 @@
 import type { RoutePlan } from "../config/check-route.ts";
 import { DEFAULT_MAX_ATTEMPTS } from "../config/route-options.ts";
+import { withDescendants } from "../config/stored-positions.ts";
 import { backoffDelay } from "../contract/backoff.ts";
 import type { Clock } from "../contract/clock.ts";
 import type { FailingMessage, Retries, RetryDecision, RouteStep } from "../contract/failures.ts";
@@ -225,9 +226,14 @@ function retry(error: unknown, earlierRetries: number): RetryDecision {
  * A listener's caller retries by itself, and a load fails as a whole. A source without redelivery drops a failed message, as in
  * mq-bridge, unless the route is configured to keep it.
  */
-function retriesMessages({ input, load, deadLetter, order, onError, options }: RoutePlan): boolean {
+function retriesMessages({ input, output, load, deadLetter, order, onError, options }: RoutePlan): boolean {
   const { listener, redelivery } = input.input!;
   if (listener || load) return false;
   if (redelivery !== "none") return true;
+
+  // A `dlq` takes nothing while the server is unreachable, so the route has to hold those messages.
+  const middlewares = withDescendants(output).flatMap((endpoint) => endpoint.middlewares);
+  if (middlewares.some(({ definition }) => definition.deadLetters)) return true;
+
   return !!deadLetter || order.scope !== "none" || onError === "fail" || options.maxAttempts !== DEFAULT_MAX_ATTEMPTS;
 }

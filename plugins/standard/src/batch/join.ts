@@ -2,6 +2,7 @@ import {
   asBuffer,
   batchOf,
   type Delivery,
+  type Disposition,
   EMPTY_BATCH,
   type Message,
   type MessageBatch,
@@ -111,14 +112,7 @@ export function joinDeliveries(parts: readonly Delivery[]): Delivery {
         from = to;
       }
     },
-    async commitPart(dispositions) {
-      let from = 0;
-      for (const part of parts) {
-        const to = from + part.batch.length;
-        await part.commitPart?.(dispositions.slice(from, to));
-        from = to;
-      }
-    },
+    commitPart: parts.some((part) => part.commitPart) ? (dispositions) => commitParts(parts, dispositions) : undefined,
     unsafeRecycle() {
       for (const part of parts) part.unsafeRecycle?.();
     },
@@ -127,6 +121,18 @@ export function joinDeliveries(parts: readonly Delivery[]): Delivery {
       return first && inSequence([first, ...parts.slice(1).map(detachOrCommit)]);
     },
   };
+}
+
+async function commitParts(
+  parts: readonly Delivery[],
+  dispositions: readonly (Disposition | undefined)[],
+): Promise<void> {
+  let from = 0;
+  for (const part of parts) {
+    const own = dispositions.slice(from, from + part.batch.length);
+    if (own.some((disposition) => disposition !== undefined)) await part.commitPart?.(own);
+    from += own.length;
+  }
 }
 
 function detachOrCommit(part: Delivery): () => Promise<void> {

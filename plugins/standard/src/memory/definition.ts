@@ -144,7 +144,7 @@ function openPublisher(config: MemorySettings, context: OpenContext): Publisher 
   const topic = topicOf(config, context);
   if (config.subscribe_mode) topic.asLog();
   const publisher = new MemoryPublisher(topic, context);
-  return config.request_reply ? new RequestPublisher(publisher, config.request_timeout_ms, context.clock) : publisher;
+  return config.request_reply ? new RequestPublisher(publisher, config.request_timeout_ms, context) : publisher;
 }
 
 function topicOf(config: MemorySettings, context: OpenContext): Topic {
