@@ -39,8 +39,13 @@ export function combineCapabilities(children: readonly ResolvedChild[]): OutputC
     },
     ...(all.every((item) => item.readOnly) && { readOnly: true }),
     ...(all.some((item) => item.appliesChanges) && { appliesChanges: true }),
+    ...(all.some(needsOrder) && { keepsOrder: "contains an output that needs the order" }),
     ...(requiresPositions === undefined ? {} : { requiresPositions }),
   };
+}
+
+function needsOrder({ keepsOrder, appliesChanges, idempotent }: OutputCapabilities): boolean {
+  return Boolean(keepsOrder || appliesChanges || (idempotent && idempotent.values?.length));
 }
 
 /** Probe for composite endpoints, whose children are probed separately. */

@@ -53,7 +53,14 @@ export const fanout = defineEndpoint({
       const { clock, log } = context;
       const opened = await openPublishers(legs.map((leg, index) => context.openPublisher(leg, `[${index}]`)));
       const accepted = context.session.ensure(ACCEPTED_CACHE, () => new AcceptedCache());
-      return new FanoutPublisher({ legs: opened, accepted, keepsOrder: context.keepsOrder === true, clock, log });
+      return new FanoutPublisher({
+        legs: opened,
+        accepted,
+        keepsOrder: context.keepsOrder === true,
+        waitsAtFailure: context.declared?.keepsOrder !== undefined,
+        clock,
+        log,
+      });
     },
   },
   commands: { probe: probeComposite },
@@ -64,6 +71,8 @@ interface FanoutSetup {
   readonly legs: readonly Publisher[];
   readonly accepted: AcceptedCache;
   readonly keepsOrder: boolean;
+  /** All later messages wait for a failed one, and not only those of its key. */
+  readonly waitsAtFailure: boolean;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -72,9 +81,12 @@ interface FanoutSetup {
 class FanoutPublisher implements Publisher {
   private readonly setup: FanoutSetup;
   private multipleReplies = 0;
+  /** The cache may have entries of an earlier connection. */
+  private hasOldEntries: boolean;
 
   constructor(setup: FanoutSetup) {
     this.setup = setup;
+    this.hasOldEntries = setup.accepted.size > 0;
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
@@ -124,10 +136,12 @@ class FanoutPublisher implements Publisher {
 
     // In order, the failed messages come first. An unknown one before them means that the source has rewound: the legs get
     // an older message again, so they also need the newer ones again.
-    const firstUnknown = this.setup.keepsOrder ? cached.indexOf(undefined) : -1;
+    const mayHaveRewound = this.setup.keepsOrder && (this.setup.waitsAtFailure || this.hasOldEntries);
+    const firstUnknown = mayHaveRewound ? cached.indexOf(undefined) : -1;
     if (firstUnknown >= 0) {
       cached.fill(undefined, firstUnknown);
       accepted.clear();
+      this.hasOldEntries = false;
     }
 
     if (cached.every((item) => item === undefined)) return undefined;

@@ -6,7 +6,7 @@ import { runPipeline } from "./run.ts";
 /** Set MQB_PIPELINES=10000 for a longer run. */
 const COUNT = Number(process.env["MQB_PIPELINES"] || 90);
 const PER_TEST = 30;
-/** The machine may be busy; thirty pipelines take less than a second. */
+/** The machine may be busy; thirty pipelines take about a second. */
 const TIMEOUT_MS = 120_000;
 
 it.each(Array.from({ length: COUNT / PER_TEST }, (_, part) => part * PER_TEST))(
@@ -19,6 +19,14 @@ it.each(Array.from({ length: COUNT / PER_TEST }, (_, part) => part * PER_TEST))(
   },
   TIMEOUT_MS,
 );
+
+it.each([
+  ["a handler with a key above a sink that continues after a failure", 240],
+  ["a retry below a handler with a key", 251],
+  ["a fanout after a lost commit", 296],
+])("keeps the order of each key with %s", async (_, seed) => {
+  expect((await runPipeline(seed)).problems).toEqual([]);
+});
 
 type Send = (inner: Publisher, batch: MessageBatch, signal: AbortSignal) => ReturnType<Publisher["send"]>;
 

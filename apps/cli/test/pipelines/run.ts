@@ -101,7 +101,7 @@ class World {
       for (let tick = 0; tick < abortAfter; tick++) await new Promise(setImmediate);
       void route.stop({ graceMs: 0 });
     }
-    const result = await this.clock.runUntil(route.done, undefined, 1_500);
+    const result = await this.clock.runUntil(route.done, undefined, 30_000);
     await started;
     return result;
   }

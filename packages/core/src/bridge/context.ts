@@ -27,6 +27,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     bridge,
     sessions,
     pacer,
+    hasKeyOrder: _hasKeyOrder,
     reentries: _reentries,
     guarded: _guarded,
     onMiddlewareFailed: _onFailed,

@@ -172,13 +172,16 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   const capabilities = resolved.output!;
   if (outer.bridge.readOnly) checkReadOnly(resolved);
 
-  const scope = scopeBelow(middlewares, outer);
+  const ownCapabilities = (middlewares[0]?.below ?? capabilities) as OutputCapabilities;
+  const hasKeyOrder = outer.hasKeyOrder || capabilities.keepsOrder !== ownCapabilities.keepsOrder;
+  const scope = { ...scopeBelow(middlewares, outer), hasKeyOrder };
   const transportContext = { ...contextFor(resolved, "output", scope), declared: capabilities };
   scope.guarded?.collect(resolved);
   let sink = await openUnlessAborted(scope, () => definition.output!.open(config, transportContext));
 
-  const ownCapabilities = (middlewares[0]?.below ?? capabilities) as OutputCapabilities;
-  if (scope.keepsOrder && !definition.structural && overwrites(ownCapabilities))
+  // A sink that makes concurrent requests would repeat those that were in flight, and gain no order by it.
+  const followsKeyOrder = scope.hasKeyOrder && !scope.pacer?.hasStep(transportContext.path);
+  if (scope.keepsOrder && !definition.structural && (followsKeyOrder || overwrites(ownCapabilities)))
     sink = withoutOvertaking(sink, resolved.type);
 
   // A nested sink's reply can be sent on to another sink. A remote system chose its metadata, so mark it, or that sink

@@ -55,6 +55,8 @@ export interface OpenScope
   readonly bridge: BridgeScope;
   readonly deferredAcks?: AckGate | undefined;
   readonly pacer?: Pacer | undefined;
+  /** The key of a handler orders the messages, so a sink must keep their order even if it does not need it itself. */
+  readonly hasKeyOrder?: boolean | undefined;
   /** Absent outside a route. */
   readonly guarded?: GuardedKeys;
   /** By path; outlives reconnects. */

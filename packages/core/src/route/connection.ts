@@ -6,6 +6,7 @@ import { GuardedKeys } from "../bridge/provenance.ts";
 import { type Reentry, shareForReplay } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
 import { writesLetterRecords } from "../config/check-dead-letter.ts";
+import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
@@ -103,7 +104,9 @@ export class Connection {
       routeInput: plan.input.input!,
       outputAppliesChanges: plan.output.output!.appliesChanges,
       failsToRoute: !plan.deadLetter,
-      keepsOrder: plan.order.scope === "all",
+      // The route itself keeps the order of each key, but it cannot see a failure that a middleware retries or merges.
+      keepsOrder: plan.order.scope === "all" || (plan.order.scope === "key" && hasLayers(plan.output)),
+      hasKeyOrder: settings.handler?.handlerKey !== undefined,
       receivesAll: !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAll),
       sessions,
       willReconnect: () => this.willReconnect(),
@@ -291,4 +294,8 @@ function statusOf(end: Consumer | Publisher | undefined): EndpointStatus | undef
   } catch (error) {
     return { healthy: false, target: "", error: describeError(error) };
   }
+}
+
+function hasLayers({ middlewares, children }: ResolvedEndpoint): boolean {
+  return middlewares.length > 0 || children.length > 0;
 }

@@ -76,9 +76,13 @@ export class Pacer {
     return Math.max(1, Math.floor(size / this.concurrency)) * this.concurrency;
   }
 
+  hasStep(path: string): boolean {
+    return this.steps.some((step) => step.path === path);
+  }
+
   register(step: RegisteredStep, concurrency: number): SlowStep {
     // An endpoint with a templated destination opens one sink per destination.
-    if (!this.steps.some(({ path }) => path === step.path)) this.steps.push(step);
+    if (!this.hasStep(step.path)) this.steps.push(step);
     this.concurrency = Math.max(this.concurrency, concurrency);
     return { begin: () => this.beginSlice(step, concurrency > 1 ? concurrency * ROUNDS.slice : 1) };
   }
