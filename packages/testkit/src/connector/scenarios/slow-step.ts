@@ -25,12 +25,14 @@ export const slowStep: readonly ConnectorScenario[] = [
       ok(step.calls.length < COUNT, "nothing was published until the whole backlog was handled");
       await step.waitForMoreCalls(3);
 
-      const started = [...step.calls];
+      const started = step.calls.length;
       await lab.withTimeout(route.stop({ graceMs: lab.waitTimeoutMs }), "the stop of the route");
-      equal(step.calls.length, started.length, "handler calls started after the stop");
-      deepEqual(sink.written, started, "finished work was not published");
+      deepEqual(sink.written, step.calls, "finished work was not published");
 
+      // A route finishes the messages that would be lost with its process.
       if (keepsMessages(lab.subject) !== undefined) return;
+      equal(step.calls.length, started, "handler calls started after the stop");
+
       await sink.start({});
       await sink.waitFor(range(COUNT));
       if (lab.subject.input?.advances && !lab.tested.fixture.redeliversWholeBatches) sink.assertNoRepeats();
