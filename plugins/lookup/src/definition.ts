@@ -18,6 +18,7 @@ import { LookupClient } from "./client.ts";
 import { type ConfiguredLookup, configuredLookups, type LookupSettings, lookupSchema, pathOf } from "./config.ts";
 import type { Lookup } from "./enricher.ts";
 import { CacheKey } from "./key.ts";
+import { withTimedReads } from "./read-size.ts";
 import { compiler, RequestBuilder } from "./request.ts";
 import { lookupStage } from "./stage.ts";
 
@@ -55,8 +56,12 @@ export const lookup = defineMiddleware({
 function stageFactory(side: Side): StageFactory<LookupSettings> {
   return async (settings, context) => {
     const lookups = await openLookups(settings, context);
-    const isSlow = side === "output" && lookups.some(({ client }) => !client.setup.batchedReplies);
-    return lookupStage(lookups, settings, side, isSlow ? context.slowStep(settings.concurrency) : undefined);
+    const isSlow = lookups.some(({ client }) => !client.setup.batchedReplies);
+    const step = isSlow && side === "output" ? context.slowStep(settings.concurrency) : undefined;
+    const stage = lookupStage(lookups, settings, { side, step, isRetried: context.retries !== undefined });
+
+    const readsForRoute = side === "input" && context.ownership !== undefined;
+    return isSlow && readsForRoute ? withTimedReads(stage, settings.concurrency, context.clock) : stage;
   };
 }
 

@@ -10,4 +10,10 @@ export interface Ownership {
   lose(): void;
   /** Later deliveries are processed normally. */
   resume(): void;
+  /**
+   * For an input middleware that holds messages. Returns the signals of those that it has just received.
+   * - `released` aborts when they must no longer be retried, because the source waits for their commit.
+   * - `lost` aborts when they must be nacked, because another reader may have them.
+   */
+  signals?(): { readonly released: AbortSignal; readonly lost: AbortSignal };
 }

@@ -29,10 +29,10 @@ const DLQ_OR_DROP =
 const WAYS_FORWARD = {
   attempts:
     "fix the cause, raise the route's max_attempts, or set such records aside with its dead_letter (mqb copy: append '|retry|dlq?endpoint=file:dead.jsonl' to the target)",
-  output: `correct the record, add a dlq to the output ${DLQ_OR_DROP}`,
-  input: `correct the record, move the middleware to the output, unless it decodes the input, and add a dlq ${DLQ_OR_DROP}`,
+  output: `correct the record, add a dead_letter to the route ${DLQ_OR_DROP}`,
+  input: `correct the record, add a dead_letter to the route, or move the middleware to the output, unless it decodes the input, and add a dlq ${DLQ_OR_DROP}`,
   component:
-    "correct the record, or set on_error: drop on the middleware to discard it (mqb copy --filter: --on-error drop)",
+    "correct the record, add a dead_letter to the route, or set on_error: drop on the middleware to discard it (mqb copy --filter: --on-error drop)",
 };
 
 /** Every error that core itself throws or reports. */
@@ -105,8 +105,8 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `the handler of route "${p.route}" failed for message ${p.id}`,
   ),
   DEAD_LETTER_FAILED: connection<{ route: string }>(
-    (p) => `route "${p.route}" failed to write to its handler's dead-letter endpoint`,
-    "check onHandlerError.deadLetter",
+    (p) => `route "${p.route}" failed to write to its dead-letter endpoint`,
+    "check the route's dead_letter",
   ),
   BATCH_RESULT: config<{ route: string; what: string; count: number }>(
     (p) => `the batch handler of route "${p.route}" returned ${p.what} for ${p.count} messages`,

@@ -61,6 +61,10 @@ export class Dispatcher implements Ownership {
     this.parked.messages -= messages;
   }
 
+  signals(): { readonly released: AbortSignal; readonly lost: AbortSignal } {
+    return { released: this.assignment.interrupted.signal, lost: this.assignment.aborted.signal };
+  }
+
   release(): void {
     this.finish(FINISH_MS, false);
   }

@@ -208,7 +208,7 @@ function duplicates({ input, output, guarantee }: RoutePlan): string[] {
   return result;
 }
 
-function losses({ input, output, onError }: RoutePlan): string[] {
+function losses({ input, output, deadLetter, onError }: RoutePlan): string[] {
   const result: string[] = [];
   if (input.input!.redelivery !== "durable")
     result.push(
@@ -218,9 +218,10 @@ function losses({ input, output, onError }: RoutePlan): string[] {
   if (!output.output!.confirms)
     result.push(`Messages that the output "${output.type}" has not written when it fails: it does not confirm writes.`);
   const deadLetters = output.middlewares.find(({ name }) => name === "dlq")?.children[0];
-  if (deadLetters) result.push(`Permanent failures are not lost: \`dlq\` sends them to "${deadLetters.type}".`);
+  if (deadLetter) result.push(`Failed messages are not lost: \`dead_letter\` sends them to "${deadLetter.type}".`);
+  else if (deadLetters) result.push(`Permanent failures are not lost: \`dlq\` sends them to "${deadLetters.type}".`);
   else if (onError === "drop" || input.input!.redelivery === "none")
-    result.push("Messages that fail permanently: without `dlq` they are logged, counted and dropped.");
+    result.push("Messages that fail permanently: without `dead_letter` or `dlq` they are logged, counted and dropped.");
   else {
     const effect = input.input!.listener ? "the caller receives the error" : "the route stops at such a message";
     result.push(`Permanent failures are not dropped: with \`on_error: fail\`, ${effect}.`);

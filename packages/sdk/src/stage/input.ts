@@ -1,8 +1,11 @@
 import {
   type Consumer,
   type Delivery,
+  type Disposition,
+  EMPTY_BATCH,
   EMPTY_DELIVERY,
   type MaybePromise,
+  NACK,
   type OpenContext,
   orAborted,
   sleep,
@@ -40,6 +43,8 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
   let letterError: unknown;
   /** Another stage's successes say nothing about the one that fails, so only a stage that has failed reports them. */
   let hasRetried = false;
+  /** Of the latest received batch. See `Ownership.signals`. */
+  let owned: { readonly released: AbortSignal; readonly lost: AbortSignal } | undefined;
 
   /** Calls `use` at once, or makes it the continuation of `pending`. */
   function after<T>(work: MaybePromise<T>, use: (value: T) => Delivery | undefined): Delivery | undefined {
@@ -61,6 +66,7 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
 
     const delivery = await inner.receive(count, signal);
     if (delivery.batch.length === 0) return delivery;
+    owned = context.ownership?.signals?.();
     return after(runner.process(delivery.batch, max), (result) => begin(delivery, result));
   }
 
@@ -99,8 +105,9 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
     const backoffMs = batch.backoff();
     if (backoffMs === undefined) return deliver(staged, batch.next());
 
-    if (backoffMs > 0) await sleep(context.clock, backoffMs, signal, runner.closed);
+    if (backoffMs > 0) await sleep(context.clock, backoffMs, signal, runner.closed, owned?.released);
     if (signal.aborted || runner.closed.aborted) return EMPTY_DELIVERY;
+    if (owned?.released.aborted) return deliver(staged, batch.requeueRest());
 
     const attempt = batch.retry((failed) => runner.process(failed, max));
     return after(attempt, () => (runner.closed.aborted ? EMPTY_DELIVERY : undefined));
@@ -120,6 +127,13 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
     return continuation();
   }
 
+  /** The route would take these messages for new ones, and write them after the newer ones of their next reader. */
+  function returned(delivery: Delivery): Delivery {
+    const { length } = delivery.batch;
+    context.accounting.settle("nacked", length);
+    return { batch: EMPTY_BATCH, commit: () => delivery.commit(new Array<Disposition>(length).fill(NACK)) };
+  }
+
   return {
     async receive(max, signal) {
       let delivery: Delivery | undefined;
@@ -129,7 +143,7 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
         else if (retrying) delivery = await retry(unfinished, retrying, max, signal);
         else delivery = deliver(unfinished, unfinished.rest!.next(max));
       }
-      return delivery;
+      return owned?.lost.aborted && delivery.batch.length > 0 ? returned(delivery) : delivery;
     },
     close: once(() => {
       const staged = unfinished;

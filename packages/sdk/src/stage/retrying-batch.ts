@@ -114,6 +114,16 @@ export class RetryingBatch {
     };
   }
 
+  /** Returns a last portion that nacks all remaining messages. It names no error, which would count toward a delivery limit. */
+  requeueRest(): Portion {
+    this.stopReporting();
+    const rejected: FinalRejection[] = [];
+    for (; this.head < this.entries.length; this.head++) {
+      rejected.push({ index: this.head, error: undefined, attempts: 1, requeues: true });
+    }
+    return { batch: EMPTY_BATCH, origins: new Uint32Array(0), rejected };
+  }
+
   /** Removes the failing message from the route's health and log. */
   stopReporting(): void {
     this.failing?.settled();

@@ -102,7 +102,7 @@ export class StagedDelivery {
     const { deadLetters, signal } = this.context;
     const { batch } = this.delivery;
     const kept = rejected.filter(
-      ({ index, onError }) => onError !== "drop" && index < (blocked?.index ?? batch.length),
+      ({ index, onError, requeues }) => !requeues && onError !== "drop" && index < (blocked?.index ?? batch.length),
     );
     if (!deadLetters || kept.length === 0) return this.deliver(result);
 
