@@ -173,7 +173,7 @@ describe("dlq_list", () => {
 
   it.each([
     [{ memory: { topic: "dead" } }, "reading could consume or lose them"],
-    [{ file: { path: "dead.txt", format: "raw" } }, "format: raw does not store ids and metadata"],
+    [{ file: { path: "dead.txt", format: "raw" } }, "it stores only their payloads"],
     [{ file: { path: "dead.jsonl" }, middlewares: [{ suffix: {} }] }, "the suffix middleware changes them"],
   ])("rejects the endpoint %j", async (endpoint, reason) => {
     const { list } = setUp([], { picky: { path: "out.txt" }, middlewares: [{ dlq: { endpoint } }] });
@@ -474,23 +474,23 @@ describe("a route's dead_letter", () => {
   const picky = { path: "out.txt" };
   const dead_letter = DLQ.dlq.endpoint;
   const suffix = { suffix: { text: "!" } };
-  const validating = { middlewares: [{ transform: { schema: { type: "object" } } }] };
+  const validating = { middlewares: [{ filter: "a != 2" }] };
 
   it.each([
     ["a file", dead_letter],
     ["a raw file", { file: { path: "dead.jsonl", format: "raw" } }],
   ])("in %s replays a letter of the output through its middlewares, and none of the input", async (_, target) => {
-    const lab = setUp(["invalid", "{}", '{"a":1}'], {}, validating);
+    const lab = setUp(["invalid", '{"a":0}', '{"a":1}'], {}, validating);
     lab.configure({ picky, middlewares: [suffix] }, { dead_letter: target, on_error: "fail" });
-    lab.setRules({ "{}!": "permanent" });
+    lab.setRules({ '{"a":0}!': "permanent" });
     await lab.start();
     await expect.poll(lab.listed).toHaveLength(2);
     const steps = (await lab.list()).letters.map(({ payload, step }) => [payload, step]);
-    expect(Object.fromEntries(steps)).toEqual({ invalid: "input", "{}": "output" });
+    expect(Object.fromEntries(steps)).toEqual({ invalid: "input", '{"a":0}': "output" });
 
     lab.setRules({});
     expect(await lab.replay()).toMatchObject({ replayed: 1, failed: 1 });
-    expect(lab.read("out.txt")).toBe('{"a":1}!\n{}!\n');
+    expect(lab.read("out.txt")).toBe('{"a":1}!\n{"a":0}!\n');
     expect(await lab.listed()).toEqual(["invalid"]);
   });
 
