@@ -2,6 +2,7 @@ import {
   ACK,
   type Disposition,
   EMPTY_BATCH,
+  type EndpointStatus,
   errors as commonErrors,
   failed,
   type InputCapabilities,
@@ -30,6 +31,9 @@ const BACKOFF = { initialMs: 10, maxMs: 1000 };
 /** A drain fails after this many consecutive attempts without progress. */
 const MAX_DRAIN_ATTEMPTS = 10;
 const NO_MESSAGES: StageResult = { batch: EMPTY_BATCH, origins: new Uint32Array(0) };
+
+/** The route is unhealthy after this many attempts without progress. */
+const UNHEALTHY_ATTEMPTS = 3;
 
 /**
  * Whether invalid messages are nacked while the route continues, as REFERENCE specifies for `on_error: fail` with a broker.
@@ -118,6 +122,11 @@ export class AggregateInput implements Stage {
   /** A commit may be waiting for the write in progress. */
   beforeClose(): Promise<void> {
     return this.mode.close();
+  }
+
+  status(inner: EndpointStatus): EndpointStatus {
+    if (this.attemptsWithoutProgress < UNHEALTHY_ATTEMPTS) return inner;
+    return { ...inner, healthy: false, error: this.lastError };
   }
 
   private beginRead(max: number): number {

@@ -1,8 +1,10 @@
 import {
   AbortScope,
   ACK,
+  describeError,
   type Disposition,
   EMPTY_BATCH,
+  type EndpointStatus,
   type MessageBatch,
   nack,
   sleep,
@@ -60,6 +62,8 @@ export class SharedDeduplicator implements Stage {
   private cancelRenewal: (() => void) | undefined;
   /** The last store error. */
   private lastError: unknown;
+  /** Why the last renewal failed, if it did. */
+  private renewalError: unknown;
 
   constructor(options: SharedOptions, context: DeduplicationContext) {
     this.options = options;
@@ -69,6 +73,11 @@ export class SharedDeduplicator implements Stage {
   beforeRead({ max }: StageCall): number {
     if (this.lastError !== undefined) throw storeUnavailable(this.lastError);
     return max;
+  }
+
+  status(inner: EndpointStatus): EndpointStatus {
+    if (this.renewalError === undefined) return inner;
+    return { ...inner, healthy: false, error: describeError(storeUnavailable(this.renewalError)) };
   }
 
   async process(batch: MessageBatch): Promise<StageResult> {
@@ -233,14 +242,21 @@ export class SharedDeduplicator implements Stage {
       this.cancelRenewal = undefined;
       for (const inFlight of this.deliveries) this.renew(inFlight);
       if (this.deliveries.size > 0) this.scheduleRenewal();
+      else this.renewalError = undefined;
     });
   }
 
   private renew({ claim }: InFlight): void {
     if (claim.keys.length === 0 || claim.until - this.context.clock.now() > CLAIM_MS - RENEW_MS / 2) return;
     this.options.claims.renew(claim).then(
-      (takenOver) => takenOver > 0 && this.warnTakenOver(takenOver),
-      (error: unknown) => this.context.log.warn("failed to renew deduplication key leases", { error }),
+      (takenOver) => {
+        this.renewalError = undefined;
+        if (takenOver > 0) this.warnTakenOver(takenOver);
+      },
+      (error: unknown) => {
+        if (this.deliveries.size > 0) this.renewalError = error;
+        this.context.log.warn("failed to renew deduplication key leases", { error });
+      },
     );
   }
 
