@@ -5,6 +5,7 @@ import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { committedTotal, createTopic, produce } from "./admin.ts";
+import { drain, kafka, texts, topicWith } from "./routes.ts";
 import { freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const COUNT = 400;
@@ -24,6 +25,32 @@ await withKafka(() => {
       expect(await run(topic, STOP_AFTER)).toEqual({ handled: STOP_AFTER, sent: all.slice(0, STOP_AFTER) });
       expect(await committedTotal(topic)).toBe(STOP_AFTER);
       expect(await run(topic)).toEqual({ handled: COUNT - STOP_AFTER, sent: all.slice(STOP_AFTER) });
+    });
+
+    it("writes each record once and in order with transactions, although the handler is retried", async () => {
+      const values = Array.from({ length: 60 }, (_, n) => `${n}`);
+      const [topic, target] = [await topicWith(values.map((value) => ({ value }))), await topicWith([])];
+      const config = {
+        exit_on_empty: true,
+        startup_timeout_ms: 60_000,
+        input: kafka(topic, { group_id: topic }),
+        output: kafka(target, { transactional_id: topic }),
+      };
+      const failsOnce = new Set(["5", "25", "45"]);
+
+      // The first run stops at a record that has just failed.
+      for (const committed of [25, 60]) {
+        const handler: Handler = async (message) => {
+          if (!failsOnce.delete(message.text())) return message;
+          if (message.text() === "25") void route.stop({ graceMs: 60_000 });
+          throw new Error("busy");
+        };
+        const route = createBridge({ registry: createRegistry([plugin]) }).route("r", config, { handler });
+        await route.start();
+        await route.done;
+        await expect.poll(() => committedTotal(topic)).toBe(committed);
+      }
+      expect(texts(await drain(kafka(target, { group_id: target })))).toEqual(values);
     });
   });
 });

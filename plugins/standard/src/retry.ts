@@ -230,7 +230,8 @@ class Attempts {
       batch,
       pending.map(({ index }) => index),
     );
-    this.setup.retried(pending.length);
+    // The route counts the retries that are reported to it.
+    if (!this.setup.retries) this.setup.retried(pending.length);
 
     let results: readonly Outcome[] | undefined;
     try {

@@ -515,12 +515,16 @@ export class BatchRun {
 
   /** Waits for `wake`, or for `ms` milliseconds. */
   private wait(ms: number): Promise<void> {
+    const { clock } = this.context;
+    const overdueAt = clock.monotonic() + ms + SLICE_MS;
     return new Promise((resolve) => {
-      const cancel = Number.isFinite(ms) ? this.context.clock.timer(ms, () => this.wake()) : undefined;
+      const cancel = Number.isFinite(ms) ? clock.timer(ms, () => this.wake()) : undefined;
       this.onWake = () => {
         this.onWake = undefined;
         cancel?.();
-        resolve();
+        // The process was suspended. The source's timers must run before the next write, because its session may have expired.
+        if (clock.monotonic() > overdueAt) clock.timer(0, resolve);
+        else resolve();
       };
     });
   }
