@@ -64,7 +64,9 @@ async function poisonedTopic() {
   const accepted: number[] = [];
   const server = createServer(async (request, response) => {
     const { id } = (await json(request)) as { id: number };
-    if (id !== POISON) accepted.push(id);
+    // A slow response makes later batches finish during an attempt.
+    if (id === POISON) await pause(100);
+    else accepted.push(id);
     response.writeHead(id === POISON ? 500 : 200).end();
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -77,7 +79,7 @@ async function poisonedTopic() {
 
 it("a record that always gets HTTP 500 repeats no other, and holds back only its own partition", async () => {
   const { topic, config, accepted, others } = await poisonedTopic();
-  const route = newBridge().route("r", config);
+  const route = newBridge().route("r", IS_FULL ? config : { ...config, batch_size: 50 });
   await route.start();
 
   await expect.poll(topic.committed).toBe(others.filter((id) => id < POISON || id % 3 !== POISON % 3).length);

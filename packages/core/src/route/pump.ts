@@ -1,5 +1,5 @@
 import { DEFAULT_MAX_ATTEMPTS, type RouteOptions } from "../config/route-options.ts";
-import { sleep } from "../contract/abort.ts";
+import { sleep, within } from "../contract/abort.ts";
 import type { Clock } from "../contract/clock.ts";
 import { ACK, type Disposition, failed, type Outcome } from "../contract/disposition.ts";
 import { isEndOfInput } from "../contract/end-of-input.ts";
@@ -15,7 +15,7 @@ import { FINISH_MS, type Turn } from "./dispatcher.ts";
 import type { HealthMonitor } from "./health.ts";
 import type { Injector } from "./injector.ts";
 import type { LagTracker, TrackedBatch } from "./lag.ts";
-import { isOneToOne } from "./pacer.ts";
+import { isOneToOne, SLICE_MS } from "./pacer.ts";
 import { ProgressTracker } from "./progress.ts";
 import { type BatchResult, classifyOutcomes, nackAll, PartialResult, publishUpTo } from "./publish.ts";
 import { Sequencer } from "./sequencer.ts";
@@ -460,7 +460,10 @@ export class Pump {
     if (queued) {
       // An earlier batch may wait for long, and its failed message holds back only its own partition.
       const { delivery, result, length } = unsettled;
-      if (isStored && !result?.nacked && this.settings.dispatcher.parked.batches > 0)
+      const mayAckEarly = isStored && !result?.nacked && delivery.commitPart !== undefined;
+      // That batch is not parked during an attempt.
+      const isBehindRetry = this.settings.dispatcher.parked.batches > 0;
+      if (mayAckEarly && (isBehindRetry || !(await within(this.clock, SLICE_MS, queued))))
         await this.commitPart(delivery, result?.dispositions ?? new Array<Disposition>(length).fill(ACK));
       await queued;
     }
