@@ -105,6 +105,7 @@ it("with dead_letter, an outage of the API makes no letter, and that record make
 
   await once(server.listen(port, "127.0.0.1"), "listening");
   await expect.poll(topic.committed).toBe(others.length + 1);
-  expect(await readFile(path, "utf8")).toBe(`{"id":${POISON}}\n`);
+  const letters = (await readFile(path, "utf8")).trimEnd().split("\n");
+  expect(letters).toEqual([expect.stringContaining("offset 1 of partition 2")]);
   expect(ascending(accepted)).toEqual(others);
 });
