@@ -7,7 +7,7 @@ import { serialized, withSend } from "./ordering.ts";
 /** Where replayed dead letters enter an output: the publisher that a dead-letter middleware wraps, or the whole output. */
 export type Reentry = Pick<Publisher, "send">;
 
-/** Lists `inner` under the path of the middleware or of `dead_letter` while it is open, so that a replay can share it with the route. */
+/** Lists `inner` under `path` while it is open, so that a replay can share it with the route. */
 export function shareForReplay(
   inner: Publisher,
   { path, below: { ordered } }: Pick<MiddlewareContext<OutputCapabilities>, "path" | "below">,

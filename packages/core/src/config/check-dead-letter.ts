@@ -24,12 +24,13 @@ export function checkDeadLetter(input: ResolvedEndpoint, deadLetter: ResolvedEnd
     }
     if (definition.structural && branches(endpoint).length > 0) continue;
 
+    const key = output?.idempotent ? output.idempotent.key : [];
     const setting = output?.load?.setting ?? output?.requiresPositions;
     if (output?.readOnly || (definition.structural && output?.replies)) {
       problems.at(...path).error(CODE, `"${type}" does not store dead letters`, USE_STORAGE);
     } else if (setting !== undefined) {
       problems.at(...path).error(CODE, `${setting} cannot store single dead letters`, "remove that setting");
-    } else if (output?.idempotent && output.idempotent.key.some((part) => part.startsWith("payload"))) {
+    } else if (key.some((part) => part.startsWith("payload"))) {
       problems.at(...path).error(CODE, `"${type}" would keep only one dead letter per key`, "remove its key");
     } else if (!output?.confirms) {
       const message = `"${type}" does not confirm its writes, so a dead letter can be lost`;
