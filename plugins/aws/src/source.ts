@@ -122,7 +122,12 @@ class QueuePoller implements Poller<SqsMessage> {
       Math.max(client.visibilityTimeout ?? DEFAULT_VISIBILITY_SECONDS, MIN_VISIBILITY_SECONDS);
     this.lease = {
       renewEveryMs: (this.visibilitySeconds * 1000) / 3,
-      renew: (messages) => this.setVisibility(messages, this.visibilitySeconds),
+      renew: async (messages) => {
+        const expiredBefore = this.expiredHandles;
+        await this.setVisibility(messages, this.visibilitySeconds);
+        // Without an order, an expired message only repeats, whereas a reconnect would cost all others a receive.
+        return !context.keepsOrder || this.expiredHandles === expiredBefore;
+      },
     };
 
     const holdsAcks = context.load || context.deferredAcks;
