@@ -68,7 +68,7 @@ export class PrefetchWindow {
 
   async start(hasBacklog: boolean): Promise<void> {
     const { load, session, clock } = this.context;
-    const probes = hasBacklog && !load && session.get(QUEUE_TYPE) !== "classic";
+    const probes = hasBacklog && this.limit > 1 && !load && session.get(QUEUE_TYPE) !== "classic";
     if (!probes) return await this.consume(this.limit);
 
     this.state = "probing";
@@ -112,7 +112,8 @@ export class PrefetchWindow {
     if (this.pace.acks < config.prefetch_count) return;
 
     session.delete(REDUCED_PREFETCH);
-    this.replace();
+    // Replacing a single active consumer would activate a standby while this one still has messages.
+    if (!this.context.keepsOrder) this.replace();
   }
 
   /** Resolves when no further message arrives. */
