@@ -182,6 +182,8 @@ class Scan {
     if (!page) return undefined;
     const end = Math.min(this.nextRow + max, page.length);
     const batch = page.slice(this.nextRow, end);
+    const firstRow = this.delivered + 1;
+    if (batch.length > 0) batch.locate ??= rowLocator(firstRow, this.target);
     this.delivered += batch.length;
     this.nextRow = end % page.length;
     if (this.nextRow === 0) {
@@ -233,4 +235,8 @@ class Scan {
     if (this.context.draining) throw endOfInput();
     if (this.inFlight.size + this.detached === 0) throw errors.FINISHED({ target });
   }
+}
+
+function rowLocator(firstRow: number, target: string): (index: number) => string {
+  return (index) => `row ${firstRow + index} read from ${target}`;
 }
