@@ -39,6 +39,7 @@ const route = bridge.route(
   {
     input: { file: { path: "payments.jsonl", format: "raw" } },
     dead_letter: { file: { path: "out/failed.jsonl" } },
+    max_attempts: 3,
     batch_size: 4,
     exit_on_empty: true,
   },

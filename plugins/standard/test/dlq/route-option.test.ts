@@ -3,7 +3,7 @@ import { DEDUPLICATED, FILTERED, Message } from "@mqb/core/plugin";
 import { fromLetterRecord } from "@mqb/sdk/commands";
 import { DeadLetterWriter } from "@mqb/sdk/unstable";
 import { CollectingPublisher, fakeContext, fakePlugin, ScriptedConsumer } from "@mqb/testkit";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import standard from "../../src/index.ts";
 
 const ROUTE = { input: { source: {} }, dead_letter: { letters: {} }, exit_on_empty: true, max_attempts: 2 };
@@ -21,14 +21,15 @@ function setUp(mirrors = false) {
 }
 
 it("a handler's letter has its failure and no credentials, and the log has the stack", async () => {
-  const { source, letters, registry, log } = setUp();
-  const warn = vi.spyOn(log, "warn");
+  const { source, letters, registry } = setUp();
+  const stderr = vi.spyOn(console, "error").mockReturnValue();
+  onTestFinished(() => stderr.mockRestore());
   const metadata = { authorization: "Bearer hunter2", cookie: "id=hunter2", http_query: "a=1&access_token=hunter2" };
   source.push([new Message("a", metadata)]).pushEnd();
   function priceOrder(): never {
     throw new Error("no price");
   }
-  const route = createBridge({ registry, log }).route<unknown>("orders", ROUTE, { handler: priceOrder });
+  const route = createBridge({ registry }).route<unknown>("orders", ROUTE, { handler: priceOrder });
   await route.start();
   await letters.collected(1);
   await route.stop();
@@ -43,7 +44,7 @@ it("a handler's letter has its failure and no credentials, and the log has the s
     "mqb.dlq.attempts": "2",
     "mqb.dlq.step": "handler",
   });
-  expect(warn.mock.calls.map(([, fields]) => fields?.["stack"]).join()).toContain("priceOrder");
+  expect(stderr.mock.calls.join()).toContain("priceOrder");
 });
 
 it("unpack continues after a letter although the route has on_error: fail", async () => {
