@@ -125,7 +125,6 @@ export function unknownFieldHint(problem: Problem, visited: ReadonlyMap<string, 
   if (!isList) return hint.startsWith("did you mean") ? { hint: withDescribe(hint, owner.name) } : {};
   const name = owner.path.join(".");
   const side = path[0] === "input" ? "input" : "output";
-  if (name === "max_attempts") return { hint: 'it is an option of the route: set it next to "input" and "output"' };
   const elsewhere = middlewareFor(name);
   const suggestion = suggestOption({ name, shape, owner: owner.name, side, elsewhere });
   const isSameName = suggestion === undefined || suggestion.includes(`${String(path.at(-1))}"?`);
