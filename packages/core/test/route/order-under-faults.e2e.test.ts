@@ -58,13 +58,13 @@ it.each(Array.from({ length: 150 }, (_, seed) => seed))(
       input: PARTITION,
       output: { ordered: ordered === true, keepsOrder: isKeyedSink ? "replaces rows" : undefined },
       route: { concurrency: pick(1, 3), batch_size: pick(1, 7, 512), dead_letter: hasDeadLetter ? { dead: {} } : null },
-      run:
-        {
-          plain: { handler },
-          concurrent: { handler, handlerConcurrency: 3 },
-          keyed: { handler, ...keyed },
-          "keyed batch": { handler: { batch: handle }, ...keyed },
-        }[mode] ?? {},
+      run: {
+        "no handler": {},
+        plain: { handler },
+        concurrent: { handler, handlerConcurrency: 3 },
+        keyed: { handler, ...keyed },
+        "keyed batch": { handler: { batch: handle }, ...keyed },
+      }[mode],
     });
 
     await h.route.start();
