@@ -379,7 +379,7 @@ class CaptureReader implements CursorReader {
     const positionBefore = (index: number): string => JSON.stringify(positions[index - 1]);
     const batch = batchOf(messages);
     const locate = (index: number): string => `event ${batch.id(index)} of ${this.collection.namespace}`;
-    if (batch.length > 0) batch.locate = locate;
+    batch.locate = locate;
     batch.sourceTimeMs = timeOfFirst(selected);
     if (offsets.length > 0) batch.positions = (index) => offsets[index];
     return { batch, position: this.streamPosition, positionBefore };

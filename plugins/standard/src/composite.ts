@@ -45,7 +45,8 @@ export function combineCapabilities(children: readonly ResolvedChild[]): OutputC
 }
 
 function needsOrder({ keepsOrder, appliesChanges, idempotent }: OutputCapabilities): boolean {
-  return Boolean(keepsOrder || appliesChanges || (idempotent && idempotent.values?.length));
+  const replacedParts = idempotent ? idempotent.values : undefined;
+  return Boolean(keepsOrder || appliesChanges || replacedParts?.length);
 }
 
 /** Probe for composite endpoints, whose children are probed separately. */

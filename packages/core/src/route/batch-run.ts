@@ -9,7 +9,7 @@ import type { Message } from "../message/message.ts";
 import type { Assignment } from "./assignment.ts";
 import type { Dispatcher, Turn } from "./dispatcher.ts";
 import { type FailurePolicy, stopError } from "./failure-policy.ts";
-import { type FinishedWork, recordOf, redeliveryKey } from "./finished-work.ts";
+import { type FinishedWork, recordOf, nackKey } from "./finished-work.ts";
 import { handlerFailure, keysOf, type RouteHandler } from "./handler.ts";
 import { type Pacer, SLICE_MS } from "./pacer.ts";
 import type { RetryPolicy } from "./retries.ts";
@@ -354,11 +354,7 @@ export class BatchRun {
       const outcome = outcomes.length > 0 ? outcomes[at]! : ACCEPTED;
       if (isSkipped(outcome)) task.dueAt = outageEndsAt;
       else if (outcome.type === "failed") {
-        const isFirstInLine = task.failure ? task.blocksOutput : at > lastSuccess;
-        this.fail(task, outcome.error, groupSizes.get(rootCause(outcome.error)) ?? 1, now);
-        task.blocksOutput = isFirstInLine && task.state === "ready" && this.suspectsSink(task);
-        this.pausesCalls = true;
-        this.hasFailures = true;
+        this.failSend(task, outcome.error, groupSizes.get(rootCause(outcome.error)) ?? 1, at < lastSuccess, now);
         if (this.keys && this.isRedone(task)) retriedKeys.add(task.key);
         if (outageOf(outcome.error)) outageEndsAt = Math.max(outageEndsAt, task.dueAt);
       } else if (!(isWritten(outcome) && retriedKeys.has(task.key))) {
@@ -366,6 +362,14 @@ export class BatchRun {
         this.finish(task, outcome);
       }
     }
+  }
+
+  private failSend(task: Task, error: unknown, groupSize: number, wasOvertaken: boolean, now: number): void {
+    const isFirstInLine = task.failure ? task.blocksOutput : !wasOvertaken;
+    this.fail(task, error, groupSize, now);
+    task.blocksOutput = isFirstInLine && task.state === "ready" && this.suspectsSink(task);
+    this.pausesCalls = true;
+    this.hasFailures = true;
   }
 
   /** Whether a failed message will be written later, by this run or after a redelivery. */
@@ -401,7 +405,7 @@ export class BatchRun {
     const isShared = groupSize > 1;
     const record = recordOf(this.batch, task.index);
 
-    if (this.usesRedrive) task.failure ??= retries.takeNacked(this.redeliveryKey(task));
+    if (this.usesRedrive) task.failure ??= retries.takeNacked(this.nackKey(task));
     task.failure ??= retries.track(this.stepOf(task), record);
     const decision = task.failure.failed(error, isShared);
     const isFirst = task.failure.failures === 1;
@@ -425,14 +429,14 @@ export class BatchRun {
     return policy.redelivers && !plan.input.input!.orderedCommit && plan.order.scope === "none" && !plan.deadLetter;
   }
 
-  private redeliveryKey({ index }: Task): string {
+  private nackKey({ index }: Task): string {
     const { input, options } = this.context.plan;
     // Mistaking a message for an equal one only lengthens its backoff, but a drain would give up too early.
-    return redeliveryKey(this.batch, index, input.input!.stableIds || options.exitOnEmpty);
+    return nackKey(this.batch, index, input.input!.stableIds || options.exitOnEmpty);
   }
 
   private nack(task: Task): void {
-    if (task.failure) this.context.retries.rememberNacked(this.redeliveryKey(task), task.failure);
+    if (task.failure) this.context.retries.rememberNacked(this.nackKey(task), task.failure);
     this.finish(task, failed(task.error));
   }
 

@@ -77,7 +77,7 @@ export function recordOf(batch: MessageBatch, index: number): string {
 }
 
 /** Recognizes a nacked message when its broker redelivers it, possibly with another id and other metadata. */
-export function redeliveryKey(batch: MessageBatch, index: number, includesId: boolean): string {
+export function nackKey(batch: MessageBatch, index: number, includesId: boolean): string {
   const hash = createHash("sha256").update(batch.payload(index));
   return (includesId ? hash.update(batch.id(index)) : hash).digest("base64");
 }

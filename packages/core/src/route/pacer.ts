@@ -122,8 +122,8 @@ export class Pacer {
 
 function keepsBatches({ middlewares, output }: ResolvedEndpoint): boolean {
   // Such a sink writes one transaction, or one object, per batch.
-  const isKeyedByPosition =
-    output?.idempotent && output.idempotent.key?.includes("position") && !output.storesPositions;
+  const key = output?.idempotent ? output.idempotent.key : undefined;
+  const isKeyedByPosition = key?.includes("position") && !output?.storesPositions;
   return isKeyedByPosition || middlewares.some(({ effects }) => effects?.keepsBatches);
 }
 

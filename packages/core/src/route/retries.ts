@@ -53,6 +53,8 @@ export interface RetrySettings {
   readonly log: Logger;
   /** Whether the route fails instead of retrying indefinitely. */
   readonly limitsRetries: () => boolean;
+  /** Called with each failure of the oldest failing message, once that makes the route unhealthy. */
+  readonly onUnhealthy: (step: RouteStep, error: unknown) => void;
 }
 
 /**
@@ -137,6 +139,9 @@ export class RetryPolicy implements Retries {
     failure.error = error;
     failure.failures += 1;
     this.held.add(failure);
+
+    const [oldest] = this.held;
+    if (failure === oldest && failure.failures >= UNHEALTHY_FAILURES) this.settings.onUnhealthy(failure.step, error);
 
     let decision: RetryDecision;
     if (outageOf(error)) decision = this.afterOutage(failure);

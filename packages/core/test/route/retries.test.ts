@@ -106,6 +106,16 @@ it("records that overtook a failed one in a keyed sink are written again after i
   expect(publisher.sent).toEqual([["0", "1", "2"], ["1"], ["1"], ["2"]]);
 });
 
+it("the status lists a repeated failure after the route has recovered", async () => {
+  let failures = 4;
+  const { clock, route } = await start(
+    1,
+    failing(() => failures-- > 0),
+  );
+  await clock.advance(1000);
+  expect(route.status()).toMatchObject({ healthy: true, recentErrors: [{ step: "output", error: "HTTP 500" }] });
+});
+
 describe("dead letters", () => {
   it("are limited to one a minute after three in a row", async () => {
     let isBroken = true;

@@ -193,7 +193,7 @@ async function planCopy(options: CopyInput, aliases: MetadataAliases, context: H
     route = check((from = withRowSplit(from)));
   const to = withExpected(output, expect, route.plan, registry);
   const onError = options.on_error ?? (stopsByDefault(route.plan) ? "fail" : undefined);
-  const maxAttempts = options.route_defaults ? undefined : attemptsWithoutRedelivery(route.plan);
+  const maxAttempts = attemptsWithoutRedelivery(route.plan, options);
   if (to !== output || onError !== options.on_error || maxAttempts) route = check(from, to, onError, maxAttempts);
   const { plan } = route;
   const planPeek = (): RoutePlan => check(endpointsOf(options, { ...flags, peek: true }, registry, context).input).plan;
@@ -273,9 +273,9 @@ function stopsByDefault({ input }: RoutePlan): boolean {
  * By default, a route drops a message after a transient failure if its source cannot redeliver it. A copy retries instead, and
  * one that follows its source does not give up.
  */
-function attemptsWithoutRedelivery({ input, options }: RoutePlan): number | undefined {
+function attemptsWithoutRedelivery({ input, options }: RoutePlan, copy: CopyInput): number | undefined {
   const { redelivery, listener } = input.input!;
-  if (redelivery !== "none" || listener) return undefined;
+  if (redelivery !== "none" || listener || copy.route_defaults) return undefined;
   return options.exitOnEmpty ? 12 : 1_000_000;
 }
 
