@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
@@ -62,13 +62,14 @@ async function poisonedTopic() {
   await topic.produce(ids.map((id) => ({ id })));
 
   const accepted: number[] = [];
-  const server = createServer(async (request, response) => {
+  const respond = async (request: IncomingMessage, response: ServerResponse) => {
     const { id } = (await json(request)) as { id: number };
     // A slow response makes later batches finish during an attempt.
     if (id === POISON) await pause(100);
     else accepted.push(id);
     response.writeHead(id === POISON ? 500 : 200).end();
-  });
+  };
+  const server = createServer((request, response) => void respond(request, response));
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;

@@ -21,7 +21,11 @@ export function overwrites({ appliesChanges, idempotent, keepsOrder }: OutputCap
 }
 
 /** Applies the default of `InputCapabilities.order`. */
-export function sourceOrder({ order, orderedCommit, listener }: InputCapabilities) {
+export function sourceOrder({
+  order,
+  orderedCommit,
+  listener,
+}: InputCapabilities): NonNullable<InputCapabilities["order"]> {
   return order ?? (orderedCommit || listener ? "kept" : "single-reader");
 }
 
