@@ -2,7 +2,6 @@ import {
   type Clock,
   describeError,
   type EndpointStatus,
-  isNotAttempted,
   kindOf,
   type Logger,
   type MessageBatch,
@@ -116,5 +115,5 @@ export class ReconnectingPublisher implements Publisher {
 }
 
 function isConnectionError(error: unknown): boolean {
-  return kindOf(error, "retryable") === "connection" && !isNotAttempted(error);
+  return kindOf(error, "retryable") === "connection";
 }

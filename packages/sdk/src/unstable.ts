@@ -128,9 +128,6 @@ export {
   findTokens,
   groupBy,
   isExhausted,
-  isNotAttempted,
-  outageOf,
-  requestedDelay,
   isMap,
   isSecretName,
   type JsonSchema,
@@ -144,4 +141,3 @@ export { creationLog } from "./creation-log.ts";
 export type { Failure } from "./errors.ts";
 export { decimal, type FieldMeta, formatField, MAX_TIMER_MS } from "./fields.ts";
 export { DEFAULT_MODES, type FileModes, fileModes, PRIVATE_MODES } from "./file-modes.ts";
-export { DeadLetterWriter, redeliveryKey } from "@mqb/core/unstable";

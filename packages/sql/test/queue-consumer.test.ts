@@ -1,4 +1,4 @@
-import { ACK, nack } from "@mqb/core/plugin";
+import { ACK, NACK } from "@mqb/core/plugin";
 import { emptyAtEnd, isPending, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { Claim, SqlQueue } from "../src/contract.ts";
@@ -6,7 +6,6 @@ import { openFake } from "./fake-database.ts";
 
 const EMPTY_CLAIM: Claim = { ids: [], payloads: [], token: "" };
 const ROW: Claim = { ids: ["1"], payloads: [Buffer.from("a")], token: "t" };
-const FAILED = nack(new Error("failed"));
 const never = new AbortController().signal;
 
 /** Returns the scripted claims, then empty ones. `free` counts the unleased rows, including locked ones. */
@@ -18,7 +17,7 @@ function openQueue(claims: readonly Claim[], free: () => number, draining: boole
     takeUncertain: () => [],
     remove: async () => {},
     release: async () => {},
-    renew: async ({ token }, ids) => ({ token, count: ids.length }),
+    renew: async (claim) => claim,
     pending: async () => free(),
     ...overrides,
   };
@@ -62,12 +61,12 @@ it("counts pending rows only in a drain", async () => {
 it("releases rows with the token of their latest lease", async () => {
   const released: string[] = [];
   const { consumer, clock } = await openQueue([ROW], () => 0, false, {
-    renew: async (claim) => ({ token: `${claim.token}+`, count: 1 }),
+    renew: async (claim) => ({ ...claim, token: `${claim.token}+` }),
     release: async ({ token }) => void released.push(token),
   });
   const delivery = await consumer.receive(10, never);
   await clock.advance(40_000);
-  await delivery.commit([FAILED]);
+  await delivery.commit([NACK]);
   expect(released).toEqual(["t++"]);
   await consumer.close();
 });
@@ -88,7 +87,7 @@ it("of the rows that a select_query repeats during their commit, keeps the nacke
     },
   });
   const first = await consumer.receive(10, never);
-  commitFirst = () => first.commit([ACK, FAILED, ACK]);
+  commitFirst = () => first.commit([ACK, NACK, ACK]);
   expect(texts((await consumer.receive(10, never)).batch)).toEqual(["b", "other"]);
   await consumer.close();
 });

@@ -112,16 +112,13 @@ describe("existing queues", () => {
     expect(await send(new Message("b"))).toMatchObject([failure("retryable", "nacked")]);
   });
 
-  it.each([
-    { name: "one unacknowledged message with prefetch_count: 1", prefetch_count: 1, ready: 4 },
-    { name: "the first message of a backlog and prefetch_count others", prefetch_count: 2, ready: 2 },
-  ])("deliver at most $name", async ({ prefetch_count, ready }) => {
+  it("deliver at most prefetch_count unacknowledged messages", async () => {
     const queue = await createQueue({}, ["a", "b", "c", "d", "e"]);
-    const { route, sink } = createRoute({ input: amqp({ queue, prefetch_count }) });
+    const { route, sink } = createRoute({ input: amqp({ queue, prefetch_count: 2 }) });
     sink.stall();
     await route.start();
     const state = () => withChannel((channel) => channel.queueDeclare(queue, { passive: true }));
-    await expect.poll(state).toMatchObject({ messageCount: ready });
+    await expect.poll(state).toMatchObject({ messageCount: 3 });
   });
 });
 

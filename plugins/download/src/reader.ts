@@ -52,7 +52,7 @@ interface Page {
  */
 export class Download implements ScanReader {
   readonly target: string;
-  private pollError: unknown;
+  retriedError: unknown;
   private readonly config: DownloadConfig;
   private readonly context: OpenContext;
   private readonly closing = new AbortController();
@@ -93,10 +93,6 @@ export class Download implements ScanReader {
     }
   }
 
-  get retriedError(): unknown {
-    return this.pollError ?? this.requests.retriedError;
-  }
-
   async describe(): Promise<TableDescription> {
     return this.first.description;
   }
@@ -109,11 +105,11 @@ export class Download implements ScanReader {
     do {
       try {
         const page = first ?? (await this.start());
-        this.pollError = undefined;
+        this.retriedError = undefined;
         await this.read(page, onPage);
       } catch (error) {
         if (signal.aborted || kindOf(error, "connection") === "permanent") throw error;
-        this.pollError = error;
+        this.retriedError = error;
         context.log.warn(`${describeError(error)}; requesting it again`);
       }
       first = undefined;

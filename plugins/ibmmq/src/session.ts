@@ -84,10 +84,11 @@ export class Session {
     return { unit: this.readers.indexOf(reader), messages };
   }
 
-  /** Commits the messages of one `get`. */
-  commit(unit: number): void {
+  /** Commits or backs out the messages of one `get`. */
+  settle(unit: number, commit: boolean): void {
     const reader = this.readers[unit]!;
-    this.mq.Cmit(reader.connection);
+    if (commit) this.mq.Cmit(reader.connection);
+    else this.mq.Back(reader.connection);
     reader.busy = false;
   }
 

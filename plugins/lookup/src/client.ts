@@ -10,7 +10,6 @@ import {
   orAborted,
   type Publisher,
 } from "@mqb/sdk";
-import { isNotAttempted } from "@mqb/sdk/unstable";
 import type { ResultCache } from "./cache.ts";
 import { errors } from "./errors.ts";
 import type { CacheKey } from "./key.ts";
@@ -38,11 +37,7 @@ export interface LookupBatch {
   /** The located payload fields. The key's fields start at `keyOffset`. */
   readonly found: BatchFields;
   readonly keyOffset: number;
-  readonly mayStart: Gate | undefined;
 }
-
-/** Whether a request may start for the message at this index. Otherwise its result is `NOT_ATTEMPTED`. */
-export type Gate = (index: number) => boolean;
 
 /** Requests in flight. */
 interface PendingRequests {
@@ -80,7 +75,7 @@ export class LookupClient {
     const { cache } = this.setup;
     return cache
       ? this.queryCached(lookupBatch, cache, signal)
-      : this.request(lookupBatch, lookupBatch.positions, signal);
+      : this.request(lookupBatch.batch, lookupBatch.positions, signal);
   }
 
   status(): EndpointStatus {
@@ -93,11 +88,10 @@ export class LookupClient {
 
   /** Sends requests only for keys that are neither cached nor pending. */
   private async queryCached(
-    lookupBatch: LookupBatch,
+    { batch, positions, found, keyOffset }: LookupBatch,
     { results: cache, keys }: NonNullable<LookupClientOptions["cache"]>,
     signal: AbortSignal,
   ): Promise<readonly ResultOrFailure[]> {
-    const { batch, positions, found, keyOffset } = lookupBatch;
     const { clock } = this.setup;
     const results = new Array<ResultOrFailure>(positions.length);
     const misses: number[] = [];
@@ -122,7 +116,7 @@ export class LookupClient {
       requestedKeys.push(key);
     }
     const fetched = await this.request(
-      lookupBatch,
+      batch,
       Uint32Array.from(misses, (i) => positions[i]!),
       signal,
     );
@@ -137,70 +131,49 @@ export class LookupClient {
     finish(fetched);
     for (const { into, pendingRequests: other, at } of joined) {
       if (other !== pendingRequests) await other.done;
-      const result = other.results[at]!;
-      results[into] = result;
-
-      // The other batch ran out of time before it made the request.
-      if (other !== pendingRequests && isFailure(result) && isNotAttempted(result.error)) {
-        const [own = result] = await this.query(
-          { ...lookupBatch, positions: positions.subarray(into, into + 1) },
-          signal,
-        );
-        results[into] = own;
-      }
+      results[into] = other.results[at]!;
     }
     return results;
   }
 
   /** A message that lacks a value for the request path finds nothing, without a request. */
   private async request(
-    lookupBatch: LookupBatch,
+    batch: MessageBatch,
     positions: Uint32Array,
     signal: AbortSignal,
   ): Promise<readonly ResultOrFailure[]> {
-    const addressable = this.setup.requests.addressable(lookupBatch.batch, positions);
-    const results = await this.requestAll(lookupBatch, addressable, signal);
+    const addressable = this.setup.requests.addressable(batch, positions);
+    const results = await this.requestAll(batch, addressable, signal);
     if (addressable.length === positions.length) return results;
     let next = 0;
     return Array.from(positions, (at) => (addressable[next] === at ? results[next++]! : NOT_FOUND));
   }
 
   private async requestAll(
-    lookupBatch: LookupBatch,
+    batch: MessageBatch,
     positions: Uint32Array,
     signal: AbortSignal,
   ): Promise<readonly ResultOrFailure[]> {
     if (positions.length === 0) return [];
     let requests: MessageBatch;
     try {
-      requests = this.setup.requests.build(lookupBatch.batch, positions);
+      requests = this.setup.requests.build(batch, positions);
     } catch (error) {
       if (positions.length === 1) return [{ error }];
       // Isolate the messages whose request cannot be rendered.
       const half = positions.length >> 1;
-      const first = await this.request(lookupBatch, positions.subarray(0, half), signal);
-      return [...first, ...(await this.request(lookupBatch, positions.subarray(half), signal))];
+      const first = await this.request(batch, positions.subarray(0, half), signal);
+      return [...first, ...(await this.request(batch, positions.subarray(half), signal))];
     }
-    if (this.setup.batchedReplies) return this.send(requests, signal);
-    return this.sendEach(requests, (at) => lookupBatch.mayStart?.(positions[at]!) ?? true, signal);
+    return this.setup.batchedReplies ? this.send(requests, signal) : this.sendEach(requests, signal);
   }
 
   /** Sends one request per message, up to the concurrency limit. */
-  private async sendEach(
-    requests: MessageBatch,
-    mayStart: Gate,
-    signal: AbortSignal,
-  ): Promise<readonly ResultOrFailure[]> {
+  private async sendEach(requests: MessageBatch, signal: AbortSignal): Promise<readonly ResultOrFailure[]> {
     const results = new Array<ResultOrFailure>(requests.length);
     let next = 0;
     const work = async (): Promise<void> => {
       while (next < requests.length) {
-        if (!mayStart(next)) {
-          results.fill({ error: commonErrors.NOT_ATTEMPTED({ target: this.setup.path }) }, next);
-          next = requests.length;
-          return;
-        }
-
         const at = next++;
         await this.semaphore.acquire();
         const [result] = await this.send(requests.select(Uint32Array.of(at)), signal);

@@ -1,11 +1,9 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { ACK, nack } from "@mqb/core/plugin";
+import { ACK, NACK } from "@mqb/core/plugin";
 import { CollectingPublisher, eventually, fakePlugin, texts } from "@mqb/testkit";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 import { freshDatabase, sql } from "./server.ts";
-
-const FAILED = nack(new Error("failed"));
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 beforeAll(async () => {
@@ -84,7 +82,7 @@ describe("a select_query", () => {
     await eventually(async () => (await lease()) !== before, "another poll");
     await rows("INSERT INTO jobs (payload) VALUES ('late')");
     expect(texts((await second).batch)).toEqual(["late"]);
-    await first.commit([FAILED]);
+    await first.commit([NACK]);
     expect(await leased()).toEqual(["31"]);
   });
 
@@ -95,7 +93,7 @@ describe("a select_query", () => {
     await consumer.receive(1, never);
     await rows("UPDATE jobs SET locked_until = now() + interval '1 day' WHERE id = 4");
     await acked.commit([ACK]);
-    await nacked.commit([FAILED, FAILED]);
+    await nacked.commit([NACK, NACK]);
     expect(await leased()).toEqual(["2", "4", "5"]);
     await consumer.close();
     expect(await leased()).toEqual(["2", "4"]);

@@ -12,9 +12,8 @@ import {
   type Outcome,
   replied,
   sleep,
-  type SlowStep,
-  withTimeout,
   type Writer,
+  withTimeout,
 } from "@mqb/sdk";
 import type { Push, Request, XPublisher } from "zeromq";
 import { attach, type Client, destroy, wouldBlock } from "./client.ts";
@@ -54,8 +53,6 @@ export const sink = batchSink<Config, Client, Outgoing>({
  */
 class SocketWriter implements Writer<Outgoing> {
   readonly capacity: number;
-  readonly limits: Writer<Outgoing>["limits"];
-  readonly slowStep: SlowStep | undefined;
   private readonly context: Context;
   private readonly type: ReturnType<typeof socketTypeOf>;
   private readonly topic: Destination | undefined;
@@ -74,10 +71,6 @@ class SocketWriter implements Writer<Outgoing> {
     this.context = context;
     this.capacity = config.internal_buffer_size;
     this.type = socketTypeOf(config, "output");
-    if (this.type === "req") {
-      this.limits = { messages: 1 };
-      this.slowStep = context.slowStep(1);
-    }
     this.omitted = new OmittedMetadata(context);
     if (this.type === "pub" && (config.topic || config.format === "raw_framed"))
       this.topic = new Destination(config.topic ?? "", context, () => undefined);

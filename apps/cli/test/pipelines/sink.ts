@@ -1,28 +1,19 @@
-import { ACCEPTED, failed, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
-import { busy, connectionLost, type Faults } from "./faults.ts";
-import { type Row, rowOf } from "./source.ts";
+import { ACCEPTED, failed, type Message, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
+import { busy, connectionLost, type Faults, poisonError } from "./faults.ts";
+import { POISON } from "./pipeline.ts";
 
-/** Records the rows that arrive, always fails some of them, and fails transiently at random. */
+/** Records the ids that arrive, rejects poison messages, and fails transiently at random. */
 export class Sink {
-  /** In the order of arrival. */
-  readonly rows: Row[] = [];
+  /** How often each id arrived. */
+  readonly arrived = new Map<number, number>();
   private readonly faults: Faults;
   private readonly chances: { readonly busy: number; readonly disconnect: number };
-  private readonly errorOf: (row: Row) => Error | undefined;
+  private readonly acceptsPoison: boolean;
 
-  constructor(
-    faults: Faults,
-    chances: { readonly busy: number; readonly disconnect: number },
-    errorOf: Sink["errorOf"] = () => undefined,
-  ) {
+  constructor(faults: Faults, chances: { readonly busy: number; readonly disconnect: number }, acceptsPoison = false) {
     this.faults = faults;
     this.chances = chances;
-    this.errorOf = errorOf;
-  }
-
-  /** How often a part of a message has arrived, alone or within the whole message. */
-  count(id: number, part: number): number {
-    return this.rows.filter((row) => row.id === id && [row.part].flat().includes(part)).length;
+    this.acceptsPoison = acceptsPoison;
   }
 
   open(): Publisher {
@@ -30,11 +21,10 @@ export class Sink {
       send: async (batch: MessageBatch) => {
         if (this.faults.shouldFail(this.chances.disconnect)) throw connectionLost();
         const outcomes = Array.from(batch, (message): Outcome => {
-          const row = rowOf(message);
-          const error = this.errorOf(row);
-          if (error) return failed(error);
+          const id = idOf(message);
+          if (!this.acceptsPoison && id % POISON === 0) return failed(poisonError());
           if (this.faults.shouldFail(this.chances.busy)) return failed(busy());
-          this.rows.push(row);
+          this.arrived.set(id, (this.arrived.get(id) ?? 0) + 1);
           return ACCEPTED;
         });
         return outcomes.every((one) => one === ACCEPTED) ? undefined : outcomes;
@@ -42,4 +32,10 @@ export class Sink {
       close: async () => {},
     };
   }
+}
+
+function idOf(message: Message): number {
+  const { id } = message.json() as { readonly id: unknown };
+  if (typeof id !== "number") throw new TypeError(`a message without its id: ${message.text()}`);
+  return id;
 }

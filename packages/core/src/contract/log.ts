@@ -26,10 +26,6 @@ export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() 
 /** The default logger: writes warnings and errors to stderr, so that dropped messages are visible without any setup. */
 export const stderrLogger: Logger = {
   ...silentLogger,
-  warn(message, fields) {
-    // The warning about a handler's dead letter is the only report of its exception.
-    const stack = typeof fields?.["stack"] === "string" ? `\n${fields["stack"]}` : "";
-    console.error(`mqb: warning: ${message}${stack}`);
-  },
+  warn: (message) => console.error(`mqb: warning: ${message}`),
   error: (message) => console.error(`mqb: error: ${message}`),
 };

@@ -66,14 +66,13 @@ describe("commits", () => {
     await settled();
     expect(consumer.commits).toEqual([]);
     gates[0]!.resolve();
-    await settled();
-    expect(consumer.commits).toEqual([]);
-    await h.clock.run(h.route.stop());
+    await until(() => consumer.commits.length === 3);
     expect(consumer.commits.map(({ texts, dispositions }) => [texts[0], dispositions?.[0]?.type])).toEqual([
       ["bad", "nack"],
       ["1", undefined],
       ["2", undefined],
     ]);
+    await h.clock.run(h.route.stop());
   });
 
   it("after a failed one are skipped, because a later position would cover it", async () => {

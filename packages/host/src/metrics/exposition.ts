@@ -133,8 +133,8 @@ export function exposition({ version, routes, sides, retries, deadLetters, now }
   family(
     "mqb_route_retries_total",
     "counter",
-    "Messages retried by the route or by a retry middleware",
-    perRoute(routes, (route) => (route.retries ?? 0) + retries(route.name)),
+    "Messages resent by a retry middleware",
+    perRoute(routes, (one) => retries(one.name)),
   );
   family(
     "mqb_route_in_flight_messages",

@@ -130,7 +130,6 @@ class FileSource {
         },
         reopen: (regular) => this.wrap(regular, 0),
         acked: (acked, header) => this.acked(acked, header),
-        problem: () => this.compactor?.value.problem,
         closed: () => this.close(),
       },
       opened,

@@ -49,8 +49,7 @@ export interface OpenPair {
   readonly source: SourceClient;
   readonly sink: SinkClient;
   readonly faults: FaultInjectors;
-  /** `last value`: the sink keeps one row per record, which must be the newest. */
-  readonly order: Order | "last value";
+  readonly order: Order;
   /** False if the pair guarantees no duplicates. */
   readonly allowsDuplicates: boolean;
   /** Duplicates caused by the test's own source retries or missing sink responses. */
