@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 
 const { Kafka, Partitioners } = createRequire(new URL("../../plugins/kafka/package.json", import.meta.url))("kafkajs");
 const url = process.env.MQB_TEST_KAFKA_URL ?? "127.0.0.1:28092";
-const kafka = new Kafka({ brokers: [url], logLevel: 0 });
+export const kafka = new Kafka({ brokers: [url], logLevel: 0 });
 
 async function withClient(client, use) {
   await client.connect();

@@ -36,8 +36,14 @@ const bridge = createBridge({ registry: createRegistry([standard, file]) });
 /** A payment that overdraws its account is dead-lettered, and the rest of its batch is booked. */
 const route = bridge.route(
   "payments",
-  { input: { file: { path: "payments.jsonl", format: "raw" } }, batch_size: 4, exit_on_empty: true },
-  { handler: bookPayments, onHandlerError: { deadLetter: { file: { path: "out/failed.jsonl" } } } },
+  {
+    input: { file: { path: "payments.jsonl", format: "raw" } },
+    dead_letter: { file: { path: "out/failed.jsonl" } },
+    max_attempts: 3,
+    batch_size: 4,
+    exit_on_empty: true,
+  },
+  { handler: bookPayments },
 );
 
 await route.start();

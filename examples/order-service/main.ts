@@ -11,9 +11,11 @@ async function main(): Promise<void> {
     {
       input: process.env["ORDERS"] ?? "orders.jsonl", // any URI of an installed connector
       output: { file: { path: "out/totals.jsonl", format: "raw" }, middlewares: [{ retry: { max_attempts: 5 } }] },
+      dead_letter: "file:out/dead.jsonl",
+      max_attempts: 3,
       exit_on_empty: process.argv.includes("--drain"),
     },
-    { handler: price, onHandlerError: { maxAttempts: 3, deadLetter: "out/invalid.jsonl" } },
+    { handler: price },
   );
 
   // Stopping finishes the messages in flight, and then resolves route.done.

@@ -2,3 +2,4 @@ set -eu
 rm -rf out
 tsx --test price.test.ts
 tsx main.ts --drain
+mqb copy file:out/dead.jsonl out/invalid.jsonl --drain # the payloads of the dead letters

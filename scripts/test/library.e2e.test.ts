@@ -17,7 +17,7 @@ const FILE = '{ file: { path: "a" } }';
 /** Arguments of `bridge.route`, and what the compiler's error must name; nothing for valid ones. */
 const ROUTES: readonly (readonly [args: string, named?: string])[] = [
   [`{ input: { file: { path: "a", format: "csv" }, middlewares: [{ filter: "a" }] }, output: { null: null } }`],
-  [`{ input: "a.csv", output: "-" }, { onHandlerError: { deadLetter: "dead.jsonl" } }`],
+  [`{ input: "a.csv", output: "-", dead_letter: "dead.jsonl" }`],
   [`JSON.parse("{}") as unknown`],
   [`{ input: ${FILE} }, { handler: () => new Message("x", { a: "b" }).with({ payload: "y" }) }`],
   ["{ inptu: 5 }", "'inptu'"],

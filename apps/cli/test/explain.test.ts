@@ -51,7 +51,7 @@ describe("mqb explain", () => {
     expect(orders).toContain("written but not yet acknowledged");
     expect(ticks).toContain("at_most_once");
     expect(ticks).toContain('the input "memory" does not redeliver');
-    expect(ticks).toContain("without `dlq` they are logged, counted and dropped");
+    expect(ticks).toContain("without `dead_letter` or `dlq` they are logged, counted and dropped");
     expect(ticks).toContain("This route drains: it ends when the input");
     expect(ticks).toContain("A batch may reach the output before an older one");
   });

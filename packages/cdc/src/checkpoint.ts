@@ -4,6 +4,8 @@ import { pathToFileURL } from "node:url";
 import {
   type CheckpointContext,
   type Consumer,
+  describeError,
+  type EndpointStatus,
   type Logger,
   type OpenContext,
   orAborted,
@@ -65,6 +67,9 @@ export class ChangeCheckpoint {
   private readonly position: StoredCheckpoint;
   private session: OpenContext["session"] | undefined;
   private writtenServer: string | undefined;
+  /** Why the last write and the last renewal of the lease failed, if they did. */
+  private writeError: unknown;
+  private renewalError: unknown;
 
   private constructor(store: StateStore, setup: ChangeCheckpointSetup, context: Context) {
     this.store = store;
@@ -86,7 +91,16 @@ export class ChangeCheckpoint {
   async acquire(context: OpenContext, onMoved: () => void): Promise<void> {
     // Reports an invalid record with the connector's error.
     await this.read("");
-    await this.position.acquire!({ ...context, onLost: (error) => this.leaseLost.abort(error) });
+    await this.position.acquire!({
+      ...context,
+      onLost: (error) => {
+        this.leaseLost.abort(error);
+        context.ownership?.lose();
+      },
+      onRenewal: (error) => {
+        this.renewalError = error;
+      },
+    });
     const { session } = context;
     const stored = (await this.read(""))?.value;
     if (stored !== undefined && session.has(KNOWN_POSITION) && session.get(KNOWN_POSITION) !== stored) onMoved();
@@ -99,12 +113,32 @@ export class ChangeCheckpoint {
     await this.position.acquire!({ ...context, preempts: true, draining: true, standby: () => () => {}, onLost() {} });
   }
 
-  /** Makes the consumer fail when another process takes the lease. */
+  /** Makes the consumer fail when another process takes the lease, and unhealthy while the store rejects writes. */
   guard(consumer: Consumer): void {
     const receive = consumer.receive.bind(consumer);
     const { signal: lost } = this.leaseLost;
     consumer.receive = (max, signal) =>
       lost.aborted ? Promise.reject(lost.reason) : orAborted(receive(max, signal), lost);
+
+    const status = consumer.status?.bind(consumer);
+    if (status) consumer.status = () => this.withProblem(status());
+  }
+
+  private withProblem(status: EndpointStatus): EndpointStatus {
+    const cause = this.writeError ?? this.renewalError;
+    if (cause === undefined || !status.healthy) return status;
+    const error = checkpointErrors.NOT_STORED({ id: this.setup.id }, { cause });
+    return { ...status, healthy: false, error: describeError(error) };
+  }
+
+  private async trackWrite(write: Promise<void>): Promise<void> {
+    try {
+      await write;
+      this.writeError = undefined;
+    } catch (error) {
+      this.writeError = error;
+      throw error;
+    }
   }
 
   /** @param parse Returns `undefined` for an invalid position. */
@@ -118,9 +152,9 @@ export class ChangeCheckpoint {
 
   async writePosition(text: string, server: string): Promise<void> {
     // In the other order, a crash in between would attribute the old position to the new server.
-    await this.position.write(text);
+    await this.trackWrite(this.position.write(text));
     this.session?.set(KNOWN_POSITION, text);
-    if (this.writtenServer !== server) await this.write(":server", server);
+    if (this.writtenServer !== server) await this.trackWrite(this.write(":server", server));
     this.writtenServer = server;
   }
 
@@ -130,7 +164,7 @@ export class ChangeCheckpoint {
   }
 
   writeDocument(name: Document, value: unknown): Promise<void> {
-    return this.write(`:${name}`, JSON.stringify(value));
+    return this.trackWrite(this.write(`:${name}`, JSON.stringify(value)));
   }
 
   /** Returns a random name that lasts until the position is reset, after which the log may repeat positions. */
@@ -222,6 +256,8 @@ export function checkpointValue(value: string, { updatedAt }: StoredPosition): {
 
 /** Serializes writes, and coalesces the values that arrive during a write. */
 export class LatestWriter<T> {
+  /** The last write failed, and no other has started. */
+  hasFailed = false;
   private readonly write: (value: T) => Promise<void>;
   private readonly log: Logger;
   private readonly description: string;
@@ -234,7 +270,7 @@ export class LatestWriter<T> {
     this.description = description;
   }
 
-  /** Resolves when this value or a later one is written. A failure is only logged: it causes redelivery, not loss. */
+  /** Resolves when this value or a later one is written. It never rejects: a failure causes redelivery, not loss. */
   save(value: T): Promise<void> {
     if (this.pending) {
       this.pending = { value, done: this.pending.done };
@@ -243,9 +279,11 @@ export class LatestWriter<T> {
     const done = this.running.then(async () => {
       const latest = this.pending!.value;
       this.pending = undefined;
+      this.hasFailed = false;
       try {
         await this.write(latest);
       } catch (error) {
+        this.hasFailed = true;
         this.log.warn(`${this.description} was not stored, so messages may be redelivered after a restart`, { error });
       }
     });

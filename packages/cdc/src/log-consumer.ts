@@ -7,6 +7,7 @@ import {
   EMPTY_DELIVERY,
   endOfInput,
   type EndpointStatus,
+  finishedPrefix,
   firstNack,
   Notifier,
   type Span,
@@ -93,6 +94,10 @@ export abstract class LogConsumer implements Consumer {
     await this.capacity.until(() => !this.log.isFull || this.isStopped);
   }
 
+  protected get hasDeliveries(): boolean {
+    return this.tracker.inFlight.size > 0;
+  }
+
   protected waitForRows(signal: AbortSignal): Promise<void> {
     return this.rows.wait(signal);
   }
@@ -121,7 +126,8 @@ export abstract class LogConsumer implements Consumer {
     return {
       batch: selected ? batch.select(selected) : batch,
       commit: (dispositions) => this.commit(span, dispositions, selected),
-      unsafeDetach: () => (span.state === "inFlight" ? this.detach(span, range) : undefined),
+      commitPart: (dispositions) => this.commitPart(span, finishedPrefix(dispositions), selected),
+      unsafeDetach: () => (span.state === "inFlight" && span.ackedTo === 0 ? this.detach(span, range) : undefined),
       unsafeRecycle: () => {
         if (isRecycled) return;
         isRecycled = true;
@@ -152,12 +158,21 @@ export abstract class LogConsumer implements Consumer {
     dispositions: readonly Disposition[] | undefined,
     selected: Uint32Array | undefined,
   ): Promise<void> {
-    const { log } = this;
     const isStale = span.state !== "inFlight";
     const nacked = firstNack(dispositions);
     const hasNacked = nacked !== undefined;
     const acked = this.tracker.settle(span, hasNacked && selected ? selected[nacked] : nacked);
-    if (isStale) return;
+    if (!isStale) await this.advance(acked, hasNacked);
+  }
+
+  private async commitPart(span: Span<TrackedRows>, count: number, selected: Uint32Array | undefined): Promise<void> {
+    const rows = selected ? (selected[count] ?? span.to) : count;
+    const acked = this.tracker.settlePart(span, rows);
+    if (acked) await this.advance(acked, false);
+  }
+
+  private async advance(acked: Span<TrackedRows> | undefined, hasNacked: boolean): Promise<void> {
+    const { log } = this;
     const before = log.confirmed;
     const last = acked && { chunk: acked.item.chunk, row: acked.item.from + acked.to - 1 };
     if (last) {

@@ -233,6 +233,10 @@ export class MirrorConsumer implements Consumer {
     return {
       ...delivery,
       unsafeDetach: undefined,
+      commitPart: async (dispositions) => {
+        await state.save();
+        await delivery.commitPart?.(dispositions);
+      },
       commit: async (dispositions) => {
         const isNack = ({ type }: Disposition): boolean => type === "nack";
         try {

@@ -1,4 +1,4 @@
-import { type EndpointStatus, errors, type OpenContext, once, sessionKey } from "@mqb/sdk";
+import { type EndpointStatus, errors, kindOf, type OpenContext, once, sessionKey } from "@mqb/sdk";
 import type { LatestWriter } from "./checkpoint.ts";
 import type { FieldOptions } from "./fields.ts";
 import { ChangeLog, type PartialTransaction } from "./log.ts";
@@ -12,6 +12,7 @@ export const CONFIRMED = sessionKey<bigint>("confirmed position");
 export const PARTIAL_TRANSACTION = sessionKey<PartialTransaction | undefined>("acked part of a transaction");
 
 const DRAIN_POLL_MS = 20;
+const SAVE_RETRY_MS = 5000;
 
 /**
  * The database's part of a change stream: a connection to its log and a decoder that appends to `StreamHost.log`. It
@@ -48,7 +49,7 @@ export interface StreamHost {
   fail(error: unknown): void;
   /** Resolves when `log` has capacity or the stream has stopped. */
   waitForCapacity(): Promise<void>;
-  /** Stores `log.confirmed` if it has advanced, as it does without an ack when other tables change. Never rejects. */
+  /** Stores `log.confirmed` if the last write failed, or if it has advanced, as when other tables change. Never rejects. */
   savePosition(): Promise<void>;
 }
 
@@ -61,7 +62,7 @@ export interface StreamSetup {
   readonly fields: Omit<FieldOptions, "isSnapshot">;
   readonly skips?: ChangeFilter | undefined;
   readonly checkpointer: LatestWriter<bigint> | undefined;
-  readonly context: Pick<OpenContext, "clock" | "session">;
+  readonly context: Pick<OpenContext, "clock" | "ownership" | "session">;
   /** The last step of `close`. */
   release(): Promise<void>;
 }
@@ -85,9 +86,12 @@ export class StreamConsumer extends LogConsumer implements StreamHost {
   private failure: Error | undefined;
   /** The last position that was passed to the checkpointer. */
   private saved: bigint;
+  private cancelSaveRetry: (() => void) | undefined;
   private saving: Promise<void> | undefined;
   /** The last commit contained a nack. */
   private hasNacked = false;
+  /** The route was told to return its deliveries. */
+  private hasReleased = false;
 
   private constructor(setup: StreamSetup, createReader: (host: StreamHost) => LogReader) {
     const { position, fields, skips, context } = setup;
@@ -109,6 +113,9 @@ export class StreamConsumer extends LogConsumer implements StreamHost {
   readonly close: () => Promise<void> = once(async () => {
     const { target, checkpointer } = this.setup;
     this.stop(errors.CLOSED({ target }));
+    this.cancelSaveRetry?.();
+    // A mirror that is switching to a copy continues without this stream.
+    if (this.hasReleased && !this.hasDeliveries) this.setup.context.ownership?.resume();
     await this.reader.close(!this.failure && this.log.unsettled === 0 && !this.hasNacked);
     await checkpointer?.settled();
     await this.setup.release();
@@ -133,15 +140,24 @@ export class StreamConsumer extends LogConsumer implements StreamHost {
     this.failure = this.reader.classify(error);
     this.stop(this.failure);
     this.reader.stop();
+
+    // A standby may take over now, and a route that waits at a failed message does not call `receive`.
+    this.hasReleased = this.hasDeliveries && kindOf(this.failure, "connection") === "connection";
+    if (this.hasReleased) this.setup.context.ownership?.release();
   }
 
   async savePosition(): Promise<void> {
-    if (this.log.confirmed > this.saved) {
+    if (this.log.confirmed > this.saved || this.setup.checkpointer?.hasFailed) {
       this.saved = this.log.confirmed;
       this.setup.context.session.set(CONFIRMED, this.saved);
       this.saving = this.setup.checkpointer?.save(this.saved);
     }
     await this.saving;
+
+    // An idle stream has no next commit, and would stay unhealthy after the store has recovered.
+    this.cancelSaveRetry?.();
+    if (this.setup.checkpointer?.hasFailed && !this.isStopped)
+      this.cancelSaveRetry = this.setup.context.clock.timer(SAVE_RETRY_MS, () => void this.savePosition());
   }
 
   protected get isFinished(): boolean {

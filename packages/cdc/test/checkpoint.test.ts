@@ -1,6 +1,6 @@
-import type { StateStore } from "@mqb/sdk";
+import type { Consumer, StateStore } from "@mqb/sdk";
 import { FakeClock, FakeStateStore, fakeContext } from "@mqb/testkit";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { ChangeCheckpoint } from "../src/checkpoint.ts";
 import { ACKED } from "../src/stream-consumer.ts";
 
@@ -18,13 +18,14 @@ function cluster() {
       deleteMany: (keys) => store.deleteMany(keys),
       close: async () => {},
     };
-    const context = { ...fakeContext(), route, clock, openStore: async () => own };
+    const ownership = { release: vi.fn(), lose: vi.fn(), resume: vi.fn() };
+    const context = { ...fakeContext(), route, clock, ownership, openStore: async () => own };
     async function lead(): Promise<ChangeCheckpoint> {
       const checkpoint = await ChangeCheckpoint.open(SETUP, context);
       await clock.runUntil(checkpoint.acquire(context, () => context.session.delete(ACKED)));
       return checkpoint;
     }
-    return { lead, store: own, session: context.session };
+    return { lead, store: own, ownership, session: context.session };
   };
 }
 
@@ -39,6 +40,28 @@ it("fences the position and the documents of a paused leader", async () => {
   await paused.close();
   expect(await leader.readPosition(Number)).toMatchObject({ value: 9, server: "new" });
   expect(await leader.readDocument("backfill")).toBeUndefined();
+});
+
+it("makes the route abort its work when the lease is lost", async () => {
+  const process = cluster();
+  const former = process("a");
+  const paused = await former.lead();
+  await process("b").lead();
+  await expect(paused.renewLease()).rejects.toMatchObject(LEASE_LOST);
+  expect(former.ownership.lose).toHaveBeenCalledOnce();
+});
+
+it("makes the source unhealthy until a position is stored again", async () => {
+  const { lead, store } = cluster()("a");
+  const checkpoint = await lead();
+  const consumer: Consumer = { receive: vi.fn(), close: vi.fn(), status: () => ({ healthy: true, target: "db" }) };
+  checkpoint.guard(consumer);
+
+  vi.spyOn(store, "putMany").mockRejectedValueOnce(new Error("disk full"));
+  await expect(checkpoint.writePosition("1", "s")).rejects.toThrow("disk full");
+  expect(consumer.status!()).toMatchObject({ healthy: false, error: expect.stringContaining("disk full") });
+  await checkpoint.writePosition("1", "s");
+  expect(consumer.status!().healthy).toBe(true);
 });
 
 it.each([

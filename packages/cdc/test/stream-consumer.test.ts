@@ -1,6 +1,6 @@
 import { type Delivery, isEndOfInput, nack, Session, silentLogger } from "@mqb/sdk";
 import { FakeClock } from "@mqb/testkit";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { ChangeIds } from "../src/change-id.ts";
 import { LatestWriter } from "../src/checkpoint.ts";
 import { changedTable, INSERT } from "../src/chunk.ts";
@@ -56,6 +56,37 @@ async function open(overrides: Partial<StreamSetup> = {}, session = new Session(
 }
 
 const texts = ({ batch }: Delivery): string[] => Array.from(batch, (message) => message.text());
+
+it("stores the finished transactions of a delivery, but none after an unfinished change", async () => {
+  const { transaction, receive, saved } = await open({ skips: (_table, position) => position === 10n });
+  for (const position of [10n, 20n, 30n, 40n, 50n]) transaction(position, "row");
+  const [first, second] = [await receive(3), await receive(2)];
+
+  await second.commitPart!([ACK, undefined]);
+  expect(saved).toEqual([]);
+  await first.commitPart!([ACK, undefined]);
+  await first.commit();
+  expect(saved).toEqual([20n, 40n]);
+});
+
+it("writes a position again after a failure, without a further change", async () => {
+  const write = vi.fn(async (_position: bigint) => {}).mockRejectedValueOnce(new Error("disk full"));
+  const { transaction, receive, clock } = await open({ checkpointer: new LatestWriter(write, silentLogger, "it") });
+  transaction(10n, "a");
+  await (await receive(1)).commit();
+  await clock.advance(60_000);
+  expect(write.mock.calls).toEqual([[10n], [10n]]);
+});
+
+it("asks the route for its deliveries when the stream fails", async () => {
+  const ownership = { release: vi.fn(), lose: vi.fn(), resume: vi.fn() };
+  const context = { clock: new FakeClock(), session: new Session(), ownership };
+  const { consumer, transaction, receive } = await open({ context });
+  transaction(10n, "a");
+  await receive(1);
+  consumer.fail(new Error("disconnected"));
+  expect(ownership.release).toHaveBeenCalledOnce();
+});
 
 it("redelivers from a nack, and ignores the commit of a later delivery", async () => {
   const { transaction, receive, saved } = await open();

@@ -51,6 +51,7 @@ export function namesInRoutes(routes: readonly unknown[]): Names {
       if (isMap(endpoint)) collectNames(endpoint, names);
       else names.endpoints.add("null");
     }
+    if (route["dead_letter"] != null) collectNames(route["dead_letter"], names);
   }
   return names;
 }

@@ -164,6 +164,7 @@ function optionsOf(route: RawRoute, plan: RoutePlan | undefined): readonly (read
     ["reconnect_interval_ms", options.reconnectIntervalMs],
     ["empty_batch_delay_ms", options.emptyBatchDelayMs],
     ["max_in_flight_bytes", options.maxInFlightBytes],
+    ["max_attempts", options.maxAttempts],
     ["exit_on_empty", options.exitOnEmpty],
     ["allow_fault_injection", options.allowFaultInjection],
   ];

@@ -7,7 +7,7 @@
  * ```
  *
  * It also exports `GrowingBuffer` and `BufferPool`, for building slabs, and the parts of the runtime with which
- * `@mqb/schedule` implements a `Route`.
+ * `@mqb/schedule` implements a `Route` and the `dlq` middleware writes its letters.
  *
  * `MQB_BUFFER_REUSE=off` disables recycling. `MQB_BUFFER_REUSE=poison` overwrites recycled buffers, for tests.
  * @module
@@ -18,8 +18,11 @@ import type { Slab } from "./message/batch.ts";
 export { fieldsFrom, type Slab, type SlabFields, slabBatch } from "./message/batch.ts";
 export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";
 
+export { writesLetterRecords } from "./config/check-dead-letter.ts";
 export { coreErrors } from "./errors/errors.ts";
 export { createBackoff } from "./route/backoff.ts";
+export { type DeadLetterOptions, DeadLetterWriter } from "./route/dead-letters.ts";
+export { DEAD_LETTER, fromLetterRecord, redeliveryKey, toLetterRecord } from "./route/letter-format.ts";
 export { describeGuarantee } from "./route/guarantee.ts";
 export type { Route, StopOptions } from "./route/route.ts";
 export type { ScheduleContext } from "./route/scheduler.ts";

@@ -97,7 +97,7 @@ describe("rolling", () => {
     await expect(send(numbered(1))).rejects.toMatchObject({ kind: "connection" });
   });
 
-  it("retries an upload if the input cannot redeliver", async () => {
+  it("retries an upload if the input cannot redeliver, and is unhealthy meanwhile", async () => {
     const store = new MemoryStore();
     let attempts = 0;
     const run: Interceptor = async (operation, _key, effect) => {
@@ -106,12 +106,14 @@ describe("rolling", () => {
       return result;
     };
     const routeInput = { ...DURABLE_INPUT, redelivery: "none" as const };
-    const { send, complete, context } = await openLake(store.view(run), {}, { routeInput });
+    const { send, complete, context, writer } = await openLake(store.view(run), {}, { routeInput });
     await send(numbered(1));
     const completing = complete();
     await eventually(() => context.log.entries.some(({ message }) => message.includes("retried")), "the first failure");
+    expect(writer.status!()).toMatchObject({ healthy: false, error: expect.stringContaining("injected") });
     await context.clock.advance(1000);
     await completing;
+    expect(writer.status!().healthy).toBe(true);
     expect(contents(store)).toEqual([lines(numbered(1))]);
   });
 });

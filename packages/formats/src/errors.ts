@@ -43,7 +43,7 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   ITEM_NOT_JSON: errorRow<Record<string, never>>({
     kind: "permanent",
     message: () => "the payload is not JSON, so it cannot be an item of a JSON array",
-    hint: "use format: raw, or add a dlq middleware to keep such messages",
+    hint: "use format: raw, or add a dead_letter or a dlq to keep such messages",
   }),
   RAGGED_ROW: errorRow<FileLocation & { line: number | undefined; fields: number; columns: number }>({
     kind: "permanent",

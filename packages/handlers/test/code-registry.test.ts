@@ -114,7 +114,7 @@ describe("a custom endpoint", () => {
   it("receives nacks by index when the sink rejects messages", async () => {
     const { registry, bridge } = open();
     const from = listed(["a", "b"], ["b"]);
-    registry.registerEndpoint("from", () => from);
+    registry.registerEndpoint("from", () => from, { input: { orderedCommit: false } });
     let times = 0;
     registry.registerEndpoint("to", () => ({
       sendBatch: (messages) => messages.map((one) => (one.text() === "b" && times++ === 0 ? new Error("later") : null)),

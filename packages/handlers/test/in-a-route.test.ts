@@ -33,12 +33,9 @@ it("dead-letters the original of an invalid message and of one whose handler kee
   });
   const deadLetter = { memory: { topic: "letters" } };
   const sent = [1, "oops", 2, 3].map((amount) => jsonMessage({ amount }));
-  const { bridge, result, out } = await through(
-    { handler, onHandlerError: { deadLetter, backoffMs: 1 }, limit: 2 },
-    sent,
-  );
+  const { bridge, result, out } = await through({ handler }, sent, { dead_letter: deadLetter, max_attempts: 3 });
   expect(out.map((message) => message.text())).toEqual(['{"paid":1}', '{"paid":3}']);
-  expect(calls).toEqual([1, 2, 2, 2, 3]);
+  expect(calls).toEqual([1, 2, 3, 2, 2]);
   expect(result.accounting).toMatchObject({ deadLettered: 2, dropped: 0 });
   const deadLetters = await contents(bridge, deadLetter);
   expect(deadLetters.map(({ id, payload }) => [id, payload])).toEqual(

@@ -1,4 +1,4 @@
-import { createRegistry } from "@mqb/core";
+import { createBridge, createRegistry } from "@mqb/core";
 import {
   API_VERSION,
   definePlugin,
@@ -10,7 +10,7 @@ import {
   type Publisher,
   reply,
 } from "@mqb/core/plugin";
-import { ANY_CONFIG } from "@mqb/testkit";
+import { ANY_CONFIG, CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { openReceiver, openSender } from "../src/index.ts";
 import { bridgeOf, contents } from "./setup.ts";
@@ -125,3 +125,19 @@ it.each([[["failed"]], [[{ type: "error" }]], [[]], [false]])(
     await expect(sender.send("a")).rejects.toThrow(/valid outcome/);
   },
 );
+
+it.each([
+  [true, 1],
+  [false, 3],
+])("a sink with ordered: %s gets %i of three concurrent sends at a time", async (ordered, peak) => {
+  const publisher = new CollectingPublisher();
+  const registry = createRegistry([fakePlugin({ sink: { publisher, output: { ordered } } })]);
+  await using sender = await openSender(createBridge({ registry }), { custom: { name: "sink", config: {} } });
+
+  publisher.stall();
+  const sends = ["a", "b", "c"].map((text) => sender.send(text));
+  await new Promise(setImmediate);
+  publisher.release();
+  await Promise.all(sends);
+  expect([publisher.maxInFlight, publisher.messages.map((message) => message.text())]).toEqual([peak, ["a", "b", "c"]]);
+});

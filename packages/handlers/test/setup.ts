@@ -10,13 +10,13 @@ export function bridgeOf(registry: Registry = createCodeRegistry([standard])): B
 }
 
 /** Runs messages through a route with a handler and returns the output. */
-export async function through(run: RouteRunOptions, messages: readonly Message[]) {
+export async function through(run: RouteRunOptions, messages: readonly Message[], options: object = {}) {
   const bridge = bridgeOf();
   const input = await bridge.openPublisher({ memory: { topic: "in" } });
   if (messages.length > 0) await input.send(batchOf(messages), NEVER);
   const route = bridge.route(
     "r",
-    { input: { memory: { topic: "in" } }, output: { memory: { topic: "out" } }, exit_on_empty: true },
+    { input: { memory: { topic: "in" } }, output: { memory: { topic: "out" } }, exit_on_empty: true, ...options },
     { limit: messages.length, ...run },
   );
   await route.start();

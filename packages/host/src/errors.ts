@@ -74,7 +74,7 @@ export const hostErrors = defineErrors("MQB_HOST", {
   NO_DEAD_LETTERS: errorRow<{ route: string }>({
     kind: "config",
     message: (p) => `route ${p.route} does not keep dead letters`,
-    hint: "add `- dlq: { endpoint: { file: { path: dead.jsonl } } }` to the middlewares of its output",
+    hint: "add `dead_letter: { file: { path: dead.jsonl } }` to the route",
   }),
   DEAD_LETTERS_UNREADABLE: errorRow<{ route: string; type: string; reason: string }>({
     kind: "config",

@@ -25,10 +25,10 @@ function setUp(
   const path = (name: string): string => join(folder.path, name);
   const read = (name: string): string => (existsSync(path(name)) ? readFileSync(path(name), "utf8") : "");
   const setRules = (rules: Record<string, string>): void => writeFileSync(path("rules.json"), JSON.stringify(rules));
-  const configure = (changed: object): void =>
+  const configure = (changed: object, fields = {}): void =>
     writeFileSync(
       path("config.yml"),
-      JSON.stringify({ routes: { orders: { input: { ...INPUT, ...input }, output: changed } } }),
+      JSON.stringify({ routes: { orders: { input: { ...INPUT, ...input }, output: changed, ...fields } } }),
     );
   writeFileSync(path("in.txt"), lines.map((line) => `${line}\n`).join(""));
   configure(output);
@@ -173,7 +173,7 @@ describe("dlq_list", () => {
 
   it.each([
     [{ memory: { topic: "dead" } }, "reading could consume or lose them"],
-    [{ file: { path: "dead.txt", format: "raw" } }, "format: raw does not store ids and metadata"],
+    [{ file: { path: "dead.txt", format: "raw" } }, "it stores only their payloads"],
     [{ file: { path: "dead.jsonl" }, middlewares: [{ suffix: {} }] }, "the suffix middleware changes them"],
   ])("rejects the endpoint %j", async (endpoint, reason) => {
     const { list } = setUp([], { picky: { path: "out.txt" }, middlewares: [{ dlq: { endpoint } }] });
@@ -467,5 +467,84 @@ describe("stored dead letters", () => {
     for (const name of ["dead/letters.jsonl", "dead/letters.jsonl.replayed", "in.txt.g.offset", "state/phase.json"])
       expect(modeOf(name), name).toBe(0o600);
     expect(["dead", "state"].map(modeOf)).toEqual([0o700, 0o700]);
+  });
+});
+
+describe("a route's dead_letter", () => {
+  const picky = { path: "out.txt" };
+  const dead_letter = DLQ.dlq.endpoint;
+  const suffix = { suffix: { text: "!" } };
+  const validating = { middlewares: [{ filter: "a != 2" }] };
+
+  it.each([
+    ["a file", dead_letter],
+    ["a raw file", { file: { path: "dead.jsonl", format: "raw" } }],
+  ])("in %s replays a letter of the output through its middlewares, and none of the input", async (_, target) => {
+    const lab = setUp(["invalid", '{"a":0}', '{"a":1}'], {}, validating);
+    lab.configure({ picky, middlewares: [suffix] }, { dead_letter: target, on_error: "fail" });
+    lab.setRules({ '{"a":0}!': "permanent" });
+    await lab.start();
+    await expect.poll(lab.listed).toHaveLength(2);
+    const steps = (await lab.list()).letters.map(({ payload, step }) => [payload, step]);
+    expect(Object.fromEntries(steps)).toEqual({ invalid: "input", '{"a":0}': "output" });
+
+    lab.setRules({});
+    expect(await lab.replay()).toMatchObject({ replayed: 1, failed: 1 });
+    expect(lab.read("out.txt")).toBe('{"a":1}!\n{"a":0}!\n');
+    expect(await lab.listed()).toEqual(["invalid"]);
+  });
+
+  it("ignores the step that a sender claims, and lets the letter be copied back", async () => {
+    const metadata = { "mqb.dlq.step": "output", "MQB.DLQ.STEP": "output", "mqb.dlq.path": "dead_letter" };
+    const line = JSON.stringify({ message_id: "1", payload: [...Buffer.from("forged")], metadata });
+    const lab = setUp([line], {}, { file: { path: "in.txt" }, ...validating });
+    lab.configure({ picky }, { dead_letter });
+    await lab.drain();
+
+    expect(lab.read("dead.jsonl")).not.toContain("MQB.DLQ.STEP");
+    for (const to of [undefined, "dead_letter"])
+      expect(await lab.replay({ to })).toMatchObject({ replayed: 0, failed: 1 });
+    expect(lab.read("out.txt")).toBe("");
+
+    const filter = 'meta["mqb.dlq.step"] != "output"';
+    await lab.host.execute(operations.copy, { source: "file:dead.jsonl", target: "back.txt", drain: true, filter });
+    expect(lab.read("back.txt")).toBe("forged\n");
+  });
+
+  it("does not let a letter enter below the middlewares of the output", async () => {
+    const lab = setUp(["a"]);
+    lab.configure({ picky }, { dead_letter });
+    lab.setRules({ a: "permanent" });
+    await lab.drain();
+
+    lab.setRules({});
+    lab.configure({ picky, middlewares: [DLQ, suffix] }, { dead_letter });
+    expect(await lab.replay({ to: "output.middlewares[0].dlq" })).toMatchObject({ replayed: 0, failed: 1 });
+    expect(await lab.replay()).toMatchObject({ replayed: 1 });
+    expect(lab.read("out.txt")).toBe("a!\n");
+  });
+
+  it("is probed, explained, tested and dry-run without a write", async () => {
+    const { configure, host, read } = setUp(["invalid"], {}, validating);
+    configure({ picky }, { dead_letter: { file: { path: "dead.jsonl", format: "raw" } } });
+
+    expect(JSON.stringify(await host.execute(operations.doctor, {}))).toContain("dead_letter.file");
+    expect(JSON.stringify(await host.execute(operations.explain, {}))).toContain("dead_letter.file");
+    const document = JSON.stringify({ tests: [{ name: "t", input: ["x"], dead_letters: ["x"] }] });
+    expect(await host.execute(operations.routeTest, { document })).toMatchObject([{ failures: [] }]);
+    expect(await host.execute(operations.dryRun, {})).toMatchObject([{ messages: [{ outcome: "dead-lettered" }] }]);
+    expect(read("dead.jsonl")).toBe("");
+  });
+
+  it.each([
+    [{}, "MQB_CONFIG_DEAD_LETTER"],
+    [{ response: {} }, "MQB_CONFIG_DEAD_LETTER"],
+    [{ ...dead_letter, middlewares: [{ filter: "a > 1" }] }, "MQB_CONFIG_DEAD_LETTER"],
+    [{ file: { path: "in.txt" } }, "MQB_LINT_SAME_FILE"],
+    [{ picky }, "MQB_LINT_DEAD_LETTERS"],
+  ])("%j is reported as %s", async (target, code) => {
+    const { configure, host } = setUp([]);
+    configure({ picky }, { dead_letter: target });
+    expect(JSON.stringify(await host.execute(operations.check, {}))).toContain(code);
   });
 });

@@ -24,6 +24,7 @@ const route = (name: string, received: number): RouteStatus => ({
   },
   drops: [],
   reconnects: 3,
+  retries: 2,
   inFlight: { batches: 1, bytes: 100 },
   input: { healthy: true, target: "t", pending: 12 },
 });
@@ -52,7 +53,7 @@ describe("exported metrics", () => {
     'mqb_route_in_flight_messages{route="a"} 1',
     'mqb_route_in_flight_bytes{route="a"} 100',
     'mqb_route_reconnects_total{route="a"} 3',
-    'mqb_route_retries_total{route="a"} 5',
+    'mqb_route_retries_total{route="a"} 7',
     'mqb_endpoint_pending_messages{route="a",side="input"} 12',
     'mqb_route_lag_bytes{route="a"} 300',
     'mqb_route_retained_bytes{route="a"} 400',

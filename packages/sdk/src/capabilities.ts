@@ -21,8 +21,6 @@ export interface SdkInputCapabilities {
   readonly untrusted?: boolean;
   /** A sentence on the records that the source can fail to notice, and so never reads. `mqb explain` shows it. */
   readonly omissions?: string | undefined;
-  /** The source copies whole tables to its sink and keeps them equal, as `consume: mirror` does. */
-  readonly mirrors?: boolean;
   /**
    * Messages are rows that can be read again after an update, as with a cursor on `updated_at`. A sink that chooses how it
    * writes upserts them by the `primaryKey` of the input's description. Default: `false`.

@@ -57,7 +57,7 @@ export const errors = defineErrors("MQB", {
   MESSAGE_TOO_LARGE: common(
     "permanent",
     (target) => `the message is too large for ${target}`,
-    "raise the limit, or add a dlq middleware to keep such messages",
+    "raise the limit, or add a dead_letter or a dlq to keep such messages",
   ),
   REJECTED: common("permanent", (target) => `the message was rejected by ${target}`),
   NOT_ATTEMPTED: common("connection", (target) => `not written to ${target}, because an earlier message failed`),
@@ -117,6 +117,11 @@ export const checkpointErrors = defineErrors("MQB_CHECKPOINT", {
     kind: "config",
     message: (p) => `the checkpoint "${p.id}" is in use by the route ${p.route} (process ${p.pid} on ${p.host})`,
     hint: "stop that process, or use another cursor_id to read independently",
+  }),
+  NOT_STORED: errorRow<{ id: string }>({
+    kind: "connection",
+    message: (p) => `the checkpoint "${p.id}" cannot be written, so a restart or a standby would repeat messages`,
+    hint: "check that the checkpoint's store is reachable and writable",
   }),
   LEASE_LOST: errorRow<{ id: string }>({
     kind: "connection",

@@ -22,6 +22,8 @@ export {
   percentDecode,
   type SchemeDefinition,
   type Side,
+  type Slice,
+  type SlowStep,
 } from "@mqb/core/plugin";
 export type { UriOptions } from "./connector/uri.ts";
 export { Diagnostics } from "./diagnostics.ts";
@@ -51,6 +53,7 @@ export { checkpointKey, stateStorage, storedCheckpoint } from "./checkpoint.ts";
 export type { Checkpoint, CheckpointContext } from "./commands/checkpoint.ts";
 export type { Source } from "./connector/types.ts";
 export { type CursorReader, cursorSource, type CursorSourceOptions, type Page, resumeCursor } from "./source/cursor.ts";
+export type { PendingMessages } from "./source/pending-first.ts";
 export { type Poller, pollSource, type PollSourceOptions } from "./source/poll.ts";
 export { type Inbox, pushSource, type PushSourceOptions, type Subscription } from "./source/push.ts";
 
@@ -104,7 +107,7 @@ export {
   reply,
 } from "@mqb/core/plugin";
 export type { SdkEndpointHints, SdkInputCapabilities, SdkOutputCapabilities } from "./capabilities.ts";
-export { AckTracker, firstNack, type Span } from "./source/ack-tracker.ts";
+export { AckTracker, finishedPrefix, firstNack, type Span } from "./source/ack-tracker.ts";
 
 // Metadata as headers, and metadata from senders that are not trusted.
 export { configuredValue } from "@mqb/core/plugin";

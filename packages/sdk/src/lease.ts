@@ -33,7 +33,7 @@ export interface LeasedRecord {
   withHolder(text: string | undefined, holder: LeaseHolder | undefined): string | undefined;
 }
 
-type HolderContext = Pick<LeaseContext, "route" | "clock"> & Partial<Pick<LeaseContext, "onLost">>;
+type HolderContext = Pick<LeaseContext, "route" | "clock"> & Partial<Pick<LeaseContext, "onLost" | "onRenewal">>;
 
 /**
  * The exclusive right to write a record. The lease is part of that record and every write is a compare-and-set, so a
@@ -161,6 +161,7 @@ export class Lease {
         if (await record.compareAndSet(this.text, next)) {
           this.text = next;
           this.holder = renewed;
+          this.context.onRenewal?.(undefined);
           if (this.state === "held") this.scheduleRenewal();
           return;
         }
@@ -182,7 +183,11 @@ export class Lease {
     this.cancelRenewal?.();
     this.cancelRenewal = this.context.clock.timer(RENEW_MS, () => {
       // While the store is unreachable the route continues. A takeover then causes duplicates, but no loss.
-      this.renew().catch(() => this.state === "held" && this.scheduleRenewal());
+      this.renew().catch((error: unknown) => {
+        if (this.state !== "held") return;
+        this.context.onRenewal?.(error);
+        this.scheduleRenewal();
+      });
     });
   }
 }

@@ -2,6 +2,7 @@ import {
   type Clock,
   describeError,
   type EndpointStatus,
+  isNotAttempted,
   kindOf,
   type Logger,
   type MessageBatch,
@@ -115,5 +116,5 @@ export class ReconnectingPublisher implements Publisher {
 }
 
 function isConnectionError(error: unknown): boolean {
-  return kindOf(error, "retryable") === "connection";
+  return kindOf(error, "retryable") === "connection" && !isNotAttempted(error);
 }

@@ -128,6 +128,9 @@ export {
   findTokens,
   groupBy,
   isExhausted,
+  isNotAttempted,
+  outageOf,
+  requestedDelay,
   isMap,
   isSecretName,
   type JsonSchema,
@@ -141,3 +144,4 @@ export { creationLog } from "./creation-log.ts";
 export type { Failure } from "./errors.ts";
 export { decimal, type FieldMeta, formatField, MAX_TIMER_MS } from "./fields.ts";
 export { DEFAULT_MODES, type FileModes, fileModes, PRIVATE_MODES } from "./file-modes.ts";
+export { DeadLetterWriter, redeliveryKey } from "@mqb/core/unstable";

@@ -54,6 +54,12 @@ class Model {
     this.deliveries.set(span, true);
   }
 
+  settlePart(span: Span<number>, count: number): void {
+    this.store(this.tracker.settlePart(span, count));
+    const from = span.item + span.from;
+    if (this.deliveries.get(span)) this.messages.fill("acked", from, from + count);
+  }
+
   settle(span: Span<number>, nacked: number | undefined): void {
     const isCurrent = this.deliveries.get(span);
     this.deliveries.delete(span);
@@ -118,7 +124,7 @@ class Model {
 }
 
 function step(model: Model, random: (limit: number) => number): void {
-  const choice = random(40);
+  const choice = random(50);
   if (choice < 4) model.deliver(1 + random(6));
   else if (choice < 8) model.enqueue(1 + random(6));
   else if (choice < 9) model.skip();
@@ -128,7 +134,11 @@ function step(model: Model, random: (limit: number) => number): void {
   else {
     const spans = choice < 24 ? model.abandoned : [...model.deliveries.keys()];
     const span = spans[random(Math.max(1, spans.length))];
-    if (span) model.settle(span, random(4) === 0 ? random(span.to - span.from) : undefined);
+    if (!span) return;
+    const acked = span.ackedTo - span.from;
+    const open = span.to - span.ackedTo;
+    if (choice >= 40) model.settlePart(span, acked + random(open + 1));
+    else model.settle(span, open > 0 && random(4) === 0 ? acked + random(open) : undefined);
   }
 }
 

@@ -1,5 +1,5 @@
 import { isPending, texts } from "@mqb/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import {
   ACK,
   batchOf,
@@ -17,6 +17,7 @@ import { CONFIG, type Config, type FakeClient, fakeConnector, never } from "./su
 
 /** A log of the numbers 1 to 3, read one at a time. */
 function setup(reader: Partial<CursorReader> = {}, draining = true) {
+  const ownership = { release: vi.fn(), lose: vi.fn(), resume: vi.fn() };
   const storage: { value?: string | undefined; error?: Error | undefined; isUnreadable?: boolean } = {};
   const open = async () => ({
     async read() {
@@ -48,9 +49,9 @@ function setup(reader: Partial<CursorReader> = {}, draining = true) {
   });
   const fake = fakeConnector(
     { source, backlog: async ({ position }) => ({ messages: 3 - Number((await position()) ?? 0) }) },
-    { draining },
+    { draining, ownership },
   );
-  return { ...fake, storage, checkpoint: fake.endpoint.commands!.checkpoint!(CONFIG, fake.context)! };
+  return { ...fake, storage, ownership, checkpoint: fake.endpoint.commands!.checkpoint!(CONFIG, fake.context)! };
 }
 
 describe("cursorSource", () => {
@@ -74,6 +75,42 @@ describe("cursorSource", () => {
     expect(storage.value).toBe('{"mqb_checkpoint":1,"source":"fake:log","value":"1","updated_at_ms":5}');
     context.session.clear();
     expect(texts((await (await openSource()).receive(1, never)).batch)).toEqual(["2"]);
+  });
+
+  it("stores the position before the first unfinished message of a page", async () => {
+    const batch = batchOf(["a", "b", "c"].map((text) => new Message(text)));
+    const { openSource, storage } = setup({ read: async () => ({ batch, position: "3", positionBefore: String }) });
+    const delivery = await (await openSource()).receive(3, never);
+    await delivery.commitPart!([ACK, undefined, ACK]);
+    expect(storage.value).toContain('"value":"1"');
+    await delivery.commit();
+    expect(storage.value).toContain('"value":"3"');
+  });
+
+  it.each([
+    ["store its position", true],
+    ["renew its lease", false],
+  ])("is unhealthy while it cannot %s, and recovers without a further message", async (_, commits) => {
+    const { openSource, storage, context } = setup();
+    const source = await openSource();
+    storage.error = new Error("disk full");
+    const committing = commits && (await source.receive(1, never)).commit();
+    await context.clock.advance(commits ? 1 : 5000);
+    expect(source.status!()).toMatchObject({ healthy: false, error: expect.stringContaining("disk full") });
+    await context.clock.advance(11_000);
+    await committing;
+
+    storage.error = undefined;
+    await context.clock.advance(5000);
+    expect(source.status!()).toMatchObject({ healthy: true, details: { position: commits ? "1" : null } });
+  });
+
+  it("makes the route abort its work when another process takes the lease", async () => {
+    const { openSource, storage, context, ownership } = setup();
+    await (await openSource()).receive(1, never);
+    storage.value = "2";
+    await context.clock.advance(5000);
+    expect(ownership.lose).toHaveBeenCalledOnce();
   });
 
   it("stores the position before the first nacked message of a page", async () => {

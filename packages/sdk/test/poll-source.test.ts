@@ -61,7 +61,7 @@ describe("pollSource", () => {
   it("passes nacked items to nack, and unsettled and buffered ones to close", async () => {
     const [ack, requeue, close] = [vi.fn(), vi.fn(), vi.fn()];
     const consumer = await setup({ poll: async () => ["a", "b", "c", "d"], ack, nack: requeue, close }).openSource();
-    await (await consumer.receive(2, never)).commit([ACK, NACK]);
+    await (await consumer.receive(2, never)).commit([ACK, nack(new Error("HTTP 500"))]);
     await consumer.receive(1, never);
     await consumer.close();
     expect([ack.mock.calls, requeue.mock.calls, close.mock.calls]).toEqual([[[["a"]]], [[["b"]]], [[["c", "d"]]]]);

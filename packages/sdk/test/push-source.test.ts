@@ -5,11 +5,13 @@ import {
   ACK,
   API_VERSION,
   definePlugin,
+  errors,
   type Inbox,
   type InputCapabilities,
   isEndOfInput,
   Message,
   NACK,
+  nack,
   type OpenContext,
   pushSource,
   reply,
@@ -177,6 +179,80 @@ describe("pushSource", () => {
   });
 });
 
+const QUEUE = { redelivery: "durable", orderedCommit: false } as const;
+
+describe("a partly finished delivery", () => {
+  it("acks each message once, and renews the leases of the others", async () => {
+    const [ack, renew] = [vi.fn(), vi.fn()];
+    const { openSource, push, clock } = setup({ ack, lease: { renewEveryMs: 100, renew } }, {}, QUEUE);
+    const consumer = await openSource();
+    push("a", "b", "c", "d");
+    const delivery = await consumer.receive(9, never);
+
+    await delivery.commitPart!([undefined, ACK, undefined, undefined]);
+    await delivery.commitPart!([ACK, ACK, undefined, undefined]);
+    await clock.advance(100);
+    await delivery.commit([ACK, ACK, NACK, ACK]);
+
+    expect(ack.mock.calls.flat()).toEqual([["b"], ["a"], ["d"]]);
+    expect(renew.mock.calls.flat()).toEqual([["c", "d"]]);
+    expect(texts((await consumer.receive(9, never)).batch)).toEqual(["c"]);
+  });
+
+  it("does not pass an unfinished message if acks are ordered", async () => {
+    const [ack, close] = [vi.fn(), vi.fn()];
+    const { openSource, push } = setup({ ack, close });
+    const consumer = await openSource();
+    push("a", "b", "c", "d", "e");
+    const [first, second] = [await consumer.receive(3, never), await consumer.receive(2, never)];
+
+    await second.commitPart!([ACK, undefined]);
+    await first.commitPart!([ACK, undefined, ACK]);
+    await consumer.close();
+
+    expect(ack.mock.calls.flat()).toEqual([["a"]]);
+    expect(close.mock.calls.flat()).toEqual([["b", "c", "d", "e"]]);
+  });
+
+  it.each([
+    ["is released when a source with acks fails", { ack() {} }, 1],
+    ["stays with the route when a source without acks fails", {}, 0],
+  ])("%s", async (_, subscription, releases) => {
+    const ownership = { release: vi.fn(), lose() {}, resume() {} };
+    const { openSource, push, clients } = setup(subscription, { ownership }, QUEUE);
+    const consumer = await openSource();
+    push("a");
+    await consumer.receive(9, never);
+    clients[0]!.fail(new Error("reset"));
+    expect(ownership.release).toHaveBeenCalledTimes(releases);
+  });
+});
+
+describe.each(["nack", "release"])("the %s handler", (handler) => {
+  const target = "the API";
+  const own = new Error("HTTP 500");
+
+  it.each([
+    { name: "gets a message that failed by itself", error: own, isReturned: true },
+    { name: "gets every nack of a listener", error: undefined, listener: true, isReturned: true },
+    { name: "is skipped on a route that keeps an order", error: own, keepsOrder: true },
+    { name: "is skipped without an error", error: undefined },
+    { name: "is skipped in an outage", error: errors.THROTTLED({ target }) },
+    { name: "is skipped after a lost connection", error: errors.CONNECTION_LOST({ target }) },
+    { name: "is skipped after an abort", error: errors.ABORTED({ target }) },
+    { name: "is skipped for the neighbor of a failed message", error: errors.NOT_ATTEMPTED({ target }) },
+  ])("$name", async ({ error, keepsOrder, listener = false, isReturned }) => {
+    const returned = vi.fn(() => true);
+    const { openSource, push } = setup({ ack() {}, [handler]: returned }, { keepsOrder }, { ...QUEUE, listener });
+    const consumer = await openSource();
+    push("a", "b");
+    await (await consumer.receive(1, never)).commit([nack(error)]);
+
+    expect(returned).toHaveBeenCalledTimes(isReturned ? 1 : 0);
+    expect(texts((await consumer.receive(9, never)).batch)).toEqual(isReturned ? ["b"] : ["a", "b"]);
+  });
+});
+
 describe("a drain that ends at its backlog", () => {
   const context = { draining: true, endsAtBacklog: true };
   const isDrained = () => false;
@@ -204,7 +280,7 @@ describe("a drain that ends at its backlog", () => {
     const { openSource, push } = setup({ ack() {}, nack() {}, isDrained, backlogEnd: 1, stopReceiving() {} }, context);
     const consumer = await openSource();
     push("a");
-    await (await consumer.receive(9, never)).commit([NACK]);
+    await (await consumer.receive(9, never)).commit([nack(new Error("HTTP 500"))]);
     await expect(consumer.receive(9, never)).rejects.toMatchObject({ kind: "connection" });
   });
 });

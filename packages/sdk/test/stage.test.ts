@@ -27,10 +27,11 @@ describe("batchStage on an input", () => {
   async function receive(...payloads: string[]) {
     const context = fakeContext({});
     const commit = vi.fn(async () => {});
+    const commitPart = vi.fn(async () => {});
     context.accounting.receive(payloads.length);
-    const inner = { receive: async () => ({ batch: batch(...payloads), commit }), close: async () => {} };
+    const inner = { receive: async () => ({ batch: batch(...payloads), commit, commitPart }), close: async () => {} };
     const delivery = await (await split.input(inner, {}, context)).receive(10, never);
-    return { delivery, commit, accounting: context.accounting };
+    return { delivery, commit, commitPart, accounting: context.accounting };
   }
 
   it("nacks a message if any part is nacked, and accounts for every message", async () => {
@@ -39,6 +40,15 @@ describe("batchStage on an input", () => {
     expect(accounting.snapshot()).toMatchObject({ received: 5, filtered: 1, rejected: 1, inFlight: 3 });
     await delivery.commit([NACK, ACK, ACK]);
     expect(commit).toHaveBeenCalledWith([NACK, ACK, expect.objectContaining({ type: "reject" }), ACK]);
+  });
+
+  it("settles a message early once all of its parts are finished", async () => {
+    const { delivery, commit, commitPart } = await receive("ab", "", "c");
+    await delivery.commitPart!([ACK, undefined, ACK]);
+    expect(commitPart).toHaveBeenLastCalledWith([undefined, ACK, ACK]);
+    await delivery.commitPart!([ACK, ACK, ACK]);
+    expect(commitPart).toHaveBeenLastCalledWith([ACK, ACK, ACK]);
+    expect(commit).not.toHaveBeenCalled();
   });
 
   it("does not drop a message for an unclassified error", async () => {

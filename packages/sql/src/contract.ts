@@ -543,8 +543,11 @@ export interface Blocker {
 export interface SqlQueue {
   /** A claim may include rows of an earlier claim that is not settled. */
   readonly repeats?: true;
-  /** Leases the oldest free rows for `leaseMs`. */
-  claim(max: number, leaseMs: number, signal: AbortSignal): Promise<Claim>;
+  /**
+   * Leases the oldest free rows for `leaseMs`.
+   * @param inOrder Wait for rows that a transaction has locked, instead of skipping them.
+   */
+  claim(max: number, leaseMs: number, signal: AbortSignal, inOrder?: boolean): Promise<Claim>;
   /** Returns the rows that `claim` would, and changes nothing. */
   peek(max: number, signal: AbortSignal): Promise<Omit<Claim, "token">>;
   /** Returns the rows after an id, leased or not, and changes nothing. Absent if a custom statement selects the rows. */
@@ -555,8 +558,13 @@ export interface SqlQueue {
   remove(claim: Claim, ids: readonly string[]): Promise<void>;
   /** Ends the leases immediately. */
   release(claim: Claim, ids: readonly string[]): Promise<void>;
-  /** Extends the leases that this claim still holds, and returns it with a new token. */
-  renew(claim: Claim, ids: readonly string[], leaseMs: number): Promise<Claim>;
+  /** Extends the leases that this claim still holds, and returns their new token and their number. */
+  renew(claim: Claim, ids: readonly string[], leaseMs: number): Promise<{ token: string; count: number }>;
+  /**
+   * Counts the leases that expire within `withinMs`, and returns their latest expiry. Absent if a custom statement selects
+   * the rows.
+   */
+  leases?(withinMs: number): Promise<{ count: number; expiry: string }>;
   /** Counts the rows without a lease, including locked ones. A drain ends when there are none. */
   pending(): Promise<number>;
 }

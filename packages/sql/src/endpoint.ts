@@ -129,6 +129,7 @@ function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Part
   return {
     redelivery: "durable",
     orderedCommit: isCursor,
+    order: inputOrder(config),
     replies: false,
     stableIds: false,
     positions: isCursor ? "replayable" : "none",
@@ -142,6 +143,14 @@ function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Part
   };
 }
 
+function inputOrder(config: SqlxConfig): InputCapabilities["order"] {
+  if (isMove(config)) return "single-reader";
+  if (config.peek) return "kept";
+  // Only the statement knows which leases belong to its rows, and how long they last.
+  if (config.select_query != null) return /\blocked_until\b/i.test(config.select_query) ? "none" : "single-reader";
+  return isQueue(config) ? "single-reader" : "kept";
+}
+
 /** Matches statements that may change existing rows. A false positive only costs concurrency. */
 const OVERWRITES = /\b(?:update|delete|merge|replace(?!\s*\())\b/i;
 
@@ -152,14 +161,18 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
   const load = isLoad(config, context)
     ? { setting: `load_mode: ${config.load_mode}`, replaces: config.load_mode === "replace" }
     : undefined;
-  const keepsOrder =
+  const overwrites = OVERWRITES.test(config.insert_query ?? "") || config.on_conflict === "update";
+  const isSequential =
     (storesPositions ?? load) !== undefined || appliesChanges || config.columns === "detect" || isMirror(config);
   return {
     appliesChanges,
     confirms: true,
+    // A statement can bind metadata.
+    payloadOnly: config.insert_query == null,
     replies,
     // With concurrent batches, an older value could overwrite a newer one.
-    ordered: !replies && (isUpsert(config) || keepsOrder || OVERWRITES.test(config.insert_query ?? "")),
+    ordered: !replies && (isUpsert(config) || isSequential || overwrites),
+    keepsOrder: overwrites && !replies ? "changes existing rows" : undefined,
     ...replayCapabilities(config, context),
     storesPositions,
     load,

@@ -1,4 +1,4 @@
-import { ACK, NACK } from "@mqb/core/plugin";
+import { ACK, nack } from "@mqb/core/plugin";
 import { emptyAtEnd, isPending, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { Claim, SqlQueue } from "../src/contract.ts";
@@ -6,6 +6,7 @@ import { openFake } from "./fake-database.ts";
 
 const EMPTY_CLAIM: Claim = { ids: [], payloads: [], token: "" };
 const ROW: Claim = { ids: ["1"], payloads: [Buffer.from("a")], token: "t" };
+const FAILED = nack(new Error("failed"));
 const never = new AbortController().signal;
 
 /** Returns the scripted claims, then empty ones. `free` counts the unleased rows, including locked ones. */
@@ -17,7 +18,7 @@ function openQueue(claims: readonly Claim[], free: () => number, draining: boole
     takeUncertain: () => [],
     remove: async () => {},
     release: async () => {},
-    renew: async (claim) => claim,
+    renew: async ({ token }, ids) => ({ token, count: ids.length }),
     pending: async () => free(),
     ...overrides,
   };
@@ -61,12 +62,12 @@ it("counts pending rows only in a drain", async () => {
 it("releases rows with the token of their latest lease", async () => {
   const released: string[] = [];
   const { consumer, clock } = await openQueue([ROW], () => 0, false, {
-    renew: async (claim) => ({ ...claim, token: `${claim.token}+` }),
+    renew: async (claim) => ({ token: `${claim.token}+`, count: 1 }),
     release: async ({ token }) => void released.push(token),
   });
   const delivery = await consumer.receive(10, never);
   await clock.advance(40_000);
-  await delivery.commit([NACK]);
+  await delivery.commit([FAILED]);
   expect(released).toEqual(["t++"]);
   await consumer.close();
 });
@@ -87,7 +88,7 @@ it("of the rows that a select_query repeats during their commit, keeps the nacke
     },
   });
   const first = await consumer.receive(10, never);
-  commitFirst = () => first.commit([ACK, NACK, ACK]);
+  commitFirst = () => first.commit([ACK, FAILED, ACK]);
   expect(texts((await consumer.receive(10, never)).batch)).toEqual(["b", "other"]);
   await consumer.close();
 });

@@ -1,6 +1,6 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import type { Plugin } from "@mqb/core/plugin";
-import { eventually, FakeClock, texts } from "@mqb/testkit";
+import { CollectingPublisher, eventually, FakeClock, fakePlugin, recordingLogger, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 
 interface QueueDatabase {
@@ -38,25 +38,50 @@ export function testQueueLeases({ plugin, url, sql, types }: QueueDatabase): voi
   }
 
   describe("a lease of rows", () => {
+    it("of a dead reader delays newer rows on a route that keeps an order", async () => {
+      await createQueue("q_ordered");
+      await sql("INSERT INTO q_ordered VALUES (3, 'delayed', '2037-01-01 00:00:00')");
+      const dead = await open("q_ordered", new FakeClock());
+      await dead.receive(1, never);
+
+      const [sink, log] = [new CollectingPublisher(), recordingLogger()];
+      const serial = fakePlugin({ sink: { publisher: sink, output: { keepsOrder: "is serial" } } });
+      const route = createBridge({ registry: createRegistry([plugin, serial]), log }).route("r", {
+        input: { sqlx: { url: url(), table: "q_ordered", delete_after_read: true } },
+        output: { sink: {} },
+        exit_on_empty: true,
+        startup_timeout_ms: 60_000,
+      });
+      await route.start();
+      await eventually(() => JSON.stringify(log.entries).includes("for 1 unacknowledged"), "the wait");
+
+      await sql("UPDATE q_ordered SET locked_until = '2020-01-01 00:00:00' WHERE id = 1");
+      expect((await route.done).outcome).toBe("completed");
+      expect(sink.messages.map((message) => message.text())).toEqual(["a", "b"]);
+      await dead.close();
+    });
+
     it("that has expired cannot be acked or nacked by its former owner", async () => {
       await createQueue("q_expired");
       const clock = new FakeClock();
       const [former, current] = [await open("q_expired", clock), await open("q_expired")];
-      const stale = await former.receive(10, never);
+      const stale = [await former.receive(1, never), await former.receive(1, never)];
       await sql("UPDATE q_expired SET locked_until = '2020-01-01 00:00:00'");
       await nextMillisecond();
       const fresh = await current.receive(10, never);
-      expect(texts(stale.batch)).toEqual(["a", "b"]);
+      expect(stale.flatMap(({ batch }) => texts(batch))).toEqual(["a", "b"]);
       expect(texts(fresh.batch)).toEqual(["a", "b"]);
       const leases = () => sql("SELECT id, locked_until FROM q_expired ORDER BY id");
       const before = await leases();
-      // The former owner cannot renew it either.
+      await stale[0]!.commit();
+      // The former owner notices the loss when it tries to renew the lease.
       await clock.advance(20_000);
-      await stale.commit([{ type: "ack" }, { type: "nack" }]);
+      await expect(stale[1]!.commit()).rejects.toThrow("another reader may have them");
+      await former.close();
       expect(await leases()).toEqual(before);
       await fresh.commit();
       expect(await leases()).toEqual([]);
-      await Promise.all([former.close(), current.close()]);
+      await current.close();
     });
 
     it("is renewed every 20 s while in flight, and released immediately by a nack", async () => {
@@ -69,7 +94,7 @@ export function testQueueLeases({ plugin, url, sql, types }: QueueDatabase): voi
       await nextMillisecond();
       await clock.advance(20_000);
       await eventually(async () => (await expiry()) !== first, "a renewed lease");
-      await delivery.commit([{ type: "nack" }, { type: "ack" }]);
+      await delivery.commit([{ type: "nack", error: new Error("failed") }, { type: "ack" }]);
       const rows = await sql("SELECT id, locked_until FROM q_renewed");
       expect(rows.map(([key, time]) => [String(key), time])).toEqual([["1", null]]);
       await consumer.close();

@@ -20,3 +20,13 @@ it.each([
     ordered,
   });
 });
+
+it.each([
+  ["UPDATE t SET updated = 2 WHERE id = 1", "changes existing rows"],
+  [`INSERT ${INTO} on duplicate key update updated = 2`, "changes existing rows"],
+  [`INSERT ${INTO}`, undefined],
+])("whether the route keeps an order for %s", (statement, reason) => {
+  const { capabilities } = (sqlx as EndpointDefinition).output!;
+  const config = { url: "sqlite::memory:", table: "t", insert_query: statement };
+  expect(capabilities(config, {} as never).keepsOrder).toBe(reason);
+});

@@ -6,6 +6,7 @@ import { closeFaults } from "./faults/close-faults.ts";
 import type { Faults, FaultyConnector } from "./faults/helpers.ts";
 import { drainFaults, orderFaults } from "./faults/order-faults.ts";
 import { batchFaults, payloadFaults } from "./faults/payload-faults.ts";
+import { progressFaults } from "./faults/progress-faults.ts";
 import { publishFaults, replyFaults } from "./faults/publish-faults.ts";
 import { pressureFaults, stateFaults, suiteFaults } from "./faults/state-faults.ts";
 import { systemFaults } from "./faults/system-faults.ts";
@@ -30,6 +31,7 @@ const FAULTS: Faults = {
   ...suiteFaults,
   ...systemFaults,
   ...trafficFaults,
+  ...progressFaults,
 };
 
 describe("the connector suite detects", () => {

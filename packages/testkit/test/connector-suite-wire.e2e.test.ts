@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bufferReuse } from "../src/connector/scenarios/buffer-reuse.ts";
 import { closingBlocked } from "../src/connector/scenarios/closing.ts";
+import { lastValue } from "../src/connector/scenarios/last-value.ts";
 import { handles, handlesAfterDisconnect } from "../src/connector/scenarios/leaks.ts";
 import { networkFailures } from "../src/connector/scenarios/network-failures.ts";
 import { manyMessages } from "../src/connector/scenarios/payloads.ts";
@@ -48,6 +49,7 @@ const overTcp = [
   ...[
     ...networkFailures,
     ...reconnecting,
+    ...lastValue,
     ...serverRestart,
     ...sharing,
     ...closingBlocked,

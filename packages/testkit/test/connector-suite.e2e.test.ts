@@ -14,6 +14,7 @@ const fixture = (more: object = {}): ConnectorFixture => {
       return { input: config, output: config };
     },
     writesPastRejection: true,
+    competingReaders: true,
     rejectedMessage: () => new Message("reject me"),
     withKey: keyed,
     environmentFaults: { none: "covered by environment-fault.e2e.test.ts" },

@@ -10,6 +10,7 @@ import { routeFaults } from "./faults/middleware-route-faults.ts";
 import { networkFaults } from "./faults/network-faults.ts";
 import { drainFaults, orderFaults } from "./faults/order-faults.ts";
 import { batchFaults, payloadFaults } from "./faults/payload-faults.ts";
+import { progressFaults } from "./faults/progress-faults.ts";
 import { publishFaults, replyFaults } from "./faults/publish-faults.ts";
 import { pressureFaults, stateFaults } from "./faults/state-faults.ts";
 import { storeFaults } from "./faults/store-faults.ts";
@@ -34,6 +35,7 @@ describe("every scenario detects at least one bug", () => {
     ...networkFaults,
     ...systemFaults,
     ...trafficFaults,
+    ...progressFaults,
   };
 
   it.each([

@@ -45,7 +45,7 @@ describe("testConnector", () => {
       publisher: (inner) => ({ send: inner.send.bind(inner), close: inner.close.bind(inner) }),
     });
     const runner = register({ plugin });
-    const failures = await Promise.all(runner.named("healthy").map((name) => runner.failure(name)));
+    const failures = await Promise.all(runner.named(" healthy").map((name) => runner.failure(name)));
     expect(failures).toEqual([undefined, undefined]);
   });
 });

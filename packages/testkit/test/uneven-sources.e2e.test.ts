@@ -30,7 +30,7 @@ function fixture(): ConnectorFixture {
 }
 
 /** The slow bulk scenarios are irrelevant here. */
-const LONG = /ten thousand|memory does not grow|stalled sink/;
+const LONG = /ten thousand|memory does not grow|stalled sink|slow step/;
 const runner: Runner = { describe, it: (name, ...rest) => !LONG.test(name) && it(name, ...rest) };
 const config = { input: { topic: "any" }, output: { topic: "any" } };
 

@@ -54,7 +54,8 @@ export const aggregate = defineMiddleware({
   input: inputStage(async (settings: AggregateSettings, context) => {
     const skips = settings.on_error === "skip";
     const onError = settings.on_error === "skip" ? undefined : (settings.on_error ?? undefined);
-    const stops = !skips && !requeuesInvalid(onError, context) && context.accounting.policy.action(onError) === "stop";
+    const continues = skips || context.deadLetters !== undefined || requeuesInvalid(onError, context);
+    const stops = !continues && context.accounting.policy.action(onError) === "stop";
     return new AggregateInput(await open(settings, context, stops), onError, context);
   }),
   output: outputStage(async (settings: AggregateSettings, context) => {

@@ -2,6 +2,7 @@ import {
   ACK,
   type Disposition,
   EMPTY_BATCH,
+  type EndpointStatus,
   errors as commonErrors,
   failed,
   type InputCapabilities,
@@ -31,11 +32,15 @@ const BACKOFF = { initialMs: 10, maxMs: 1000 };
 const MAX_DRAIN_ATTEMPTS = 10;
 const NO_MESSAGES: StageResult = { batch: EMPTY_BATCH, origins: new Uint32Array(0) };
 
+/** The route is unhealthy after this many attempts without progress. */
+const UNHEALTHY_ATTEMPTS = 3;
+
 /**
  * Whether invalid messages are nacked while the route continues, as REFERENCE specifies for `on_error: fail` with a broker.
  * A bounded source would never get past them, so there the route stops.
  */
-export function requeuesInvalid(onError: OnError | undefined, { below }: InputContext): boolean {
+export function requeuesInvalid(onError: OnError | undefined, { below, deadLetters }: InputContext): boolean {
+  if (deadLetters) return false;
   return onError === "fail" && below.redelivery !== "none" && !below.bounded && !below.listener;
 }
 
@@ -89,6 +94,17 @@ export class AggregateInput implements Stage {
       origins: aggregated.kept,
       rejected: requeues ? undefined : rejectionsOf(aggregated, this.onError),
       counted: requeues,
+      onCommitPart: async (dispositions) => {
+        try {
+          await stored;
+        } catch {
+          // `onCommit` reports the failure and nacks the batch.
+          return dispositions.map(() => undefined);
+        }
+        const finished = dispositions.slice();
+        if (requeues) for (const { index } of rejected) finished[index] = undefined;
+        return finished;
+      },
       onCommit: async (dispositions) => {
         try {
           if (stored) await stored;
@@ -106,6 +122,11 @@ export class AggregateInput implements Stage {
   /** A commit may be waiting for the write in progress. */
   beforeClose(): Promise<void> {
     return this.mode.close();
+  }
+
+  status(inner: EndpointStatus): EndpointStatus {
+    if (this.attemptsWithoutProgress < UNHEALTHY_ATTEMPTS) return inner;
+    return { ...inner, healthy: false, error: this.lastError };
   }
 
   private beginRead(max: number): number {

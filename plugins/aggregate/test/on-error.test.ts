@@ -139,8 +139,11 @@ describe("on an input", () => {
     expect(texts((await reopened.receive(10, never)).batch)).toEqual(['{"k":1,"v":2,"a":{"s":3.0}}']);
   });
 
-  it("fail backs off while only nacked messages arrive", async () => {
-    const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { redelivery: "durable" });
+  it("fail backs off while only nacked messages arrive, and is unhealthy", async () => {
+    const { source, consumer, receive, context } = await input(
+      { ...byK, ...sum, on_error: "fail" },
+      { redelivery: "durable" },
+    );
     const times: number[] = [];
     for (let n = 0; n < 12; n++) {
       source.push(batchFrom(["plain"]));
@@ -149,12 +152,14 @@ describe("on an input", () => {
     }
     const delays = times.slice(1).map((time, n) => time - times[n]!);
     expect(delays).toEqual([10, 20, 40, 80, 160, 320, 640, 1000, 1000, 1000, 1000]);
+    expect(consumer.status!().healthy).toBe(false);
     source.push(batchFrom([good(1)]));
     await (await receive()).commit();
     const before = context.clock.monotonic();
     source.push(batchFrom([good(1)]));
     await receive();
     expect(context.clock.monotonic()).toBe(before);
+    expect(consumer.status!().healthy).toBe(true);
   });
 
   it("fail ends a drain that makes no progress", async () => {

@@ -6,6 +6,7 @@ export function capabilities({ subscribe_mode, peek, stream_offset, cursor_id }:
   return {
     redelivery: subscribe_mode ? "in-process" : "durable",
     orderedCommit: stream_offset !== "next" || cursor_id != null,
+    order: subscribe_mode ? "kept" : undefined,
     originKeys: ["mqb.src.amqp_exchange", "mqb.src.amqp_routing_key"],
     metadataKeys: ["*", "mqb.src.amqp_delivery_tag", "mqb.src.amqp_redelivered", "mqb.src.amqp_delivery_mode"],
     system: { name: "amqp" },

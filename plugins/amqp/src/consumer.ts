@@ -1,21 +1,22 @@
-import { type ConnectorContext, errors, freshId, pushSource, sessionKey } from "@mqb/sdk";
-import type { ConsumeMessage, Message as Delivery } from "amqplib";
+import { errors, pushSource, sessionKey } from "@mqb/sdk";
+import type { ConsumeMessage } from "amqplib";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
+import { checkCompetitors, watchCompetitors } from "./competitors.ts";
 import type { Config } from "./config.ts";
 import { toMessage } from "./convert.ts";
 import { isAckTimeout } from "./errors.ts";
+import { PrefetchWindow } from "./prefetch.ts";
+import { locate, warnOfDeliveryLimit, warnOfRequeue } from "./redelivery.ts";
 import { replier } from "./reply.ts";
-import { declareInput, QUEUE_TYPE } from "./topology.ts";
+import { declareInput } from "./topology.ts";
 
-export const MAX_PREFETCH = 65_535;
 /** RabbitMQ's default `consumer_timeout`. A broker reports another value only once it has expired. */
 export const DEFAULT_ACK_TIMEOUT_MS = 30 * 60_000;
 const ACK_TIMEOUT_MS = sessionKey<number>("consumer timeout");
 /** The delivery tags of the open channel. The broker's count of a queue omits these messages. */
 export const UNACKED = sessionKey<ReadonlySet<number>>("unacknowledged deliveries");
 
-/** Has no `nack` handler: each requeue counts toward a quorum queue's delivery limit, which then drops the message. */
 export const consumer = pushSource<Config, Client, ConsumeMessage>({
   capabilities,
   toMessage: (delivery, { config, positions }) =>
@@ -31,6 +32,17 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
     channel.on("close", () => {
       if (context.session.get(UNACKED) === unacked) context.session.delete(UNACKED);
     });
+
+    const window = new PrefetchWindow(channel, queue, context, {
+      fail: inbox.fail,
+      push(delivery) {
+        if (!delivery) return inbox.fail(errors.UNAVAILABLE({ target, reason: "the broker canceled the consumer" }));
+        unacked.add(delivery.fields.deliveryTag);
+        inbox.push(delivery);
+      },
+    });
+
+    const ackTimeoutMs = context.session.get(ACK_TIMEOUT_MS) ?? DEFAULT_ACK_TIMEOUT_MS;
     let ackTimeout: Error | undefined;
     channel.on("error", (error) => {
       if (!isAckTimeout(error)) return inbox.fail(error);
@@ -38,38 +50,50 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
       ackTimeout = error;
       const limit = /Timeout value used: (\d+) ms/.exec(String(error))?.[1];
       if (limit) context.session.set(ACK_TIMEOUT_MS, Number(limit));
-      log.warn(`${target} requeued ${unacked.size} messages after its consumer_timeout; they may be delivered twice`);
+      window.reduce();
+      log.warn(
+        `${target} requeued ${unacked.size} messages after its consumer_timeout; they may be delivered twice. The route continues with a prefetch of ${window.limit}`,
+      );
     });
-    // A load acknowledges nothing before its end.
-    await channel.prefetch(context.load ? MAX_PREFETCH : config.prefetch_count);
-    /** The number of deliveries since the current consumer was started. */
-    let received = 0;
-    const onDelivery = (delivery: ConsumeMessage | null): void => {
-      if (delivery) {
-        received += 1;
-        unacked.add(delivery.fields.deliveryTag);
-        inbox.push(delivery);
-      } else {
-        inbox.fail(errors.UNAVAILABLE({ target, reason: "the broker canceled the consumer" }));
-      }
-    };
-    const consumerTag = config.subscribe_mode ? `mq-bridge_sub_${freshId()}` : "mq-bridge_amqp_consumer";
-    await channel.consume(queue, onDelivery, { consumerTag });
-    let activeTag = consumerTag;
-    let successors = 0;
-    let isCanceled = false;
 
-    /**
-     * The prefetch limit applies per consumer, and the deliveries of a canceled one can still be acked. So a successor lets a
-     * sink defer any number of acks, while no more than `prefetch_count` messages wait in the buffer.
-     */
-    async function replaceConsumer(): Promise<void> {
-      const previous = activeTag;
-      activeTag = `${consumerTag}_${++successors}`;
-      received = 0;
-      // In this order, because a subscriber's queue is deleted with its last consumer.
-      await channel.consume(queue, onDelivery, { consumerTag: activeTag });
-      await channel.cancel(previous);
+    const initial = await channel.checkQueue(queue);
+    const mustBeAlone = context.keepsOrder && !config.subscribe_mode && !config.arguments?.["x-single-active-consumer"];
+    if (mustBeAlone) checkCompetitors(initial.consumerCount, context);
+    await window.start(initial.messageCount > 0 && !config.subscribe_mode);
+    const stopWatching = mustBeAlone ? watchCompetitors(countOthers, context) : undefined;
+    channel.on("close", () => stopWatching?.());
+
+    async function countOthers(): Promise<number | undefined> {
+      const { replaced } = window;
+      await replaced;
+      // A quorum queue counts a replaced consumer of this channel until its deliveries are settled.
+      const [oldest = Infinity] = unacked;
+      if (window.isStopped || oldest <= window.lastReplacedTag) return undefined;
+      const { consumerCount } = await channel.checkQueue(queue);
+      return replaced === window.replaced ? consumerCount - 1 : undefined;
+    }
+
+    async function beforeSettling(): Promise<void> {
+      await window.replaced;
+      if (ackTimeout) throw ackTimeout;
+    }
+
+    function requeue(delivery: ConsumeMessage): boolean {
+      // A stream queue never delivers a message again. A drain would report success after the broker has discarded one.
+      const isFromStream = delivery.properties.headers?.["x-stream-offset"] !== undefined;
+      if (isFromStream || context.draining) return false;
+
+      try {
+        channel.reject(delivery, true);
+      } catch (error) {
+        inbox.fail(ackTimeout ?? error);
+        return false;
+      }
+      unacked.delete(delivery.fields.deliveryTag);
+      warnOfRequeue(delivery, queue, context);
+      // The message comes first again, so it would occupy a window of one.
+      window.endProbe();
+      return true;
     }
 
     async function isEmpty(): Promise<boolean> {
@@ -84,39 +108,39 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
       while (state.consumerCount === 0 && !context.signal.aborted) state = await channel.checkQueue(queue);
       // As in `isDrained`, a second query lets the deliveries in transit arrive.
       await channel.checkQueue(queue);
-      return state.messageCount + received;
+      return state.messageCount + unacked.size;
     }
 
     const size = context.endsAtBacklog && !config.subscribe_mode ? await backlogSize() : undefined;
     return {
       backlogEnd: size ? backlogEnd(size, isEmpty, inbox.fail) : size,
-      async stopReceiving() {
-        isCanceled = true;
-        if (!ackTimeout) await channel.cancel(activeTag);
-      },
+      stopReceiving: () => window.cancel(),
       capacity: config.prefetch_count,
-      ackTimeoutMs: context.session.get(ACK_TIMEOUT_MS) ?? DEFAULT_ACK_TIMEOUT_MS,
+      ackTimeoutMs,
+      locate: (delivery) => locate(delivery, queue),
       isBlocked() {
-        if (received >= config.prefetch_count && !ackTimeout && !isCanceled) replaceConsumer().catch(inbox.fail);
+        window.extend();
         return false;
       },
       // No other connection can query a subscriber's queue. The cancellation deletes it, and a query would then close the channel.
       ...(config.subscribe_mode && {
-        backlog: async () => (isCanceled ? 0 : (await channel.checkQueue(queue)).messageCount) + unacked.size,
+        backlog: async () => (window.isStopped ? 0 : (await channel.checkQueue(queue)).messageCount) + unacked.size,
       }),
       // Deliveries that were in transit during the first query arrive before the response to the second.
       isDrained: async () => (await isEmpty()) && (await isEmpty()),
       reply: replier(context),
+      release: requeue,
       // The broker moves the messages to the queue's dead-letter exchange, or discards them if there is none.
-      reject(deliveries) {
-        if (ackTimeout) throw ackTimeout;
+      async reject(deliveries) {
+        await beforeSettling();
         for (const delivery of deliveries) {
           unacked.delete(delivery.fields.deliveryTag);
           channel.reject(delivery, false);
         }
       },
-      ack(deliveries) {
-        if (ackTimeout) throw ackTimeout;
+      async ack(deliveries) {
+        window.onAck(deliveries.length, ackTimeoutMs);
+        await beforeSettling();
         for (const { fields } of deliveries) unacked.delete(fields.deliveryTag);
         const [oldest = Infinity] = unacked;
         let cumulative: ConsumeMessage | undefined;
@@ -128,6 +152,8 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
         if (cumulative) channel.ack(cumulative, true);
       },
       close(unsettled) {
+        window.stop();
+        stopWatching?.();
         warnOfDeliveryLimit(unsettled, context);
         // Closing only the connection could overtake acks that amqplib has not written yet.
         return channel.close();
@@ -158,17 +184,4 @@ function backlogEnd(size: number, isEmpty: () => Promise<boolean>, fail: (error:
     }
     return false;
   };
-}
-
-/** A route that fails in every run requeues the same messages, and AMQP cannot query or avoid the limit. */
-export function warnOfDeliveryLimit(requeued: readonly Delivery[], context: ConnectorContext<Config, Client>): void {
-  const { log, target, session } = context;
-  const counts = requeued.map(({ properties }) => Number(properties.headers?.["x-delivery-count"] ?? 0));
-  const earlier = counts.reduce((a, b) => Math.max(a, b), 0);
-  // A first delivery has no count, so only the type of the queue reveals that it has a limit.
-  if (requeued.length === 0 || (earlier === 0 && session.get(QUEUE_TYPE) !== "quorum")) return;
-  const deliveries = earlier === 0 ? "their first delivery" : `up to ${earlier + 1} deliveries`;
-  log.warn(
-    `${requeued.length} messages return to ${target} after ${deliveries}; a quorum queue discards a message at its delivery limit (20 by default) unless it has a dead-letter exchange`,
-  );
 }

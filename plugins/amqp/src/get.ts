@@ -6,9 +6,10 @@ import type { Channel, GetMessage } from "amqplib";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
-import { DEFAULT_ACK_TIMEOUT_MS, warnOfDeliveryLimit } from "./consumer.ts";
+import { DEFAULT_ACK_TIMEOUT_MS } from "./consumer.ts";
 import { toMessage } from "./convert.ts";
 import { RESOURCE_LOCKED, replyCode } from "./errors.ts";
+import { locate, warnOfDeliveryLimit } from "./redelivery.ts";
 import { replier } from "./reply.ts";
 import { declareInput } from "./topology.ts";
 
@@ -57,6 +58,7 @@ export const limitedGet = pollSource<Config, Client, GetMessage>({
       // A quorum queue that does not respond in time is reported as empty. The limit ends the route in any case.
       backlogEnd: messageCount > 0 ? messageCount : undefined,
       ackTimeoutMs: DEFAULT_ACK_TIMEOUT_MS,
+      locate: (delivery) => locate(delivery, queue),
       reply: replier(context),
       ack(deliveries) {
         for (const delivery of deliveries) channel.ack(delivery);
@@ -128,6 +130,7 @@ export const peek = pollSource<Config, Client, GetMessage>({
         if (moves) for (const delivery of deliveries) channel.ack(delivery);
       },
       reject() {},
+      locate: (delivery) => locate(delivery, queue),
       ...(moves && { ackTimeoutMs: DEFAULT_ACK_TIMEOUT_MS, reply: replier(context) }),
       isDrained: () => isComplete,
       close: release,

@@ -22,6 +22,9 @@ import { declareOutput, namesOf } from "./topology.ts";
 type Context = ConnectorContext<Config, Client>;
 type WriteMode = Pick<Writer<Publication>, "write" | "flush" | "close">;
 
+/** The route gives a slow responder at least this many requests at a time. */
+const CONCURRENT_REQUESTS = 64;
+
 export const sink = batchSink<Config, Client, Publication>({
   capabilities: (config) => ({
     confirms: !config.delayed_ack,
@@ -55,6 +58,7 @@ export const sink = batchSink<Config, Client, Publication>({
     else if (config.delayed_ack) mode = delayedAck(publisher, context);
     return {
       ...mode,
+      slowStep: config.request_reply ? context.slowStep(CONCURRENT_REQUESTS) : undefined,
       edit,
       toRecord(batch, index) {
         const saved = config.keep_routing_key ? batch.metadata(index).get(ROUTING_KEY) : undefined;

@@ -16,7 +16,7 @@ import type { Channel, ConsumeMessage } from "amqplib";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
 import { type Config, INTERVAL } from "./config.ts";
-import { MAX_PREFETCH } from "./consumer.ts";
+import { MAX_PREFETCH } from "./prefetch.ts";
 import { toMessage } from "./convert.ts";
 import { namesOf, withChannel } from "./topology.ts";
 

@@ -43,6 +43,39 @@ describe("a quorum queue with a delivery limit of 2", () => {
     expect(await takeBodies(queue)).toEqual([]);
   });
 
+  it("dead-letters a message that keeps failing, and delivers each other one once", async () => {
+    const dead = await createQueue();
+    const queue = await createQueue(
+      { ...QUORUM, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": dead },
+      BODIES,
+    );
+    const { route, sink, log } = createRoute({ input: amqp({ queue }) });
+    sink.failWhen((message) => (message.text() === "b" ? new Error("HTTP 500") : undefined));
+    await route.start();
+
+    await expect.poll(() => takeBodies(dead)).toEqual(["b"]);
+    await sink.collected(4);
+    expect(sink.messages.map((message) => message.text()).sort()).toEqual(["a", "c", "d", "e"]);
+    expect(log.at("warn")).toContainEqual(expect.stringMatching(/3e23e8160039 is requeued after 3 deliveries/));
+  });
+
+  it.each([{}, { "x-single-active-consumer": true }])(
+    "keeps the neighbors of a message that stops every run %j",
+    async (args) => {
+      const queue = await createQueue({ ...QUORUM, ...args }, BODIES);
+      for (let run = 0; run < 3; run++) {
+        const { route, sink } = createRoute({ input: amqp({ queue }), on_error: "fail" });
+        sink.failWhen(() => errors.REJECTED({ target }));
+        await route.start();
+        await route.done;
+      }
+
+      const { route, sink } = createRoute({ input: amqp({ queue }) });
+      await route.start();
+      await expect.poll(() => sink.messages.map((message) => message.text())).toEqual(BODIES.slice(1));
+    },
+  );
+
   it("does not consume again after a consumer timeout until the sink has recovered", async () => {
     const queue = await createQueue({ ...QUORUM, "x-consumer-timeout": 200 }, BODIES);
     const { route, sink, log } = createRoute({ input: amqp({ queue }), reconnect_interval_ms: 1 });

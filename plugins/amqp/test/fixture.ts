@@ -25,6 +25,7 @@ export function fixture(url: string, queueArguments = {}): ConnectorFixture<Targ
     server: addressOf(url),
     silence: { shorten: (config) => ({ ...config, url: `${config["url"]}?heartbeat=1` }) },
     reportsBacklog: true,
+    competingReaders: true,
     sendAsClient: ({ queue }, messages) =>
       withChannel(async (channel) => {
         for (const { payload, metadata } of messages) {

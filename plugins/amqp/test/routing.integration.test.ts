@@ -112,13 +112,16 @@ describe("existing queues", () => {
     expect(await send(new Message("b"))).toMatchObject([failure("retryable", "nacked")]);
   });
 
-  it("deliver at most prefetch_count unacknowledged messages", async () => {
+  it.each([
+    { name: "one unacknowledged message with prefetch_count: 1", prefetch_count: 1, ready: 4 },
+    { name: "the first message of a backlog and prefetch_count others", prefetch_count: 2, ready: 2 },
+  ])("deliver at most $name", async ({ prefetch_count, ready }) => {
     const queue = await createQueue({}, ["a", "b", "c", "d", "e"]);
-    const { route, sink } = createRoute({ input: amqp({ queue, prefetch_count: 2 }) });
+    const { route, sink } = createRoute({ input: amqp({ queue, prefetch_count }) });
     sink.stall();
     await route.start();
     const state = () => withChannel((channel) => channel.queueDeclare(queue, { passive: true }));
-    await expect.poll(state).toMatchObject({ messageCount: 3 });
+    await expect.poll(state).toMatchObject({ messageCount: ready });
   });
 });
 

@@ -13,6 +13,7 @@ const PEEKED = sessionKey<number>("peeked messages");
 interface Queue extends Pick<Poller<SqsMessage>, "lease"> {
   ack(messages: readonly SqsMessage[]): Promise<void>;
   poll(max: number, signal: AbortSignal): Promise<SqsMessage[]>;
+  locate(message: SqsMessage): string;
   backlogEnd(): boolean;
   isDrained(): Promise<boolean>;
   /** Makes messages visible. */
@@ -87,6 +88,7 @@ export function openPeek(
       for (const { MessageId } of messages) deleted.add(MessageId);
     },
     reject() {},
+    locate: (message) => queue.locate(message),
     ...(moves && queue.lease && { lease: queue.lease }),
     isDrained: () => isComplete,
     close: release,

@@ -57,10 +57,10 @@ interface Outgoing extends Content {
 }
 
 export const sink = batchSink<Config, Client, Outgoing>({
-  capabilities: ({ queue_url, topic_arn }) => ({
-    confirms: true,
-    ordered: [queue_url, topic_arn].some((name) => name && mayBeFifo(name)),
-  }),
+  capabilities({ queue_url, topic_arn }) {
+    const ordered = [queue_url, topic_arn].some((name) => name && mayBeFifo(name));
+    return { confirms: true, ordered, keepsOrder: ordered ? "writes to a FIFO queue or topic" : undefined };
+  },
   open(context) {
     const { client, config, log, target } = context;
     const queue = client.queueUrl ? addressResolver(client.queueUrl, QUEUE_URL, context) : undefined;

@@ -1,7 +1,6 @@
 import type { SQS, Message as SqsMessage } from "@aws-sdk/client-sqs";
 import {
   type ConnectorContext,
-  findMqbError,
   type Poller,
   pollSource,
   sessionKey,
@@ -14,6 +13,7 @@ import { type Config, MAX_ENTRIES } from "./config.ts";
 import { toMessage } from "./convert.ts";
 import { entryError, type FailedEntry } from "./errors.ts";
 import { openPeek } from "./peek.ts";
+import { SlowStart } from "./slow-start.ts";
 import { unwrapSns } from "./sns-envelope.ts";
 
 const PARALLEL_RECEIVES = 8;
@@ -22,19 +22,19 @@ const MAX_BATCH_LENGTH = 8 * 1024 * 1024;
 const DEFAULT_VISIBILITY_SECONDS = 30;
 const MIN_VISIBILITY_SECONDS = 5;
 const MAX_TRACKED_REJECTIONS = 10_000;
-const HANDLER_FAILED = "MQB_CORE_HANDLER_FAILED";
 const WARNED_ABOUT_SNS = sessionKey("aws SNS envelope warning");
 const SNS_HINT = "set unwrap_sns=true to read the published messages, or unwrap_sns=false to keep their envelopes";
 const EXPIRED_HANDLE = /ReceiptHandleIsInvalid|MessageNotInflight|InvalidParameterValue/;
 
-/** Has no `nack` handler: during an outage of the sink, each receive would count toward the queue's redrive policy. */
 export const source = pollSource<Config, Client, SqsMessage>({
   readOnly: "receiving a message hides it and counts toward the redrive policy",
-  capabilities: ({ peek }) => ({
+  capabilities: ({ peek, queue_url }) => ({
     system: { name: "sqs" },
     advances: !peek,
     redelivery: "durable",
     orderedCommit: false,
+    // A FIFO queue withholds a group from every reader while one of its messages is in flight.
+    order: queue_url?.endsWith(".fifo") ? "kept" : "none",
     originKeys: [
       "mqb.src.sqs_message_group_id",
       "mqb.src.sqs_message_deduplication_id",
@@ -105,6 +105,7 @@ class QueuePoller implements Poller<SqsMessage> {
   /** The ids of dropped messages that are on their way to the dead-letter queue. */
   private readonly rejected = new Set<string>();
   private readonly initial: Backlog | undefined;
+  private readonly slowStart: SlowStart | undefined;
   private expiredHandles = 0;
 
   /** @param initial The messages that existed at the start, if the drain ends there. */
@@ -121,17 +122,35 @@ class QueuePoller implements Poller<SqsMessage> {
       Math.max(client.visibilityTimeout ?? DEFAULT_VISIBILITY_SECONDS, MIN_VISIBILITY_SECONDS);
     this.lease = {
       renewEveryMs: (this.visibilitySeconds * 1000) / 3,
-      renew: (messages) => this.setVisibility(messages, this.visibilitySeconds),
+      renew: async (messages) => {
+        const expiredBefore = this.expiredHandles;
+        await this.setVisibility(messages, this.visibilitySeconds);
+        // Without an order, an expired message only repeats, whereas a reconnect would cost all others a receive.
+        return !context.keepsOrder || this.expiredHandles === expiredBefore;
+      },
     };
+
+    const holdsAcks = context.load || context.deferredAcks;
+    if (client.maxReceiveCount !== undefined && !holdsAcks)
+      this.slowStart = new SlowStart(client.maxReceiveCount, context.clock);
   }
 
   async poll(max: number, signal: AbortSignal): Promise<SqsMessage[]> {
-    const messages = await this.receiveBatch(max, signal);
+    const { slowStart } = this;
+    const messages = await (slowStart?.isActive ? this.receiveOne(slowStart, signal) : this.receiveBatch(max, signal));
     this.initial?.onPoll(messages);
     if (this.rejected.size === 0) return messages;
     const dropped = new Set(messages.filter(({ MessageId }) => this.rejected.has(MessageId!)));
-    await this.reject([...dropped]);
+    if (dropped.size > 0) await this.reject([...dropped]);
     return messages.filter((message) => !dropped.has(message));
+  }
+
+  private async receiveOne(slowStart: SlowStart, signal: AbortSignal): Promise<SqsMessage[]> {
+    await slowStart.waitForPrevious(signal);
+    if (signal.aborted) return [];
+    const messages = await this.receiveBatch(1, signal);
+    slowStart.onReceive(messages[0] ? receiveCount(messages[0]) : 0);
+    return messages;
   }
 
   /** Waits for the first response, then fills the batch with parallel requests until one returns fewer messages. */
@@ -170,6 +189,7 @@ class QueuePoller implements Poller<SqsMessage> {
 
   ack(messages: readonly SqsMessage[]): Promise<void> {
     this.initial?.onSettled(messages);
+    this.slowStart?.onSettled();
     return this.inBatches(messages, (Entries) => this.sqs.deleteMessageBatch({ QueueUrl: this.queueUrl, Entries }));
   }
 
@@ -187,13 +207,20 @@ class QueuePoller implements Poller<SqsMessage> {
     await Promise.all([this.setVisibility(returned, 0), this.ack(messages.filter((one) => receiveCount(one) > limit))]);
   }
 
-  /** Returns a message that the handler failed on to the queue, so that its redrive policy applies. */
-  release(message: SqsMessage, error: unknown): boolean {
-    if (!findMqbError(error, ({ code, kind }) => code === HANDLER_FAILED && kind !== "connection")) return false;
-    this.initial?.onSettled([message]);
-    // If the request fails, the message reappears when its visibility timeout expires.
-    this.setVisibility([message], 0).catch(() => {});
-    return true;
+  /** Makes failed messages visible, so that the redrive policy of the queue applies. */
+  nack(messages: readonly SqsMessage[]): Promise<void> {
+    const { client, log, target } = this.context;
+    const limit = client.maxReceiveCount ?? Infinity;
+    for (const message of messages) {
+      if (receiveCount(message) < limit) continue;
+      log.warn(
+        `${this.locate(message)} has reached the maxReceiveCount of ${target}, and moves to its dead-letter queue`,
+      );
+    }
+
+    this.initial?.onSettled(messages);
+    this.slowStart?.end();
+    return this.setVisibility(messages, 0);
   }
 
   close(unsettled: readonly SqsMessage[]): Promise<void> {

@@ -1,5 +1,5 @@
 import { Message } from "@mqb/core/plugin";
-import { testConnector } from "@mqb/testkit";
+import { type Runner, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import { queueFixture, Server, SUBJECT } from "./servers.ts";
 
@@ -13,4 +13,15 @@ describe("standard queue", () => {
   ] as const;
   const fixture = { ...queueFixture(server), invalidConfigs, rejectedMessage: () => new Message("") };
   testConnector({ describe, it }, { ...SUBJECT, fixture });
+});
+
+describe("FIFO queue", () => {
+  // Only the scenarios that a standard queue skips.
+  const ordered: Runner = {
+    describe,
+    it: (name, ...rest) => /last value wins|with an order/.test(name) && it(name, ...rest),
+  };
+  const sample = { queue_url: `${SUBJECT.config.input.queue_url}.fifo` };
+  const fixture = queueFixture(server, { FifoQueue: "true" });
+  testConnector(ordered, { ...SUBJECT, config: { input: sample, output: sample }, fixture });
 });

@@ -28,6 +28,30 @@ describe("a queue with a redrive policy", () => {
     expect(await bodiesIn(queue.queue_url)).toEqual([]);
   });
 
+  it("moves a message on which the output keeps failing, and no other", async () => {
+    const { queue, dead } = await redrivenQueue(2);
+    const { sink, route, log } = testBridge();
+    sink.failWhen((message) => (message.text() === "invalid" ? new Error("HTTP 500") : undefined));
+    await route(queue).start();
+
+    await expect.poll(() => bodiesIn(dead)).toEqual(["invalid"]);
+    await sink.collected(2);
+    expect(sink.messages.map((message) => message.text()).sort()).toEqual(["a", "b"]);
+    expect(log.at("warn")).toContainEqual(expect.stringContaining("moves to its dead-letter queue"));
+  });
+
+  it("uses the last receive of only one message in a restart loop", async () => {
+    const { queue } = await redrivenQueue(3);
+    for (let run = 0; run < 3; run++) {
+      const { sink, route } = testBridge();
+      sink.failWhen(() => INVALID);
+      const failing = route(queue, { on_error: "fail" });
+      await failing.start();
+      await failing.done;
+    }
+    expect((await testBridge().drain(queue)).length).toBeGreaterThanOrEqual(2);
+  });
+
   it("is reported when a failing run has used the last receive of a message", async () => {
     const { queue } = await redrivenQueue(1);
     const { sink, route, log } = testBridge();

@@ -111,6 +111,8 @@ export function queueFixture(server: Server, attributes: Record<string, string> 
     // SQS assigns the ids.
     preserves: { ids: false },
     reportsBacklog: true,
+    competingReaders: true,
+    redeliveryTimeoutMs: 2000,
     waitTimeoutMs: 120_000,
   };
 }

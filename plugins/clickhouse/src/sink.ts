@@ -69,6 +69,7 @@ export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
   capabilities: (config, context) => ({
     appliesChanges: changeModeOf(config, context) === "apply",
     confirms: !config.async_insert || config.wait_for_async_insert,
+    payloadOnly: true,
     load: config.load_mode ? { setting: "load_mode: replace", replaces: true } : undefined,
   }),
   // Each batch creates a part.

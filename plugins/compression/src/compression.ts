@@ -94,7 +94,7 @@ async function compress(settings: Settings): Promise<Stage | undefined> {
   };
 }
 
-async function decompress(settings: Settings, { accounting }: OpenContext): Promise<Stage | undefined> {
+async function decompress(settings: Settings, { deadLetters, accounting }: OpenContext): Promise<Stage | undefined> {
   const algorithm = settings.algorithm ?? "zstd";
   if (algorithm === "none") return undefined;
   const onError = settings.on_error ?? "fail";
@@ -106,7 +106,7 @@ async function decompress(settings: Settings, { accounting }: OpenContext): Prom
       maxRatio: settings.max_ratio ?? MAX_RATIO,
     },
     onError,
-    stopsAtInvalid: accounting.policy.action(onError) === "stop",
+    stopsAtInvalid: !deadLetters && accounting.policy.action(onError) === "stop",
   };
   return { process: (batch, { max }) => decompressPortion({ batch, payloads: payloadsOf(batch), options }, 0, max) };
 }

@@ -17,7 +17,7 @@ export interface DeliveryResult {
  * The stored and reserved keys of one store, shared by all routes that use it.
  *
  * A key is absent, reserved or accepted. A reserved key belongs to exactly one of `reservations`, which settles once: each of
- * its keys is then accepted, after it is in the log if there is one, or released.
+ * its keys is then accepted, after it is in the log if there is one, or released. `acceptEarly` accepts some of them before.
  */
 export class KeyStore {
   /** The hash seed. */
@@ -61,7 +61,8 @@ export class KeyStore {
 
   /** Stores the accepted keys and releases the others. If writing the log fails, all are released. */
   settle(reservation: Reservation, result: DeliveryResult): Promise<void> | undefined {
-    const frames = this.log && framesOf(this.table, reservation, result);
+    const omitted = reservation.early?.map((isEarly, i) => isEarly | (result.failed?.[i] ?? 0)) ?? result.failed;
+    const frames = this.log && framesOf(this.table, reservation, { ...result, failed: omitted });
     if (!frames) {
       this.apply(reservation, result, result.replies);
       return undefined;
@@ -69,10 +70,33 @@ export class KeyStore {
     return this.store(reservation, result, frames);
   }
 
-  /** Releases all keys of a reservation. */
+  /** Stores the keys of the messages that have finished before the others of their reservation, which stay reserved. */
+  async acceptEarly(
+    reservation: Reservation,
+    isFinished: (index: number) => boolean,
+    expiresAt: number,
+  ): Promise<void> {
+    reservation.early ??= new Uint8Array(reservation.count);
+    const { early, first, count } = reservation;
+    const omitted = early.map((isEarly, i) => Number(isEarly === 1 || !isFinished(i)));
+
+    const frames = this.log && framesOf(this.table, reservation, { failed: omitted, replies: undefined, expiresAt });
+    if (frames) {
+      await this.log.append(frames, expiresAt);
+      if (reservation.isSettled) return this.loadKeys(frames[0]!, expiresAt);
+    }
+    for (let i = 0; i < count; i++) {
+      if (omitted[i] === 1) continue;
+      this.table.accept(first + i, expiresAt);
+      early[i] = 1;
+    }
+  }
+
+  /** Releases the keys that a reservation still holds. */
   release(reservation: Reservation): void {
     if (reservation.isSettled) return;
-    for (let i = 0; i < reservation.count; i++) this.table.release(reservation.first + i);
+    for (let i = 0; i < reservation.count; i++)
+      if (reservation.early?.[i] !== 1) this.table.release(reservation.first + i);
     this.finish(reservation, new Uint8Array(reservation.count).fill(1));
   }
 
@@ -113,10 +137,10 @@ export class KeyStore {
     replies: ReadonlyMap<number, StoredReply | Message> | undefined,
   ): void {
     const { table } = this;
-    const { first, count } = reservation;
+    const { first, count, early } = reservation;
     const { failed, expiresAt } = result;
-    for (let i = 0; i < count; i++) if (failed?.[i] !== 1) table.accept(first + i, expiresAt);
-    if (failed) for (let i = 0; i < count; i++) if (failed[i] === 1) table.release(first + i);
+    for (let i = 0; i < count; i++) if (failed?.[i] !== 1 && early?.[i] !== 1) table.accept(first + i, expiresAt);
+    if (failed) for (let i = 0; i < count; i++) if (failed[i] === 1 && early?.[i] !== 1) table.release(first + i);
     for (const [at, storedReply] of replies ?? [])
       table.replies.set(first + at, "segment" in storedReply ? storedReply : storedReply.detach());
     this.finish(reservation, failed);
@@ -178,6 +202,8 @@ export class Reservation {
   readonly first: number;
   count = 0;
   isSettled = false;
+  /** 1 for each key that was accepted before the reservation settled. */
+  early: Uint8Array | undefined;
   /** 1 for each new message that failed. Undefined if all were accepted. */
   private failed: Uint8Array | undefined;
   /** Created for the first waiter. */
@@ -195,9 +221,10 @@ export class Reservation {
     this.wake?.();
   }
 
-  /** Whether an entry's message was accepted. Valid once settled. */
+  /** Whether an entry's message has been accepted. */
   isAccepted(number: number): boolean {
-    return this.failed?.[number - this.first] !== 1;
+    const index = number - this.first;
+    return this.early?.[index] === 1 || (this.isSettled && this.failed?.[index] !== 1);
   }
 
   /** Call it only while the reservation is not settled. */

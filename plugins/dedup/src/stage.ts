@@ -84,6 +84,7 @@ export class Deduplicator implements Stage {
       origins: kept,
       counted: true,
       onCommit: (dispositions) => this.commit(classified, dispositions),
+      onCommitPart: (dispositions) => this.commitPart(classified, dispositions),
     };
   }
 
@@ -137,6 +138,26 @@ export class Deduplicator implements Stage {
     return words;
   }
 
+  /** Stores the keys of the finished messages. Stored replies, and duplicates of unfinished messages, wait for `commit`. */
+  private async commitPart(
+    { reservation, kept, waiting, replied }: Classified,
+    given: readonly (Disposition | undefined)[],
+  ): Promise<(Disposition | undefined)[]> {
+    const { keyStore, replays, ttlMs } = this.options;
+    if (this.closing.signal.aborted) throw closedError();
+
+    const finished = given.map((disposition) => (replays && disposition?.type === "reply" ? undefined : disposition));
+    const isFinished = (index: number): boolean => finished[kept?.[index] ?? index] !== undefined;
+    await keyStore.acceptEarly(reservation, isFinished, this.context.clock.now() + ttlMs);
+    if (this.closing.signal.aborted) throw closedError();
+
+    for (const [at] of replied) finished[at] = undefined;
+    for (const duplicate of waiting) {
+      if (replays || !duplicate.reservation.isAccepted(duplicate.number)) finished[duplicate.at] = undefined;
+    }
+    return finished;
+  }
+
   /** Stores the keys of the accepted messages, and returns the dispositions with those of the duplicates. */
   private async commit(
     classified: Classified,
@@ -168,11 +189,11 @@ export class Deduplicator implements Stage {
     dispositions: Disposition[],
     batch: MessageBatch,
   ): Promise<void> {
-    await this.waitUntilSettled(waiting);
+    await this.waitUntilSettled(waiting.filter(({ reservation, number }) => !reservation.isAccepted(number)));
     let deduplicated = 0;
     const nacked: number[] = [];
     for (const { at, reservation, number } of waiting) {
-      if (reservation.isSettled && reservation.isAccepted(number)) {
+      if (reservation.isAccepted(number)) {
         deduplicated++;
         if (this.options.replays) await this.replay(dispositions, at, number);
       } else {

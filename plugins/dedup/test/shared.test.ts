@@ -144,6 +144,20 @@ describe("keys in a shared store", () => {
     expect(texts((await second.consumer.receive(10, NEVER)).batch)).toEqual(["b"]);
   });
 
+  it("that cannot be renewed make the input unhealthy", async () => {
+    const { openProcess, store, clock } = sharedStore();
+    const { source, consumer } = await openProcess();
+    source.push(messagesOf("a"));
+    await consumer.receive(10, NEVER);
+
+    store.fail(new Error("gone"));
+    await clock.advance(3000);
+    expect(consumer.status!()).toMatchObject({ healthy: false, error: expect.stringContaining("gone") });
+    store.fail(undefined);
+    await clock.advance(3000);
+    expect(consumer.status!().healthy).toBe(true);
+  });
+
   it("that cannot be queried nack the whole batch", async () => {
     const { openProcess, store } = sharedStore();
     const { source, consumer } = await openProcess();

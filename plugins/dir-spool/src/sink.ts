@@ -32,7 +32,12 @@ const PENDING_DONE = sessionKey<AsyncDisposable>("pending done file");
 const OVERWRITE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_NOFOLLOW;
 
 export const sink = batchSink<Config, Spool, Message>({
-  capabilities: () => ({ confirms: true, ordered: true, savesMetadata: true }),
+  capabilities: (config) => ({
+    confirms: true,
+    ordered: true,
+    savesMetadata: true,
+    payloadOnly: config.metadata_extension === "",
+  }),
   async open(context) {
     const { client: spool, config } = context;
     await spool.provision(context);

@@ -50,6 +50,7 @@ export const source = pollSource<Config, Spool, Chunk>({
   capabilities: (config) => ({
     redelivery: "durable",
     orderedCommit: false,
+    order: config.claim === "exclusive" || !config.drain_on_read ? "kept" : "single-reader",
     // Names repeat after the spool was empty.
     positions: "transient",
     originKeys: ["mqb.src.spool_path", "mqb.src.spool_chunk"],

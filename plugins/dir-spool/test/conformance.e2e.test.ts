@@ -48,6 +48,7 @@ describe("flat", () => {
         // The suite writes thousands of chunks. The sharded variant uses the default, which syncs each one.
         fresh: () => target({}, {}, { fsync: "off" }),
         reportsBacklog: true,
+        pluginUrl: new URL("../dist/index.js", import.meta.url),
         async sendAsClient({ folder }, messages) {
           mkdirSync(folder, { recursive: true });
           for (const [n, { id, payload, metadata }] of messages.entries()) {

@@ -52,7 +52,7 @@ interface Page {
  */
 export class Download implements ScanReader {
   readonly target: string;
-  retriedError: unknown;
+  private pollError: unknown;
   private readonly config: DownloadConfig;
   private readonly context: OpenContext;
   private readonly closing = new AbortController();
@@ -93,6 +93,10 @@ export class Download implements ScanReader {
     }
   }
 
+  get retriedError(): unknown {
+    return this.pollError ?? this.requests.retriedError;
+  }
+
   async describe(): Promise<TableDescription> {
     return this.first.description;
   }
@@ -105,11 +109,11 @@ export class Download implements ScanReader {
     do {
       try {
         const page = first ?? (await this.start());
-        this.retriedError = undefined;
+        this.pollError = undefined;
         await this.read(page, onPage);
       } catch (error) {
         if (signal.aborted || kindOf(error, "connection") === "permanent") throw error;
-        this.retriedError = error;
+        this.pollError = error;
         context.log.warn(`${describeError(error)}; requesting it again`);
       }
       first = undefined;

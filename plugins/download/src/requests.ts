@@ -53,6 +53,8 @@ export async function firstRequest(
 
 /** Sends the requests of a download, with one client per origin. Only the configured origin receives credentials. */
 export class Requests {
+  /** The failure after which `send` is waiting for its next attempt. */
+  retriedError: unknown;
   readonly target: Target;
   private readonly config: DownloadConfig;
   private readonly context: Pick<OpenContext, "baseDir" | "clock" | "log" | "path">;
@@ -80,7 +82,9 @@ export class Requests {
         if (!isTransient || !this.hasResponded || attempt === MAX_ATTEMPTS || retryAfterMs > MAX_RETRY_AFTER_MS)
           throw error;
         if (retryAfterMs > BACKOFF.maxMs) log.warn(`${message}; retrying in ${Math.ceil(retryAfterMs / 1000)} s`);
+        this.retriedError = error;
         if (!(await sleep(clock, retryAfterMs, this.signal))) throw error;
+        this.retriedError = undefined;
       }
     }
   }

@@ -452,6 +452,20 @@ describe("a stream", () => {
     expect(rows().slice(0, 3)).toEqual(["1", "2", "3"]);
   });
 
+  it("makes the input unhealthy while it waits for a rate limit", async () => {
+    let requests = 0;
+    await using server = await httpStub(() =>
+      ++requests > 1 ? { status: 429, headers: { "retry-after": "600" }, body: "" } : { json: [{ id: 1 }] },
+    );
+    const { schema, input } = plugin.endpoints!["download"]!;
+    const parsed = await schema["~standard"].validate({ url: server.url, polling_interval_ms: 1 });
+    const consumer = await input!.open((parsed as { value: never }).value, fakeContext({ clock: systemClock }));
+    await expect
+      .poll(() => consumer.status!())
+      .toMatchObject({ healthy: false, error: expect.stringContaining("429") });
+    await consumer.close();
+  });
+
   it("makes the input unhealthy while its requests fail", async () => {
     let isDown = false;
     await using server = await httpStub(() =>

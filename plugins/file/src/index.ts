@@ -73,7 +73,7 @@ export const file = defineEndpoint<FileConfig>({
     capabilities(config, context) {
       const mode = folderModeOf(config);
       const own = mode ? writeCapabilities(mode, config, context) : { confirms: true, unsafeBufferReuse: true };
-      return { ...own, ordered: true, savesMetadata: hasEnvelopes(config) };
+      return { ...own, ordered: true, savesMetadata: hasEnvelopes(config), payloadOnly: !hasEnvelopes(config) };
     },
     // Each batch is one write, so large batches are faster and compress better. For parts, the batch size sets the file size.
     // A source that acks individual messages has objects for each, which would outlive the heap's young generation in a larger batch.
@@ -93,11 +93,12 @@ function deadLetterStore(config: FileConfig, suffix: string): RetainedLog | stri
   const { path, format, delimiter, compression, encryption } = config;
   if (isStdout(path) || path.startsWith("/dev/")) return "a stream cannot be read again";
   if (isTemplate(path) || folderModeOf(config)) return "it writes more than one file";
-  if (format === "parquet" || !isEnvelope(formatOf(format))) return `format: ${format} does not store ids and metadata`;
+  if (format !== "raw" && !hasEnvelopes(config)) return `format: ${format} does not store ids and metadata`;
   const options = { path: path + suffix, format, delimiter, compression, encryption };
   return {
     input: { ...options, max_message_bytes: MAX_RECORD_BYTES },
     output: { ...options, fsync: "batch" },
+    payloadOnly: format === "raw",
     isMissing: (error) =>
       findMqbError(error, ({ cause }) => (cause as NodeJS.ErrnoException | undefined)?.code === "ENOENT") !== undefined,
   };

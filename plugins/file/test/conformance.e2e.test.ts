@@ -79,6 +79,7 @@ for (const { name, input, both, fixture } of variants) {
         environmentFaults: both ? { none: "tested with the default format" } : faults,
         invalidConfigs,
         ...(!both && { reportsBacklog: "bytes" as const }),
+        ...(input && { pluginUrl: new URL("../dist/index.js", import.meta.url) }),
         ...fixture,
         async fresh() {
           const dir = await TempDir.create();

@@ -15,6 +15,19 @@ describe("a source with delete: true", () => {
     expect(await workspace.dir.read("q.txt")).toBe("");
   });
 
+  it("is unhealthy while it cannot remove records", async () => {
+    await using workspace = await Workspace.create();
+    await workspace.dir.write("q.txt", lines(0, 10));
+    const source = await workspace.source(config, workspace.context());
+    {
+      using _ = new FsFaults().rename("ENOSPC");
+      await source.take(6);
+      expect(source.consumer.status!()).toMatchObject({ healthy: false, error: expect.stringContaining("removed") });
+    }
+    await source.take(2);
+    expect(source.consumer.status!().healthy).toBe(true);
+  });
+
   it("leaves unacked records for the next run", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", lines(0, 10));

@@ -29,6 +29,15 @@ describe("a group", () => {
     expect(await run(workspace)).toEqual([]);
   });
 
+  it("resumes at the first unfinished record of a batch that was never committed", async () => {
+    await using workspace = await Workspace.create();
+    await workspace.dir.write("a.log", lines(0, 3));
+    const source = await workspace.source(group);
+    await (await source.receive()).commitPart!([ACK, undefined, ACK]);
+    await source.close();
+    expect(await run(workspace)).toEqual(["line 1", "line 2"]);
+  });
+
   it("keeps its position as twenty digits, apart from other groups", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\nbb\n");

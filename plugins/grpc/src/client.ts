@@ -6,7 +6,7 @@ import { type ConnectContext, errors, onAbort, orAborted } from "@mqb/sdk";
 import { type Config, isDynamic, parseUrl } from "./config.ts";
 import { wire } from "./protocol.ts";
 
-const MAX_PARALLEL_CALLS = 64;
+export const MAX_PARALLEL_CALLS = 64;
 const { encode, decode } = wire.raw;
 
 export interface CallOptions {

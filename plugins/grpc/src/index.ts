@@ -64,8 +64,13 @@ const source = pushSource<Config, Client, Item>({
       const untrusted = !config.trust_metadata;
       return { redelivery: "durable", orderedCommit: false, replies: true, listener: true, untrusted };
     }
-    if (isDynamic(config)) return { redelivery: "in-process", orderedCommit: false, bounded: true };
-    return { redelivery: config.consumer_id ? "durable" : "in-process", orderedCommit: false, stableIds: true };
+    if (isDynamic(config)) return { redelivery: "in-process", orderedCommit: false, order: "kept", bounded: true };
+    return {
+      redelivery: config.consumer_id ? "durable" : "in-process",
+      orderedCommit: false,
+      order: "kept",
+      stableIds: true,
+    };
   },
   hints(config) {
     if (config.server_mode) return { scaling: "shared" };

@@ -15,7 +15,7 @@ import {
   type Writer,
 } from "@mqb/sdk";
 import { REJECTION_PREFIX } from "@mqb/sdk/unstable";
-import { type Channel, callMetadata, inParallel } from "./client.ts";
+import { callMetadata, type Channel, inParallel, MAX_PARALLEL_CALLS } from "./client.ts";
 import { type Config, DEFAULT_MAX_MESSAGE_BYTES, isDynamic, requestTimeoutMs, topicName } from "./config.ts";
 import { grpcErrors, rejection, tooLarge } from "./errors.ts";
 import { loadMethod } from "./method.ts";
@@ -112,6 +112,7 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
   const { client, config, target, clock } = context;
   const metadata = callMetadata(config, target);
   const method = await loadMethod(context);
+  const step = method.streams ? undefined : context.slowStep(MAX_PARALLEL_CALLS);
   const blame = (error: unknown, requests: readonly Uint8Array[]) =>
     tooLarge(error, requests, target) ?? rejection(error, target);
   const toOutcomes = (records: readonly Request[], response: Buffer): Outcome[] => {
@@ -141,7 +142,14 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
     const deadline = clock.monotonic() + (config.overall_timeout_ms ?? Infinity);
     const outcomes = new Array<Outcome>(records.length);
     let transient: Outcome | undefined;
+    let skipped: Outcome | undefined;
+    const slice = step?.begin();
     await inParallel(records, async (record, index) => {
+      if (slice?.isOver(index) || (transient && context.retries)) {
+        outcomes[index] = skipped ??= failed(errors.NOT_ATTEMPTED({ target }));
+        return;
+      }
+
       const timeoutMs = Math.max(1, Math.min(requestTimeoutMs(config), Math.ceil(deadline - clock.monotonic())));
       try {
         outcomes[index] =
@@ -152,6 +160,7 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
         outcomes[index] = permanent ? failed(permanent) : (transient = failed(error));
       }
     }).finally(() => scope.release());
+    slice?.end();
     return outcomes;
   }
 

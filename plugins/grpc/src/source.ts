@@ -121,6 +121,18 @@ export async function callMethod(context: Context, inbox: Inbox<Received>): Prom
     const reason = `the stream was idle for ${idleMs} ms`;
     cancelIdleTimer = clock.timer(idleMs, () => end(draining ? undefined : errors.TIMEOUT({ target, reason })));
   };
+  /** The stream does not end before the dead letter of an undecodable response is written. */
+  const rejectResponse = async (message: Message, error: Error): Promise<void> => {
+    accounting.receive(1);
+    unsettled += 1;
+    const failure = { message, error, attempts: 1, location: `response ${index}` };
+    const [letter] = (await context.deadLetters?.write("input", [failure], context.signal)) ?? [];
+
+    if (letter?.type === "dead_lettered") accounting.settle("deadLettered", 1);
+    else accounting.reject(1, message.id, letter?.type === "failed" ? letter.error : error);
+    unsettled -= 1;
+    reportEnd();
+  };
 
   call.on("data", (bytes: Buffer) => {
     if (ended && index === 0) return;
@@ -140,8 +152,7 @@ export async function callMethod(context: Context, inbox: Inbox<Received>): Prom
       const error = grpcErrors.CALL_FAILED({ target, reason }, { hint: "check the descriptors" });
       // With the wrong descriptors, every response would be dropped.
       if (index === 0) return end(error);
-      accounting.receive(1);
-      accounting.reject(1, id, error);
+      void rejectResponse(new Message(bytes, pairs, id), error);
     }
     index += 1;
     restartIdleTimer();

@@ -40,6 +40,8 @@ export const sink: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Entry>({
     appliesChanges: changeMode(apply_changes, context) === "apply",
     confirms: !product?.unconfirmed,
     ordered: true,
+    keepsOrder: upsert ? "replaces documents by id" : undefined,
+    payloadOnly: true,
     idempotent: product !== undefined && {
       key: templateParts(product.idField),
       values: ["payload", ...templateParts(upsert?.path)],

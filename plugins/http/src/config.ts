@@ -142,16 +142,10 @@ const options = z.strictObject({
     ...output,
   }),
   batch_concurrency: field(integer(1), 20, {
-    description: "Concurrent requests per batch. Above 1, their order is not preserved.",
+    description:
+      "Concurrent requests per batch. With 1, the route keeps the order of its messages, also across retries.",
     ...output,
   }),
-  max_attempts: integer(0)
-    .nullish()
-    .meta({
-      description:
-        "Repeat only the request that got 429, 5xx or no response. After this many attempts during which no request succeeded, the route stops or its `dlq` takes the message; 0 is no limit. Default: the message returns to its source; 8 in a copy that ends, and 0 in one that follows.",
-      ...output,
-    }),
   tcp_keepalive_ms: field(milliseconds(), 60_000, {
     description: "TCP keep-alive delay; 0 disables it.",
     ...output,

@@ -8,8 +8,6 @@ const REPLYING: ReadonlySet<string> = new Set(["grpc", "response", "static", "re
 
 const JSON_FILE = /\.(?:jsonl?|ndjson)(?:\.\w+)?$/i;
 
-const MAX_ATTEMPTS = 8;
-
 const DISCARDS_RESPONSES =
   "the responses are discarded; to save them, copy to 'request:?to=URL%3Fmethod=GET&forward_to=responses.jsonl'";
 
@@ -33,23 +31,19 @@ export const copy: CopyDefinition = {
       notice: `listening on ${url}${path}: each ${request} becomes a row`,
     };
   },
-  target(written, { drain, peer, uri, isNested, isSourceStored }) {
+  target(written, { drain, peer, isNested, isSourceStored }) {
     if (written["method"] == null && isSourceStored)
       rejectIndexUrl(written["url"], "method=POST sends the requests anyway");
     // A row fills the URL of a GET request, and many servers reject one with a body.
     const isGet =
       isSourceStored && /^(?:get|head)$/i.test(String(written["method"])) && hasTokens(String(written["url"]));
-    const handlesFailures = uri.middlewares?.some(({ name }) => name === "retry" || name === "dlq");
     // The caller of a listener waits for the response, and retries by itself.
     const hasCaller = peer.type === "http" || (peer.type === "grpc" && !drain);
-    const isUnchanged = handlesFailures || hasCaller || written["stream_response_to"] != null;
     const format = !hasCaller && formatOfType(written["custom_headers"]);
     const defaults = {
       ...(isGet && { body: "" }),
       ...(format && !/^\s*[^{[\s]/.test(String(written["body"] ?? "")) && { body_format: format }),
       ...(!hasCaller && !isNested && written["pass_through_status"] !== true && { check_response: true }),
-      // A copy that follows its source outlasts an outage.
-      ...(!isUnchanged && { max_attempts: drain ? MAX_ATTEMPTS : 0 }),
     };
     const notice = isGet && !isNested ? DISCARDS_RESPONSES : sharedParamNotice(written);
     return { config: { ...defaults, ...written }, ...(notice && { notice }) };

@@ -56,7 +56,8 @@ export const http = defineEndpoint<HttpConfig>({
     capabilities: (config): OutputCapabilities => ({
       confirms: true,
       replies: config.stream_response_to === undefined && (bodyFormatOf(config) ?? "form") === "form",
-      ordered: false,
+      ordered: config.batch_concurrency === 1,
+      keepsOrder: config.batch_concurrency === 1 ? "has batch_concurrency: 1" : undefined,
       idempotent: false,
       ...(!config.allow_override && { guardedKeys: GUARDED_KEYS }),
     }),

@@ -154,6 +154,8 @@ function withBodyFile([name, value]: Param): Param {
 function asTarget(uri: EndpointUri): EndpointUri {
   const { address, pairs, fragment } = partsOf(uri.body, uri.rawQuery);
   const written = fragment.length > 0 ? pairs.filter((pair) => pair !== "").map(paramOf) : uri.params;
+  if ([...written, ...fragment].some(([name]) => name === "max_attempts")) throw misplacedMaxAttempts();
+
   const shared = sharedParams(written);
   const params = written.map((param) => (shared.includes(param) ? param : withSignature(withHeaders(param))));
   // Only a listener has the option `path`.
@@ -223,6 +225,15 @@ function ambiguousMethod(pair: string): Error {
     { target: "the HTTP source", reason: `it is unclear whether ${pair} is for receiving or for sending requests` },
     {
       hint: "add listen=true to receive requests, or end the URL with #method=POST&body=JSON to read the response to one",
+    },
+  );
+}
+
+function misplacedMaxAttempts(): Error {
+  return errors.INVALID_URL(
+    { target: "the HTTP target", reason: "max_attempts is an option of the route" },
+    {
+      hint: "set it next to input and output, or append '|retry?max_attempts=N'; a parameter of the server belongs in the url option",
     },
   );
 }

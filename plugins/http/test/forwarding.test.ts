@@ -1,8 +1,6 @@
 import { batchOf, Message } from "@mqb/sdk";
-import type { CopyRequest } from "@mqb/sdk/commands";
 import { CollectingPublisher, eventually, fakePlugin, httpStub } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { copy } from "../src/copy.ts";
 import { forever, listening, sendRequest, sink } from "./support.ts";
 
 const SENT = { "x-github-event": "push", "x-other": "1", authorization: "Bearer a", cookie: "c=1" };
@@ -47,34 +45,6 @@ describe("forward_headers", () => {
     await using server = await listening({}, { http: output });
     await sendRequest(server.url, { body: "{}", headers: SENT });
     expect(backend.requests[0]!.headers.authorization).toBe("Basic dTpw");
-  });
-});
-
-describe("max_attempts", () => {
-  it("has no limit in a copy that follows its source", async () => {
-    let count = 0;
-    await using backend = await httpStub(() => ({ status: ++count <= 2 ? 503 : 200, body: "" }));
-    const request = { drain: false, peer: { type: "kafka", config: {} }, uri: {} } as CopyRequest;
-    const { config } = copy.target!({}, request);
-    expect(config).toEqual({ max_attempts: 0, check_response: true });
-    await using opened = await sink({ url: backend.url, ...config });
-    expect(await opened.end.send(batchOf([new Message("a")]), forever())).toMatchObject([{ type: "replied" }]);
-  });
-
-  it("repeats only the failed requests, and stops the route at one that keeps failing", async () => {
-    let count = 0;
-    await using backend = await httpStub(({ text }) => {
-      if (text === "poison") return { status: 500, body: "boom" };
-      return ++count === 2 ? { status: 429, headers: { "retry-after": "0" }, body: "" } : { body: "" };
-    });
-    await using opened = await sink({ url: backend.url, max_attempts: 2, batch_concurrency: 1 });
-    const outcomes = await opened.end.send(
-      batchOf(["a", "b", "c", "poison"].map((text) => new Message(text))),
-      forever(),
-    );
-    expect(backend.requests.map(({ text }) => text)).toEqual(["a", "b", "b", "c", "poison", "poison"]);
-    const replied = { type: "replied" };
-    expect(outcomes).toMatchObject([replied, replied, replied, { error: { kind: "permanent", onError: "fail" } }]);
   });
 });
 

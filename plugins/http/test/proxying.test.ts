@@ -134,8 +134,8 @@ describe("a server that throttles or rejects requests", () => {
     await route.start();
     await expect.poll(() => source.commits.length).toBe(1);
     const dispositions = source.commits[0]!.dispositions!;
-    expect(dispositions.map(({ type }) => type)).toEqual(["reply", "nack", "reply"]);
-    expect(route.status()).toMatchObject({ accounting: { dropped: 0, nacked: 1 } });
+    expect(dispositions.map(({ type }) => type)).toEqual(["reply", "nack", "nack"]);
+    expect(route.status()).toMatchObject({ accounting: { dropped: 0, nacked: 2 } });
     expect(route.status().error).toContain("authentication failed");
     await route.stop();
   });

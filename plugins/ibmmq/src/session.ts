@@ -84,11 +84,10 @@ export class Session {
     return { unit: this.readers.indexOf(reader), messages };
   }
 
-  /** Commits or backs out the messages of one `get`. */
-  settle(unit: number, commit: boolean): void {
+  /** Commits the messages of one `get`. */
+  commit(unit: number): void {
     const reader = this.readers[unit]!;
-    if (commit) this.mq.Cmit(reader.connection);
-    else this.mq.Back(reader.connection);
+    this.mq.Cmit(reader.connection);
     reader.busy = false;
   }
 

@@ -10,11 +10,13 @@ const IDLE_WAIT_MS = 250;
 const BUSY_WAIT_MS = 10;
 const BROWSED = sessionKey<number>("browsed messages");
 
-/** The messages of one get. They are committed together, or backed out together if any of them is nacked. */
+/**
+ * The messages of one get, which are committed together. A failed one is retried from memory, because a backout would repeat
+ * the others. Closing the connection backs out the open units.
+ */
 interface Unit {
   readonly id: number;
   unsettled: number;
-  commit: boolean;
 }
 
 interface Item {
@@ -29,6 +31,7 @@ export const source = pollSource<Config, Client, Item>({
     advances: !peek,
     redelivery: topic ? "in-process" : "durable",
     orderedCommit: false,
+    order: topic || peek ? "kept" : "single-reader",
     originKeys: ["mqb.src.ibmmq_queue"],
     metadataKeys: ["*", "mqb.src.ibmmq_*"],
     stableIds: true,
@@ -51,11 +54,10 @@ export const source = pollSource<Config, Client, Item>({
     let openUnits = 0;
     let hasFreeConnection = true;
 
-    const settle = async (items: readonly Item[], commit: boolean): Promise<void> => {
+    const ack = async (items: readonly Item[]): Promise<void> => {
       for (const { unit } of items) {
-        unit.commit &&= commit;
         if (--unit.unsettled > 0) continue;
-        await client.call("settle", unit.id, unit.commit);
+        await client.call("commit", unit.id);
         openUnits--;
       }
     };
@@ -65,13 +67,7 @@ export const source = pollSource<Config, Client, Item>({
         const messages = items.filter((item) => item.unit === unit).map(({ message }) => message);
         await client.call("moveToBackoutQueue", unit.id, messages);
       }
-      await settle(items, true);
-    };
-
-    const transactional = {
-      ack: (items: readonly Item[]) => settle(items, true),
-      nack: (items: readonly Item[]) => settle(items, false),
-      reject,
+      await ack(items);
     };
 
     return {
@@ -86,15 +82,16 @@ export const source = pollSource<Config, Client, Item>({
           const { unit: id, messages } = result;
           if (messages.length === 0) continue;
           // A non-durable subscription ends with its connection, so an open unit of work would protect nothing.
-          if (config.topic) await client.call("settle", id, true);
+          if (config.topic) await client.call("commit", id);
           else if (browses) session.set(BROWSED, (session.get(BROWSED) ?? 0) + messages.length);
           else openUnits++;
-          const unit = { id, unsettled: messages.length, commit: true };
+          const unit = { id, unsettled: messages.length };
           return messages.map((message) => ({ message, unit }));
         } while (!signal.aborted && clock.monotonic() < deadline);
         return [];
       },
-      ...(!config.topic && (browses ? { ack() {} } : transactional)),
+      ...(!config.topic && (browses ? { ack() {} } : { ack, reject })),
+      locate: ({ message }) => `the message with MsgId ${Buffer.from(message.descriptor.MsgId ?? []).toString("hex")}`,
       backlogEnd: depth?.current,
       isBlocked: () => !hasFreeConnection,
       capacity: depth?.max,

@@ -10,7 +10,7 @@ function setup() {
   return { manager, plugin: createPlugin(manager.startHelper), ...manager.define() };
 }
 
-it("backs out a batch with a nack, and commits another batch independently", async () => {
+it("retries only the nacked message, and backs out its batch at the close", async () => {
   const { plugin, name, queue } = setup();
   await (await openSink(plugin, { queue: name })).send(["a", "b", "c"].map((text) => new Message(text)));
   const { receive, consumer } = await openSource(plugin, { queue: name });
@@ -18,8 +18,8 @@ it("backs out a batch with a nack, and commits another batch independently", asy
   await second.commit();
   await first.commit([ACK, NACK]);
   const again = await receive();
-  expect(texts(again.batch)).toEqual(["a", "b"]);
-  expect(again.batch.metadata(0).get("mqb.src.ibmmq_backout_count")).toBe("1");
+  expect(texts(again.batch)).toEqual(["b"]);
+  expect(again.batch.metadata(0).get("mqb.src.ibmmq_backout_count") ?? "0").toBe("0");
   await consumer.close();
   expect(queue.messages).toHaveLength(2);
 });
@@ -34,7 +34,7 @@ it("moves a dropped message to the backout queue in the same unit of work, or di
   queue.backoutQueue = backout.name;
   await (await receive(2)).commit([rejected, NACK]);
   expect(backout.queue.messages).toEqual([]);
-  await (await receive(2)).commit([rejected, ACK]);
+  await (await receive(2)).commit([ACK]);
   expect(backout.queue.messages.map(({ data }) => String(data))).toEqual(["b"]);
   expect(queue.messages).toEqual([]);
 });

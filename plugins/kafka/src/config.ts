@@ -298,7 +298,7 @@ export const kafkaSchema = z
     preserve_timestamp: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       description:
-        "Keep the timestamp of a record read from Kafka instead of using the current time. Default: true, except in a `dlq`.",
+        "Keep the timestamp of a record read from Kafka instead of using the current time. Default: true, except for dead letters.",
     }),
     transactional_id: text.meta({
       "x-mqb-side": "output",

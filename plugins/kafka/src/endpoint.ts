@@ -72,6 +72,8 @@ export const kafka = defineEndpoint<KafkaConfig>({
       replies: false,
       // Transactions are sequential, so that offsets only advance.
       ordered: config.transactional_id != null,
+      // A record that overtook a failed one would be visible while the group's offset is still before it.
+      keepsOrder: config.transactional_id == null ? undefined : "writes transactions",
       idempotent: config.transactional_id != null && readsConsumerGroup(context) && { key: ["position"] },
       ...(config.transactional_id == null ? {} : { requiresPositions: "transactional_id" }),
       unsafeBufferReuse: config.delayed_ack !== true,

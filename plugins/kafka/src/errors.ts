@@ -99,6 +99,11 @@ export function unsupportedVersion(broker: { readonly target: string }, request:
   );
 }
 
+/** A transaction fails as a whole and through no fault of a message, so it uses none of the route's attempts. */
+export function transactionFailed(params: { id: string; action: string; reason: string }): MqbError {
+  return kafkaErrors.TRANSACTION(params, { outage: "overloaded" });
+}
+
 /** @param action Completes "it could not", such as `be joined`. */
 export function groupFailed(group: string, action: string, reason: string): MqbError {
   return errors.UNAVAILABLE({ target: `the consumer group "${group}"`, reason: `it could not ${action}: ${reason}` });

@@ -41,6 +41,7 @@ export function connectorOn(
       ],
       sharesConnection: ["output"],
       reportsBacklog: true,
+      competingReaders: true,
       silence: {
         shorten: (config, side) => {
           const timeout = ["socket.timeout.ms", "2000"];

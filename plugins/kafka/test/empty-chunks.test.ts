@@ -29,7 +29,7 @@ async function fetched(from: number): Promise<FetchedRecords> {
 
 describe("records that are compacted away up to the end of their batch", () => {
   it("are settled without a delivery", async () => {
-    const partition = new Partition("t", 0, 5, undefined);
+    const partition = new Partition("t", 0, 5);
     partition.end = 10;
     partition.add(await fetched(5));
     expect(partition.hasRecords).toBe(true);
@@ -38,7 +38,7 @@ describe("records that are compacted away up to the end of their batch", () => {
   });
 
   it("are skipped after the other records", async () => {
-    const partition = new Partition("t", 0, 1, undefined);
+    const partition = new Partition("t", 0, 1);
     partition.add(await fetched(1));
     expect(partition.take(100)).toMatchObject({ next: 10 });
   });

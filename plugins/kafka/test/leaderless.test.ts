@@ -9,7 +9,7 @@ import { Codecs } from "../src/wire/codecs.ts";
 const EMPTY_RESPONSE = Buffer.alloc(14);
 
 it("reads other partitions while one has no leader, and that one once it has", async () => {
-  const partitions = [0, 1].map((number) => new Partition("t", number, 0, undefined));
+  const partitions = [0, 1].map((number) => new Partition("t", number, 0));
   let metadataRequests = 0;
   let otherFetches = 0;
   let onFetched: () => void = () => {};

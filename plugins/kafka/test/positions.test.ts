@@ -13,7 +13,7 @@ const messages = (...offsets: readonly number[]) => batchOf(offsets.map(message)
 
 /** A partition at offset 0 with these deliveries in flight. */
 function partitionWith(...deliveries: readonly (readonly number[])[]) {
-  const partition = new Partition("t", 0, 0, undefined);
+  const partition = new Partition("t", 0, 0);
   const settled: Partition[] = [];
   const positions = new TransactionPositions(new Map([[partitionKey("t", 0), partition]]), () => settled);
   const open = deliveries.map((offsets) => {
@@ -48,7 +48,7 @@ describe("the position that a transaction commits", () => {
     const { partition, open, commit } = partitionWith([0, 1], [2, 3]);
     partition.settle(open[0]!.span, 0);
     const later = mode === "copied" ? messages(2, 3) : open[1]!.batch;
-    expect(() => commit(later)).toThrow(expect.objectContaining({ code: "MQB_KAFKA_TRANSACTION" }));
+    expect(() => commit(later)).toThrow(expect.objectContaining({ kind: "connection" }));
   });
 
   it("does not pass an unsettled delivery", () => {
@@ -56,6 +56,21 @@ describe("the position that a transaction commits", () => {
     expect(() => commit(open[1]!.batch)).toThrow("neither written nor settled");
     expect(commit(open[0]!.batch)).toEqual([2]);
     expect(commit(open[1]!.batch)).toEqual([4]);
+  });
+
+  it("advances with each slice of a delivery, and past a removed message once that is acked", () => {
+    const { open, partition, commit } = partitionWith([0, 1, 2, 3, 4]);
+    expect(commit(messages(0))).toEqual([1]);
+    partition.settlePart(open[0]!.span, 2);
+    expect(commit(messages(2, 3))).toEqual([4]);
+    expect(commit(messages(4))).toEqual([5]);
+  });
+
+  it("waits for an unsettled delivery as for an outage, and reconnects if it stays unsettled", () => {
+    const { open, commit } = partitionWith([0], [1]);
+    const attempt = () => commit(open[1]!.batch);
+    for (let i = 0; i < 5; i++) expect(attempt).toThrow(expect.objectContaining({ outage: "overloaded" }));
+    expect(attempt).toThrow(expect.objectContaining({ kind: "connection" }));
   });
 
   it("is unavailable for settled messages", () => {
@@ -75,7 +90,7 @@ describe("the position that a transaction commits", () => {
 
   it("includes offsets of other partitions that were settled outside a transaction", () => {
     const { open, commit, positions, settled } = partitionWith([0, 1]);
-    const other = new Partition("t", 1, 0, undefined);
+    const other = new Partition("t", 1, 0);
     other.settled = 7;
     settled.push(other);
     expect(positions.settled().offsets).toEqual([{ topic: "t", partition: 1, offset: 7 }]);

@@ -110,11 +110,36 @@ await withKafka(() => {
       },
     );
 
+    it("writes nothing that it handled before a freeze that outlasted its session", LONG, async () => {
+      const input = await topicWithRecords(1, 1);
+      const sessionMs = 3000;
+      const consumer_options: KafkaOptions["consumer_options"] = [
+        ...FAST_OPTIONS!,
+        ["session.timeout.ms", `${sessionMs}`],
+      ];
+      const sink = new CollectingPublisher();
+      const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
+      const config = { input: { kafka: { ...input, consumer_options } }, output: { sink: {} } };
+      let calls = 0;
+      const handler = async (message: Message): Promise<Message> => {
+        await Promise.resolve();
+        if (++calls === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, sessionMs);
+        return message;
+      };
+      const route = createBridge({ registry }).route("r", config, { handler });
+
+      await route.start();
+      await eventually(async () => (await committed(input.topic))[0] === 1, "the commit", 60_000);
+      await route.stop();
+      expect(numbers(sink.messages)).toEqual([0]);
+      expect(route.status().accounting.nacked).toBe(1);
+    });
+
     it("skips the commit of a reassigned partition", LONG, async () => {
       const input = await topicWithRecords(2, 20);
       const options = {
         ...input,
-        consumer_options: [...FAST_OPTIONS!, ["max.poll.interval.ms", "12000"] as [string, string]],
+        consumer_options: [...FAST_OPTIONS!, ["max.poll.interval.ms", "8000"] as [string, string]],
       };
       const slow = await openInput(options);
       const held = await receive(slow, 20);

@@ -1,48 +1,65 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { createBridge, createRegistry, type Handler } from "@mqb/core";
 import { describeError } from "@mqb/core/plugin";
-import { CollectingPublisher, eventually, fakePlugin } from "@mqb/testkit";
+import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { createTopic, produce, withAdmin } from "./admin.ts";
+import { committedTotal, createTopic, produce } from "./admin.ts";
+import { drain, kafka, texts, topicWith } from "./routes.ts";
 import { freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const COUNT = 400;
+const STOP_AFTER = 40;
 
 await withKafka(() => {
   describe("a route that is stopped in the middle of a batch", () => {
-    it("leaves unhandled messages for the next run", async () => {
+    it("commits the handled messages, starts no other, and leaves them for the next run", async () => {
       const topic = freshName();
       await createTopic(topic);
       await produce(
         topic,
         Array.from({ length: COUNT }, (_, n) => ({ value: `${n}` })),
       );
-      const first = await run(topic, 5, { stopAfter: 60, graceMs: 200 });
-      const [before] = await withAdmin((admin) => admin.fetchOffsets({ groupId: topic }));
-      const committed = Math.max(0, Number(before?.partitions[0]?.offset ?? 0));
-      // Whatever is committed was handled, and reached the sink.
-      for (let n = 0; n < committed; n++) expect(first.sent.has(n), `${n} is committed and was not sent`).toBe(true);
-      const second = await run(topic, 0, {});
-      const missing = Array.from({ length: COUNT }, (_, n) => n).filter(
-        (n) => !first.sent.has(n) && !second.sent.has(n),
-      );
-      expect(missing).toEqual([]);
-      expect(second.sent.has(committed)).toBe(committed < COUNT);
-      expect(Math.min(...second.sent)).toBe(committed);
+      const all = Array.from({ length: COUNT }, (_, n) => n);
+
+      expect(await run(topic, STOP_AFTER)).toEqual({ handled: STOP_AFTER, sent: all.slice(0, STOP_AFTER) });
+      expect(await committedTotal(topic)).toBe(STOP_AFTER);
+      expect(await run(topic)).toEqual({ handled: COUNT - STOP_AFTER, sent: all.slice(STOP_AFTER) });
+    });
+
+    it("writes each record once and in order with transactions, although the handler is retried", async () => {
+      const values = Array.from({ length: 60 }, (_, n) => `${n}`);
+      const [topic, target] = [await topicWith(values.map((value) => ({ value }))), await topicWith([])];
+      const config = {
+        exit_on_empty: true,
+        startup_timeout_ms: 60_000,
+        input: kafka(topic, { group_id: topic }),
+        output: kafka(target, { transactional_id: topic }),
+      };
+      const failsOnce = new Set(["5", "25", "45"]);
+
+      // The first run stops at a record that has just failed.
+      for (const committed of [25, 60]) {
+        const handler: Handler = async (message) => {
+          if (!failsOnce.delete(message.text())) return message;
+          if (message.text() === "25") void route.stop({ graceMs: 60_000 });
+          throw new Error("busy");
+        };
+        const route = createBridge({ registry: createRegistry([plugin]) }).route("r", config, { handler });
+        await route.start();
+        await route.done;
+        await expect.poll(() => committedTotal(topic)).toBe(committed);
+      }
+      expect(texts(await drain(kafka(target, { group_id: target })))).toEqual(values);
     });
   });
 });
 
-async function run(
-  topic: string,
-  msEach: number,
-  { stopAfter, graceMs }: { readonly stopAfter?: number; readonly graceMs?: number },
-): Promise<{ readonly sent: Set<number> }> {
+/** Drains the topic, or stops during the handler call number `stopAfter`. */
+async function run(topic: string, stopAfter?: number) {
   const sink = new CollectingPublisher();
   const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
   const config = {
-    batch_size: 50,
     startup_timeout_ms: 60_000,
     exit_on_empty: stopAfter === undefined,
     input: { kafka: { url: KAFKA_URL, topic, group_id: topic, consumer_options: [["fetch.wait.max.ms", "50"]] } },
@@ -50,15 +67,14 @@ async function run(
   };
   let handled = 0;
   const handler: Handler = async (message) => {
-    if (msEach > 0) await pause(msEach);
     handled += 1;
+    if (handled === stopAfter) void route.stop({ graceMs: 60_000 });
+    if (stopAfter !== undefined) await pause(5);
     return message;
   };
   const route = createBridge({ registry }).route("r", config, { handler });
   await route.start();
-  if (stopAfter !== undefined) await eventually(() => handled >= stopAfter, "some messages", 30_000);
-  if (stopAfter !== undefined) await route.stop({ graceMs: graceMs ?? 0 });
   const { outcome, error } = await route.done;
   expect(outcome, describeError(error)).toBe(stopAfter === undefined ? "completed" : "stopped");
-  return { sent: new Set(sink.messages.map((message) => Number(message.text()))) };
+  return { handled, sent: sink.messages.map((message) => Number(message.text())) };
 }

@@ -18,7 +18,7 @@ function commitsWith(duringCommit: () => void, fails = false) {
   const link = { source: undefined, sink: { commitPositions } };
   const commits = new TransactionCommits({ link, clock: systemClock, failed: () => {} });
   const settle = (number: number): Partition => {
-    const partition = partitions[number] ?? (partitions[number] = new Partition("t", number, 0, undefined));
+    const partition = partitions[number] ?? (partitions[number] = new Partition("t", number, 0));
     partition.settled += 1;
     commits.add(partition);
     return partition;

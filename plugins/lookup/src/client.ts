@@ -10,6 +10,7 @@ import {
   orAborted,
   type Publisher,
 } from "@mqb/sdk";
+import { isNotAttempted } from "@mqb/sdk/unstable";
 import type { ResultCache } from "./cache.ts";
 import { errors } from "./errors.ts";
 import type { CacheKey } from "./key.ts";
@@ -37,7 +38,11 @@ export interface LookupBatch {
   /** The located payload fields. The key's fields start at `keyOffset`. */
   readonly found: BatchFields;
   readonly keyOffset: number;
+  readonly mayStart: Gate | undefined;
 }
+
+/** Whether a request may start for the message at this index. Otherwise its result is `NOT_ATTEMPTED`. */
+export type Gate = (index: number) => boolean;
 
 /** Requests in flight. */
 interface PendingRequests {
@@ -75,7 +80,7 @@ export class LookupClient {
     const { cache } = this.setup;
     return cache
       ? this.queryCached(lookupBatch, cache, signal)
-      : this.request(lookupBatch.batch, lookupBatch.positions, signal);
+      : this.request(lookupBatch, lookupBatch.positions, signal);
   }
 
   status(): EndpointStatus {
@@ -88,10 +93,11 @@ export class LookupClient {
 
   /** Sends requests only for keys that are neither cached nor pending. */
   private async queryCached(
-    { batch, positions, found, keyOffset }: LookupBatch,
+    lookupBatch: LookupBatch,
     { results: cache, keys }: NonNullable<LookupClientOptions["cache"]>,
     signal: AbortSignal,
   ): Promise<readonly ResultOrFailure[]> {
+    const { batch, positions, found, keyOffset } = lookupBatch;
     const { clock } = this.setup;
     const results = new Array<ResultOrFailure>(positions.length);
     const misses: number[] = [];
@@ -116,7 +122,7 @@ export class LookupClient {
       requestedKeys.push(key);
     }
     const fetched = await this.request(
-      batch,
+      lookupBatch,
       Uint32Array.from(misses, (i) => positions[i]!),
       signal,
     );
@@ -131,49 +137,70 @@ export class LookupClient {
     finish(fetched);
     for (const { into, pendingRequests: other, at } of joined) {
       if (other !== pendingRequests) await other.done;
-      results[into] = other.results[at]!;
+      const result = other.results[at]!;
+      results[into] = result;
+
+      // The other batch ran out of time before it made the request.
+      if (other !== pendingRequests && isFailure(result) && isNotAttempted(result.error)) {
+        const [own = result] = await this.query(
+          { ...lookupBatch, positions: positions.subarray(into, into + 1) },
+          signal,
+        );
+        results[into] = own;
+      }
     }
     return results;
   }
 
   /** A message that lacks a value for the request path finds nothing, without a request. */
   private async request(
-    batch: MessageBatch,
+    lookupBatch: LookupBatch,
     positions: Uint32Array,
     signal: AbortSignal,
   ): Promise<readonly ResultOrFailure[]> {
-    const addressable = this.setup.requests.addressable(batch, positions);
-    const results = await this.requestAll(batch, addressable, signal);
+    const addressable = this.setup.requests.addressable(lookupBatch.batch, positions);
+    const results = await this.requestAll(lookupBatch, addressable, signal);
     if (addressable.length === positions.length) return results;
     let next = 0;
     return Array.from(positions, (at) => (addressable[next] === at ? results[next++]! : NOT_FOUND));
   }
 
   private async requestAll(
-    batch: MessageBatch,
+    lookupBatch: LookupBatch,
     positions: Uint32Array,
     signal: AbortSignal,
   ): Promise<readonly ResultOrFailure[]> {
     if (positions.length === 0) return [];
     let requests: MessageBatch;
     try {
-      requests = this.setup.requests.build(batch, positions);
+      requests = this.setup.requests.build(lookupBatch.batch, positions);
     } catch (error) {
       if (positions.length === 1) return [{ error }];
       // Isolate the messages whose request cannot be rendered.
       const half = positions.length >> 1;
-      const first = await this.request(batch, positions.subarray(0, half), signal);
-      return [...first, ...(await this.request(batch, positions.subarray(half), signal))];
+      const first = await this.request(lookupBatch, positions.subarray(0, half), signal);
+      return [...first, ...(await this.request(lookupBatch, positions.subarray(half), signal))];
     }
-    return this.setup.batchedReplies ? this.send(requests, signal) : this.sendEach(requests, signal);
+    if (this.setup.batchedReplies) return this.send(requests, signal);
+    return this.sendEach(requests, (at) => lookupBatch.mayStart?.(positions[at]!) ?? true, signal);
   }
 
   /** Sends one request per message, up to the concurrency limit. */
-  private async sendEach(requests: MessageBatch, signal: AbortSignal): Promise<readonly ResultOrFailure[]> {
+  private async sendEach(
+    requests: MessageBatch,
+    mayStart: Gate,
+    signal: AbortSignal,
+  ): Promise<readonly ResultOrFailure[]> {
     const results = new Array<ResultOrFailure>(requests.length);
     let next = 0;
     const work = async (): Promise<void> => {
       while (next < requests.length) {
+        if (!mayStart(next)) {
+          results.fill({ error: commonErrors.NOT_ATTEMPTED({ target: this.setup.path }) }, next);
+          next = requests.length;
+          return;
+        }
+
         const at = next++;
         await this.semaphore.acquire();
         const [result] = await this.send(requests.select(Uint32Array.of(at)), signal);

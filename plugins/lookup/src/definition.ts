@@ -18,6 +18,7 @@ import { LookupClient } from "./client.ts";
 import { type ConfiguredLookup, configuredLookups, type LookupSettings, lookupSchema, pathOf } from "./config.ts";
 import type { Lookup } from "./enricher.ts";
 import { CacheKey } from "./key.ts";
+import { withTimedReads } from "./read-size.ts";
 import { compiler, RequestBuilder } from "./request.ts";
 import { lookupStage } from "./stage.ts";
 
@@ -53,7 +54,15 @@ export const lookup = defineMiddleware({
 });
 
 function stageFactory(side: Side): StageFactory<LookupSettings> {
-  return async (settings, context) => lookupStage(await openLookups(settings, context), settings, side);
+  return async (settings, context) => {
+    const lookups = await openLookups(settings, context);
+    const isSlow = lookups.some(({ client }) => !client.setup.batchedReplies);
+    const step = isSlow && side === "output" ? context.slowStep(settings.concurrency) : undefined;
+    const stage = lookupStage(lookups, settings, { side, step, isRetried: context.retries !== undefined });
+
+    const readsForRoute = side === "input" && context.ownership !== undefined;
+    return isSlow && readsForRoute ? withTimedReads(stage, settings.concurrency, context.clock) : stage;
+  };
 }
 
 function effects(settings: LookupSettings, { children }: CheckContext): MessageEffects {
@@ -76,7 +85,9 @@ function openLookups(settings: LookupSettings, context: Context): Promise<readon
   return openAll(
     configuredLookups(settings).map((configured, i) => {
       const batchedReplies = context.children[i]?.hints?.batchedReplies ?? false;
-      return openLookup(configured, settings, context, batchedReplies);
+      // An ordered endpoint takes one request at a time, and the others must not use up their timeout while they wait.
+      const concurrency = context.children[i]?.output?.ordered ? 1 : settings.concurrency;
+      return openLookup(configured, { ...settings, concurrency }, context, batchedReplies);
     }),
     ({ client }) => client.setup.publisher.close(),
   );

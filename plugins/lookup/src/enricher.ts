@@ -1,6 +1,7 @@
 import { type BatchFields, compileBatchFields, type FieldPath, formatPath, type JsonPath } from "@mqb/json";
 import { codeOf, errors as commonErrors, describeError, kindOf, type MessageBatch, type StageResult } from "@mqb/sdk";
-import type { LookupClient } from "./client.ts";
+import { isNotAttempted } from "@mqb/sdk/unstable";
+import type { Gate, LookupClient } from "./client.ts";
 import type { LookupSettings } from "./config.ts";
 import { EnrichedBatch } from "./enriched.ts";
 import { errors } from "./errors.ts";
@@ -49,13 +50,13 @@ export class Enricher {
   }
 
   /** Never rejects. When `signal` aborts, pending requests fail. */
-  async run(batch: MessageBatch, signal: AbortSignal): Promise<StageResult> {
+  async run(batch: MessageBatch, signal: AbortSignal, mayStart?: Gate): Promise<StageResult> {
     const enriched = new EnrichedBatch(batch, this.names, this.growth);
     const found = this.fields.fork();
     if (found.width > 0) found.begin(batch);
     const targets = this.targets?.of(found);
     const positions = writableIndexes(batch, targets, (index, error) => this.fail(enriched, index, error));
-    const lookupBatch = { batch, positions, found };
+    const lookupBatch = { batch, positions, found, mayStart };
     const results = await Promise.all(
       this.lookups.map(({ client }, at) => client.query({ ...lookupBatch, keyOffset: this.keyOffset[at]! }, signal)),
     );
@@ -77,6 +78,12 @@ export class Enricher {
   ): void {
     const { on_missing } = this.policies;
     const failed = results.some(isFailure);
+    const skipped = failed && results.filter(isFailure).find((failure) => isNotAttempted(failure.error));
+    if (skipped) {
+      enriched.fail(index, skipped.error);
+      return;
+    }
+
     const error = failed ? mostSevere(results) : undefined;
     const action = failed ? this.actionFor(results, error) : undefined;
     const missing = results.findIndex((result) => !isFailure(result) && !result.found);

@@ -27,6 +27,8 @@ export const NOT_FOUND: LookupResult = { found: false, json: NULL };
 export const HTTP_STATUS = "http_status_code";
 /** Statuses that are not caused by the message and can succeed later. */
 const TRANSIENT_STATUSES: readonly number[] = [401, 403, 405, 407, 408, 429];
+/** Statuses of a server that is overloaded, or down behind its gateway. */
+const OUTAGE_STATUSES: readonly number[] = [429, 502, 503, 504];
 
 /** Converts the outcomes of one endpoint's requests to lookup results. */
 export class OutcomeParser {
@@ -62,6 +64,7 @@ export class OutcomeParser {
     const status = header !== undefined && /^\d{3}$/.test(header) ? Number(header) : undefined;
     if (status === 404) return NOT_FOUND;
     if (status !== undefined && (status < 200 || status > 299)) {
+      if (OUTAGE_STATUSES.includes(status)) return { error: errors.BUSY({ path, status }, { outage: "overloaded" }) };
       const isTransient = status < 400 || status >= 500 || TRANSIENT_STATUSES.includes(status);
       if (isTransient) return { error: errors.BUSY({ path, status }) };
       return { error: commonErrors.REJECTED({ target: path, reason: `it responded with the HTTP status ${status}` }) };

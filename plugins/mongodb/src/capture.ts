@@ -306,7 +306,11 @@ class CaptureReader implements CursorReader {
       const next = { after: documents[count - 1]!.get("_id")!.json("canonical"), index: index + count, again };
       return JSON.stringify({ _data, snapshot: next });
     };
-    return { batch: batchOf(messages), position: positionBefore(found.length), positionBefore };
+    const locate = (i: number): string =>
+      `the document with _id ${documents[i]?.get("_id")?.json("plain")} of ${collection.namespace}`;
+    const batch = batchOf(messages);
+    batch.locate = locate;
+    return { batch, position: positionBefore(found.length), positionBefore };
   }
 
   /** Reads one document beyond the page, because the next page would skip it if it had the same `_id` as the last. */
@@ -374,6 +378,8 @@ class CaptureReader implements CursorReader {
     this.streamPosition = JSON.stringify({ _data, invalidated, ...(keepsOrdinals && { time, ordinal }) });
     const positionBefore = (index: number): string => JSON.stringify(positions[index - 1]);
     const batch = batchOf(messages);
+    const locate = (index: number): string => `event ${batch.id(index)} of ${this.collection.namespace}`;
+    batch.locate = locate;
     batch.sourceTimeMs = timeOfFirst(selected);
     if (offsets.length > 0) batch.positions = (index) => offsets[index];
     return { batch, position: this.streamPosition, positionBefore };

@@ -1,4 +1,4 @@
-import { type ConnectorContext, freshId, type Message, type Poller, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, freshId, type Message, type PendingMessages, type Poller, sessionKey } from "@mqb/sdk";
 import { MAX_COUNTED } from "@mqb/sdk/unstable";
 import type { Collection, Document, MongoClient } from "mongodb";
 import { provisionCollection } from "./collection.ts";
@@ -14,6 +14,8 @@ export interface Claimed {
   readonly id: unknown;
   /** The `BsonValue.key` of the id. */
   readonly key: string;
+  /** The id as JSON. */
+  readonly label: string;
   readonly message: Message;
 }
 
@@ -32,8 +34,9 @@ const AVAILABLE = {
     { locked_until: { $type: "date" }, $expr: { $lte: ["$locked_until", "$$NOW"] } },
   ],
 };
-/** A lock that is rolled back causes a duplicate at worst, so it does not wait for replication. */
+/** A lock that is rolled back causes a late duplicate at worst, so it waits for replication only to keep an order. */
 const UNREPLICATED = { writeConcern: { w: 1 } };
+const REPLICATED = { writeConcern: { w: "majority" } } as const;
 
 /** Opens a collection as a work queue: documents are locked while they are in flight and deleted when acknowledged. */
 export async function openQueue(context: ConnectorContext<Config, MongoClient>): Promise<Poller<Claimed>> {
@@ -45,8 +48,9 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
   const withIds = (items: readonly Pick<Claimed, "id">[]): Document => ({ _id: { $in: items.map(({ id }) => id) } });
   const token = session.get(CLAIM_TOKEN) ?? freshId();
   const lockedUntil = { $toLong: { $ceil: { $add: [NOW_SECONDS, config.lock_timeout_ms / 1000] } } };
+  const lockOptions = context.keepsOrder ? REPLICATED : UNREPLICATED;
   const lock = (filter: Document) =>
-    collection.updateMany(filter, [{ $set: { locked_until: lockedUntil, claim_token: token } }], UNREPLICATED);
+    collection.updateMany(filter, [{ $set: { locked_until: lockedUntil, claim_token: token } }], lockOptions);
   const unlockAll = () =>
     collection.updateMany(
       { locked_until: { $gt: 0 }, claim_token: token },
@@ -54,11 +58,15 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
       UNREPLICATED,
     );
 
+  const lockedByOthers = { locked_until: { $gt: 0 }, claim_token: { $exists: true, $ne: token } };
+  const locate = ({ label }: Claimed): string => `the document with _id ${label} of ${collection.namespace}`;
+
   await provisionCollection(context, collection.collectionName);
 
   if (context.readOnly) {
     let skip = 0;
     return {
+      locate,
       async poll(max) {
         const found = await collection.find(where(AVAILABLE), { sort: ORDER, skip, limit: max, raw: true }).toArray();
         skip += found.length;
@@ -76,12 +84,12 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
   const backlog = context.endsAtBacklog ? [await backlogFilter(collection)] : [];
   const drainDeadline = clock.monotonic() + config.lock_timeout_ms + 2000;
 
-  async function candidates(max: number): Promise<Omit<Claimed, "message">[]> {
+  async function candidates(max: number): Promise<Pick<Claimed, "id" | "key">[]> {
     const projection = { size: { $bsonSize: "$$ROOT" } };
     const found = await collection
       .find(where(AVAILABLE, ...backlog), { projection, sort: ORDER, limit: max, raw: true })
       .toArray();
-    const items: Omit<Claimed, "message">[] = [];
+    const items: Pick<Claimed, "id" | "key">[] = [];
     let bytes = 0;
     for (const raw of found) {
       const members = BsonValue.document(raw).members();
@@ -99,11 +107,13 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
     members.delete("claim_token");
     const message = toMessage(members, collection.namespace, config.json_mode ?? "compatible", unwrapOf(config));
     const id = members.get("_id")!;
-    return { id: copyValue(id), key: id.key, message };
+    return { id: copyValue(id), key: id.key, label: id.json("plain"), message };
   }
 
   return {
     intervalMs: config.polling_interval_ms ?? undefined,
+    locate,
+    pendingMessages: pendingDocuments(collection, where(lockedByOthers, { $nor: [AVAILABLE] }), config.lock_timeout_ms),
     async poll(max, signal) {
       // Repeats if other consumers locked all candidates first.
       while (!signal.aborted) {
@@ -120,7 +130,10 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
     ack: (items) => collection.deleteMany({ ...withIds(items), claim_token: token }),
     lease: {
       renewEveryMs: config.lock_timeout_ms / 3,
-      renew: (items) => lock({ ...withIds(items), claim_token: token }),
+      async renew(items) {
+        const { matchedCount } = await lock({ ...withIds(items), claim_token: token });
+        return matchedCount === items.length;
+      },
     },
     async reply({ message: request }, reply) {
       const name = request.metadata.get("reply_to");
@@ -133,12 +146,27 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
       await db.collection(name).insertOne(wrap(reply.with({ metadata }), id, "normal", clock.now()));
     },
     async isDrained() {
-      const lockedByOthers = { locked_until: { $gt: 0 }, claim_token: { $exists: true, $ne: token } };
       const waiting = clock.monotonic() < drainDeadline ? { $or: [lockedByOthers, AVAILABLE] } : AVAILABLE;
       return !(await collection.findOne(where(waiting, ...backlog), { projection: { _id: 1 } }));
     },
     details: () => ({ database: config.database, mode: "delete" }),
     close: unlockAll,
+  };
+}
+
+/** @param locked Matches the documents that other readers have locked. */
+function pendingDocuments(collection: Collection, locked: Document, timeoutMs: number): PendingMessages<Claimed> {
+  const summary = { _id: null, count: { $sum: 1 }, expiry: { $max: "$locked_until" } };
+  let latestExpiry = Infinity;
+  return {
+    timeoutMs,
+    async inspect() {
+      const [found] = await collection.aggregate([{ $match: locked }, { $group: summary }]).toArray();
+      const expiry = Number(found?.["expiry"] ?? 0);
+      const isActive = expiry > latestExpiry;
+      latestExpiry = expiry;
+      return { count: Number(found?.["count"] ?? 0), isActive };
+    },
   };
 }
 

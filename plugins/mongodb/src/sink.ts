@@ -10,8 +10,10 @@ export const sink = batchSink<Config, MongoClient, unknown>({
   capabilities: (config, context) => ({
     confirms: true,
     savesMetadata: true,
+    payloadOnly: formatOf(config, context) === "raw",
     appliesChanges: changeModeOf(config, context) === "apply",
     ordered: !isLookup(config) && !config.request_reply,
+    keepsOrder: !isLookup(config) && upsertsRows(config, context, false) ? "replaces documents by key" : undefined,
     idempotent: idempotenceOf(config, context),
     hazard: {
       reason: "may write a repeated message twice",

@@ -62,6 +62,7 @@ const aggregation: Source<Config, MongoClient> = {
   capabilities: () => ({
     redelivery: "durable",
     orderedCommit: false,
+    order: "kept",
     bounded: true,
     advances: false,
     extendedJson: true,

@@ -15,6 +15,7 @@ import {
   type Outcome,
   replied,
   sleep,
+  type SlowStep,
   type Writer,
 } from "@mqb/sdk";
 import { type ChangeEvent, type ChangeMode, changeToApply, InputTables, parseRowObject } from "@mqb/sdk/tables";
@@ -29,6 +30,9 @@ import { type Write, WriteBuilder } from "./record.ts";
 import { mergesTables, SourceTables } from "./source-tables.ts";
 import { ConversionError, copyValue } from "./to-bson.ts";
 import { BsonValue, objectJson } from "./to-json.ts";
+
+/** The route gives a slow responder at least this many requests at a time. */
+const CONCURRENT_REQUESTS = 64;
 
 type Context = ConnectorContext<Config, MongoClient>;
 
@@ -48,6 +52,7 @@ const KEY_MARKER = " dup key: { ";
 /** Inserts messages, applies change events, and sends requests. */
 export class CollectionWriter implements Writer<Entry> {
   readonly limits = { messageBytes: MAX_DOCUMENT_BYTES };
+  readonly slowStep: SlowStep | undefined;
   private readonly context: Context;
   private readonly db: Db;
   private readonly builder: WriteBuilder;
@@ -59,6 +64,7 @@ export class CollectionWriter implements Writer<Entry> {
 
   private constructor(context: Context) {
     this.context = context;
+    this.slowStep = context.config.request_reply ? context.slowStep(CONCURRENT_REQUESTS) : undefined;
     this.db = context.client.db(context.config.database, { readPreference: "primary" });
     this.mode = changeModeOf(context.config, context);
     this.builder = new WriteBuilder(context);

@@ -9,18 +9,21 @@ interface Target extends TestTarget {
   readonly collection: string;
 }
 
+/** Applies only behind a proxy, whose scenarios lose readers and tolerate duplicates. */
+const REDELIVERY_TIMEOUT_MS = 2000;
+
 const db = await testDatabase();
 const { hostname: host, port } = new URL(MONGODB_URL);
 const server = { host, port: Number(port) };
 await db.command({ createUser: "app", pwd: "s3cret-word", roles: ["readWrite"] });
 afterAll(() => db.removeUser("app"));
 
-function target(input: object): Target {
+function target(input: object, proxiedInput: object = {}): Target {
   const collection = uniqueName();
   const via = (address: Address) => {
     const url = `mongodb://app:s3cret-word@${address.host}:${address.port}/${db.databaseName}?directConnection=true&socketTimeoutMS=${address === server ? 0 : 8000}`;
     const common = { url, database: db.databaseName, collection };
-    return { input: { ...common, ...input }, output: common };
+    return { input: { ...common, ...input, ...(address !== server && proxiedInput) }, output: common };
   };
   async function request({ id, payload, metadata }: Message): Promise<Message> {
     const address = { correlation_id: id, reply_to: `${collection}_replies` };
@@ -66,10 +69,12 @@ describe("work queue", () => {
       endpoint: "mongodb",
       config: { input, output },
       fixture: {
-        fresh: async () => target(options),
+        fresh: async () => target(options, { lock_timeout_ms: REDELIVERY_TIMEOUT_MS }),
         server,
         silence,
         reportsBacklog: true,
+        competingReaders: true,
+        redeliveryTimeoutMs: REDELIVERY_TIMEOUT_MS,
         async sendAsClient({ collection }, messages) {
           const envelopes = messages.map(({ id, payload, metadata }) => {
             return { _id: new UUID(id), payload, metadata: Object.fromEntries(metadata), insert_order: new UUID(id) };

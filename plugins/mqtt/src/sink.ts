@@ -24,7 +24,10 @@ type Outgoing = { readonly publication: Publication; readonly trail: string | un
 const NO_MATCHING_SUBSCRIBERS = 0x10;
 
 export const sink = batchSink<Config, Client, Outgoing>({
-  capabilities: (config) => ({ confirms: config.qos !== 0 }),
+  capabilities: (config) => ({
+    confirms: config.qos !== 0,
+    keepsOrder: config.retain ? "replaces retained messages" : undefined,
+  }),
   open(context) {
     const { client, config, log, target } = context;
     const destination = destinationOf(context);

@@ -33,6 +33,7 @@ export const source = pushSource<Config, Client, Received>({
   readOnly: "subscribing takes over or creates a session at the broker",
   capabilities: (config) => ({
     redelivery: defersAcks(config) && !ephemeralSetting(config) ? "durable" : "in-process",
+    order: isShared(config.topic ?? "") ? "single-reader" : "kept",
     replies: true,
     bounded: true,
     // A clean session under an existing id discards that session.
@@ -99,6 +100,8 @@ export const source = pushSource<Config, Client, Received>({
 
     return {
       ...(deferred && { ack }),
+      locate: ({ topic, messageId }) =>
+        `${messageId ? `packet ${messageId}` : "a message"} on topic ${JSON.stringify(topic.slice(0, 200))}`,
       reply: (request, message) => reply(toMessage(request, config), message, encoder, context),
       // The receive maximum applies neither to QoS 0 messages nor to MQTT 3.1.1.
       flow: {

@@ -73,7 +73,7 @@ const queue: Kind = {
   input: { delete_after_read: true },
   output: () => ({}),
   columns: QUEUE,
-  fixture: { preserves: { metadata: false, ids: false } },
+  fixture: { preserves: { metadata: false, ids: false }, competingReaders: true, redeliveryTimeoutMs: 1000 },
 };
 
 export const kinds: readonly Kind[] = [
@@ -130,6 +130,11 @@ export function connectorOn(
                 copy.port = String(port);
               }),
             ),
+          async shortenLeases() {
+            if (!input["delete_after_read"]) return;
+            const soon = "UTC_TIMESTAMP(6) + INTERVAL 1 SECOND";
+            await sql(`UPDATE ${table} SET locked_until = ${soon} WHERE locked_until > ${soon}`, server);
+          },
           cleanup: async () => void (await sql(`DROP TABLE IF EXISTS ${table}, mqb_cursors_${table}`, server)),
         };
       },

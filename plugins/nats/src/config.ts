@@ -178,7 +178,7 @@ export const natsSchema = z
     max_deliveries: count.meta({
       ...input,
       description:
-        "Terminate a JetStream message, and count it as dropped, after it has failed this many times. Lost connections, throttling and restarts do not count. Default: no limit.",
+        "Terminate a JetStream message, and count it as dropped, after it has failed this many times. Lost connections, throttling and restarts do not count. A route that keeps an order or has a `dead_letter` rejects it, and uses `max_attempts`. Default: no limit.",
       examples: [5],
     }),
     shared: flag.meta({

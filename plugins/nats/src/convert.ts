@@ -193,12 +193,13 @@ export interface DeliveryInfo {
 }
 
 /** Parses `$JS.ACK.[<domain>.<account>.]<stream>.<consumer>.<deliveries>.<sequence>.<consumer sequence>.<time>.<pending>`. */
-export function deliveryInfo(ackSubject: string): DeliveryInfo {
+export function deliveryInfo(ackSubject: string): DeliveryInfo & { readonly consumerSequence: number } {
   const tokens = ackSubject.split(".");
   const first = tokens.length === 9 ? 4 : 6;
   return {
     deliveries: Number(tokens[first]),
     sequence: Number(tokens[first + 1]),
+    consumerSequence: Number(tokens[first + 2]),
     storedAt: BigInt(tokens[first + 3]!),
     pending: Number(tokens[first + 4]),
   };

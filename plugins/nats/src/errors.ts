@@ -16,7 +16,7 @@ export const natsErrors = defineErrors("MQB_NATS", {
   TERMINATED: errorRow<{ stream: string; sequence: number; failures: number }>({
     kind: "permanent",
     message: (p) => `message ${p.sequence} of the stream ${p.stream} failed ${p.failures} times (max_deliveries)`,
-    hint: "add retry and dlq middlewares to the output to keep such messages",
+    hint: "to keep such messages, use the route's max_attempts and dead_letter instead",
   }),
 });
 

@@ -51,6 +51,9 @@ interface PublishAck {
 /** The part of a writer that depends on how messages are confirmed. */
 type Transport = Pick<Writer<NatsRecord>, "write" | "flush" | "details" | "close">;
 
+/** The route gives a slow responder at least this many requests at a time. */
+const CONCURRENT_REQUESTS = 64;
+
 const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
   capabilities: ({ no_jetstream, delayed_ack, request_reply }) => ({
     confirms: request_reply === true || (!no_jetstream && !delayed_ack),
@@ -79,6 +82,7 @@ const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
     const transport = openTransport(context, codec);
     return {
       ...transport,
+      slowStep: config.request_reply ? context.slowStep(CONCURRENT_REQUESTS) : undefined,
       edit,
       limits: { messages: MAX_IN_FLIGHT, bytes: MAX_WRITE_BYTES, messageBytes: client.maxPayload },
       sizeOf: ({ payload, headers }) => messageSize(payload, headers),

@@ -54,6 +54,8 @@ function streamed(url: string): ConnectorUnderTest {
       server: addressOf(url),
       sharesConnection: ["input", "output"],
       reportsBacklog: true,
+      competingReaders: true,
+      redeliveryTimeoutMs: PROXIED_ACK_WAIT_MS,
       rejectedMessage: () => tooLarge(),
       sendAsClient: ({ input }, messages) => publishAll(url, (input as { subject: string }).subject, messages),
       invalidConfigs: [

@@ -86,6 +86,12 @@ describe("decoding headers", () => {
 it.each(["$JS.ACK.s.c.2.7.9.1700000000123456789.5", "$JS.ACK._.hash.s.c.2.7.9.1700000000123456789.5.token"])(
   "parses the ack subject %s",
   (subject) => {
-    expect(deliveryInfo(subject)).toEqual({ deliveries: 2, sequence: 7, storedAt: 1700000000123456789n, pending: 5 });
+    expect(deliveryInfo(subject)).toEqual({
+      deliveries: 2,
+      sequence: 7,
+      consumerSequence: 9,
+      storedAt: 1700000000123456789n,
+      pending: 5,
+    });
   },
 );

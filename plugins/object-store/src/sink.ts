@@ -9,6 +9,7 @@ import { outputFolder } from "./output-folders.ts";
 export const sink: Sink<Config, Client> = {
   capabilities: (config, context) => ({
     ...writeCapabilities(writeModeOf(config, context.routeInput), config, context),
+    payloadOnly: config.format === "parquet" || !isEnvelope(formatOf(config.format)),
     savesMetadata: config.format !== "parquet" && isEnvelope(formatOf(config.format)),
   }),
   // Unless files roll, each batch is one object, and small Parquet files are slow to query.

@@ -14,7 +14,8 @@ interface Prompt {
 export const chat: Sink<ChatConfig, HttpClient> = batchSink<ChatConfig, HttpClient, Prompt>({
   capabilities: () => ({ confirms: true, ordered: false, replies: true, readOnly: true }),
   hints: () => ({ batchedReplies: true }),
-  open({ client, clock, config, target }) {
+  open(context) {
+    const { client, clock, config, target } = context;
     const options = { clock, env: process.env, counter: { next: 0 } };
     const prompt = new Template(config.prompt, options);
     const system = config.system == null ? undefined : new Template(config.system, options);
@@ -25,6 +26,7 @@ export const chat: Sink<ChatConfig, HttpClient> = batchSink<ChatConfig, HttpClie
         bytes: config.max_request_bytes - Buffer.byteLength(JSON.stringify(control)),
       },
       concurrency: config.concurrency,
+      slowStep: context.slowStep(config.concurrency * (config.messages_per_request ?? 1)),
       toRecord: (batch, index) => ({
         id: batch.id(index),
         system: system?.render(batch, index),

@@ -25,6 +25,7 @@ export function tracedConsumer(inner: Consumer, tracing: Tracing, mode: SpanMode
       uncommitted.add(spans);
       return {
         batch: injectSpans(delivery.batch, spans),
+        commitPart: delivery.commitPart?.bind(delivery),
         async commit(dispositions) {
           try {
             await delivery.commit(dispositions);

@@ -69,7 +69,7 @@ export const kinds: readonly Kind[] = [
     output: {},
     columns:
       "id bigserial primary key, payload bytea not null, locked_until timestamptz, created_at timestamptz default now()",
-    fixture: { preserves: { metadata: false, ids: false } },
+    fixture: { preserves: { metadata: false, ids: false }, competingReaders: true, redeliveryTimeoutMs: 1000 },
   },
   {
     name: "cursor and columns",
@@ -139,6 +139,13 @@ export function connectorOn(server: string, kind: Kind, more: Partial<ConnectorF
                 copy.port = String(port);
               }),
             ),
+          async shortenLeases() {
+            if (!input["delete_after_read"]) return;
+            await sql(
+              `UPDATE ${table} SET locked_until = now() + interval '1 second' WHERE locked_until > now()`,
+              server,
+            );
+          },
           cleanup: async () => void (await sql(`DROP TABLE IF EXISTS ${table}, mqb_cursors_${table}`, server)),
         };
       },

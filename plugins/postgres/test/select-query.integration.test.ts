@@ -1,9 +1,11 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { ACK, NACK } from "@mqb/core/plugin";
+import { ACK, nack } from "@mqb/core/plugin";
 import { CollectingPublisher, eventually, fakePlugin, texts } from "@mqb/testkit";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 import { freshDatabase, sql } from "./server.ts";
+
+const FAILED = nack(new Error("failed"));
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 beforeAll(async () => {
@@ -82,7 +84,7 @@ describe("a select_query", () => {
     await eventually(async () => (await lease()) !== before, "another poll");
     await rows("INSERT INTO jobs (payload) VALUES ('late')");
     expect(texts((await second).batch)).toEqual(["late"]);
-    await first.commit([NACK]);
+    await first.commit([FAILED]);
     expect(await leased()).toEqual(["31"]);
   });
 
@@ -93,7 +95,7 @@ describe("a select_query", () => {
     await consumer.receive(1, never);
     await rows("UPDATE jobs SET locked_until = now() + interval '1 day' WHERE id = 4");
     await acked.commit([ACK]);
-    await nacked.commit([NACK, NACK]);
+    await nacked.commit([FAILED, FAILED]);
     expect(await leased()).toEqual(["2", "4", "5"]);
     await consumer.close();
     expect(await leased()).toEqual(["2", "4"]);

@@ -23,7 +23,13 @@ const WARNED = sessionKey("redis channel without subscribers");
 
 /** Subscribes to a Pub/Sub channel, or to a pattern of channels. */
 export const channelSource = pushSource<Config, Redis, Publication>({
-  capabilities: () => ({ redelivery: "none", orderedCommit: false, advances: false, originKeys: [CHANNEL] }),
+  capabilities: () => ({
+    redelivery: "none",
+    orderedCommit: false,
+    order: "kept",
+    advances: false,
+    originKeys: [CHANNEL],
+  }),
   readOnly: true,
   toMessage: ({ channel, payload }) => new Message(payload, { [CHANNEL]: channel }),
   async subscribe({ client, config }, inbox) {
@@ -34,6 +40,7 @@ export const channelSource = pushSource<Config, Redis, Publication>({
     client.on("pmessageBuffer", (_pattern: Buffer, channel: Buffer, payload: Buffer) => push(channel, payload));
     await (isPattern ? client.psubscribe(name) : client.subscribe(name));
     return {
+      locate: ({ channel }) => `a message of channel ${channel}`,
       // Redis then buffers the messages, and disconnects at its client-output-buffer-limit.
       flow: { pause: () => void client.stream.pause(), resume: () => void client.stream.resume() },
       stopReceiving: () => (isPattern ? client.punsubscribe() : client.unsubscribe()),

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type ConnectorContext, type Poller, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, type PendingMessages, type Poller, sessionKey } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { ackAndDelete } from "./ack-delete.ts";
 import { groupInfo } from "./client.ts";
@@ -18,6 +18,9 @@ interface GroupState {
   readonly end: string | undefined;
   lostTrimmed: number;
 }
+
+/** A row of XPENDING. */
+type PendingEntry = readonly [id: string, consumer: string, idleMs: number];
 
 const SESSION_KEY = sessionKey<GroupState>("redis group");
 const MIN_CLAIM_INTERVAL_MS = 1000;
@@ -75,10 +78,12 @@ async function ensureGroup(context: Context, existed: boolean): Promise<void> {
 /**
  * Reads this consumer's pending entries first, then new entries, and periodically claims abandoned ones. An entry is in `held`
  * from the poll that returns it until its XACK succeeds, and the lease keeps other consumers from claiming it meanwhile.
+ * On a route that keeps an order, the first poll adds all abandoned entries to its own pending ones, which Redis sorts by id.
  */
 class GroupConsumer implements Poller<Entry> {
   readonly intervalMs: number;
   readonly lease: Poller<Entry>["lease"];
+  readonly pendingMessages: PendingMessages<Entry>;
   private readonly context: Context;
   private readonly client: Redis;
   private readonly readers: Readers;
@@ -98,6 +103,8 @@ class GroupConsumer implements Poller<Entry> {
   private claimedAt = -Infinity;
   /** When the entries that other consumers held at the end of a drain have timed out. */
   private drainDeadline: number | undefined;
+  /** The entries of other consumers at the latest inspection. */
+  private others: { readonly range: string; readonly idleMs: number } | undefined;
   private hasBacklog = false;
   /** The group has received the backlog's last entry, so only pending entries remain to be read. */
   private reachedEnd = false;
@@ -118,13 +125,19 @@ class GroupConsumer implements Poller<Entry> {
     // Resetting the idle time keeps other consumers from claiming entries that a slow sink still holds.
     this.lease = {
       renewEveryMs: Math.ceil((this.timeoutMs || 60_000) / 3),
-      renew: (entries) => this.setDeliveryTime(idsOf(entries), "IDLE", 0),
+      renew: (entries) => this.renew(idsOf(entries)),
+    };
+    this.pendingMessages = {
+      timeoutMs: this.timeoutMs,
+      inspect: () => this.inspectOthers(),
+      compare: (a, b) => compareIds(a.id, b.id),
     };
   }
 
   async poll(max: number, signal: AbortSignal): Promise<readonly Entry[]> {
     this.readers.interruptOn(signal);
     const count = this.readers.count(max);
+    if (this.context.keepsOrder && this.pendingCursor === START) await this.adoptAbandoned();
     let entries: Entry[] = [];
     while (entries.length === 0 && this.pendingCursor !== undefined) entries = await this.readPending(count);
     while (entries.length === 0 && this.isClaimDue() && !signal.aborted) entries = await this.claim(count);
@@ -172,11 +185,68 @@ class GroupConsumer implements Poller<Entry> {
 
   private async othersHavePending(): Promise<boolean> {
     const { client, stream, group } = this;
-    const { consumer, end = "+" } = this.session;
-    const consumers = ((await client.xpending(stream, group))[3] ?? []) as [name: string, count: string][];
-    const others = consumers.filter(([name]) => name !== consumer);
-    const pages = await Promise.all(others.map(([name]) => client.xpending(stream, group, "-", end, 1, name)));
+    const { end = "+" } = this.session;
+    const others = await this.otherConsumers();
+    const pages = await Promise.all(others.map((name) => client.xpending(stream, group, "-", end, 1, name)));
     return pages.some((page) => page.length > 0);
+  }
+
+  /** The other consumers that have pending entries. */
+  private async otherConsumers(): Promise<string[]> {
+    const consumers = ((await this.client.xpending(this.stream, this.group))[3] ?? []) as [name: string][];
+    return consumers.map(([name]) => name).filter((name) => name !== this.session.consumer);
+  }
+
+  private async pendingOf(consumer: string): Promise<PendingEntry[]> {
+    const entries: PendingEntry[] = [];
+    for (let from = "-"; ; from = `(${entries.at(-1)![0]}`) {
+      const page = await this.client.xpending(this.stream, this.group, from, "+", PAGE_SIZE, consumer);
+      entries.push(...(page as PendingEntry[]));
+      if (page.length < PAGE_SIZE) return entries;
+    }
+  }
+
+  /** Counts the entries of other consumers that cannot be claimed yet. Those of a dead consumer only grow older. */
+  private async inspectOthers(): Promise<{ count: number; isActive: boolean }> {
+    const consumers = await this.otherConsumers();
+    const entries = (await Promise.all(consumers.map((name) => this.pendingOf(name)))).flat();
+    const range = `${entries[0]?.[0]} ${entries.at(-1)?.[0]}`;
+    const idleMs = entries.reduce((least, [, , idle]) => Math.min(least, idle), Infinity);
+
+    const previous = this.others;
+    this.others = { range, idleMs };
+    return {
+      count: entries.filter(([, , idle]) => idle < this.minIdleMs).length,
+      isActive: previous !== undefined && (range !== previous.range || idleMs < previous.idleMs),
+    };
+  }
+
+  /** The idle time after which an entry can be claimed. */
+  private get minIdleMs(): number {
+    return this.timeoutMs || RELEASED_IDLE_MS;
+  }
+
+  private async adoptAbandoned(): Promise<void> {
+    const { client, stream, group } = this;
+    let cursor = START;
+    do {
+      const args = [stream, group, this.session.consumer, this.minIdleMs, cursor, "COUNT", PAGE_SIZE, "JUSTID"];
+      const [next, , deleted = []] = (await client.call("xautoclaim", args)) as [string, string[], string[]?];
+      this.onDeleted(deleted);
+      cursor = next;
+    } while (cursor !== START);
+  }
+
+  /** Returns `false` if another consumer has claimed an entry. XCLAIM alone would take it back. */
+  private async renew(ids: readonly string[]): Promise<boolean> {
+    const own = new Set((await this.pendingOf(this.session.consumer)).map(([id]) => id));
+    const missing = ids.filter((id) => !own.has(id) && !this.lastCopies.has(id));
+    // An entry also leaves the pending list if it was trimmed, and then only this consumer can still deliver it.
+    const stored = await Promise.all(missing.map((id) => this.client.xrange(this.stream, id, id)));
+    if (stored.some((entries) => entries.length > 0)) return false;
+
+    await this.setDeliveryTime(ids, "IDLE", 0);
+    return true;
   }
 
   timeOf({ id }: Entry): number | undefined {
@@ -194,13 +264,9 @@ class GroupConsumer implements Poller<Entry> {
     this.reportLost([...this.lastCopies]);
     this.held.clear();
     await this.readers.close();
-    for (let from = "-"; ; ) {
-      const page = (await client.xpending(stream, group, from, "+", PAGE_SIZE, consumer)) as [string][];
-      if (page.length === 0) break;
-      const ids = page.map(([id]) => id);
-      await this.setDeliveryTime(ids, "TIME", 1);
-      from = `(${ids.at(-1)}`;
-    }
+    const ids = (await this.pendingOf(consumer)).map(([id]) => id);
+    for (let start = 0; start < ids.length; start += PAGE_SIZE)
+      await this.setDeliveryTime(ids.slice(start, start + PAGE_SIZE), "TIME", 1);
     if (!this.context.config.consumer_name) await client.eval(DELETE_IDLE_CONSUMER, 1, stream, group, consumer);
   }
 
@@ -225,8 +291,7 @@ class GroupConsumer implements Poller<Entry> {
 
   private async claim(count: number): Promise<Entry[]> {
     const startedAt = this.context.clock.monotonic();
-    const minIdleMs = this.timeoutMs || RELEASED_IDLE_MS;
-    const args = [this.stream, this.group, this.session.consumer, minIdleMs, this.claimCursor, "COUNT", count];
+    const args = [this.stream, this.group, this.session.consumer, this.minIdleMs, this.claimCursor, "COUNT", count];
     // Redis 6.2 has no list of deleted ids and returns null entries instead.
     type Reply = [cursor: Buffer, claimed: (RawEntry | null)[], deleted?: Buffer[]];
     const [cursor, claimed, deleted = []] = (await this.client.callBuffer("xautoclaim", args)) as Reply;

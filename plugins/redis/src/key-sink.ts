@@ -26,7 +26,7 @@ interface Write {
 
 /** Writes each message to a key of its own, as a string (`key`) or a hash (`hash`). */
 export const keySink = batchSink<Config, Redis, Write>({
-  capabilities: () => ({ confirms: true }),
+  capabilities: () => ({ confirms: true, keepsOrder: "replaces values by key" }),
   open(context) {
     const { config, target } = context;
     const keys = new Destination(config.key ?? config.hash!, context, (name) => (name ? undefined : "it is empty"));

@@ -22,7 +22,13 @@ export const DUMP_LINK = routeKey<DumpLink>("@mqb/redis dumps", () => ({}));
 
 /** Reads each key that matches a pattern once, as a JSON object with its name and value. */
 export const keysSource = pollSource<Config, Redis, string>({
-  capabilities: () => ({ redelivery: "in-process", orderedCommit: false, bounded: true, advances: false }),
+  capabilities: () => ({
+    redelivery: "in-process",
+    orderedCommit: false,
+    order: "none",
+    bounded: true,
+    advances: false,
+  }),
   readOnly: true,
   toMessage: (row) => new Message(row),
   async open(context) {
@@ -38,6 +44,7 @@ export const keysSource = pollSource<Config, Redis, string>({
     let cursor: string | undefined = "0";
     return {
       keepsItems: true,
+      locate: (row) => `key ${JSON.stringify((JSON.parse(row) as Record<string, unknown>)[KEY_FIELD])}`,
       async close() {
         link.source = undefined;
       },

@@ -5,34 +5,46 @@ import {
   Destination,
   errors,
   Message,
+  Mutex,
   Notifier,
   OmittedMetadata,
   pollSource,
   sessionKey,
 } from "@mqb/sdk";
+import { groupBy } from "@mqb/sdk/unstable";
 import type { Redis } from "ioredis";
 import type { Config } from "./config.ts";
 
 type Context = ConnectorContext<Config, Redis>;
 
+interface Element {
+  readonly value: Buffer;
+  /** Its index in the list when it was read. */
+  readonly index: number;
+}
+
+/** How long a read waits for the acks of the previous one. */
+const ACK_WAIT_MS = 100;
 const WAS_READ = sessionKey("redis list was read");
 
 /** Reads a list from its head. */
-export const listSource = pollSource<Config, Redis, Buffer>({
+export const listSource = pollSource<Config, Redis, Element>({
   capabilities: ({ delete_acked }) => ({
     redelivery: delete_acked ? "durable" : "in-process",
     orderedCommit: false,
+    order: delete_acked ? "single-reader" : "kept",
     bounded: true,
     advances: delete_acked,
   }),
   hints: () => ({ durableSetting: "delete_acked: true" }),
   readOnly: true,
-  toMessage: (element) => new Message(element),
+  toMessage: ({ value }) => new Message(value),
   async open(context) {
     const { client, config, target } = context;
     await requireList(context, config.list!);
-    if (!config.delete_acked || context.readOnly) return openSnapshot(context);
-    const poller = openQueue(context);
+    const locate = ({ index }: Element): string => `the element read at index ${index} of list ${config.list}`;
+    if (!config.delete_acked || context.readOnly) return { ...(await openSnapshot(context)), locate };
+    const poller = { ...openQueue(context), locate };
     if (!context.endsAtBacklog) return poller;
     const length = await client.llen(config.list!);
     if (length === 0) context.log.warn(`${target} is empty or does not exist`);
@@ -41,7 +53,14 @@ export const listSource = pollSource<Config, Redis, Buffer>({
 });
 
 /** One command reads the whole list, because its indexes shift when another client pushes or pops. */
-async function openSnapshot({ client, config, draining, readOnly, session, target }: Context): Promise<Poller<Buffer>> {
+async function openSnapshot({
+  client,
+  config,
+  draining,
+  readOnly,
+  session,
+  target,
+}: Context): Promise<Poller<Element>> {
   if (!draining && !readOnly) {
     const hint = "set exit_on_empty: true to read it once, or delete_acked: true to take its elements as they arrive";
     throw errors.INVALID_CONFIG({ target, reason: "a list has no position from which to follow it" }, { hint });
@@ -57,32 +76,50 @@ async function openSnapshot({ client, config, draining, readOnly, session, targe
       if (session.has(WAS_READ)) return [];
       const elements = await client.lrangeBuffer(config.list!, 0, -1);
       session.set(WAS_READ, true);
-      return elements;
+      return elements.map((value, index) => ({ value, index }));
     },
   };
 }
 
-/** An element stays in the list until its ack removes it by value, so the next read waits for the acks of the previous one. */
-function openQueue({ client, config, clock }: Context): Poller<Buffer> {
+/**
+ * An element stays in the list until its ack removes it by value, so a crash keeps the order. Each read starts at the head and
+ * skips the unacknowledged elements by value, because another client's push can shift the indexes.
+ */
+function openQueue({ client, config, clock }: Context): Poller<Element> {
   const list = config.list!;
   const acked = new Notifier(clock);
-  let unacked = 0;
+  const commands = new Mutex();
+  const unacked = new Set<Element>();
+  /** The number of elements that have outlasted a wait, such as failing ones. Later reads do not wait for them. */
+  let overdue = 0;
+
+  async function read(max: number): Promise<Element[]> {
+    const held = groupBy(unacked, ({ value }) => value.toString("latin1"));
+    const values = await client.lrangeBuffer(list, 0, unacked.size + max - 1);
+    const elements = values
+      .map((value, index) => ({ value, index }))
+      .filter(({ value }) => held.size === 0 || !held.get(value.toString("latin1"))?.pop());
+    for (const element of elements) unacked.add(element);
+    return elements;
+  }
+
+  async function remove(elements: readonly Element[]): Promise<void> {
+    const pipeline = client.pipeline();
+    for (const { value } of elements) pipeline.lrem(list, 1, value);
+    for (const [error] of (await pipeline.exec())!) if (error) throw error;
+    for (const element of elements) unacked.delete(element);
+    acked.notify();
+  }
+
   return {
     async poll(max, signal) {
-      await acked.until(() => unacked === 0, signal);
-      if (signal.aborted) return [];
-      const elements = await client.lrangeBuffer(list, 0, max - 1);
-      unacked += elements.length;
-      return elements;
+      // Waiting saves transferring the previous batch again.
+      await acked.until(() => unacked.size <= overdue, signal, ACK_WAIT_MS);
+      overdue = unacked.size;
+      return signal.aborted ? [] : commands.run(() => read(max));
     },
-    async ack(elements) {
-      const pipeline = client.pipeline();
-      for (const element of elements) pipeline.lrem(list, 1, element);
-      for (const [error] of (await pipeline.exec())!) if (error) throw error;
-      unacked -= elements.length;
-      acked.notify();
-    },
-    isBlocked: () => unacked > 0,
+    ack: (elements) => commands.run(() => remove(elements)),
+    isBlocked: () => unacked.size > 0,
   };
 }
 

@@ -15,7 +15,7 @@ const dumpSchema = z.object({
 
 /** Restores the rows of an input with `dump`, and replaces existing keys. */
 export const restoreSink = batchSink<Config, Redis, z.output<typeof dumpSchema>>({
-  capabilities: () => ({ confirms: true }),
+  capabilities: () => ({ confirms: true, keepsOrder: "replaces values by key" }),
   async open(context) {
     const { client, target } = context;
     const database = await databaseId(client);

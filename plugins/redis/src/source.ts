@@ -30,6 +30,7 @@ export const source: Source<Config, Redis> = {
     capabilities: (config) => ({
       redelivery: joinsGroup(config) ? "durable" : "in-process",
       orderedCommit: false,
+      order: joinsGroup(config) ? "single-reader" : "kept",
       originKeys: ["mqb.src.redis_stream_id"],
       metadataKeys: ["*"],
       system: { name: "redis" },

@@ -10,6 +10,9 @@ interface Target extends TestTarget {
   readonly stream: string;
 }
 
+/** Applies only behind a proxy, whose scenarios lose readers and tolerate duplicates. */
+const REDELIVERY_TIMEOUT_MS = 2000;
+
 const admin = await adminClient(SPARE_URL);
 const { hostname: host, port } = new URL(SPARE_URL);
 const server = { host, port: Number(port) };
@@ -23,7 +26,8 @@ function target(input: object): Target {
   const stream = uniqueName();
   const via = (address: Address) => {
     const common = { url: `redis://${address.host}:${address.port}`, stream };
-    return { input: { ...common, read_from_start: true, block_ms: 200, ...input }, output: common };
+    const timeout = address === server ? {} : { redelivery_timeout_ms: REDELIVERY_TIMEOUT_MS };
+    return { input: { ...common, read_from_start: true, block_ms: 200, ...timeout, ...input }, output: common };
   };
   return { stream, via, ...via(server), cleanup: async () => void (await admin.del(stream)) };
 }
@@ -58,6 +62,8 @@ describe("consumer group", () => {
         restart: () => services("restart"),
         kill: () => services("kill", "up"),
         reportsBacklog: true,
+        competingReaders: true,
+        redeliveryTimeoutMs: REDELIVERY_TIMEOUT_MS,
         async sendAsClient({ stream }, messages) {
           for (const one of messages) await admin.xadd(stream, "*", "payload", one.text(), ...[...one.metadata].flat());
         },

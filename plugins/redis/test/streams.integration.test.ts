@@ -41,7 +41,48 @@ function inline(command: string): Promise<string> {
   return text(socket);
 }
 
+it.each(["stream", "list"])("later messages of a %s pass one that always fails", async (kind) => {
+  const { input, add } = await createStream();
+  const list = uniqueName();
+  onTestFinished(async () => void (await admin.del(list)));
+  const append = (payloads: string[]) => (kind === "list" ? admin.rpush(list, ...payloads) : add(payloads));
+  const { start, sink, texts } = testBridge();
+  sink.failWhen((message) => (message.text() === "0" ? new Error("HTTP 500") : undefined));
+
+  await append(range(400));
+  const listInput = { redis_streams: { url: REDIS_URL, list, delete_acked: true } };
+  await start({ input: kind === "list" ? listInput : input(), batch_size: 64 });
+  await eventually(() => texts().length >= 399, "the backlog", WAIT_MS);
+  await append(range(400, 400));
+  await eventually(() => texts().length >= 799, "the later messages", WAIT_MS);
+  expect(texts()).toEqual(range(799, 1));
+});
+
 describe("pending entries", () => {
+  it("precede newer ones in their original order if the output replaces by key", async () => {
+    const { stream, input, deliverTo, pending } = await createStream(range(4).map((v) => `{"id":1,"v":${v}}`));
+    onTestFinished(async () => void (await admin.del(`${stream}:1`)));
+    await deliverTo("dead", 2);
+    await deliverTo("me", 2);
+
+    await testBridge().drain({
+      input: input({ consumer_name: "me", redelivery_timeout_ms: 1000 }),
+      output: { redis_streams: { url: REDIS_URL, hash: `${stream}:\${payload:id}` } },
+    });
+    expect([await admin.hget(`${stream}:1`, "v"), await pending()]).toEqual(["3", 0]);
+  });
+
+  it("are abandoned once another consumer has claimed them", async () => {
+    const { stream, ids, input } = await createStream(["0"]);
+    const { start, sink, log } = testBridge();
+    sink.stall();
+    await start({ input: input({ redelivery_timeout_ms: 1500 }) });
+    await eventually(() => sink.sends.length > 0, "the send", WAIT_MS);
+
+    await admin.xclaim(stream, "g", "other", 0, ids[0]!);
+    await eventually(() => JSON.stringify(log.entries).includes("another reader may have"), "the lost lease", WAIT_MS);
+  });
+
   it("rereads all of its own before new entries, even if claiming is disabled", async () => {
     const { input, deliverTo, pending } = await createStream(range(310));
     await deliverTo("me", 300);

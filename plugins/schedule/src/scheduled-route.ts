@@ -70,6 +70,7 @@ export class ScheduledRoute implements Route {
   private result: RouteResult | undefined;
   private totals: Totals = { accounting: new Accounting().snapshot(), drops: [] };
   private reconnects = 0;
+  private retries = 0;
   /** Of the run that a stop ended. */
   private abandoned: number | undefined;
   private startedAt: number | undefined;
@@ -193,6 +194,7 @@ export class ScheduledRoute implements Route {
       ...(error !== undefined && { error }),
       ...(errorCode !== undefined && { errorCode }),
       reconnects: this.reconnects + (run?.reconnects ?? 0),
+      retries: this.retries + (run?.retries ?? 0),
       ...(startedAt !== undefined && { startedAt }),
       schedule: { cron: this.schedule.cron, timezone: this.schedule.timezone, nextAt, last, runs: { ...this.runs } },
     };
@@ -310,6 +312,7 @@ export class ScheduledRoute implements Route {
     if (outcome !== "stopped") this.runs[outcome] += 1;
     this.totals = addTotals(this.totals, result);
     this.reconnects += run.status().reconnects;
+    this.retries += run.status().retries ?? 0;
     for (const observer of this.observers.keys()) this.observers.set(observer, undefined);
     this.job = undefined;
     return error;

@@ -24,6 +24,7 @@ export const source = pollSource<Config, string, Row>({
   capabilities: (config) => ({
     redelivery: config.delete_after_read || config.read_from_start ? "durable" : "in-process",
     orderedCommit: false,
+    order: config.delete_after_read ? "single-reader" : "kept",
     metadataKeys: ["*"],
     stableIds: true,
     bounded: true,
@@ -66,6 +67,7 @@ export const source = pollSource<Config, string, Row>({
           unsettled.delete(key);
         }
       },
+      locate: ({ key }) => `entry ${key} of tree ${tree}`,
       details: () => ({ inflight: cursor.inFlight.size }),
       close() {
         for (const key of unsettled) {

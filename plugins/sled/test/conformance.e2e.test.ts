@@ -42,6 +42,7 @@ describe.each([
       fixture: {
         fresh: () => target(input),
         reportsBacklog: true,
+        pluginUrl: new URL("../dist/index.js", import.meta.url),
         environmentFaults: [replacedByFile("output"), replacedByFile("input")],
         invalidConfigs: [{ name: "an empty path", side: "output", config: { path: "" } }],
       },

@@ -33,7 +33,7 @@ const kinds: readonly Kind[] = [
     name: "queue",
     input: { delete_after_read: true },
     output: {},
-    fixture: { preserves: { metadata: false, ids: false } },
+    fixture: { preserves: { metadata: false, ids: false }, competingReaders: true, redeliveryTimeoutMs: 1000 },
   },
   {
     name: "cursor",
@@ -60,6 +60,7 @@ for (const { name, input, output, create, fixture } of kinds) {
         environmentFaults: missingTable((statement, url) => sql(url.slice("sqlite://".length), statement)),
         invalidConfigs: INVALID_CONFIGS,
         reportsBacklog: true,
+        pluginUrl: new URL("../dist/index.js", import.meta.url),
         ...fixture,
         async fresh() {
           const dir = await TempDir.create();
@@ -76,6 +77,11 @@ for (const { name, input, output, create, fixture } of kinds) {
             input: { url, table: "t", polling_interval_ms: 5, ...input },
             output: { url, table: "t", ...output },
             folder: dir.path,
+            async shortenLeases() {
+              if (!input["delete_after_read"]) return;
+              const soon = "strftime('%Y-%m-%d %H:%M:%f', 'now', '+1 second')";
+              await sql(dir.file("records.db"), `UPDATE t SET locked_until = ${soon} WHERE locked_until > ${soon}`);
+            },
             cleanup: () => dir.remove(),
           };
         },

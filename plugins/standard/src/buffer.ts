@@ -53,7 +53,7 @@ export const buffer = defineMiddleware({
   description: "Combines small batches into larger ones",
   schema: bufferSchema,
   readOnly: true,
-  effects: () => ({}),
+  effects: () => ({ keepsBatches: true }),
   preservesPayload: true,
   input: (inner, settings, context) => bufferedConsumer(inner, settings, context),
   output: (inner, settings, { clock }) => new BufferedPublisher(inner, settings, clock),

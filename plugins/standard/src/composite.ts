@@ -4,6 +4,7 @@ import {
   type EndpointStatus,
   errors as commonErrors,
   failed,
+  kindOf,
   type MessageBatch,
   orAborted,
   type Outcome,
@@ -12,7 +13,7 @@ import {
   type Side,
 } from "@mqb/sdk";
 import type { ProbeResult } from "@mqb/sdk/commands";
-import { type FieldMeta, openAll, type ResolvedChild, settleAll, within } from "@mqb/sdk/unstable";
+import { type FieldMeta, isNotAttempted, openAll, type ResolvedChild, settleAll, within } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 
@@ -38,8 +39,14 @@ export function combineCapabilities(children: readonly ResolvedChild[]): OutputC
     },
     ...(all.every((item) => item.readOnly) && { readOnly: true }),
     ...(all.some((item) => item.appliesChanges) && { appliesChanges: true }),
+    ...(all.some(needsOrder) && { keepsOrder: "contains an output that needs the order" }),
     ...(requiresPositions === undefined ? {} : { requiresPositions }),
   };
+}
+
+function needsOrder({ keepsOrder, appliesChanges, idempotent }: OutputCapabilities): boolean {
+  const replacedParts = idempotent ? idempotent.values : undefined;
+  return Boolean(keepsOrder || appliesChanges || replacedParts?.length);
 }
 
 /** Probe for composite endpoints, whose children are probed separately. */
@@ -145,4 +152,14 @@ export async function sendPart(
 
 export function allFailed(batch: MessageBatch, error: unknown): Outcome[] {
   return new Array<Outcome>(batch.length).fill(failed(error));
+}
+
+/** Whether the message was not attempted, so that the route sends it again. */
+export function isSkipped(outcome: Outcome): boolean {
+  return outcome.type === "failed" && isNotAttempted(outcome.error);
+}
+
+/** Whether the message may be sent again. On a route that keeps an order, nothing may overtake it. */
+export function isUnfinished(outcome: Outcome): boolean {
+  return outcome.type === "failed" && kindOf(outcome.error, "retryable") !== "permanent";
 }

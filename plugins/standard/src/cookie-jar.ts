@@ -70,7 +70,12 @@ export const cookieJar = defineMiddleware({
       async receive(max, signal) {
         const delivery = await inner.receive(max, signal);
         const batch = session.apply(delivery.batch);
-        return batch === delivery.batch ? delivery : { batch, commit: (dispositions) => delivery.commit(dispositions) };
+        if (batch === delivery.batch) return delivery;
+        return {
+          batch,
+          commit: (dispositions) => delivery.commit(dispositions),
+          commitPart: delivery.commitPart?.bind(delivery),
+        };
       },
     });
   },

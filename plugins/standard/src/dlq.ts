@@ -1,8 +1,5 @@
 import {
-  batchOf,
   type CheckContext,
-  type Clock,
-  configuredValue,
   DEAD_LETTERED,
   defineMiddleware,
   describeError,
@@ -11,23 +8,19 @@ import {
   type EndpointStatus,
   failed,
   integer,
-  isMqbError,
   kindOf,
-  type Logger,
+  type Message,
   type MessageBatch,
-  type Metadata,
   type MqbError,
   type Outcome,
   type Publisher,
   sessionKey,
-  SOURCE_PREFIX,
 } from "@mqb/sdk";
-import { DEAD_LETTER, outputDigest, toLetterRecord } from "@mqb/sdk/commands";
-import { findTokens, isExhausted, isSecretName, maskTokens } from "@mqb/sdk/unstable";
+import { outputDigest } from "@mqb/sdk/commands";
+import { DeadLetterWriter, isExhausted } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { allFailed, endpointField, statusWith } from "./composite.ts";
 import { errors } from "./errors.ts";
-import { positionOf, redeliveryKey } from "./redelivery.ts";
 import { attemptCounts } from "./retry.ts";
 
 const PERCENT = /^(100|[0-9]{1,2})(\.[0-9]+)?%$/;
@@ -136,23 +129,26 @@ export const dlq = defineMiddleware({
   preservesPayload: true,
   deadLetters: true,
   async output(inner, settings, context) {
-    const { route, path, clock, log } = context;
     const limits = limitsOf(settings);
+    const letters = await context.openPublisher(settings.endpoint, "endpoint");
     let digest: string | undefined;
-    return new DlqPublisher({
-      inner,
-      letters: await context.openPublisher(settings.endpoint, "endpoint"),
-      state: context.session.ensure(STATE, () => ({ recent: new RecentLetters(), budget: new Budget(limits) })),
-      limits,
-      keepsOrder: context.below.rewindsOnNack === true && context.accounting.policy.redelivers,
+    const writer = new DeadLetterWriter(letters, context, {
       keepsCredentials: settings.keep_credentials === true,
       writesRecords: settings.as_record === true,
-      redact: context.redact ?? maskTokens,
-      route,
-      path,
-      output: () => (digest ??= outputDigest(route, context.endpoint)),
-      clock,
-      log,
+      allowsDiscarding: true,
+      output: () => (digest ??= outputDigest(context.route, context.endpoint)),
+      notWritten,
+    });
+
+    return new DlqPublisher({
+      inner,
+      letters,
+      writer,
+      // On the endpoint of an input's lookup or of `dead_letter`, it gets messages that have not passed the route's steps.
+      step: /^(?:input|dead_letter)\./.test(context.path) ? "input" : "output",
+      state: context.session.ensure(STATE, () => ({ budget: new Budget(limits) })),
+      limits,
+      keepsOrder: context.keepsOrder === true && context.accounting.policy.redelivers,
     });
   },
   children: ({ endpoint }) => [{ path: "endpoint", side: "output", endpoint }],
@@ -183,31 +179,22 @@ function limitsOf(settings: DlqSettings): BudgetLimits {
   };
 }
 
-const WARNING_INTERVAL_MS = 10_000;
-
 /** The state of one dlq middleware that survives reconnects. */
 interface DlqState {
-  readonly recent: RecentLetters;
   readonly budget: Budget;
   /** Set once a limit is exceeded. Every later send fails with it. */
   stopped?: MqbError;
 }
 
-interface DlqSetup extends Pick<Failure, "keepsCredentials" | "redact"> {
+interface DlqSetup {
   readonly inner: Publisher;
   readonly letters: Publisher;
   readonly state: DlqState;
   readonly limits: BudgetLimits;
   /** A message whose letter was not written must be redelivered together with the later ones. */
   readonly keepsOrder: boolean;
-  readonly writesRecords: boolean;
-  readonly route: string;
-  /** The config path of the middleware. */
-  readonly path: string;
-  /** Returns the digest of the wrapped endpoint. */
-  readonly output: () => string;
-  readonly clock: Clock;
-  readonly log: Logger;
+  readonly writer: DeadLetterWriter;
+  readonly step: "input" | "output";
 }
 
 /**
@@ -218,11 +205,8 @@ interface DlqSetup extends Pick<Failure, "keepsCredentials" | "redact"> {
  */
 class DlqPublisher implements Publisher {
   private readonly setup: DlqSetup;
-  /** The failures since the last warning. */
-  private unreported: { count: number; readonly first: unknown } | undefined;
-  private nextWarningAt = Number.NEGATIVE_INFINITY;
   private count = 0;
-  /** Serializes dead-letter writes, because the endpoint may not support concurrent sends. */
+  /** Serializes the batches with failures, because each needs the budget that the previous one has left. */
   private lastWrite: Promise<unknown> = Promise.resolve();
 
   constructor(setup: DlqSetup) {
@@ -254,7 +238,7 @@ class DlqPublisher implements Publisher {
   }
 
   async close(): Promise<void> {
-    this.warnOfUnreported();
+    this.setup.writer.flushLog();
     try {
       await this.setup.inner.close();
     } finally {
@@ -288,40 +272,17 @@ class DlqPublisher implements Publisher {
     signal: AbortSignal,
   ): Promise<readonly Outcome[]> {
     const result = outcomes.slice();
-    const sent: Letter[] = [];
-    let rejection: Failed | undefined;
+    let rejection: Outcome | undefined;
     for (let from = 0; from < outcomes.length; ) {
       const { letters, to } = this.selectLetters(batch, result, from, rejection);
-      const failures = await this.sendLetters(batch, letters, signal);
-      letters.forEach((letter, i) => {
-        const failure = failures[i];
-        result[letter.index] = failure ? notWritten(letter.error, failure.error) : DEAD_LETTERED;
-        if (!failure) this.setup.state.recent.add(letter.key);
-      });
+      const written = await this.setup.writer.write(this.setup.step, letters, signal);
+      for (const [at, { index }] of letters.entries()) result[index] = written[at]!;
       this.updateBudget(outcomes, result, letters, from, to);
       // If the endpoint rejected the whole round, the remaining letters are not attempted.
-      if (letters.length > 0 && failures.every((failure) => failure !== undefined)) rejection = failures[0];
-      sent.push(...letters);
+      if (written.every(({ type }) => type === "failed")) rejection ??= written[0];
       from = to;
     }
-    if (sent.length > 0) this.warn(sent.length, sent[0]!.error);
     return this.setup.keepsOrder ? nackSuccessors(outcomes, result) : result;
-  }
-
-  /** Reports the first failure immediately, and then the accumulated count at most once per interval. */
-  private warn(count: number, first: unknown): void {
-    this.unreported ??= { count: 0, first };
-    this.unreported.count += count;
-    if (this.setup.clock.monotonic() >= this.nextWarningAt) this.warnOfUnreported();
-  }
-
-  private warnOfUnreported(): void {
-    if (!this.unreported) return;
-    const { count, first } = this.unreported;
-    const { clock, log } = this.setup;
-    this.unreported = undefined;
-    this.nextWarningAt = clock.monotonic() + WARNING_INTERVAL_MS;
-    log.warn(`${count} message(s) failed permanently; the first one with: ${describeError(first)}`);
   }
 
   /** Selects letters from index `from` until one exceeds the budget, and settles failures that need no write. */
@@ -329,7 +290,7 @@ class DlqPublisher implements Publisher {
     batch: MessageBatch,
     result: Outcome[],
     from: number,
-    rejection: Failed | undefined,
+    rejection: Outcome | undefined,
   ): { readonly letters: readonly Letter[]; readonly to: number } {
     const { state } = this.setup;
     const budget = state.budget.copy();
@@ -339,42 +300,17 @@ class DlqPublisher implements Publisher {
       const outcome = result[to]!;
       if (outcome.type !== "failed") budget.delivered(1);
       if (!needsDeadLetter(outcome)) continue;
-      const key = redeliveryKey(batch, to);
-      if (state.recent.has(key)) result[to] = DEAD_LETTERED;
+      const message = batch.at(to);
+      if (this.setup.writer.has(message)) result[to] = DEAD_LETTERED;
       else if (state.stopped) result[to] = failed(state.stopped);
-      else if (rejection) result[to] = notWritten(outcome.error, rejection.error);
+      else if (rejection) result[to] = rejection;
       else {
-        letters.push({ index: to, key, error: outcome.error, attempts: attemptCounts.get(outcome) ?? 1 });
+        const attempts = attemptCounts.get(outcome) ?? 1;
+        letters.push({ index: to, message, error: outcome.error, attempts, location: batch.locate?.(to) });
         budget.deadLettered();
       }
     }
     return { letters, to };
-  }
-
-  /** Returns the failure of each rejected letter, and `undefined` for each accepted one. Never rejects. */
-  private async sendLetters(
-    batch: MessageBatch,
-    letters: readonly Letter[],
-    signal: AbortSignal,
-  ): Promise<readonly (Failed | undefined)[]> {
-    if (letters.length === 0) return [];
-    const { clock, route, path, keepsCredentials, redact } = this.setup;
-    const origin = { route, path, keepsCredentials, redact, output: this.setup.output() };
-    const annotated = letters.map(({ index, error, attempts }) =>
-      batch.at(index).with({
-        metadata: deadLetterMetadata(batch.metadata(index), { error, attempts, ...origin, time: clock.now() }),
-      }),
-    );
-    try {
-      const stored = this.setup.writesRecords ? annotated.map(toLetterRecord) : annotated;
-      const outcomes = await this.setup.letters.send(batchOf(stored), signal);
-      return letters.map((_, i) => {
-        const outcome = outcomes?.[i];
-        return outcome?.type === "failed" ? outcome : undefined;
-      });
-    } catch (error) {
-      return new Array<Failed>(letters.length).fill({ type: "failed", error });
-    }
   }
 
   /** Counts delivered messages and accepted letters in message order. */
@@ -411,7 +347,8 @@ type Failed = Extract<Outcome, { type: "failed" }>;
 
 interface Letter {
   readonly index: number;
-  readonly key: string;
+  readonly message: Message;
+  readonly location: string | undefined;
   readonly error: unknown;
   readonly attempts: number;
 }
@@ -433,14 +370,13 @@ function nackSuccessors(outcomes: readonly Outcome[], result: readonly Outcome[]
   return result.map((outcome, index) => (index < first || isSettled(outcome) ? outcome : result[first]!));
 }
 
-/** Nacks a message whose dead letter was not written, regardless of the kind of that failure. */
-function notWritten(failure: unknown, error: unknown): Outcome {
+/** The error of a message whose dead letter was not written. It is transient, regardless of the kind of that failure. */
+function notWritten(failure: unknown, error: unknown): MqbError {
   const original = describeError(failure);
-  if (kindOf(error, "retryable") === "connection")
-    return failed(errors.DLQ_UNREACHABLE({ original }, { cause: error }));
+  if (kindOf(error, "retryable") === "connection") return errors.DLQ_UNREACHABLE({ original }, { cause: error });
   // An exhausted cause would mark the wrapping error as exhausted too.
   const cause = isExhausted(error) ? {} : { cause: error };
-  return failed(errors.DLQ_FAILED({ original, dlq: describeError(error) }, cause));
+  return errors.DLQ_FAILED({ original, dlq: describeError(error) }, cause);
 }
 
 /** Limits on dead letters. An infinite or undefined value means no limit. */
@@ -491,103 +427,4 @@ class Budget {
     if (threshold !== undefined && this.recent.length > threshold) return "threshold";
     return this.deadLetters > after ? "after" : undefined;
   }
-}
-
-const MAX_RECENT_LETTERS = 10_000;
-
-/**
- * The messages that were dead-lettered most recently. A source redelivers them if an earlier message was nacked, and
- * they must not be dead-lettered twice.
- */
-class RecentLetters {
-  private readonly keys = new Set<string>();
-
-  has(key: string): boolean {
-    return this.keys.has(key);
-  }
-
-  add(key: string): void {
-    this.keys.add(key);
-    if (this.keys.size <= MAX_RECENT_LETTERS) return;
-    const [oldest] = this.keys;
-    this.keys.delete(oldest!);
-  }
-}
-
-interface Failure {
-  readonly error: unknown;
-  readonly attempts: number;
-  readonly route: string;
-  readonly path: string;
-  readonly output: string;
-  readonly time: number;
-  readonly keepsCredentials: boolean;
-  /** Masks secrets in the text of the error. */
-  readonly redact: (text: string) => string;
-}
-
-/** The metadata that a dead letter gets. `undefined` removes a value left by an earlier failure. */
-function deadLetterMetadata(original: Metadata, failure: Failure): Record<string, string | undefined> {
-  const position = positionOf(original).map(([name, value]) => `${name.slice(SOURCE_PREFIX.length)}=${value}`);
-  const received = [...original.keys()].filter((key) => configuredValue(original, key) === undefined);
-  return {
-    ...(!failure.keepsCredentials && withoutCredentials(original)),
-    [DEAD_LETTER.error]: failure.redact(failureText(failure.error)),
-    [DEAD_LETTER.route]: failure.route,
-    [DEAD_LETTER.time]: String(failure.time),
-    [DEAD_LETTER.code]: rootCode(failure.error),
-    [DEAD_LETTER.attempts]: String(failure.attempts),
-    [DEAD_LETTER.position]: position.length > 0 ? position.join(" ") : undefined,
-    [DEAD_LETTER.received]: received.length > 0 ? received.join(" ") : undefined,
-    [DEAD_LETTER.path]: failure.path,
-    [DEAD_LETTER.output]: failure.output,
-  };
-}
-
-/** The innermost code, because a wrapper such as "retries exhausted" does not distinguish causes. */
-function rootCode(error: unknown): string | undefined {
-  return isMqbError(error) ? (rootCode(error.cause) ?? error.code) : undefined;
-}
-
-/** Describes each error of the cause chain, with the prefix that mq-bridge uses for its kind. */
-function failureText(error: unknown): string {
-  if (!isMqbError(error)) return label(error) + describeError(error);
-  const text = label(error) + error.message;
-  const { cause } = error;
-  if (isMqbError(cause)) return `${text}: ${failureText(cause)}`;
-  if (cause === undefined) return text;
-  const reason = describeError(cause);
-  return error.message.includes(reason) ? text : `${text}: ${reason}`;
-}
-
-function label(error: unknown): string {
-  const kind = kindOf(error, "retryable");
-  if (kind === "permanent") return "non-retryable error: ";
-  return kind === "retryable" ? "retryable error: " : "";
-}
-
-const PASSWORD_IN_URL = /(\/\/[^\s/:@]*):[^\s/]*@/g;
-
-/**
- * Returns the changes that remove credentials from the metadata of a dead letter. They are removed rather than masked,
- * because a replay would send the mask as a credential.
- */
-function withoutCredentials(metadata: Metadata): Record<string, string | undefined> {
-  const changes: [string, string | undefined][] = [];
-  for (const [key, value] of metadata) {
-    const cleaned = isSecretName(key) ? undefined : cleanValue(key, value);
-    if (cleaned !== value) changes.push([key, cleaned]);
-  }
-  const names = changes.map(([key]) => key).join();
-  return Object.fromEntries([...changes, [DEAD_LETTER.redacted, names || undefined]]);
-}
-
-function cleanValue(key: string, value: string): string | undefined {
-  const queryStart = key.endsWith("query") ? 0 : value.indexOf("?") + 1 || value.length;
-  const parameters = value.slice(queryStart).split("&");
-  const isSecret = (parameter: string): boolean =>
-    parameter.includes("=") && [...new URLSearchParams(parameter).keys()].some(isSecretName);
-  const query = parameters.filter((parameter) => !isSecret(parameter)).join("&");
-  const cleaned = value.slice(0, queryStart).replace(PASSWORD_IN_URL, "$1@") + query;
-  return findTokens(cleaned).length > 0 ? undefined : cleaned;
 }

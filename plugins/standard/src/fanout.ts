@@ -11,7 +11,7 @@ import {
   type Publisher,
   sessionKey,
 } from "@mqb/sdk";
-import { isExhausted } from "@mqb/sdk/unstable";
+import { isExhausted, isNotAttempted, redeliveryKey } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import {
   closeAll,
@@ -24,7 +24,6 @@ import {
   probeComposite,
   sendParts,
 } from "./composite.ts";
-import { redeliveryKey } from "./redelivery.ts";
 
 const fanoutSchema = z
   .array(
@@ -54,7 +53,14 @@ export const fanout = defineEndpoint({
       const { clock, log } = context;
       const opened = await openPublishers(legs.map((leg, index) => context.openPublisher(leg, `[${index}]`)));
       const accepted = context.session.ensure(ACCEPTED_CACHE, () => new AcceptedCache());
-      return new FanoutPublisher({ legs: opened, accepted, clock, log });
+      return new FanoutPublisher({
+        legs: opened,
+        accepted,
+        keepsOrder: context.keepsOrder === true,
+        waitsAtFailure: context.declared?.keepsOrder !== undefined,
+        clock,
+        log,
+      });
     },
   },
   commands: { probe: probeComposite },
@@ -64,6 +70,9 @@ export const fanout = defineEndpoint({
 interface FanoutSetup {
   readonly legs: readonly Publisher[];
   readonly accepted: AcceptedCache;
+  readonly keepsOrder: boolean;
+  /** All later messages wait for a failed one, and not only those of its key. */
+  readonly waitsAtFailure: boolean;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -72,9 +81,12 @@ interface FanoutSetup {
 class FanoutPublisher implements Publisher {
   private readonly setup: FanoutSetup;
   private multipleReplies = 0;
+  /** The cache may have entries of an earlier connection. */
+  private hasOldEntries: boolean;
 
   constructor(setup: FanoutSetup) {
     this.setup = setup;
+    this.hasOldEntries = setup.accepted.size > 0;
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
@@ -119,8 +131,19 @@ class FanoutPublisher implements Publisher {
     const { accepted, clock } = this.setup;
     if (accepted.size === 0) return undefined;
     accepted.evict(clock.monotonic());
-    const keys = Array.from({ length: batch.length }, (_, index) => redeliveryKey(batch, index));
+    const keys = Array.from({ length: batch.length }, (_, index) => redeliveryKey(batch.at(index)));
     const cached = keys.map((key) => accepted.get(key));
+
+    // In order, the failed messages come first. An unknown one before them means that the source has rewound: the legs get
+    // an older message again, so they also need the newer ones again.
+    const mayHaveRewound = this.setup.keepsOrder && (this.setup.waitsAtFailure || this.hasOldEntries);
+    const firstUnknown = mayHaveRewound ? cached.indexOf(undefined) : -1;
+    if (firstUnknown >= 0) {
+      cached.fill(undefined, firstUnknown);
+      accepted.clear();
+      this.hasOldEntries = false;
+    }
+
     if (cached.every((item) => item === undefined)) return undefined;
     // Evict after all lookups, because a batch may contain identical messages.
     cached.forEach((item, index) => {
@@ -137,8 +160,8 @@ class FanoutPublisher implements Publisher {
       const outcome = combine(legs);
       if (mayBeRedelivered(outcome)) {
         const succeeded = legs.map((item) => (item.type === "failed" ? undefined : item));
-        if (succeeded.some((item) => item !== undefined))
-          accepted.set(redeliveryKey(batch, index), succeeded, clock.monotonic());
+        if (this.setup.keepsOrder || succeeded.some((item) => item !== undefined))
+          accepted.set(redeliveryKey(batch.at(index)), succeeded, clock.monotonic());
       } else if (legs.filter((item) => item.type === "replied").length > 1) ignored++;
       return outcome;
     });
@@ -163,8 +186,18 @@ function notAccepted(cached: readonly (Legs | undefined)[], leg: number): Uint32
   return positions.length === cached.length ? undefined : Uint32Array.from(positions);
 }
 
-/** The most severe error determines the outcome of a message. */
-const SEVERITY = { permanent: 0, retryable: 1, connection: 2, end: 3, config: 4 };
+/**
+ * The most severe error determines the outcome of a message. A drop or a dead letter acks the message, so they wait until
+ * every leg has attempted it.
+ */
+const SEVERITY = { permanent: 0, exhausted: 1, skipped: 2, retryable: 3, connection: 4, end: 5, config: 6 };
+
+function severityOf(error: unknown): number {
+  if (isNotAttempted(error)) return SEVERITY.skipped;
+
+  const kind = kindOf(error, "retryable");
+  return kind !== "permanent" && isExhausted(error) ? SEVERITY.exhausted : SEVERITY[kind];
+}
 
 /** Combines the outcomes of one message across legs: it fails if any leg failed; otherwise the first reply wins. */
 function combine(outcomes: readonly Outcome[]): Outcome {
@@ -172,7 +205,7 @@ function combine(outcomes: readonly Outcome[]): Outcome {
   let worst = -1;
   for (const outcome of outcomes) {
     if (outcome.type !== "failed") continue;
-    const severity = SEVERITY[kindOf(outcome.error, "retryable")];
+    const severity = severityOf(outcome.error);
     if (severity > worst) [failure, worst] = [outcome, severity];
   }
   return failure ?? success(outcomes);
@@ -224,6 +257,11 @@ export class AcceptedCache {
   delete(key: string): void {
     this.bytes -= this.entries.get(key)?.bytes ?? 0;
     this.entries.delete(key);
+  }
+
+  clear(): void {
+    this.entries.clear();
+    this.bytes = 0;
   }
 
   /** For identical messages, only the legs that accepted both are recorded. */

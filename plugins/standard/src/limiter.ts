@@ -1,22 +1,33 @@
 import {
+  ACCEPTED,
   type Clock,
   type Consumer,
   defineMiddleware,
   type Delivery,
   EMPTY_DELIVERY,
   errors,
+  failed,
   type InputCapabilities,
+  inputStage,
+  kindOf,
+  type MessageBatch,
   type MiddlewareContext,
   Notifier,
   type OpenContext,
+  type Outcome,
+  type OutputCapabilities,
   type Publisher,
   sessionKey,
   sleep,
+  type Slice,
+  type StageResult,
   wrapConsumer,
   wrapPublisher,
 } from "@mqb/sdk";
-import { MAX_TIMER_MS } from "@mqb/sdk/unstable";
+import { isExhausted, MAX_TIMER_MS } from "@mqb/sdk/unstable";
 import * as z from "zod";
+import { range } from "./batch/join.ts";
+import { isSkipped, sendPart } from "./composite.ts";
 
 const limiterSchema = z
   .strictObject({
@@ -37,7 +48,7 @@ export const limiter = defineMiddleware({
   commands: {
     examples: [
       {
-        description: "Send at most 50 requests per second",
+        description: "Send 50 requests per second",
         command: 'mqb copy orders.jsonl "$API/orders|limiter?messages_per_second=50"',
       },
     ],
@@ -46,8 +57,12 @@ export const limiter = defineMiddleware({
   readOnly: true,
   effects: () => ({}),
   preservesPayload: true,
-  input: (inner, settings, context) =>
-    limitedConsumer(inner, getRateLimiter(settings.messages_per_second, context), context),
+  input: async (inner, settings, context) =>
+    limitedConsumer(
+      await inPortions(inner, settings, context),
+      getRateLimiter(settings.messages_per_second, context),
+      context,
+    ),
   output: (inner, settings, context) =>
     limitedPublisher(inner, getRateLimiter(settings.messages_per_second, context), context),
 });
@@ -61,6 +76,7 @@ function getRateLimiter(perSecond: number, { session, clock }: OpenContext): Rat
 
 /** Maximum catch-up after a late timer. */
 const MAX_CATCH_UP_MS = 50;
+const PORTION_MS = 250;
 
 /** Tracks when the next messages are admitted. The cost of a batch is proportional to its length. */
 class RateLimiter {
@@ -87,9 +103,9 @@ class RateLimiter {
     return dueAt - now;
   }
 
-  /** Maximum batch size to request: a quarter of a second's worth of messages. */
+  /** The most messages that are admitted together: a quarter of a second's worth of messages. */
   get maxBatchSize(): number {
-    return Math.max(1, Math.ceil(250 / this.msPerMessage));
+    return Math.max(1, Math.floor(PORTION_MS / this.msPerMessage));
   }
 }
 
@@ -99,6 +115,18 @@ async function sleepUntil(clock: Clock, dueAt: number, ...signals: readonly Abor
     if (!(await sleep(clock, Math.min(ms, MAX_TIMER_MS), ...signals))) return false;
   }
   return true;
+}
+
+/** Divides a batch that has more messages than were requested, as it may after a `split`. */
+const inPortions = inputStage<LimiterConfig>(() => ({
+  process: (batch, { max }) => (batch.length <= max ? { batch } : portionOf(batch, 0, max)),
+}));
+
+function portionOf(batch: MessageBatch, from: number, max: number): StageResult {
+  const to = Math.min(batch.length, from + max);
+  const origins = range(from, to);
+  const rest = to < batch.length ? { from: to, next: (size: number) => portionOf(batch, to, size) } : undefined;
+  return { batch: batch.select(origins), origins, rest };
 }
 
 type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" | "below">;
@@ -146,39 +174,101 @@ function limitedConsumer(inner: Consumer, rateLimiter: RateLimiter, { clock, dra
   });
 }
 
-/** Sends batches unchanged, in arrival order and at the configured rate. The slot of an aborted send goes to the next one. */
+const TARGET = "the limiter middleware";
+
+/**
+ * Sends each batch in portions, one after another and at the configured rate. Concurrent sends take turns, and the slot of an
+ * aborted one goes to the next.
+ */
 function limitedPublisher(
   inner: Publisher,
   rateLimiter: RateLimiter,
-  { clock }: Pick<OpenContext, "clock">,
+  context: MiddlewareContext<OutputCapabilities>,
 ): Publisher {
+  const { clock, path } = context;
+  const keepsBatches = context.endpoint.middlewares.some(({ effects }) => effects?.keepsBatches);
+  const portionSize = keepsBatches ? Infinity : rateLimiter.maxBatchSize;
+  const step = context.slowStep(rateLimiter.maxBatchSize);
   const closing = new AbortController();
   /** Only the first send waits for the clock; the others wait to become the first. */
   const queue: object[] = [];
   const advanced = new Notifier(clock);
 
-  const admit = async (count: number, signal: AbortSignal): Promise<boolean> => {
+  /** Waits until `count` messages may follow the `started` ones of a batch. Returns an error if they must not be sent. */
+  async function admit(count: number, started: number, slice: Slice, signal: AbortSignal): Promise<Error | undefined> {
+    const signals = slice.stopping ? [signal, closing.signal, slice.stopping] : [signal, closing.signal];
     const ticket = { count };
     queue.push(ticket);
-    const isFirst = await advanced.until(() => queue[0] === ticket, signal);
-    const isDue = isFirst && (await sleepUntil(clock, rateLimiter.dueAt, signal, closing.signal));
-    const isAdmitted = isDue && !signal.aborted && !closing.signal.aborted;
-    if (isAdmitted) rateLimiter.reserve(count);
-    queue.splice(queue.indexOf(ticket), 1);
-    advanced.notify();
-    return isAdmitted;
-  };
+
+    try {
+      await advanced.until(() => queue[0] === ticket, signal);
+      for (;;) {
+        if (signal.aborted || closing.signal.aborted)
+          return errors.ABORTED({ target: TARGET, reason: "the messages were not sent" });
+        if (slice.stopping?.aborted || slice.isOver(started)) return errors.NOT_ATTEMPTED({ target: TARGET });
+        if (rateLimiter.dueAt - clock.monotonic() < 1) break;
+
+        // At a low rate, the slice ends during the wait, and the messages that were sent must not wait for their ack.
+        const nextCheckAt = started > 0 ? clock.monotonic() + PORTION_MS : Infinity;
+        await sleepUntil(clock, Math.min(rateLimiter.dueAt, nextCheckAt), ...signals);
+      }
+      rateLimiter.reserve(count);
+      return undefined;
+    } finally {
+      queue.splice(queue.indexOf(ticket), 1);
+      advanced.notify();
+    }
+  }
+
+  async function sendPortions(batch: MessageBatch, slice: Slice, signal: AbortSignal): Promise<readonly Outcome[]> {
+    const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
+    for (let from = 0; from < batch.length; from += portionSize) {
+      const to = Math.min(batch.length, from + portionSize);
+      const error = await admit(to - from, from, slice, signal);
+      if (error) return outcomes.fill(failed(error), from);
+
+      const results = (await sendPart({ publisher: inner, path, batch: batch.select(range(from, to)) }, signal)) ?? [];
+      let ofRest: Outcome | undefined;
+      for (const [offset, outcome] of results.entries()) {
+        outcomes[from + offset] = outcome;
+        ofRest ??= outcomeOfRest(outcome, context);
+      }
+      if (ofRest) return outcomes.fill(ofRest, to);
+    }
+    return outcomes;
+  }
 
   return wrapPublisher(inner, {
     async send(batch, signal) {
-      if (batch.length > 0 && !(await admit(batch.length, signal))) {
-        throw errors.ABORTED({ target: "the limiter middleware", reason: "the messages were not sent" });
-      }
+      if (batch.length === 0) return inner.send(batch, signal);
+
+      const slice = step.begin();
+      if (batch.length > portionSize) return sendPortions(batch, slice, signal).finally(() => slice.end());
+
+      const error = await admit(batch.length, 0, slice, signal);
+      slice.end();
+      if (error) throw error;
       return inner.send(batch, signal);
+    },
+    unsafePrepareSend(batch) {
+      if (batch.length <= portionSize) inner.unsafePrepareSend?.(batch);
     },
     close() {
       closing.abort();
       return inner.close();
     },
   });
+}
+
+/** If no further portion may follow a message with this outcome, returns the outcome of their messages. */
+function outcomeOfRest(outcome: Outcome, { stopsAtFailure, keepsOrder }: OpenContext): Outcome | undefined {
+  if (outcome.type !== "failed") return undefined;
+  if (isSkipped(outcome)) return outcome;
+
+  const kind = kindOf(outcome.error, "retryable");
+  const blocksLater = kind === "permanent" ? stopsAtFailure : keepsOrder;
+  if (blocksLater) return failed(errors.NOT_ATTEMPTED({ target: TARGET }));
+
+  const isSinkUnusable = kind !== "permanent" && kind !== "retryable" && !isExhausted(outcome.error);
+  return isSinkUnusable ? outcome : undefined;
 }

@@ -65,6 +65,8 @@ function measuredDelivery(delivery: Delivery, side: SideMetrics, clock: Clock, r
   return {
     batch: delivery.batch,
     commit: measure((dispositions) => delivery.commit(dispositions)),
+    // The metrics describe whole batches.
+    commitPart: delivery.commitPart?.bind(delivery),
     unsafeRecycle: () => delivery.unsafeRecycle?.(),
     unsafeDetach() {
       const ack = delivery.unsafeDetach?.();

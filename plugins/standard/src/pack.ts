@@ -39,6 +39,7 @@ export const pack = defineMiddleware({
   readOnly: true,
   effects: () => ({
     losesPositions: true,
+    keepsBatches: true,
     writes: { "metadata:mqb.pack.count": ["generated"] },
     hazard: { reason: "may combine other messages on a replay", remedy: "remove it" },
   }),

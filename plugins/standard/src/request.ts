@@ -8,6 +8,7 @@ import {
   type EndpointConfig,
   type EndpointStatus,
   errors,
+  failed,
   field,
   kindOf,
   type Logger,
@@ -18,7 +19,7 @@ import {
   type OutputCapabilities,
   type Publisher,
 } from "@mqb/sdk";
-import { isMap, ReconnectingPublisher } from "@mqb/sdk/unstable";
+import { isMap, isNotAttempted, ReconnectingPublisher } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import {
   closeAll,
@@ -26,6 +27,8 @@ import {
   endpointField,
   flushAll,
   innerStatus,
+  isSkipped,
+  isUnfinished,
   probeComposite,
   sendPart,
 } from "./composite.ts";
@@ -108,6 +111,7 @@ async function open({ to, forward_to: next, on_failure }: RequestSettings, conte
       to: reconnecting,
       forward,
       discards,
+      keepsOrder: context.keepsOrder === true,
       reportsFailures: on_failure === "fail" || (context.declared?.replies ?? false),
       log,
     });
@@ -154,6 +158,7 @@ interface RequestSetup {
   readonly discards: boolean;
   /** Whether a failed request fails its message, as it must if `forward` replies to the sender. */
   readonly reportsFailures: boolean;
+  readonly keepsOrder: boolean;
   readonly log: Logger;
 }
 
@@ -168,24 +173,32 @@ class RequestPublisher implements Publisher {
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const requested = await this.sendRequests(batch, signal);
-    if (this.setup.discards) return undefined;
     // There are no replies to forward.
     if (!requested) return undefined;
+    if (this.setup.discards) {
+      return requested.some(isSkipped)
+        ? requested.map((outcome) => (isSkipped(outcome) ? outcome : ACCEPTED))
+        : undefined;
+    }
+
+    const outcomes = requested.slice();
     const positions: number[] = [];
     const messages: Message[] = [];
-    requested.forEach((outcome, index) => {
-      if (outcome.type === "replied") messages.push(outcome.message);
-      else if (outcome.type === "failed" && this.forwardsOriginal(outcome.error, signal))
-        messages.push(batch.at(index));
-      else return;
-      positions.push(index);
-    });
-    if (messages.length === 0) return requested;
+    for (const [index, outcome] of requested.entries()) {
+      if (outcome.type === "replied" || (outcome.type === "failed" && this.forwardsOriginal(outcome.error, signal))) {
+        messages.push(outcome.type === "replied" ? outcome.message : batch.at(index));
+        positions.push(index);
+      } else if (this.setup.keepsOrder && isUnfinished(outcome)) {
+        outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: "forward_to" })), index + 1);
+        break;
+      }
+    }
+    if (messages.length === 0) return outcomes;
+
     const forwarded = await sendPart(
       { publisher: this.setup.forward, path: "forward_to", batch: batchOf(messages) },
       signal,
     );
-    const outcomes = requested.slice();
     positions.forEach((at, i) => {
       outcomes[at] = finalOutcome(requested[at]!, forwarded?.[i] ?? ACCEPTED);
     });
@@ -215,7 +228,7 @@ class RequestPublisher implements Publisher {
 
   private async sendRequests(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const outcomes = await sendPart({ publisher: this.setup.to, path: "to", batch }, signal);
-    this.warnOnFailure(outcomes);
+    this.warnOnFailure(outcomes?.filter((outcome) => !isSkipped(outcome)));
     return outcomes;
   }
 
@@ -223,6 +236,7 @@ class RequestPublisher implements Publisher {
    * Whether the original message is forwarded instead of a reply. Requests aborted by a stop are redelivered instead.
    */
   private forwardsOriginal(error: unknown, signal: AbortSignal): boolean {
+    if (isNotAttempted(error)) return false;
     return !this.setup.reportsFailures && !signal.aborted && kindOf(error, "retryable") !== "config";
   }
 

@@ -3,24 +3,31 @@ import {
   ACCEPTED,
   Backoff,
   batchOf,
-  type Clock,
   defineMiddleware,
   failed,
   field,
   inheritPositions,
   integer,
-  isMqbError,
   kindOf,
   type MessageBatch,
   milliseconds,
+  type OpenContext,
   type Outcome,
   type Publisher,
   sleep,
   wrapPublisher,
 } from "@mqb/sdk";
-import { decimal, isExhausted, MAX_TIMER_MS, METRICS, MetricsRegistry } from "@mqb/sdk/unstable";
+import {
+  decimal,
+  isExhausted,
+  MAX_TIMER_MS,
+  METRICS,
+  MetricsRegistry,
+  outageOf,
+  requestedDelay,
+} from "@mqb/sdk/unstable";
 import * as z from "zod";
-import { allFailed } from "./composite.ts";
+import { allFailed, isSkipped, isUnfinished } from "./composite.ts";
 import { errors } from "./errors.ts";
 
 export const retrySchema = z.strictObject({
@@ -60,9 +67,10 @@ export const retry = defineMiddleware({
   readOnly: true,
   effects: () => ({ writes: { [`metadata:${ATTEMPT}`]: ["generated"] } }),
   preservesPayload: true,
-  output(inner, settings, { clock, local, route }) {
+  output(inner, settings, context) {
+    const { local, route } = context;
     const registry = local(METRICS, () => new MetricsRegistry());
-    return retryPublisher(inner, settings, clock, (count) => registry.retry(route, count));
+    return retryPublisher(inner, settings, context, (count) => registry.retry(route, count));
   },
 });
 
@@ -75,11 +83,11 @@ const ATTEMPT = "mq_bridge.retry.attempt";
 export function retryPublisher(
   inner: Publisher,
   settings: RetrySettings,
-  clock: Clock,
+  { clock, keepsOrder, retries }: RetryContext,
   retried: (count: number) => void = () => {},
 ): Publisher {
   const closing = new AbortScope();
-  const setup = { inner, settings, clock, closing: closing.signal, retried };
+  const setup = { inner, settings, clock, keepsOrder, retries, closing: closing.signal, retried };
   return wrapPublisher(inner, {
     async send(batch, signal) {
       let outcomes: readonly Outcome[] | undefined;
@@ -99,84 +107,132 @@ export function retryPublisher(
   });
 }
 
-interface RetrySetup {
+type RetryContext = Pick<OpenContext, "clock" | "keepsOrder" | "retries">;
+type FailingMessage = ReturnType<NonNullable<OpenContext["retries"]>["track"]>;
+
+interface RetrySetup extends RetryContext {
   readonly inner: Publisher;
   readonly settings: RetrySettings;
-  readonly clock: Clock;
   /** Aborts when the publisher closes. */
   readonly closing: AbortSignal;
   /** Called with the number of messages of each retry. */
   readonly retried: (count: number) => void;
 }
 
-/** The retries of a batch with at least one failed message. */
+/** A message whose last attempt failed with a retryable error. */
+interface Pending {
+  readonly index: number;
+  error: unknown;
+  attempts: number;
+  /** Reports it to the route's health, from its first retry on. */
+  report?: FailingMessage | undefined;
+}
+
+/**
+ * The retries of a batch with at least one failed message. Each round sends the pending messages together. A message stays
+ * pending until it succeeds, fails in another way or has used its attempts.
+ */
 class Attempts {
   private readonly batch: MessageBatch;
   private readonly outcomes: Outcome[];
   private readonly setup: RetrySetup;
-  /** The indices of the messages to retry. */
-  private pending: number[] = [];
+  /** In the order of the batch. */
+  private pending: Pending[];
   /** Set after a failure that the route must handle, such as a lost connection. */
-  private interrupted = false;
-  private attempts = 1;
+  private interrupted: boolean;
 
   constructor(batch: MessageBatch, outcomes: readonly Outcome[], setup: RetrySetup) {
     this.batch = batch;
     this.outcomes = outcomes.slice();
     this.setup = setup;
-    this.selectRetries(outcomes.map((_, i) => i));
+    this.interrupted = outcomes.some(interrupts);
+    this.pending = outcomes.flatMap((outcome, index) =>
+      outcome.type === "failed" && isRetryable(outcome.error) ? { index, error: outcome.error, attempts: 1 } : [],
+    );
   }
 
   async finish(signal: AbortSignal): Promise<readonly Outcome[]> {
     const { settings, clock, closing } = this.setup;
-    const { max_attempts, initial_interval_ms: initialMs, max_interval_ms: maxMs, multiplier, jitter } = settings;
+    const { initial_interval_ms: initialMs, max_interval_ms: maxMs, multiplier, jitter } = settings;
     const backoff = new Backoff({ initialMs, maxMs, multiplier, jitter });
-    for (let attempt = 2; attempt <= max_attempts && !this.interrupted; attempt++) {
-      const requestedMs = this.exhaustLongDelays();
-      if (this.pending.length === 0) return this.outcomes;
-      const delayMs = Math.min(MAX_TIMER_MS, Math.max(backoff.next(), requestedMs));
-      if (!(await sleep(clock, delayMs, signal, closing))) return this.outcomes;
-      await this.send(attempt, signal);
+
+    while (!this.interrupted) {
+      this.retain((message) => !this.givesUp(message));
+      if (this.setup.keepsOrder) this.retainInOrder();
+      if (this.pending.length === 0) break;
+
+      for (const message of this.pending) this.report(message);
+      const delayMs = this.pending.reduce((ms, { error }) => Math.max(ms, requestedDelay(error)), backoff.next());
+      if (!(await sleep(clock, Math.min(MAX_TIMER_MS, delayMs), signal, closing))) break;
+      await this.resend(signal);
     }
-    if (this.interrupted) return this.outcomes;
-    for (const index of this.pending) {
-      const options = { cause: this.errorAt(index), exhausted: true };
-      this.fail(index, errors.RETRIES_EXHAUSTED({ attempts: max_attempts }, options));
-    }
+
+    this.retain(() => false);
     return this.outcomes;
   }
 
-  /** Exhausts the messages whose requested delay exceeds the limit. Returns the longest delay of the others. */
-  private exhaustLongDelays(): number {
-    const maxMs = this.setup.settings.max_retry_after_ms;
-    let longest = 0;
-    this.pending = this.pending.filter((index) => {
-      const cause = this.errorAt(index);
-      const ms = requestedDelay(cause);
-      if (ms <= maxMs) longest = Math.max(longest, ms);
-      else this.fail(index, errors.RETRY_DELAY_TOO_LONG({ ms, maxMs }, { cause, exhausted: true }));
-      return ms <= maxMs;
+  /** Returns whether a message gets no further attempt, and if so, sets its final outcome. */
+  private givesUp(message: Pending): boolean {
+    const { max_attempts: attempts, max_retry_after_ms: maxMs } = this.setup.settings;
+    const options = { cause: message.error, exhausted: true };
+
+    if (message.attempts >= attempts) {
+      // A server that was never reached says nothing about the message, so `dlq` must not take it. The route waits instead.
+      if (outageOf(message.error) !== "unreachable")
+        this.fail(message, errors.RETRIES_EXHAUSTED({ attempts }, options));
+      return true;
+    }
+
+    const ms = requestedDelay(message.error);
+    if (ms > maxMs) this.fail(message, errors.RETRY_DELAY_TOO_LONG({ ms, maxMs }, options));
+    return ms > maxMs;
+  }
+
+  /** A retry must not overtake a message that is left to the route. */
+  private retainInOrder(): void {
+    const retried = new Set(this.pending.map(({ index }) => index));
+    const firstLeft = this.outcomes.findIndex((outcome, index) => isUnfinished(outcome) && !retried.has(index));
+    if (firstLeft >= 0) this.retain(({ index }) => index < firstLeft);
+  }
+
+  private retain(staysPending: (message: Pending, position: number) => boolean): void {
+    this.pending = this.pending.filter((message, position) => {
+      const stays = staysPending(message, position);
+      if (!stays) message.report?.settled();
+      return stays;
     });
-    return longest;
   }
 
-  private fail(index: number, error: unknown): void {
+  private report(message: Pending): void {
+    const { batch } = this;
+    message.report ??= this.setup.retries?.track(
+      "output",
+      batch.locate?.(message.index) ?? `message ${batch.id(message.index)}`,
+    );
+    // Reported as shared, because the limit of this middleware applies and not that of the route.
+    message.report?.failed(message.error, true);
+  }
+
+  private fail(message: Pending, error: unknown): void {
     const outcome = failed(error);
-    attemptCounts.set(outcome, this.attempts);
-    this.outcomes[index] = outcome;
+    attemptCounts.set(outcome, message.attempts);
+    message.error = error;
+    this.outcomes[message.index] = outcome;
   }
 
-  private errorAt(index: number): unknown {
-    return (this.outcomes[index] as Extract<Outcome, { type: "failed" }>).error;
-  }
+  private async resend(signal: AbortSignal): Promise<void> {
+    const { batch, pending } = this;
+    const resent = batchOf(
+      pending.map(({ index, attempts }) => batch.at(index).with({ metadata: { [ATTEMPT]: String(attempts + 1) } })),
+    );
+    inheritPositions(
+      resent,
+      batch,
+      pending.map(({ index }) => index),
+    );
+    // The route counts the retries that are reported to it.
+    if (!this.setup.retries) this.setup.retried(pending.length);
 
-  private async send(attempt: number, signal: AbortSignal): Promise<void> {
-    const indices = this.pending;
-    this.attempts = attempt;
-    this.setup.retried(indices.length);
-    const metadata = { [ATTEMPT]: String(attempt) };
-    const resent = batchOf(indices.map((index) => this.batch.at(index).with({ metadata })));
-    inheritPositions(resent, this.batch, indices);
     let results: readonly Outcome[] | undefined;
     try {
       results = await this.setup.inner.send(resent, signal);
@@ -184,40 +240,29 @@ class Attempts {
       // Earlier attempts delivered the other messages, so this must not fail the whole batch.
       results = allFailed(resent, error);
     }
-    indices.forEach((index, i) => {
-      const outcome = results ? results[i]! : ACCEPTED;
-      if (outcome.type === "failed") this.fail(index, outcome.error);
-      else this.outcomes[index] = outcome;
-    });
-    this.selectRetries(indices);
-  }
 
-  private selectRetries(indices: readonly number[]): void {
-    this.pending = [];
-    for (const index of indices) {
-      const outcome = this.outcomes[index]!;
-      if (outcome.type !== "failed") continue;
-      if (isRetryable(outcome.error)) this.pending.push(index);
-      else if (kindOf(outcome.error, "retryable") !== "permanent") this.interrupted = true;
-    }
+    // If the sink has started nothing, the route is stopping.
+    this.interrupted = results !== undefined && (results.some(interrupts) || results.every(isSkipped));
+    this.retain((message, position) => {
+      const outcome = results?.[position] ?? ACCEPTED;
+      this.outcomes[message.index] = outcome;
+      if (outcome.type !== "failed") return false;
+      if (isSkipped(outcome)) return true;
+
+      message.attempts += 1;
+      this.fail(message, outcome.error);
+      return isRetryable(outcome.error);
+    });
   }
+}
+
+function interrupts(outcome: Outcome): boolean {
+  return outcome.type === "failed" && isUnfinished(outcome) && !isSkipped(outcome) && !isRetryable(outcome.error);
 }
 
 /** An outer `retry` does not repeat the attempts that an inner one has exhausted. */
 function isRetryable(error: unknown): boolean {
   return kindOf(error, "retryable") === "retryable" && !isExhausted(error);
-}
-
-/** The longest `retryAfterMs` of an error and its causes, or 0. */
-function requestedDelay(error: unknown): number {
-  let max = 0;
-  const seen = new Set<unknown>();
-  for (let link = error; typeof link === "object" && link !== null && !seen.has(link); ) {
-    seen.add(link);
-    if (isMqbError(link) && link.retryAfterMs !== undefined) max = Math.max(max, link.retryAfterMs);
-    link = (link as { cause?: unknown }).cause;
-  }
-  return max;
 }
 
 /** How many sends led to a failed outcome. Written by `retry` and read by `dlq`; absent means one. */

@@ -10,7 +10,7 @@ import {
   type Publisher,
   wrapPublisher,
 } from "@mqb/sdk";
-import { isExhausted, within } from "@mqb/sdk/unstable";
+import { isExhausted, isNotAttempted, within } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 
@@ -110,10 +110,10 @@ function mapLateOutcome(outcome: Outcome, timedOut: (cause: unknown) => Error): 
   return outcome.type === "failed" && !isFinal(outcome.error) ? failed(timedOut(outcome.error)) : outcome;
 }
 
-/** Whether the error is caused by the message or the configuration, rather than by the timeout. */
+/** Whether the error has another cause than the timeout: the message, the configuration or an earlier message. */
 function isFinal(error: unknown): boolean {
   const kind = kindOf(error, "retryable");
-  return kind === "permanent" || kind === "config" || kind === "end" || isExhausted(error);
+  return kind === "permanent" || kind === "config" || kind === "end" || isExhausted(error) || isNotAttempted(error);
 }
 
 function settled(sending: Promise<unknown>, then: () => void): Promise<void> {

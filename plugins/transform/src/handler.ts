@@ -5,6 +5,7 @@ import { type BatchCommandResult, batchCommand, type CommandResult, command, par
 import {
   batchOf,
   defineMiddleware,
+  errors as commonErrors,
   failed,
   isTemplate,
   kindOf,
@@ -17,17 +18,13 @@ import {
   outputStage,
   type Rejection,
   sessionKey,
+  type SlowStep,
   type Stage,
+  type StageCall,
+  type StageResult,
   Template,
 } from "@mqb/sdk";
-import {
-  type BatchHandler,
-  type Handler,
-  HandlerCaller,
-  handlerEffects,
-  HandlerQueue,
-  isExhausted,
-} from "@mqb/sdk/unstable";
+import { type BatchHandler, type Handler, HandlerCaller, handlerEffects, HandlerQueue } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors, invalidConfig } from "./errors.ts";
 
@@ -70,10 +67,6 @@ const options = z.strictObject({
       examples: ["${payload:customer_id}"],
       "x-mqb-template": "required",
     }),
-  max_attempts: z.int().min(1).nullish().meta({
-    description:
-      "Calls per message, with a backoff from 100 ms, while the later messages of its key wait. `retry` does not repeat them. Default: 3 with `key`; otherwise the handler leaves retries to `retry`.",
-  }),
 });
 
 const handlerSchema = z
@@ -87,7 +80,6 @@ type Context = MiddlewareContext<OutputCapabilities>;
 
 const HANDLER = sessionKey<Handler | BatchHandler>("handler");
 const QUEUE = sessionKey<HandlerQueue>("handler queue");
-const BACKOFF_MS = 100;
 
 export const handler = defineMiddleware<Settings>({
   description:
@@ -95,64 +87,135 @@ export const handler = defineMiddleware<Settings>({
   schema: handlerSchema,
   loadsCode: true,
   readOnly: ({ pure }) => pure === true || "its code could have any effect; if it has none, set pure: true",
-  effects: ({ deterministic }) => handlerEffects(deterministic ?? false),
+  effects: ({ deterministic, batch }) => ({ ...handlerEffects(deterministic ?? false), keepsBatches: batch ?? false }),
   // One batch at a time, so that an outer `retry` or `dlq` has settled a failure before the next batch starts.
-  outputCapabilities: (inner, { key }) => (key ? { ...inner, ordered: true, rewindsOnNack: true } : inner),
+  outputCapabilities: (inner, { key }) =>
+    key ? { ...inner, ordered: true, keepsOrder: "has a handler with a key" } : inner,
   output: outputStage(open),
 });
 
 async function open(settings: Settings, context: Context): Promise<Stage> {
-  const caller = await createCaller(settings, context);
-  return {
-    async process(batch, { signal }) {
-      const results = await caller.run(batch, signal);
-      const rejected: Rejection[] = [];
-      // Unlike a rejection under `on_error: fail`, these do not hold back later messages, which would interrupt `retry`.
-      const retryable = new Map<number, Outcome>();
-      for (const [index, outcome] of [...results.failures].sort(([a], [b]) => a - b)) {
-        if (outcome.type === "failed" && kindOf(outcome.error, "retryable") !== "retryable")
-          rejected.push({ index, error: outcome.error });
-        else retryable.set(index, outcome);
-      }
-      return {
-        batch: batchOf(results.messages),
-        origins: Uint32Array.from(results.origins),
-        rejected,
-        onSent: (outcomes) =>
-          outcomes && results.keepOrder(outcomes.map((outcome, index) => retryable.get(index) ?? outcome)),
-      };
-    },
-  };
+  const { key, concurrency } = settings;
+  const caller = new HandlerCaller({
+    handler: await load(settings, context),
+    route: context.route,
+    originKeys: context.routeInput?.originKeys,
+    queue: concurrency || key ? context.session.ensure(QUEUE, () => new HandlerQueue(concurrency ?? 1)) : undefined,
+  });
+  return new HandlerStage(caller, settings, context);
 }
 
-async function createCaller(settings: Settings, context: Context): Promise<HandlerCaller> {
-  const { route, clock, session } = context;
-  const { file, key, concurrency } = settings;
-  const maxAttempts = settings.max_attempts ?? (key ? 3 : undefined);
-  const template = key ? new Template(key, { clock, env: process.env, counter: { next: 0 } }) : undefined;
-  const fail = (batch: MessageBatch, index: number, cause: unknown, signal: AbortSignal): Outcome => {
-    // An unclassified error is named after the module; one with a kind keeps it.
-    if (kindOf(cause, "retryable") !== "retryable") return failed(cause);
-    const exhausted = maxAttempts !== undefined && !signal.aborted;
-    return failed(errors.HANDLER_FAILED({ file, id: batch.id(index) }, { cause, ...(exhausted && { exhausted }) }));
-  };
-  // A `dlq` that precedes the handler in the list does not cover it.
-  const hasDlq = !context.failsToRoute && !context.endpoint.middlewares.some(({ name }) => name === "dlq");
-  const isDeadLettered = (error: unknown): boolean =>
-    hasDlq && (kindOf(error, "retryable") === "permanent" || isExhausted(error));
-  return new HandlerCaller({
-    handler: await load(settings, context),
-    route,
-    clock,
-    originKeys: context.routeInput?.originKeys,
-    maxAttempts: maxAttempts ?? 1,
-    backoffMs: BACKOFF_MS,
-    queue: concurrency || key ? session.ensure(QUEUE, () => new HandlerQueue(concurrency ?? 1)) : undefined,
-    keyOf: template && ((batch, index) => template.resolve(batch, index)),
-    messageAt: (batch, index) => new ExactMessage(batch.payload(index), batch.metadata(index), batch.id(index)),
-    onFailure: fail,
-    isRedelivered: (error) => !isDeadLettered(error) && context.accounting.policy.isRedelivered(error),
-  });
+/** By index. A message that is in neither map was skipped. */
+interface Handled {
+  readonly results: Map<number, Message | null>;
+  readonly failures: Map<number, unknown>;
+}
+
+/**
+ * Calls the handler once per send, and leaves retries to the route or to `retry`. A result stays in `unsent` until the output has
+ * accepted it, so that sending its message again does not repeat the call.
+ */
+class HandlerStage implements Stage {
+  private readonly caller: HandlerCaller;
+  private readonly file: string;
+  private readonly context: Context;
+  private readonly key: Template | undefined;
+  private readonly step: SlowStep;
+  private readonly unsent = new WeakMap<Message, Message | null>();
+
+  constructor(caller: HandlerCaller, { file, key, concurrency }: Settings, context: Context) {
+    this.caller = caller;
+    this.file = file;
+    this.context = context;
+    this.key = key ? new Template(key, { clock: context.clock, env: process.env, counter: { next: 0 } }) : undefined;
+    this.step = context.slowStep(concurrency ?? 1);
+  }
+
+  async process(batch: MessageBatch, { signal }: StageCall): Promise<StageResult> {
+    const { results, failures } = await this.call(batch, signal);
+    const messages: Message[] = [];
+    const origins: number[] = [];
+    const rejected: Rejection[] = [];
+    const unfinished = new Map<number, Outcome>();
+    let skipped: Outcome | undefined;
+
+    for (let index = 0; index < batch.length; index++) {
+      const result = results.get(index);
+      const error = failures.get(index);
+      const wouldOvertake = this.context.keepsOrder && unfinished.size > 0;
+
+      if (failures.has(index) && isInvalid(error)) rejected.push({ index, error });
+      else if (failures.has(index)) unfinished.set(index, failed(error));
+      else if (result === undefined || wouldOvertake) {
+        skipped ??= failed(commonErrors.NOT_ATTEMPTED({ target: this.context.path }));
+        unfinished.set(index, skipped);
+      } else if (result) {
+        messages.push(result);
+        origins.push(index);
+      }
+    }
+
+    const onSent: StageResult["onSent"] = (sent) => {
+      const outcomes = sent?.map((outcome, index) => unfinished.get(index) ?? outcome);
+      for (const [index, result] of results) {
+        if (outcomes?.[index]?.type === "failed") this.unsent.set(batch.at(index), result);
+      }
+      return outcomes;
+    };
+    return { batch: batchOf(messages), origins: Uint32Array.from(origins), rejected, onSent };
+  }
+
+  private async call(batch: MessageBatch, signal: AbortSignal): Promise<Handled> {
+    const { key, context } = this;
+    const handled: Handled = { results: new Map(), failures: new Map() };
+    const indices = Array.from({ length: batch.length }, (_, index) => index);
+    for (const index of indices) {
+      const earlier = this.unsent.get(batch.at(index));
+      if (this.unsent.delete(batch.at(index))) handled.results.set(index, earlier ?? null);
+    }
+
+    const slice = this.step.begin();
+    let started = 0;
+    let lastStarted = -1;
+    let haltAt = Number.POSITIVE_INFINITY;
+    await this.caller.run({
+      indices: indices.filter((index) => !handled.results.has(index)),
+      keys: key && indices.map((index) => key.resolve(batch, index)),
+      messageAt: (index) => new ExactMessage(batch.payload(index), batch.metadata(index), batch.id(index)),
+      start(index) {
+        // At a stop, the results after a skipped message could not be sent.
+        const closesGap = index < lastStarted && slice.stopping?.aborted;
+        if (signal.aborted || index > haltAt || (slice.isOver(started) && !closesGap)) return false;
+        started += 1;
+        lastStarted = Math.max(lastStarted, index);
+        return true;
+      },
+      onResult: (index, result) => void handled.results.set(index, result),
+      onError: (index, cause) => {
+        // An unclassified error is named after the module; one with a kind keeps it.
+        const isUnclassified = kindOf(cause, "retryable") === "retryable";
+        const error = isUnclassified
+          ? errors.HANDLER_FAILED({ file: this.file, id: batch.id(index) }, { cause })
+          : cause;
+        handled.failures.set(index, error);
+
+        const halts = isInvalid(error) ? context.stopsAtFailure : context.keepsOrder;
+        if (halts) haltAt = Math.min(haltAt, index);
+        return !isInvalid(error);
+      },
+    });
+    slice.end();
+
+    // A `timeout` has ended the calls. That is a failure, which `retry` must see.
+    for (const index of signal.aborted ? indices : []) {
+      if (!handled.results.has(index) && !handled.failures.has(index)) handled.failures.set(index, signal.reason);
+    }
+    return handled;
+  }
+}
+
+function isInvalid(error: unknown): boolean {
+  return kindOf(error, "retryable") === "permanent";
 }
 
 /** A module may be unable to import mqb's packages, so the obvious `message.json()` must not round 64-bit ids. */

@@ -52,7 +52,8 @@ async function run(
 
 const dlq = { dlq: { endpoint: { dead: {} } } };
 const ofKey = (texts: readonly string[]) => texts.filter((text) => text.startsWith("a"));
-const KEYED = { key: "${metadata:k}", concurrency: 4, max_attempts: 2 };
+const KEYED = { key: "${metadata:k}", concurrency: 4 };
+const retry = (attempts: number) => ({ retry: { max_attempts: attempts, initial_interval_ms: 1 } });
 const failing = (times: number) => `let failures = ${times};
   export default async (message) => {
     calls.push(message.text());
@@ -67,7 +68,7 @@ it("calls a batch function once per batch, and dead-letters only the message tha
     if (texts.includes("a2")) throw new Error("constraint");
     return texts.map((text) => text.toUpperCase());
   }`;
-  const { calls, sent, dead } = await run(code, { batch: true, max_attempts: 1 }, (handler) => [handler, dlq], 6);
+  const { calls, sent, dead } = await run(code, { batch: true }, (handler) => [handler, retry(1), dlq], 6);
   expect(calls.sort()).toEqual(["a1 b1", "a1 b1 a2 b2", "a2", "a2 b2", "a3 b3", "b2"]);
   expect([sent.toSorted(), dead]).toEqual([["A1", "A3", "B1", "B2", "B3"], ["a2"]]);
 });
@@ -85,22 +86,23 @@ it("limits the calls over all batches", async () => {
 });
 
 it.each([
-  ["no dlq", (handler: object) => [handler, { retry: {} }]],
+  ["no dlq", (handler: object) => [handler, retry(2)]],
   ["a dlq that does not cover the handler", (handler: object) => [dlq, handler]],
-])("keeps the order of a key across a redelivery, with %s", async (_, list) => {
+])("keeps the order of a key and repeats no success across retries, with %s", async (_, list) => {
   const { calls, sent } = await run(failing(3), KEYED, list, 6);
   expect(ofKey(calls)).toEqual(["a1", "a1", "a1", "a1", "a2", "a3"]);
   expect(ofKey(sent)).toEqual(["a1", "a2", "a3"]);
+  expect(calls).toHaveLength(9);
 });
 
 it("dead-letters a message of a key without its successors", async () => {
-  const { calls, dead } = await run(failing(100), KEYED, (handler) => [handler, { retry: {} }, dlq], 6);
+  const { calls, dead } = await run(failing(100), KEYED, (handler) => [handler, retry(2), dlq], 6);
   expect([ofKey(calls), dead]).toEqual([["a1", "a1", "a2", "a3"], ["a1"]]);
 });
 
-it("redelivers the successors of a message whose dead letter was not written", async () => {
-  const { sent } = await run(failing(2), KEYED, (handler) => [handler, dlq], 9, 1);
-  expect(ofKey(sent)).toEqual(["a2", "a1", "a2", "a3"]);
+it("holds back the successors of a message whose dead letter was not written", async () => {
+  const { sent } = await run(failing(2), KEYED, (handler) => [handler, retry(2), dlq], 6, 1);
+  expect(ofKey(sent)).toEqual(["a1", "a2", "a3"]);
 });
 
 it("rejects a key that is not a template", async () => {

@@ -19,6 +19,7 @@ import type { Peer } from "./peer.ts";
 const capabilities = (config: WebSocketSettings): Partial<InputCapabilities> => ({
   redelivery: "in-process",
   orderedCommit: false,
+  order: "kept",
   replies: true,
   listener: !isClientSource(config),
   untrusted: !isClientSource(config) && !config.trust_metadata,
@@ -75,9 +76,10 @@ function warnWithoutReplies(inner: Consumer, { log }: OpenContext): Consumer {
   let warned = false;
   return wrapConsumer(inner, {
     async receive(max, signal) {
-      const { batch, commit } = await inner.receive(max, signal);
+      const { batch, commit, commitPart } = await inner.receive(max, signal);
       return {
         batch,
+        commitPart,
         commit(dispositions) {
           if (!warned && batch.length > 0 && (dispositions?.some(({ type }) => type === "ack") ?? true)) {
             warned = true;

@@ -12,8 +12,9 @@ import {
   type Outcome,
   replied,
   sleep,
-  type Writer,
+  type SlowStep,
   withTimeout,
+  type Writer,
 } from "@mqb/sdk";
 import type { Push, Request, XPublisher } from "zeromq";
 import { attach, type Client, destroy, wouldBlock } from "./client.ts";
@@ -53,6 +54,8 @@ export const sink = batchSink<Config, Client, Outgoing>({
  */
 class SocketWriter implements Writer<Outgoing> {
   readonly capacity: number;
+  readonly limits: Writer<Outgoing>["limits"];
+  readonly slowStep: SlowStep | undefined;
   private readonly context: Context;
   private readonly type: ReturnType<typeof socketTypeOf>;
   private readonly topic: Destination | undefined;
@@ -71,6 +74,10 @@ class SocketWriter implements Writer<Outgoing> {
     this.context = context;
     this.capacity = config.internal_buffer_size;
     this.type = socketTypeOf(config, "output");
+    if (this.type === "req") {
+      this.limits = { messages: 1 };
+      this.slowStep = context.slowStep(1);
+    }
     this.omitted = new OmittedMetadata(context);
     if (this.type === "pub" && (config.topic || config.format === "raw_framed"))
       this.topic = new Destination(config.topic ?? "", context, () => undefined);

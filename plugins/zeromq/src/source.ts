@@ -28,6 +28,7 @@ export const source = pollSource<Config, Client, Item>({
   capabilities: (config) => ({
     redelivery: "in-process",
     orderedCommit: false,
+    order: config.socket_type === "sub" ? "kept" : "single-reader",
     originKeys: ["mqb.src.zeromq_topic"],
     metadataKeys: ["*", "mqb.src.zeromq_extra_frames"],
     replies: config.socket_type === "rep",

@@ -27,6 +27,7 @@ export const source = pollSource<PigeonholeConfig, PigeonholeClient, Entry>({
         for (const name of names) unacked.add(name);
         return await Promise.all(names.map((name) => client.read(name)));
       },
+      locate: ({ name }) => `file ${name}`,
       async ack(entries) {
         await Promise.all(entries.map(({ name }) => client.remove(name)));
         for (const { name } of entries) unacked.delete(name);

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { clearFaults, eventKinds, injectEvent } from "./events.ts";
+import { verifyLastValues } from "./last-values.ts";
 import { MqbProcess } from "./mqb-process.ts";
 import type { OpenPair, Pair } from "./pairs/pair.ts";
 import { type EventKind, type PlannedRound, plan } from "./plan.ts";
@@ -70,7 +71,9 @@ export async function runChaosTest(pair: Pair, options: ChaosOptions): Promise<C
       await run.round(round);
     }
     await run.end();
-    const rowCounts = verifyRows(run.rows, await open.sink.readAll(), open.order);
+    const stored = await open.sink.readAll();
+    const rowCounts =
+      open.order === "last value" ? verifyLastValues(run.rows, stored) : verifyRows(run.rows, stored, open.order);
     const maxDuplicates = run.maxDuplicates();
     return {
       ...identity,

@@ -21,7 +21,7 @@ export interface RowCounts {
   readonly examples: readonly string[];
 }
 
-const EXAMPLES = 5;
+export const EXAMPLES = 5;
 const FILLER = "abcdefghij";
 
 export function keyOf(n: number): string {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { describeViolations } from "../src/chaos-test.ts";
+import { verifyLastValues } from "../src/last-values.ts";
 import { KEYS, rowNumber, rowText, verifyRows } from "../src/verify.ts";
 
 const ROWS = 20;
@@ -68,5 +69,22 @@ describe("row verification", () => {
   it("generates recognizable rows of different lengths", () => {
     expect(new Set(all.map((row) => row.length)).size).toBeGreaterThan(10);
     expect(all.map(rowNumber)).toEqual(all.map((_, n) => n));
+  });
+});
+
+describe("last value verification", () => {
+  // Of 450 rows, 300 to 399 are the final versions of the first 100 records, and 400 to 449 start new records.
+  const newest = Array.from({ length: 150 }, (_, i) => rowText(300 + i));
+
+  it.each([
+    ["accepts the newest versions", newest, []],
+    [
+      "detects an old value",
+      newest.with(5, rowText(205)),
+      ["1 rows out of order", "reordered: record 5 ends at row 205 instead of 305"],
+    ],
+    ["detects a missing record", newest.slice(0, -1), ["1 rows lost", "lost: record 149"]],
+  ])("%s", (_, stored, violations) => {
+    expect(describeViolations(verifyLastValues(450, stored), 0)).toEqual(violations);
   });
 });

@@ -72,7 +72,7 @@ export const dlqReplay = defineCommand<
   name: "dlq replay",
   summary: "Send dead letters to the output that rejected them",
   description:
-    "A letter passes only through the middlewares that are listed before its dlq. Once the output has accepted it, it is not listed or replayed again. Letters that fail again remain, and the exit code is then 1.",
+    "A letter of dead_letter passes through the whole output, and one of a dlq only through the middlewares that are listed before it. One that failed in the input or the handler is never replayed: copy it back to the source. Once the output has accepted it, it is not listed or replayed again. Letters that fail again remain, and the exit code is then 1.",
   arguments: [ROUTE, IDS],
   options: [
     ...CONFIG_OPTIONS,
@@ -175,7 +175,16 @@ function renderListing({ letters, reasons, total, next, truncated }: Listing): s
 
 function renderLetter(letter: Letter): string[] {
   const { id, message_id, reason, error, attempts, position, failed_at, metadata, payload, encoding, size } = letter;
-  const details = { id, "message id": message_id, failed: failed_at, reason, error, attempts, position };
+  const details = {
+    id,
+    "message id": message_id,
+    failed: failed_at,
+    step: letter.step,
+    reason,
+    error,
+    attempts,
+    position,
+  };
   const table = (values: Record<string, string | number | undefined>): string[] =>
     columns(
       Object.entries(values).flatMap(([name, value]) =>

@@ -45,6 +45,10 @@ export class OrderedSource implements Source {
         const own = generation;
         return {
           batch: batchOf(delivered.map(({ message }) => message)),
+          commitPart: async (dispositions) => {
+            if (closed || own !== generation) return;
+            while (dispositions[this.committed - from]) this.committed += 1;
+          },
           commit: async (dispositions) => {
             if (closed || own !== generation) return;
             if (this.faults.shouldFail(this.chances.lostCommit)) throw connectionLost();

@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import { integer, pick, type Random } from "@mqb/testkit";
 import { randomSubset } from "./random.ts";
 
@@ -7,7 +8,14 @@ export interface Pipeline {
   readonly output: readonly object[];
   /** Encoding middlewares and their decoding counterparts, which run in a second route. */
   readonly wire: { readonly out: readonly object[]; readonly in: readonly object[] };
-  readonly shape: "plain" | "switch" | "fanout";
+  readonly shape: "plain" | "switch" | "fanout" | "nested";
+  /** The middlewares of one sink inside the `nested` shape. */
+  readonly branch: readonly object[];
+  readonly handler: "none" | "route" | "keyed route" | "middleware" | "keyed middleware";
+  /** Each message becomes one message per entry of `PARTS`. */
+  readonly splits: boolean;
+  /** The sinks replace records by `k`. */
+  readonly keyed: boolean;
   /** The source has cumulative commits. */
   readonly ordered: boolean;
   readonly concurrency: number;
@@ -15,7 +23,9 @@ export interface Pipeline {
   readonly messages: number;
   readonly filters: boolean;
   readonly deduplicates: boolean;
-  readonly deadLetters: boolean;
+  readonly deadLetters: "none" | "dlq" | "route";
+  /** Messages whose number is a multiple of `STUCK` fail transiently at every attempt. */
+  readonly hasStuck: boolean;
   /** The probabilities of transient failures per message and per batch. */
   readonly faults: {
     readonly busy: number;
@@ -29,23 +39,28 @@ export interface Pipeline {
 
 /** The filters remove messages with this `k`. */
 export const FILTERED_KIND = 3;
-/** The sink permanently rejects messages whose number is a multiple of this. */
+/** The sink permanently rejects messages whose number is a multiple of this, or their first part. */
 export const POISON = 11;
+export const STUCK = 17;
+export const PARTS = [0, 1, 2];
 
 const KEY = Buffer.alloc(32, 7).toString("base64");
+const HANDLER = fileURLToPath(new URL("handler.ts", import.meta.url));
+const SPLIT = { split: { path: "part", keep_parent: true } };
 const FILTER = { filter: `k != ${FILTERED_KIND}` };
-const DEDUPLICATION = { deduplication: { store: "memory:", ttl_seconds: 3600, key: "${payload:id}" } };
+const DEDUPLICATION = { deduplication: { store: "memory:", ttl_seconds: 3600, key: "${payload:id} ${payload:part}" } };
 const HARMLESS = [
   { metrics: {} },
   { delay: { delay_ms: 1 } },
   { limiter: { messages_per_second: 100_000 } },
-  { transform: { mapping: { id: "$.id", k: "$.k", n: { path: "$.n", default: 0 } } } },
-  { transform: { expression: "{ id: id, k: k, n: n, twice: id * 2 }" } },
+  { limiter: { messages_per_second: 20 } },
+  { transform: { mapping: { id: "$.id", k: "$.k", part: "$.part", n: { path: "$.n", default: 0 } } } },
+  { transform: { expression: "{ id: id, k: k, n: n, part: part, twice: id * 2 }" } },
   { cookie_jar: {} },
 ];
 const INPUT = [
   ...HARMLESS,
-  { id: "${payload:id}" },
+  { id: "${payload:id} ${payload:part}" },
   { buffer: { max_messages: 7, max_delay_ms: 2 } },
   { aggregate: { key: "${payload:k}", fields: { count: "count" }, into: "seen", store: "memory://a" } },
   { lookup: { from: { static: { body: '{"name":"x"}', raw: true } }, into: "found" } },
@@ -53,7 +68,7 @@ const INPUT = [
 const OUTPUT = [
   ...HARMLESS,
   { buffer: { max_messages: 7, max_delay_ms: 2 } },
-  { timeout: { timeout_ms: 5_000 } },
+  { timeout: { timeout_ms: 600_000 } },
   { lookup: { from: { static: { body: '{"name":"x"}', raw: true } }, into: "found" } },
 ];
 const WIRE = [
@@ -67,15 +82,27 @@ export function generatePipeline(random: Random): Pipeline {
   const chance = (share: number): boolean => random() < share;
   const filters = chance(0.4);
   const deduplicates = chance(0.35);
-  const deadLetters = chance(0.6);
+  const deadLetters = pick(random, ["none", "dlq", "route"] as const);
+  const handler = pick(random, ["none", "none", "route", "keyed route", "middleware", "keyed middleware"] as const);
+  const splits = chance(0.3);
+  const retries = chance(0.5);
+
   const inputs: object[] = randomSubset(random, INPUT, 4);
   const outputs: object[] = randomSubset(random, OUTPUT, 3);
   const into = (list: object[], one: object): void => void list.splice(integer(random, 0, list.length), 0, one);
   if (filters) into(chance(0.5) ? inputs : outputs, FILTER);
   if (deduplicates) into(inputs, DEDUPLICATION);
-  if (chance(0.5)) into(outputs, { retry: { max_attempts: integer(random, 1, 4), initial_interval_ms: 1 } });
-  // Outside the retry, so that it receives messages whose attempts are exhausted.
-  if (deadLetters) outputs.unshift({ dlq: { endpoint: { dead: {} } } });
+  if (splits) into(chance(0.5) ? inputs : outputs, SPLIT);
+  if (handler === "middleware") into(outputs, { handler: HANDLER });
+  if (handler === "keyed middleware")
+    into(outputs, { handler: { file: HANDLER, key: "${payload:k}", concurrency: 3 } });
+  if (retries) into(outputs, { retry: { max_attempts: integer(random, 1, 4), initial_interval_ms: 1 } });
+  if (deadLetters === "dlq") {
+    // A later entry wraps the earlier ones. Outside the retry, it receives the messages whose attempts are exhausted.
+    const afterRetry = outputs.findIndex((middleware) => "retry" in middleware) + 1;
+    outputs.splice(integer(random, afterRetry, outputs.length), 0, { dlq: { endpoint: { dead: {} } } });
+  }
+
   const wire = chance(0.3) ? randomSubset(random, WIRE, 2) : [];
   const faulty = chance(0.7);
   return {
@@ -83,7 +110,11 @@ export function generatePipeline(random: Random): Pipeline {
     output: outputs,
     // Both lists run from their last entry, so the last encoding is decoded first.
     wire: { out: wire.map(([out]) => out).reverse(), in: wire.map(([, back]) => back) },
-    shape: wire.length > 0 ? "plain" : pick(random, ["plain", "plain", "switch", "fanout"] as const),
+    shape: wire.length > 0 ? "plain" : pick(random, ["plain", "plain", "switch", "fanout", "nested"] as const),
+    branch: randomSubset(random, OUTPUT, 2),
+    handler,
+    splits,
+    keyed: chance(0.4),
     ordered: chance(0.5),
     concurrency: pick(random, [1, 1, 2, 8]),
     batchSize: pick(random, [1, 3, 16, 512]),
@@ -91,6 +122,7 @@ export function generatePipeline(random: Random): Pipeline {
     filters,
     deduplicates,
     deadLetters,
+    hasStuck: faulty && (deadLetters === "route" || (deadLetters === "dlq" && retries)),
     faults: {
       busy: faulty ? random() * 0.2 : 0,
       disconnect: faulty && chance(0.4) ? 0.1 : 0,

@@ -1,4 +1,4 @@
-import { ACCEPTED, defineMiddleware, type MessageBatch, type Publisher } from "@mqb/core/plugin";
+import { ACCEPTED, batchOf, defineMiddleware, type MessageBatch, type Publisher } from "@mqb/core/plugin";
 import { ANY_CONFIG, fakePlugin } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { runPipeline } from "./run.ts";
@@ -6,7 +6,7 @@ import { runPipeline } from "./run.ts";
 /** Set MQB_PIPELINES=10000 for a longer run. */
 const COUNT = Number(process.env["MQB_PIPELINES"] || 90);
 const PER_TEST = 30;
-/** The machine may be busy; thirty pipelines take less than a second. */
+/** The machine may be busy; thirty pipelines take about a second. */
 const TIMEOUT_MS = 120_000;
 
 it.each(Array.from({ length: COUNT / PER_TEST }, (_, part) => part * PER_TEST))(
@@ -19,6 +19,14 @@ it.each(Array.from({ length: COUNT / PER_TEST }, (_, part) => part * PER_TEST))(
   },
   TIMEOUT_MS,
 );
+
+it.each([
+  ["a handler with a key above a sink that continues after a failure", 240],
+  ["a retry below a handler with a key", 251],
+  ["a fanout after a lost commit", 296],
+])("keeps the order of each key with %s", async (_, seed) => {
+  expect((await runPipeline(seed)).problems).toEqual([]);
+});
 
 type Send = (inner: Publisher, batch: MessageBatch, signal: AbortSignal) => ReturnType<Publisher["send"]>;
 
@@ -34,7 +42,13 @@ const repeating: Send = async (inner, batch, signal) => {
   return inner.send(batch, signal);
 };
 
+const reversing: Send = async (inner, batch, signal) => {
+  const outcomes = await inner.send(batchOf([...batch].reverse()), signal);
+  return outcomes?.toReversed();
+};
+
 it.each([
+  ["reorders messages", reversing, "ends at an old version"],
   ["loses messages", losing, "was acknowledged and is nowhere"],
   ["sends messages twice", repeating, "came 2 times, not 1"],
 ])(

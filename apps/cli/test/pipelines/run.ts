@@ -1,7 +1,7 @@
 import aggregate from "@mqb/aggregate";
 import compression from "@mqb/compression";
 import { createBridge, createRegistry, type RouteResult } from "@mqb/core";
-import { describeError, type Plugin } from "@mqb/core/plugin";
+import { describeError, type Message, type Plugin } from "@mqb/core/plugin";
 import dedup from "@mqb/dedup";
 import encryption from "@mqb/encryption";
 import expression from "@mqb/expression";
@@ -9,11 +9,11 @@ import lookup from "@mqb/lookup";
 import standard from "@mqb/standard";
 import { FakeClock, fakePlugin, integer, type Random, randomFrom } from "@mqb/testkit";
 import transform from "@mqb/transform";
-import { Faults } from "./faults.ts";
+import { busy, Faults, poisonError } from "./faults.ts";
 import { OrderedSource } from "./ordered-source.ts";
-import { FILTERED_KIND, generatePipeline, type Pipeline, POISON } from "./pipeline.ts";
+import { FILTERED_KIND, generatePipeline, PARTS, type Pipeline, POISON, STUCK } from "./pipeline.ts";
 import { Sink } from "./sink.ts";
-import { Queue, type Source } from "./source.ts";
+import { Queue, type Row, rowOf, type Source } from "./source.ts";
 
 const PLUGINS = [standard, expression, transform, compression, encryption, dedup, aggregate, lookup];
 const MAX_FAULTS = 40;
@@ -63,18 +63,29 @@ class World {
   readonly dead: Sink;
   private readonly clock = new FakeClock();
   private readonly bridge;
+  private readonly code;
   private readonly routes: Readonly<Record<"main" | "reader", unknown>>;
 
   constructor(pipeline: Pipeline, random: Random, plugins: readonly Plugin[] = []) {
     const faults = new Faults(random, MAX_FAULTS);
     this.source = new (pipeline.ordered ? OrderedSource : Queue)(pipeline, faults, random);
-    this.sink = new Sink(faults, pipeline.faults);
-    this.other = new Sink(faults, pipeline.faults);
-    this.dead = new Sink(faults, { busy: 0, disconnect: pipeline.faults.disconnect / 2 }, true);
+    const errorOf = ({ id, part }: Row): Error | undefined => {
+      if (id % POISON === 0 && [part].flat().includes(0)) return poisonError();
+      return pipeline.hasStuck && id % STUCK === 0 && [part].flat().includes(1) ? busy() : undefined;
+    };
+    this.sink = new Sink(faults, pipeline.faults, errorOf);
+    this.other = new Sink(faults, pipeline.faults, errorOf);
+    this.dead = new Sink(faults, { busy: 0, disconnect: pipeline.faults.disconnect / 2 });
+    this.code = codeOf(pipeline, faults);
+
+    const output = pipeline.keyed ? { ordered: true, keepsOrder: "replaces records by key" } : {};
     const fakes = fakePlugin({
-      source: { consumer: () => this.source.open(), input: { orderedCommit: pipeline.ordered } },
-      sink: { publisher: () => this.sink.open() },
-      other: { publisher: () => this.other.open() },
+      source: {
+        consumer: (_, { keepsOrder = false }) => this.source.open(keepsOrder),
+        input: { orderedCommit: pipeline.ordered },
+      },
+      sink: { publisher: () => this.sink.open(), output },
+      other: { publisher: () => this.other.open(), output },
       dead: { publisher: () => this.dead.open() },
     });
     const registry = createRegistry([...PLUGINS, ...plugins, fakes]);
@@ -84,7 +95,7 @@ class World {
 
   /** Runs until the source is empty or the route is aborted. */
   async run(name: "main" | "reader", abortAfter: number | undefined): Promise<RouteResult> {
-    const route = this.bridge.route(name, this.routes[name]);
+    const route = this.bridge.route(name, this.routes[name], name === "main" ? this.code : {});
     const started = route.start().catch(() => {});
     if (abortAfter !== undefined) {
       for (let tick = 0; tick < abortAfter; tick++) await new Promise(setImmediate);
@@ -96,6 +107,17 @@ class World {
   }
 }
 
+function codeOf(pipeline: Pipeline, faults: Faults) {
+  const handler = async (message: Message): Promise<Message> => {
+    if (faults.shouldFail(pipeline.faults.busy)) throw busy();
+    return message;
+  };
+
+  if (pipeline.handler === "route") return { handler };
+  if (pipeline.handler !== "keyed route") return {};
+  return { handler, handlerKey: (message: Message) => rowOf(message).k, handlerConcurrency: 3 };
+}
+
 function routesOf(pipeline: Pipeline): Readonly<Record<"main" | "reader", unknown>> {
   const { input, output, wire, shape, concurrency, batchSize } = pipeline;
   const options = {
@@ -103,6 +125,7 @@ function routesOf(pipeline: Pipeline): Readonly<Record<"main" | "reader", unknow
     batch_size: batchSize,
     exit_on_empty: true,
     reconnect_interval_ms: 1,
+    ...(pipeline.deadLetters === "route" && { dead_letter: { dead: {} }, max_attempts: 3 }),
     startup_timeout_ms: 24 * 60 * 60 * 1000,
   };
   const main = { ...options, input: { source: {}, middlewares: input } };
@@ -119,6 +142,13 @@ function routesOf(pipeline: Pipeline): Readonly<Record<"main" | "reader", unknow
   const shapes = {
     plain: whole,
     switch: { switch: { when: cases, default: { sink: {} } }, middlewares: output },
+    nested: {
+      fanout: [
+        { switch: { when: [{ if: "k == 1", to: { sink: {} } }], default: { sink: {}, middlewares: pipeline.branch } } },
+        { other: {} },
+      ],
+      middlewares: output,
+    },
     fanout: { fanout: [{ sink: {} }, { other: {} }], middlewares: output },
   };
   return { main: { ...main, output: shapes[shape] }, reader: undefined };
@@ -131,27 +161,48 @@ function imbalances(name: string, { accounting }: RouteResult): string[] {
   return [`route ${name}: received ${received}, ended ${ended}, in flight ${inFlight}: ${JSON.stringify(accounting)}`];
 }
 
-/** Finds messages that were acknowledged but lost, misrouted, or delivered too often. */
+/** Finds messages that were acknowledged but lost, misrouted, reordered, or delivered too often. */
 function findViolations(pipeline: Pipeline, world: World): string[] {
   const { source } = world;
   const problems: string[] = [];
   for (const { id, k, message } of source.entries) {
     if (!source.wasAcked(message)) problems.push(`message ${id} was never acknowledged`);
-    else problems.push(...misplaced(pipeline, world, id, k));
+    else problems.push(...PARTS.flatMap((part) => misplaced(pipeline, world, { id, k, part })));
   }
+  if (keepsOrder(pipeline)) problems.push(...staleKeys(world.sink, world.dead), ...staleKeys(world.other, world.dead));
   return isFaultFree(pipeline) ? [...problems, ...repeated(pipeline, world)] : problems;
 }
 
-function misplaced(pipeline: Pipeline, { sink, other, dead }: World, id: number, k: number): string[] {
-  const at = [sink, other].filter(({ arrived }) => arrived.has(id)).length;
+function misplaced(
+  pipeline: Pipeline,
+  { sink, other, dead }: World,
+  { id, k, part }: Record<"id" | "k" | "part", number>,
+): string[] {
+  const at = [sink, other].filter((target) => target.count(id, part) > 0).length;
   if (pipeline.filters && k === FILTERED_KIND) return at > 0 ? [`message ${id} passed the filter`] : [];
-  if (id % POISON === 0) {
+  if (id % POISON === 0 && (part === 0 || !pipeline.splits)) {
     if (at > 0) return [`message ${id} was accepted by a sink that should reject it`];
-    const isKept = !pipeline.deadLetters || dead.arrived.has(id);
+    const isKept = pipeline.deadLetters === "none" || dead.count(id, part) > 0;
     return isKept ? [] : [`message ${id} was refused and has no dead letter`];
   }
-  const needed = pipeline.shape === "fanout" ? 2 : 1;
-  return at >= needed || dead.arrived.has(id) ? [] : [`message ${id} was acknowledged and is nowhere`];
+  const needed = pipeline.shape === "fanout" || pipeline.shape === "nested" ? 2 : 1;
+  return at >= needed || dead.count(id, part) > 0 ? [] : [`message ${id} was acknowledged and is nowhere`];
+}
+
+/** The first of two routes writes to a topic, which needs no order. */
+function keepsOrder({ keyed, handler, wire }: Pipeline): boolean {
+  return wire.out.length === 0 && (keyed || handler.startsWith("keyed"));
+}
+
+/** Finds keys whose last write is older than an earlier one. A dead letter gives up its position in the order. */
+function staleKeys(sink: Sink, dead: Sink): string[] {
+  const rows = sink.rows.filter(({ id }) => !dead.rows.some((letter) => letter.id === id));
+  const versionOf = ({ n, part }: Row): number => n + (typeof part === "number" ? part / 10 : 0);
+
+  return [...new Set(rows.map(({ k }) => k))].flatMap((key) => {
+    const versions = rows.filter(({ k }) => k === key).map(versionOf);
+    return versions.at(-1) === Math.max(...versions) ? [] : `key ${key} ends at an old version: ${versions.join(" ")}`;
+  });
 }
 
 /** Without failures there must be no duplicates. */
@@ -161,8 +212,9 @@ function isFaultFree({ faults, kills }: Pipeline): boolean {
 
 function repeated(pipeline: Pipeline, { source, sink, other, dead }: World): string[] {
   const problems: string[] = [];
-  for (const { arrived } of [sink, other, dead]) {
-    for (const [id, times] of arrived) {
+  for (const target of [sink, other, dead]) {
+    for (const id of new Set(target.rows.map((row) => row.id))) {
+      const times = Math.max(...PARTS.map((part) => target.count(id, part)));
       const expectedCount = pipeline.deduplicates ? 1 : source.entries.filter((one) => one.id === id).length;
       if (times !== expectedCount) problems.push(`message ${id} came ${times} times, not ${expectedCount}`);
     }

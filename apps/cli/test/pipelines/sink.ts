@@ -1,19 +1,28 @@
-import { ACCEPTED, failed, type Message, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
-import { busy, connectionLost, type Faults, poisonError } from "./faults.ts";
-import { POISON } from "./pipeline.ts";
+import { ACCEPTED, failed, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
+import { busy, connectionLost, type Faults } from "./faults.ts";
+import { type Row, rowOf } from "./source.ts";
 
-/** Records the ids that arrive, rejects poison messages, and fails transiently at random. */
+/** Records the rows that arrive, always fails some of them, and fails transiently at random. */
 export class Sink {
-  /** How often each id arrived. */
-  readonly arrived = new Map<number, number>();
+  /** In the order of arrival. */
+  readonly rows: Row[] = [];
   private readonly faults: Faults;
   private readonly chances: { readonly busy: number; readonly disconnect: number };
-  private readonly acceptsPoison: boolean;
+  private readonly errorOf: (row: Row) => Error | undefined;
 
-  constructor(faults: Faults, chances: { readonly busy: number; readonly disconnect: number }, acceptsPoison = false) {
+  constructor(
+    faults: Faults,
+    chances: { readonly busy: number; readonly disconnect: number },
+    errorOf: Sink["errorOf"] = () => undefined,
+  ) {
     this.faults = faults;
     this.chances = chances;
-    this.acceptsPoison = acceptsPoison;
+    this.errorOf = errorOf;
+  }
+
+  /** How often a part of a message has arrived, alone or within the whole message. */
+  count(id: number, part: number): number {
+    return this.rows.filter((row) => row.id === id && [row.part].flat().includes(part)).length;
   }
 
   open(): Publisher {
@@ -21,10 +30,11 @@ export class Sink {
       send: async (batch: MessageBatch) => {
         if (this.faults.shouldFail(this.chances.disconnect)) throw connectionLost();
         const outcomes = Array.from(batch, (message): Outcome => {
-          const id = idOf(message);
-          if (!this.acceptsPoison && id % POISON === 0) return failed(poisonError());
+          const row = rowOf(message);
+          const error = this.errorOf(row);
+          if (error) return failed(error);
           if (this.faults.shouldFail(this.chances.busy)) return failed(busy());
-          this.arrived.set(id, (this.arrived.get(id) ?? 0) + 1);
+          this.rows.push(row);
           return ACCEPTED;
         });
         return outcomes.every((one) => one === ACCEPTED) ? undefined : outcomes;
@@ -32,10 +42,4 @@ export class Sink {
       close: async () => {},
     };
   }
-}
-
-function idOf(message: Message): number {
-  const { id } = message.json() as { readonly id: unknown };
-  if (typeof id !== "number") throw new TypeError(`a message without its id: ${message.text()}`);
-  return id;
 }

@@ -1,13 +1,30 @@
 import { batchOf, type Consumer, type Delivery, endOfInput, hashId, Message } from "@mqb/core/plugin";
 import type { Random } from "@mqb/testkit";
 import { connectionLost, type Faults } from "./faults.ts";
-import type { Pipeline } from "./pipeline.ts";
+import { PARTS, type Pipeline } from "./pipeline.ts";
 
 /** A source message and its content. */
 export interface Entry {
   readonly id: number;
   readonly k: number;
   readonly message: Message;
+}
+
+/** The payload of a message. */
+export interface Row {
+  readonly id: number;
+  /** The key. */
+  readonly k: number;
+  /** The position in the source. */
+  readonly n: number;
+  /** `PARTS`, or one of them after a split. */
+  readonly part: number | readonly number[];
+}
+
+export function rowOf(message: Message): Row {
+  const row = message.json() as Partial<Row>;
+  if (typeof row.id !== "number") throw new TypeError(`a message without its id: ${message.text()}`);
+  return row as Row;
 }
 
 /** Messages that are redelivered until they are acknowledged. */
@@ -18,7 +35,8 @@ export interface Source {
   /** Messages that are not acknowledged yet. */
   readonly waiting: number;
   wasAcked(message: Message): boolean;
-  open(): Consumer;
+  /** @param keepsOrder See `OpenContext.keepsOrder`. */
+  open(keepsOrder: boolean): Consumer;
 }
 
 export function entriesOf({ messages }: Pipeline, random: Random): Entry[] {
@@ -26,7 +44,7 @@ export function entriesOf({ messages }: Pipeline, random: Random): Entry[] {
     // Some messages are duplicated with a different id.
     const id = n > 0 && random() < 0.15 ? Math.floor(random() * n) : n;
     const k = id % 5;
-    return { id, k, message: new Message(JSON.stringify({ id, k, n }), undefined, hashId(`m${n}`)) };
+    return { id, k, message: new Message(JSON.stringify({ id, k, n, part: PARTS }), undefined, hashId(`m${n}`)) };
   });
 }
 
@@ -54,12 +72,13 @@ export class Queue implements Source {
     return this.acked.has(message);
   }
 
-  open(): Consumer {
+  open(keepsOrder: boolean): Consumer {
     const inFlight = new Set<Message>();
     let closed = false;
     const requeue = (message: Message): void => {
       inFlight.delete(message);
       this.queue.push(message);
+      if (keepsOrder) this.queue.sort((a, b) => rowOf(a).n - rowOf(b).n);
     };
     return {
       receive: async (max): Promise<Delivery> => {
@@ -70,6 +89,13 @@ export class Queue implements Source {
         let settled = false;
         return {
           batch: batchOf(messages),
+          commitPart: async (dispositions) => {
+            if (closed) return;
+            if (this.faults.shouldFail(this.chances.lostCommit)) throw connectionLost();
+            for (const [index, message] of messages.entries()) {
+              if (dispositions[index] && inFlight.delete(message)) this.acked.add(message);
+            }
+          },
           commit: async (dispositions) => {
             if (settled) this.violations.push("a delivery was committed twice");
             settled = true;

@@ -97,7 +97,7 @@ export function DeadLetters({ name: route }: { name: string }) {
         (Object.values(list.data.view.filter).some(Boolean) ? (
           <Empty title="No dead letters match" />
         ) : (
-          <Empty title="No dead letters">Messages that the output rejects permanently appear here.</Empty>
+          <Empty title="No dead letters">Messages that fail permanently appear here.</Empty>
         ))}
       {list.data && list.data.listing.total > 0 && (
         <>
@@ -226,12 +226,23 @@ function Letters({ view: { filter, cursors }, listing, actions, onNavigate }: Le
   );
 }
 
-function Commands({ subject, selection, actions }: { subject: string; selection: Selection; actions: Actions }) {
+interface CommandsProps {
+  readonly subject: string;
+  readonly selection: Selection;
+  readonly actions: Actions;
+  readonly canReplay?: boolean;
+}
+
+function Commands({ subject, selection, actions, canReplay = true }: CommandsProps) {
   const [isConfirming, setConfirming] = useState(false);
   if (!isConfirming)
     return (
       <>
-        <ActionButton className="primary" disabled={actions.isBusy} onClick={() => actions.replay(selection)}>
+        <ActionButton
+          className="primary"
+          disabled={actions.isBusy || !canReplay}
+          onClick={() => actions.replay(selection)}
+        >
           Replay {subject}
         </ActionButton>
         <ActionButton disabled={actions.isBusy} onClick={() => setConfirming(true)}>
@@ -259,19 +270,30 @@ function Commands({ subject, selection, actions }: { subject: string; selection:
 }
 
 function LetterDetails({ letter, actions }: { letter: Letter; actions: Actions }) {
-  const { id, message_id: messageId, error, attempts, position, failed_at: time, payload } = letter;
+  const { id, message_id: messageId, error, step, attempts, position, failed_at: time, payload } = letter;
   const [draft, setDraft] = useState<string>();
-  const details = { Error: error, "Failed at": time, Attempts: attempts, Position: position, "Message id": messageId };
+  const details = {
+    Error: error,
+    Step: step,
+    "Failed at": time,
+    Attempts: attempts,
+    Position: position,
+    "Message id": messageId,
+  };
   const entries = Object.entries({ ...details, "Letter id": id }).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)] as const],
   );
-  const isEditable = letter.encoding === "utf8" && !letter.truncated;
+  const canReplay = step === undefined || step === "output";
+  const isEditable = canReplay && letter.encoding === "utf8" && !letter.truncated;
   return (
     <>
       <Fields entries={entries} />
+      {!canReplay && (
+        <p className="muted">It failed before the output. To process it again, copy it back to the source.</p>
+      )}
       {draft === undefined ? (
         <div className="toolbar">
-          <Commands subject="this message" selection={{ ids: [id] }} actions={actions} />
+          <Commands subject="this message" selection={{ ids: [id] }} actions={actions} canReplay={canReplay} />
           {isEditable && <ActionButton onClick={() => setDraft(payload)}>Edit…</ActionButton>}
         </div>
       ) : (

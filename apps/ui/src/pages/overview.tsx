@@ -97,9 +97,10 @@ function StepBox({ step: { path, kind, name, text, target }, isFailing }: { step
   const settings = settingsOf(text)
     ?.split(/, (?=\w+: )/)
     .filter((setting) => setting !== target);
+  const role = path.startsWith("dead_letter") ? "dead letters" : kind;
   return (
     <div className={`step ${kind}${isFailing ? " failing" : ""}`} title={`${path}: ${text}`}>
-      <span className="kind">{kind === "middleware" ? `on ${/^\w+/.exec(path)?.[0]}` : kind}</span>
+      <span className="kind">{kind === "middleware" ? `on ${/^\w+/.exec(path)?.[0]}` : role}</span>
       {isFailing && <span className="badge bad">Failing</span>}
       <strong>{name}</strong>
       {target !== undefined && <code>{visible(target)}</code>}

@@ -30,7 +30,7 @@ export function walkRoute(
   if (!isMap(route)) return;
   const walk = new RouteWalker(registry, schemas, visit);
   for (const [key, value] of Object.entries(route)) {
-    if (key === "input" || key === "output") walk.endpoint(value, [key], isSecretName(key));
+    if (key === "input" || key === "output" || key === "dead_letter") walk.endpoint(value, [key], isSecretName(key));
     else walk.value({ path: [key], value, isSecret: isSecretName(key) });
   }
 }

@@ -60,6 +60,9 @@ export function createLintContext(
   };
   add(plan.input);
   add(plan.output);
+  // Like the endpoint of a `dlq`, it takes the failures of the output.
+  const output = endpoints.find(({ endpoint }) => endpoint === plan.output);
+  if (plan.deadLetter) add(plan.deadLetter, output);
   return { name, plan, endpoints, components: endpoints.flatMap((item): Component[] => [item, ...item.middlewares]) };
 }
 

@@ -22,7 +22,7 @@ export function loop({ plan, endpoints }: LintContext): Problem[] {
     );
 }
 
-/** Warns if a middleware, such as `dlq`, sends to the endpoint that it wraps. */
+/** Warns if `dead_letter`, or a middleware such as `dlq`, sends to the endpoint that has failed. */
 export function deadLetters({ endpoints }: LintContext): Problem[] {
   return endpoints.flatMap((endpoint) => {
     const failed = endpoint.wrapped;

@@ -37,9 +37,10 @@ export function forEachSecret(plans: readonly RoutePlan[], found: (value: unknow
     for (const item of middlewares) inspect(item.definition.schema, item.config, item.path);
     for (const child of children) visit(child);
   };
-  for (const { input, output } of plans) {
+  for (const { input, output, deadLetter } of plans) {
     visit(input);
     visit(output);
+    if (deadLetter) visit(deadLetter);
   }
 }
 

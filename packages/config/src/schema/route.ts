@@ -57,6 +57,17 @@ export function routeProperties(): Properties {
       examples: ["0 3 * * *"],
     },
     allow_fault_injection: flag("Enables the `random_panic` middleware.", false),
+    dead_letter: {
+      description:
+        "The endpoint that receives each message that fails in an input middleware, the handler or the output, unless a `dlq` takes it. If this endpoint fails, the message stays at the source.",
+      ...ref("outputEndpoint"),
+    },
+    max_attempts: integer(
+      "Attempts after which a transient failure becomes a dead letter, or fails a drain. Connection errors and HTTP 429 and 502 to 504 make no dead letters.",
+      10,
+      1,
+      1_000_000,
+    ),
     on_error: orVariable({
       description:
         "For a message that fails permanently and is not dead-lettered: `drop` logs and discards it, `fail` leaves it at the source and stops the route. Default: `fail` if the output applies change events, otherwise `drop`.",

@@ -65,6 +65,7 @@ const FIXED_OPTIONS: Readonly<Record<string, unknown>> = {
   reconnect_interval_ms: 5000,
   empty_batch_delay_ms: 10,
   max_in_flight_bytes: 64 * 1024 * 1024,
+  max_attempts: 10,
   allow_fault_injection: false,
 };
 const FLAGS = ["input", "output", "description", "concurrency", "batch_size", "exit_on_empty"];

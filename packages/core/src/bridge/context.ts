@@ -3,6 +3,7 @@ import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware } from ".
 import { findStore } from "../config/stores.ts";
 import type { OpenContext, Side } from "../contract/context.ts";
 import { Session } from "../contract/session.ts";
+import { UNPACED } from "../contract/slow-step.ts";
 import { type StateStore, type StoreOptions, storeScheme } from "../contract/store.ts";
 import { Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
 import { describeNothing } from "./describe.ts";
@@ -25,6 +26,8 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
   const {
     bridge,
     sessions,
+    pacer,
+    hasKeyOrder: _hasKeyOrder,
     reentries: _reentries,
     guarded: _guarded,
     onMiddlewareFailed: _onFailed,
@@ -39,6 +42,8 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     side,
     stopsAtFailure: scope.failsToRoute && scope.accounting.policy.action() === "stop",
     describeInput: scope.describeInput ?? describeNothing,
+    slowStep: (concurrency) =>
+      (side === "output" && pacer?.register({ path, isSink: isEndpoint(component) }, concurrency)) || UNPACED,
     session: getOrCreate(sessions, path, () => new Session()),
 
     log: bridge.log.module?.(name) ?? bridge.log,
@@ -109,8 +114,18 @@ export function nestedOutputScope(parent: Component, side: Side, scope: OpenScop
  * These links decide when the route's source is acked. An endpoint that does not carry the route's messages, such as that
  * of a lookup, must not take part in them.
  */
-function withoutLinks(scope: OpenScope): OpenScope {
-  return { ...scope, positionLink: undefined, load: undefined, deferredAcks: undefined };
+export function withoutLinks(scope: OpenScope): OpenScope {
+  return {
+    ...scope,
+    positionLink: undefined,
+    load: undefined,
+    deferredAcks: undefined,
+    keepsOrder: false,
+    ownership: undefined,
+    pacer: undefined,
+    retries: undefined,
+    deadLetters: undefined,
+  };
 }
 
 /** Whether a middleware or a structural endpoint passes on every message with its payload. */

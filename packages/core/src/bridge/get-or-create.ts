@@ -1,5 +1,5 @@
 /** Returns the value for `key`, creating it if necessary. */
-export function getOrCreate<V>(map: Map<string, V>, key: string, create: () => V): V {
+export function getOrCreate<K, V>(map: Map<K, V>, key: K, create: () => V): V {
   if (!map.has(key)) map.set(key, create());
   return map.get(key) as V;
 }

@@ -15,8 +15,10 @@ import type { MaybePromise } from "../contract/maybe-promise.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { countingConsumer } from "../route/counting-consumer.ts";
 import type { Injector } from "../route/injector.ts";
+import { overwrites } from "../route/order.ts";
 import { untilIdle } from "../route/until-idle.ts";
 import { type Closable, closeEndpoint } from "./close.ts";
+import { commitGuard } from "./commit-guard.ts";
 import {
   type Component,
   forwardsAll,
@@ -28,7 +30,7 @@ import {
   standaloneScope,
 } from "./context.ts";
 import { type Describe, describeAfter, describeNothing } from "./describe.ts";
-import { detachGuard } from "./detach-guard.ts";
+import { serialized, withoutOvertaking } from "./ordering.ts";
 import { assertReadOnly, withoutCommits } from "./read-only.ts";
 import { shareForReplay } from "./reentry.ts";
 import type { BridgeScope, OpenScope } from "./scope.ts";
@@ -89,8 +91,8 @@ async function withInputMiddlewares(
 ): Promise<DescribedConsumer> {
   if (resolved.middlewares.length === 0) return source;
 
-  // A deferred ack must not bypass the `commit` of any layer, so the guard follows each of them.
-  const guard = scope.deferredAcks ? detachGuard() : (layer: Consumer) => layer;
+  // An early or deferred ack must not bypass the `commit` of any layer, so the guard follows each of them.
+  const guard = commitGuard();
   let { describe } = source;
 
   const openLayer: OpenLayer<Consumer, InputCapabilities> = async (middleware, inner, context) => {
@@ -116,7 +118,8 @@ function withProvenance(inner: Consumer, resolved: ResolvedEndpoint, { guarded }
 
 /** Lets the route reach the transport directly, so that a middleware only has to implement `receive` and `close`. */
 function withControls({ consumer, describe }: DescribedConsumer, transport: Consumer): Consumer {
-  const hasControls = describe || transport.describe || transport.stopReceiving || transport.handOver;
+  const hasControls =
+    transport.finite || describe || transport.describe || transport.stopReceiving || transport.handOver;
   if (consumer === transport || !hasControls) return consumer;
 
   const outermost: Consumer = {
@@ -155,11 +158,12 @@ function transportCapabilities({ middlewares, input }: ResolvedEndpoint): InputC
 /**
  * Opens a sink. A message passes through these layers, which open in the opposite order:
  *
- * 1. The middlewares, from the last entry of the list to the first.
+ * 1. The middlewares, from the last entry of the list to the first. If the sink is `ordered`, they get one batch at a time.
  * 2. Reentry, directly below each dead-letter middleware: a replayed letter enters here, because it has already passed
  *    through the middlewares above.
  * 3. Provenance: marks the metadata of replies, before a middleware can set the same keys from the configuration.
- * 4. The transport.
+ * 4. Order: has the records that overtook a failed one written again, before a middleware can retry the failed one.
+ * 5. The transport.
  *
  * Rejects if `outer.signal` aborts.
  */
@@ -168,10 +172,17 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   const capabilities = resolved.output!;
   if (outer.bridge.readOnly) checkReadOnly(resolved);
 
-  const scope = scopeBelow(middlewares, outer);
+  const ownCapabilities = (middlewares[0]?.below ?? capabilities) as OutputCapabilities;
+  const hasKeyOrder = outer.hasKeyOrder || capabilities.keepsOrder !== ownCapabilities.keepsOrder;
+  const scope = { ...scopeBelow(middlewares, outer), hasKeyOrder };
   const transportContext = { ...contextFor(resolved, "output", scope), declared: capabilities };
   scope.guarded?.collect(resolved);
   let sink = await openUnlessAborted(scope, () => definition.output!.open(config, transportContext));
+
+  // A sink that makes concurrent requests would repeat those that were in flight, and gain no order by it.
+  const followsKeyOrder = scope.hasKeyOrder && !scope.pacer?.hasStep(transportContext.path);
+  if (scope.keepsOrder && !definition.structural && (followsKeyOrder || overwrites(ownCapabilities)))
+    sink = withoutOvertaking(sink, resolved.type);
 
   // A nested sink's reply can be sent on to another sink. A remote system chose its metadata, so mark it, or that sink
   // would obey it as configuration.
@@ -188,7 +199,9 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
     const describeInput = describeBelow(above, outer) ?? describeNothing;
     return middleware.definition.output!(below, middleware.config, { ...context, describeInput });
   };
-  return await openMiddlewares(sink, resolved, scope, openLayer);
+  const publisher = await openMiddlewares(sink, resolved, scope, openLayer);
+  // Retries, lookups and the application's senders may all call it concurrently.
+  return capabilities.ordered ? serialized(publisher) : publisher;
 }
 
 /** Withdraws the promises of the route that no longer hold for a sink behind these middlewares. */

@@ -50,6 +50,7 @@ export class GuardedKeys {
           batch,
           unsafeRecycle,
           unsafeDetach: () => delivery.unsafeDetach?.(),
+          commitPart: delivery.commitPart?.bind(delivery),
           commit: (dispositions) => delivery.commit(dispositions),
         };
       },

@@ -4,6 +4,7 @@ import type { StoreContext } from "../contract/plugin.ts";
 import type { Session } from "../contract/session.ts";
 import type { Registry } from "../plugin/registry.ts";
 import type { AckGate } from "../route/ack-gate.ts";
+import type { Pacer } from "../route/pacer.ts";
 import type { GuardedKeys } from "./provenance.ts";
 import type { Reentry } from "./reentry.ts";
 import type { SharedResources } from "./shared.ts";
@@ -44,11 +45,18 @@ export interface OpenScope
     | "outputAppliesChanges"
     | "requiredDelivery"
     | "failsToRoute"
+    | "keepsOrder"
+    | "ownership"
+    | "retries"
+    | "deadLetters"
     | "receivesAll"
     | "storesDeadLetters"
   > {
   readonly bridge: BridgeScope;
   readonly deferredAcks?: AckGate | undefined;
+  readonly pacer?: Pacer | undefined;
+  /** The key of a handler orders the messages, so a sink must keep their order even if it does not need it itself. */
+  readonly hasKeyOrder?: boolean | undefined;
   /** Absent outside a route. */
   readonly guarded?: GuardedKeys;
   /** By path; outlives reconnects. */

@@ -5,6 +5,8 @@ import { handlerEffects } from "../contract/effects.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { type InferredGuarantee, inferGuarantee, isWeaker, type ReachedSink } from "../route/guarantee.ts";
+import { inferOrder, type RouteOrder } from "../route/order.ts";
+import { checkDeadLetter } from "./check-dead-letter.ts";
 import { checkLoad } from "./check-load.ts";
 import { checkSchedule, checkScheduledInput, type SchedulePlan } from "./check-schedule.ts";
 import { followMessages, HANDLER_REMEDY, type Stage } from "./message-flow.ts";
@@ -22,7 +24,9 @@ export interface RoutePlan {
   readonly options: RouteOptions;
   readonly input: ResolvedEndpoint;
   readonly output: ResolvedEndpoint;
+  readonly deadLetter: ResolvedEndpoint | undefined;
   readonly guarantee: InferredGuarantee;
+  readonly order: RouteOrder;
   /** The input must add its `mqb.src.*` metadata. See `OpenContext.positions`. */
   readonly positions: boolean;
   /** Set if a sink stores source positions. */
@@ -44,6 +48,7 @@ export interface CheckedRoute {
 /** The code that a route runs in addition to its configuration. */
 export interface RouteCode {
   readonly handler?: unknown;
+  readonly handlerKey?: unknown;
   /**
    * The payload and metadata that the handler returns depend only on those of the message, so an output that is keyed by
    * them can be `effectively_once`. Default: `false`.
@@ -62,7 +67,7 @@ export function checkRoute(
   code: RouteCode = {},
 ): CheckedRoute {
   const problems = new Problems();
-  const plan = isMap(raw) ? planOf(name, raw, { registry, references }, handlerStage(code), problems) : undefined;
+  const plan = isMap(raw) ? planOf(name, raw, { registry, references }, code, problems) : undefined;
   if (!isMap(raw))
     problems.error("MQB_CONFIG_TYPE", `a route is a map with "input" and "output", not ${typeName(raw)}`);
   return { ...(plan && problems.errors.length === 0 ? { plan } : {}), problems: problems.list };
@@ -78,7 +83,7 @@ function planOf(
   name: string,
   raw: Readonly<Record<string, unknown>>,
   known: Pick<ResolveScope, "registry" | "references">,
-  handler: Stage | undefined,
+  code: RouteCode,
   problems: Problems,
 ): RoutePlan | undefined {
   const options = readRouteOptions(raw, problems);
@@ -94,14 +99,24 @@ function planOf(
     routeInput: input.input!,
   };
   const output = resolveEndpoint(raw["output"], "output", { ...scope, ...upstream }, problems.at("output"));
+  const deadLetter =
+    raw["dead_letter"] == null
+      ? undefined
+      : resolveEndpoint(
+          raw["dead_letter"],
+          "output",
+          { ...scope, requiredDelivery: undefined },
+          problems.at("dead_letter"),
+        );
   if (!input || !output) return undefined;
-  for (const warning of [input, output].flatMap((one) => endpointWarnings(one, options.concurrency)))
-    problems.add(warning);
+  if (deadLetter) checkDeadLetter(input, deadLetter, problems);
+  const endpoints = deadLetter ? [input, output, deadLetter] : [input, output];
+  for (const warning of endpoints.flatMap((one) => endpointWarnings(one, options.concurrency))) problems.add(warning);
   if (schedule) checkScheduledInput(input.type, input.input!, problems);
   checkPositions(input, output, problems.at("output"));
   const sinks: ReachedSink[] = [];
   const checkReferences = checkMetadataReferences(input.type, problems);
-  followMessages({ input, output }, handler, (component, flow, isSink) => {
+  followMessages({ input, output }, handlerStage(code), (component, flow, isSink) => {
     checkReferences(component, flow, isSink);
     if (isSink && "type" in component) sinks.push({ endpoint: component, flow });
   });
@@ -114,13 +129,15 @@ function planOf(
   const batchSize = (raw["batch_size"] ?? output.hints.defaultBatchSize ?? options.batchSize) as number;
   const load = checkLoad({ input, output }, sinks, draining, problems);
   const onError = options.onError ?? (output.output!.appliesChanges || load ? "fail" : "drop");
-  const positions = output.output!.requiresPositions !== undefined || [input, output].some(referencesSourceMetadata);
+  const positions = output.output!.requiresPositions !== undefined || endpoints.some(referencesSourceMetadata);
   return {
     name,
     options: { ...options, batchSize },
     input,
     output,
+    deadLetter,
     guarantee,
+    order: inferOrder(input, output, code.handlerKey !== undefined),
     positions,
     storedPositions,
     load,

@@ -20,5 +20,6 @@ export const problemCodes = {
   MQB_CONFIG_NO_SCHEDULER: "a route has a `schedule`, but the plugin `@mqb/schedule` is not installed",
   MQB_CONFIG_SCHEDULE_STORE: "a schedule has no store, so replicas do not coordinate their runs (a warning)",
   MQB_CONFIG_SCHEDULE_INPUT: "a scheduled route has an input without a backlog (a warning)",
+  MQB_CONFIG_DEAD_LETTER: "a `dead_letter` on a mirror, or one that would not keep its letters",
   MQB_CONFIG_CYCLE: "an endpoint contains itself, through its references",
 };

@@ -17,6 +17,7 @@ export interface RouteOptions extends Readonly<Record<keyof typeof NUMBERS, numb
   readonly onError?: OnError;
 }
 
+export const DEFAULT_MAX_ATTEMPTS = 10;
 const MAX_TIMER = 2 ** 31 - 1;
 const GUARANTEES: readonly Guarantee[] = ["at_most_once", "at_least_once", "effectively_once"];
 const DRAIN_ENDS = ["empty", "backlog"] as const;
@@ -31,6 +32,7 @@ const NUMBERS = {
   startupTimeoutMs: ["startup_timeout_ms", 5000, 0, MAX_TIMER],
   reconnectIntervalMs: ["reconnect_interval_ms", 5000, 0, MAX_TIMER],
   emptyBatchDelayMs: ["empty_batch_delay_ms", 10, 0, MAX_TIMER],
+  maxAttempts: ["max_attempts", DEFAULT_MAX_ATTEMPTS, 1, 1_000_000],
   maxInFlightBytes: ["max_in_flight_bytes", 64 * 1024 * 1024, 1, Number.MAX_SAFE_INTEGER],
 } as const satisfies Record<string, NumberRow>;
 
@@ -47,6 +49,7 @@ export const ROUTE_FIELDS: readonly (keyof RouteConfig)[] = [
   "schedule",
   "required_delivery",
   "on_error",
+  "dead_letter",
 ];
 
 export function isRouteField(name: string): boolean {

@@ -22,6 +22,14 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
    */
   readonly orderedCommit: boolean;
   /**
+   * Whether messages arrive in the order in which they were sent. If `OpenContext.keepsOrder` is set, that must also hold after
+   * a crash or a reconnect: the unacknowledged messages come first.
+   * - `kept`: they do, at least per partition. The default with `orderedCommit`.
+   * - `single-reader`: they do unless several readers compete for them. The default otherwise.
+   * - `none`: the system has no order, like a standard SQS queue.
+   */
+  readonly order?: "kept" | "single-reader" | "none" | undefined;
+  /**
    * Whether the source can add its position (`mqb.src.*` metadata) to each message.
    * - `none` (default): it cannot.
    * - `transient`: it can, but a message may have a different position when it is read again.
@@ -77,6 +85,8 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
   readonly advances: boolean;
   /** The source is a pipe. Reading consumes it whether or not messages are acked, and each run reads a whole data set. */
   readonly isPipe?: boolean;
+  /** The source copies whole tables to its sink and keeps them equal, as `consume: mirror` does. */
+  readonly mirrors?: boolean;
   /** At some point the source delivers nothing more until earlier messages are acked, as between two phases. */
   readonly awaitsAcks?: boolean;
 }
@@ -91,10 +101,10 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
    */
   readonly ordered: boolean;
   /**
-   * A later message must not overtake one that is nacked, so the route reconnects after a nack and the source starts again
-   * at its oldest unacknowledged message. Default: `false`.
+   * Set if no message may overtake one that has failed. The value is a clause for `mqb explain` that follows the name of the
+   * output, such as `has batch_concurrency: 1`. `appliesChanges` and `idempotent.values` imply it.
    */
-  readonly rewindsOnNack?: boolean;
+  readonly keepsOrder?: string | undefined;
   /** Set if writing a message again has no effect, provided that the listed parts are unchanged. Default: `false`. */
   readonly idempotent: Idempotence | false;
   /** For a sink that is not idempotent: why, and the setting that would change it. */
@@ -115,6 +125,8 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
    * the addresses of other systems that a broker delivers, as with `guardedKeys`. Default: `false`.
    */
   readonly savesMetadata?: boolean;
+  /** The sink stores no metadata, like a table. As a route's `dead_letter`, it gets each letter as a JSON record. */
+  readonly payloadOnly?: boolean;
   /**
    * Set if the sink needs source positions. The value is the responsible setting, such as `name_by: source_position`,
    * and appears in the error for an input without positions. The input is opened with `OpenContext.positions`.

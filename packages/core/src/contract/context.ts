@@ -3,13 +3,17 @@ import type { Accounting } from "../route/accounting.ts";
 import type { EndpointHints, Guarantee, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
 import type { DeferredAcks } from "./deferred-acks.ts";
+import type { MessageEffects } from "./effects.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
+import type { DeadLetters, Retries } from "./failures.ts";
 import type { LoadLink } from "./load.ts";
 import type { Logger } from "./log.ts";
+import type { Ownership } from "./ownership.ts";
 import type { PositionLink } from "./position.ts";
 import type { Scheduler } from "./schedule.ts";
 import type { Session } from "./session.ts";
+import type { SlowStep } from "./slow-step.ts";
 import type { StateStore, StoreOptions } from "./store.ts";
 import type { TableDescription } from "./table.ts";
 
@@ -33,6 +37,22 @@ export interface OpenContext {
    * it, and fail the rest of the batch with `errors.NOT_ATTEMPTED`, so that the next run neither repeats nor reorders them.
    */
   readonly stopsAtFailure?: boolean | undefined;
+  /**
+   * Nothing may overtake a failed message on this route. A source delivers its unacknowledged messages before newer ones. On
+   * an output, start nothing after a transient failure, and fail the rest of the batch with `errors.NOT_ATTEMPTED`.
+   */
+  readonly keepsOrder?: boolean | undefined;
+  /**
+   * On an output, while it opens: declares that the component works on one message after another.
+   * @param concurrency How many messages it works on at a time.
+   */
+  slowStep(concurrency: number): SlowStep;
+  /** For the source of a route. */
+  readonly ownership?: Ownership | undefined;
+  /** For an input middleware: the policy for transient failures, if the route retries messages itself. */
+  readonly retries?: Retries | undefined;
+  /** For an input or input middleware: set if the route has a `dead_letter`. */
+  readonly deadLetters?: DeadLetters | undefined;
   /** For a sink: it gets every message of the route's input with its payload, because nothing selects or changes them. */
   readonly receivesAll?: boolean | undefined;
   /** For a sink: it stores the dead letters of another sink. Create local files with `fileModes` of the SDK. */
@@ -168,7 +188,11 @@ export interface MiddlewareContext<Capabilities> extends OpenContext {
 export interface WrappedEndpoint {
   readonly type: string;
   readonly config: unknown;
-  readonly middlewares: readonly { readonly name: string; readonly config: unknown }[];
+  readonly middlewares: readonly {
+    readonly name: string;
+    readonly config: unknown;
+    readonly effects?: MessageEffects | undefined;
+  }[];
 }
 
 /** A validated nested endpoint. Its capabilities include changes made by its middlewares. */

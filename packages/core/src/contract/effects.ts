@@ -43,6 +43,8 @@ export interface MessageEffects {
   readonly requires?: readonly MessagePart[];
   /** It passes on messages that stem from several others or from none, so they have no `SourcePosition`. */
   readonly losesPositions?: boolean;
+  /** It treats a batch as a unit, so the route does not divide batches to make progress during slow work. */
+  readonly keepsBatches?: boolean;
   /** Set if a replay has an effect even with an idempotent sink, for example on a stored sum. */
   readonly hazard?: ReplayHazard | undefined;
 }

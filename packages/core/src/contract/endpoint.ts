@@ -15,6 +15,16 @@ export interface Delivery {
    * @throws If the result was not recorded. The route reconnects and the source redelivers.
    */
   commit(dispositions?: readonly Disposition[]): Promise<void>;
+  /**
+   * Settles the finished messages while others of the batch are slow or being retried. Without it, they wait for `commit`.
+   *
+   * Each call repeats the entries of the earlier ones, and so does the `commit` that follows. Calls for one delivery do not
+   * overlap, but they do not wait for earlier deliveries: a cumulative position must not pass an unsettled message. The source
+   * may leave any entry to `commit`. A wrapper with its own `commit` wraps this member too, or omits it.
+   * @param dispositions One per message, by index; `undefined` if it is not finished. None is a nack.
+   * @throws Like `commit`.
+   */
+  commitPart?: ((dispositions: readonly (Disposition | undefined)[]) => Promise<void>) | undefined;
 }
 
 /** What `receive` returns if it has no messages, as after an abort. */

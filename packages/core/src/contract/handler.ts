@@ -6,7 +6,7 @@ import type { MaybePromise } from "./maybe-promise.ts";
  * parallel up to the route's `concurrency`. Retries on the output do not call it again.
  * @returns The message to publish, or nothing to ack without publishing. A new message inherits the source position,
  *   `mqb.id` and the change event (see `inheritOrigin`).
- * @throws To fail this message only. An error without a kind is `retryable`. See `HandlerErrorPolicy`.
+ * @throws To fail this message only. An error without a kind is `retryable`. See `RouteConfig.dead_letter`.
  */
 // biome-ignore lint/suspicious/noConfusingVoidType: an async handler without a return has a promise of void
 export type Handler = (message: Message) => MaybePromise<Message | undefined | null | void>;

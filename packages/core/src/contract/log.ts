@@ -26,6 +26,10 @@ export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() 
 /** The default logger: writes warnings and errors to stderr, so that dropped messages are visible without any setup. */
 export const stderrLogger: Logger = {
   ...silentLogger,
-  warn: (message) => console.error(`mqb: warning: ${message}`),
+  warn(message, fields) {
+    // The warning about a handler's dead letter is the only report of its exception.
+    const stack = typeof fields?.["stack"] === "string" ? `\n${fields["stack"]}` : "";
+    console.error(`mqb: warning: ${message}${stack}`);
+  },
   error: (message) => console.error(`mqb: error: ${message}`),
 };

@@ -27,10 +27,12 @@ const DLQ_OR_DROP =
   "(mqb copy: append '|dlq?endpoint=file:dead.jsonl' to the target), or discard it with the route's on_error: drop (mqb copy: --on-error drop)";
 /** By the location of the failure. `component` is a middleware whose own `on_error` is `fail`. */
 const WAYS_FORWARD = {
-  output: `correct the record, add a dlq to the output ${DLQ_OR_DROP}`,
-  input: `correct the record, move the middleware to the output, unless it decodes the input, and add a dlq ${DLQ_OR_DROP}`,
+  attempts:
+    "fix the cause, raise the route's max_attempts, or set such records aside with its dead_letter (mqb copy: append '|retry|dlq?endpoint=file:dead.jsonl' to the target)",
+  output: `correct the record, add a dead_letter to the route ${DLQ_OR_DROP}`,
+  input: `correct the record, add a dead_letter to the route, or move the middleware to the output, unless it decodes the input, and add a dlq ${DLQ_OR_DROP}`,
   component:
-    "correct the record, or set on_error: drop on the middleware to discard it (mqb copy --filter: --on-error drop)",
+    "correct the record, add a dead_letter to the route, or set on_error: drop on the middleware to discard it (mqb copy --filter: --on-error drop)",
 };
 
 /** Every error that core itself throws or reports. */
@@ -61,7 +63,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
   INVALID_ENDPOINT: config<{ problems: readonly ProblemSummary[] }>(
     (p) => `the endpoint cannot be opened: ${formatProblems(p.problems)}`,
   ),
-  MESSAGE_FAILED: permanent<{ record: string; side: "input" | "output" | "component"; remedy?: string | undefined }>(
+  MESSAGE_FAILED: permanent<{ record: string; side: keyof typeof WAYS_FORWARD; remedy?: string | undefined }>(
     (p) => `${p.record} failed and stays at the source`,
     (p) => (p.remedy === undefined ? "" : `${p.remedy}. Otherwise `) + WAYS_FORWARD[p.side],
   ),
@@ -103,15 +105,19 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `the handler of route "${p.route}" failed for message ${p.id}`,
   ),
   DEAD_LETTER_FAILED: connection<{ route: string }>(
-    (p) => `route "${p.route}" failed to write to its handler's dead-letter endpoint`,
-    "check onHandlerError.deadLetter",
+    (p) => `route "${p.route}" failed to write to its dead-letter endpoint`,
+    "check the route's dead_letter",
   ),
   BATCH_RESULT: config<{ route: string; what: string; count: number }>(
     (p) => `the batch handler of route "${p.route}" returned ${p.what} for ${p.count} messages`,
     "return nothing, or an array with one entry per message; null publishes nothing for its message",
   ),
-  KEY_ORDER: connection<{ reason: string }>(
-    (p) => `returned to the source to keep the order of the handler's keys, because a message failed: ${p.reason}`,
+  RETURNED: connection<object>(() => "the message was returned to the source before it was finished"),
+  UNREADABLE: connection<object>(() => "a received message cannot be read", "this is a bug in the connector"),
+  KEEPS_FAILING: retryable<{ record: string }>((p) => `${p.record} keeps failing`),
+  ONLY_DEAD_LETTERS: retryable<{ count: number }>(
+    (p) => `${p.count} messages in a row became dead letters, so the route writes at most one a minute`,
+    "fix the handler or the target; the first success ends the limit",
   ),
   HANDLER_RESULT: permanent<{ route: string; what: string }>(
     (p) => `the handler of route "${p.route}" returned ${p.what}`,

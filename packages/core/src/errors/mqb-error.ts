@@ -1,6 +1,6 @@
 /**
  * Determines how the route reacts to an error.
- * - `retryable`: a transient failure. `retry` resends the message; otherwise it is nacked.
+ * - `retryable`: a transient failure. The route, or a `retry` middleware, tries the message again.
  * - `permanent`: the message is invalid. It is dead-lettered, or else follows the route's `on_error`. From `receive`, it
  *   fails the route.
  * - `connection`: an environment fault that would fail any message, such as a lost connection or a revoked permission.
@@ -18,6 +18,12 @@ export interface MqbErrorOptions {
   readonly hint?: string;
   /** Retries are exhausted or futile: `dlq` takes the message. Without a `dlq` it is nacked, never dropped. */
   readonly exhausted?: boolean;
+  /**
+   * For a `retryable` error: the server is at fault and not the message, so it uses none of the route's `max_attempts`.
+   * - `unreachable`: no connection was made. It never leads to a dead letter.
+   * - `overloaded`: the server or its gateway responded, as with HTTP 429 or 503. An explicit `retry` can still exhaust it.
+   */
+  readonly outage?: "unreachable" | "overloaded";
   /** For a permanent error of an output middleware with `on_error: fail`: it overrides the route's policy. */
   readonly onError?: "fail";
   /** The retry delay requested by the server, in milliseconds. */
@@ -30,6 +36,7 @@ export class MqbError extends Error {
   readonly kind: ErrorKind;
   declare readonly hint?: string;
   declare readonly exhausted?: boolean;
+  declare readonly outage?: "unreachable" | "overloaded";
   declare readonly onError?: "fail";
   declare readonly retryAfterMs?: number;
 
@@ -74,6 +81,30 @@ export function codeOf(error: unknown): string | undefined {
 /** Returns whether any error in the cause chain is marked `exhausted`. */
 export function isExhausted(error: unknown): boolean {
   return [...chain(error)].some((link) => isMqbError(link) && link.exhausted === true);
+}
+
+/** The code of the SDK's `errors.NOT_ATTEMPTED`. */
+const NOT_ATTEMPTED = "MQB_NOT_ATTEMPTED";
+
+/** Whether a message was skipped. That is no failure of its own: the route sends it again when its predecessors are settled. */
+export function isNotAttempted(error: unknown): boolean {
+  return codeOf(error) === NOT_ATTEMPTED;
+}
+
+/** Returns the first `outage` in the cause chain. The SDK's `errors.THROTTLED` is always one. */
+export function outageOf(error: unknown): MqbError["outage"] {
+  const link = findMqbError(error, ({ outage, code }) => outage !== undefined || code === "MQB_THROTTLED");
+  return link && (link.outage ?? "overloaded");
+}
+
+/** The last error of the cause chain. */
+export function rootCause(error: unknown): unknown {
+  return [...chain(error)].at(-1);
+}
+
+/** The longest `retryAfterMs` of an error and its causes, or 0. */
+export function requestedDelay(error: unknown): number {
+  return Math.max(0, ...[...chain(error)].filter(isMqbError).map(({ retryAfterMs = 0 }) => retryAfterMs));
 }
 
 /** Joins the messages of the cause chain, omitting duplicates. */

@@ -107,17 +107,18 @@ export function fieldsFrom(batch: MessageBatch, kept?: Uint32Array): SlabFields 
 }
 
 /**
- * Gives `batch` the source positions and the source time of `source`, and returns it.
+ * Gives `batch` the source positions, locations and source time of `source`, and returns it.
  * @param origins For each message, its index in `source`. No index may repeat. Default: the same index.
  */
 export function inheritPositions(batch: MessageBatch, source: MessageBatch, origins?: ArrayLike<number>): MessageBatch {
   const { positions, sourceTimeMs } = source;
   if (sourceTimeMs !== undefined && batch.length > 0) batch.sourceTimeMs = sourceTimeMs;
   if (positions && batch.length > 0) batch.positions = origins ? (index) => positions(origins[index]!) : positions;
+  if (source.locate && batch.length > 0) batch.locate ??= selectLocations(source, origins);
   return batch;
 }
 
-function selectLocations({ locate }: MessageBatch, indices: Uint32Array | undefined): MessageBatch["locate"] {
+function selectLocations({ locate }: MessageBatch, indices: ArrayLike<number> | undefined): MessageBatch["locate"] {
   return locate && indices ? (index) => locate(indices[index]!) : locate;
 }
 

@@ -1,10 +1,12 @@
 import { setMaxListeners } from "node:events";
 import { closeEndpoint } from "../bridge/close.ts";
-import { forwardsAll } from "../bridge/context.ts";
-import { openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bridge/open.ts";
+import { forwardsAll, ownContext, withoutLinks } from "../bridge/context.ts";
+import { openConsumer, openPublisher, reserveInput } from "../bridge/open.ts";
 import { GuardedKeys } from "../bridge/provenance.ts";
-import type { Reentry } from "../bridge/reentry.ts";
+import { type Reentry, shareForReplay } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
+import { writesLetterRecords } from "../config/check-dead-letter.ts";
+import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
@@ -13,10 +15,12 @@ import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError } from "../errors/mqb-error.ts";
 import { Accounting } from "./accounting.ts";
 import { AckGate } from "./ack-gate.ts";
-import { HandlerRunner, type RouteHandler } from "./handler.ts";
+import { Dispatcher } from "./dispatcher.ts";
+import { DeadLetterWriter } from "./dead-letters.ts";
 import { Injector } from "./injector.ts";
 import { RouteLoad } from "./load.ts";
 import { idleTimer } from "./open-timeout.ts";
+import { Pacer } from "./pacer.ts";
 import { isFailure, Pump, type PumpEnd, type PumpSettings } from "./pump.ts";
 import type { FailureLocation, RouteStatus } from "./status.ts";
 
@@ -25,9 +29,8 @@ const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoin
 
 /** Settings shared by all connections of a route. */
 export interface ConnectionSettings
-  extends Omit<PumpSettings, "recycleBuffers" | "handler" | "gate" | "keepsKeyOrder" | "injector"> {
+  extends Omit<PumpSettings, "recycleBuffers" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector"> {
   readonly bridge: BridgeScope;
-  readonly handler: RouteHandler | undefined;
   /** See `RouteRunOptions.interactive`. */
   readonly interactive: boolean;
   readonly fieldChecks: OpenScope["fieldChecks"];
@@ -43,6 +46,8 @@ export class Connection {
   readonly reentries: Map<string, Reentry> | undefined;
   private readonly settings: ConnectionSettings;
   private readonly scope: OpenScope;
+  private readonly dispatcher: Dispatcher;
+  private readonly pacer: Pacer;
   private readonly load: RouteLoad | undefined;
   /** Aborted when opening is canceled, and after the endpoints are closed. */
   private readonly lifetime = new AbortController();
@@ -56,6 +61,7 @@ export class Connection {
   private consumer: Consumer | undefined;
   private publisher: Publisher | undefined;
   private deadLetter: Publisher | undefined;
+  private deadLetters: DeadLetterWriter | undefined;
 
   constructor(settings: ConnectionSettings) {
     this.settings = settings;
@@ -71,7 +77,12 @@ export class Connection {
     this.load = plan.load && new RouteLoad(plan, accounting);
     const defersAcks = !plan.load && withDescendants(plan.output).some(({ output }) => output?.defersAcks);
     const { listener } = plan.input.input!;
+    this.dispatcher = new Dispatcher(plan, bridge.clock);
+    this.pacer = new Pacer(plan, settings.handler, bridge.clock);
     this.scope = {
+      ownership: this.dispatcher,
+      pacer: this.pacer,
+      retries: settings.retries.isEnabled ? settings.retries : undefined,
       load: this.load,
       deferredAcks: defersAcks ? new AckGate(bridge.clock, { listener, draining }) : undefined,
       reentries: this.reentries,
@@ -92,7 +103,10 @@ export class Connection {
       accounting,
       routeInput: plan.input.input!,
       outputAppliesChanges: plan.output.output!.appliesChanges,
-      failsToRoute: true,
+      failsToRoute: !plan.deadLetter,
+      // The route itself keeps the order of each key, but it cannot see a failure that a middleware retries or merges.
+      keepsOrder: plan.order.scope === "all" || (plan.order.scope === "key" && hasLayers(plan.output)),
+      hasKeyOrder: settings.handler?.handlerKey !== undefined,
       receivesAll: !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAll),
       sessions,
       willReconnect: () => this.willReconnect(),
@@ -160,21 +174,26 @@ export class Connection {
       step = "output";
       // Open the output first, so that nothing is consumed while it is unavailable.
       this.publisher = await openPublisher(plan.output, this.scope);
-      const policy = this.settings.handler?.onHandlerError;
-      if (policy) {
+      if (plan.deadLetter) {
         step = "handler";
-        const endpoint = resolveToOpen(policy.deadLetter, "output", ["onHandlerError", "deadLetter"], this.scope);
-        this.deadLetter = await openPublisher(endpoint, {
-          ...this.scope,
-          positionLink: undefined,
-          load: undefined,
-          deferredAcks: undefined,
-          failsToRoute: false,
+        this.deadLetter = await openPublisher(plan.deadLetter, {
+          ...withoutLinks(this.scope),
+          describeInput: undefined,
+          receivesAll: false,
+          requiredDelivery: undefined,
           storesDeadLetters: true,
         });
+        const context = { ...ownContext(plan.deadLetter, "output", this.scope), log: bridge.log };
+        const writesRecords = writesLetterRecords(plan.deadLetter);
+        this.deadLetters = new DeadLetterWriter(this.deadLetter, context, { writesRecords });
+        if (this.reentries) {
+          const entry = { path: context.path, below: plan.output.output! };
+          this.publisher = shareForReplay(this.publisher, entry, this.reentries, this.scope.deferredAcks);
+        }
       }
       step = "input";
-      this.consumer = await openConsumer(plan.input, this.scope, this.injector);
+      const inputScope = { ...this.scope, keepsOrder: plan.order.scope !== "none", deadLetters: this.deadLetters };
+      this.consumer = await openConsumer(plan.input, inputScope, this.injector);
     } catch (error) {
       const middleware = this.failedMiddlewares.get(error);
       if (codeOf(error) !== coreErrors.STOPPED.code)
@@ -212,12 +231,8 @@ export class Connection {
     const recycleBuffers =
       bridge.reuseBuffers && plan.output.output!.unsafeBufferReuse === true && !ends.some(retainsBatches) && !handler;
     const { accounting, deferredAcks: gate } = this.scope;
-    const context = { plan, clock: bridge.clock, policy: accounting.policy, deadLetter: this.deadLetter };
-    const runner = handler && new HandlerRunner(handler, context);
-    const keepsKeyOrder =
-      handler?.handlerKey !== undefined || withDescendants(plan.output).some(({ output }) => output?.rewindsOnNack);
-    const { injector } = this;
-    const settings = { ...this.settings, accounting, recycleBuffers, handler: runner, gate, keepsKeyOrder, injector };
+    const { injector, dispatcher, pacer, deadLetters } = this;
+    const settings = { ...this.settings, accounting, recycleBuffers, gate, injector, dispatcher, pacer, deadLetters };
     this.pump = new Pump(this.load?.wrap(this.consumer!) ?? this.consumer!, this.publisher!, settings);
     if (this.lifetime.signal.aborted) this.pump.stop();
     const end = await this.pump.run();
@@ -256,7 +271,10 @@ export class Connection {
     this.scope.deferredAcks?.cancelTimers();
     if (this.consumer) await closeEndpoint(this.consumer, "input", this.scope);
     if (this.publisher) await closeEndpoint(this.publisher, "output", this.scope);
+    this.deadLetters?.flushLog();
     if (this.deadLetter) await closeEndpoint(this.deadLetter, "dead-letter endpoint", this.scope);
+    this.dispatcher.cancelTimer();
+    this.settings.retries.disconnected();
     const { name: route, input } = this.settings.plan;
     const redelivers = input.input!.redelivery !== "none";
     const inFlightCount = this.scope.accounting.get("inFlight");
@@ -276,4 +294,8 @@ function statusOf(end: Consumer | Publisher | undefined): EndpointStatus | undef
   } catch (error) {
     return { healthy: false, target: "", error: describeError(error) };
   }
+}
+
+function hasLayers({ middlewares, children }: ResolvedEndpoint): boolean {
+  return middlewares.length > 0 || children.length > 0;
 }

@@ -15,6 +15,7 @@ export function countingConsumer(inner: Consumer, accounting: Accounting): Consu
       batch,
       unsafeRecycle: () => delivery.unsafeRecycle?.(),
       unsafeDetach: () => countAck(delivery.unsafeDetach?.(), source),
+      commitPart: delivery.commitPart?.bind(delivery),
       commit(dispositions) {
         if (dispositions?.some(({ type }) => type === "nack")) source.rereads += 1;
         else if (batch.length > 0) source.acks += 1;

@@ -64,7 +64,11 @@ export class FailurePolicy {
  * Returns the error with which the action `stop` fails a route. Its hint starts with that of the cause.
  * @param record The message's location in its source, or its id.
  */
-export function stopError(record: string, side: "input" | "output" | "component", cause: unknown): MqbError {
+export function stopError(
+  record: string,
+  side: "input" | "output" | "component" | "attempts",
+  cause: unknown,
+): MqbError {
   const remedy = findMqbError(cause, ({ hint }) => hint !== undefined)?.hint;
   return coreErrors.MESSAGE_FAILED({ record, side, remedy }, { cause });
 }

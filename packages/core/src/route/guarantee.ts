@@ -2,6 +2,7 @@ import type { MessageFlow } from "../config/message-flow.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import type { Guarantee } from "../contract/capabilities.ts";
 import type { ReplayHazard } from "../contract/effects.ts";
+import { overwrites, readerCondition, sourceOrder } from "./order.ts";
 
 export interface InferredGuarantee {
   readonly level: Guarantee;
@@ -40,7 +41,25 @@ export function inferGuarantee(
   if (hazard) return { level: "at_least_once", ...hazard };
   const reasons = new Set(sinks.flatMap(({ endpoint }) => describeIdempotence(endpoint) ?? []));
   if (reasons.size === 0) return { level: "at_least_once", ...notIdempotent(output) };
-  return { level: "effectively_once", reason: [...reasons].join(", and ") };
+
+  const reason = [...reasons].join(", and ");
+  const replacing = sinks.find(({ endpoint }) => replacesRecords(endpoint))?.endpoint;
+  if (replacing && sourceOrder(source) === "none") {
+    const reordering = `the input "${input.type}" has no order, so an old message can replace a newer one in the output "${replacing.type}"`;
+    return {
+      level: "at_least_once",
+      reason: reordering,
+      remedy: "use an input that keeps the order, such as a FIFO queue",
+    };
+  }
+  const condition = replacing && readerCondition(input);
+  return { level: "effectively_once", reason: condition ? `${reason}, provided that ${condition}` : reason };
+}
+
+/** A record that is keyed by the message id has only one version, and so has one that a unique key protects. */
+function replacesRecords({ output }: ResolvedEndpoint): boolean {
+  const key = output!.idempotent ? output!.idempotent.key : [];
+  return overwrites(output!) && key.length > 0 && !key.includes("id");
 }
 
 function hazardAt({ endpoint, flow }: ReachedSink): ReplayHazard | undefined {

@@ -1,247 +1,149 @@
-import { sleep } from "../contract/abort.ts";
 import { bisect } from "../contract/bisect.ts";
-import type { Clock } from "../contract/clock.ts";
-import { failed, type Outcome } from "../contract/disposition.ts";
 import type { BatchHandler, Handler } from "../contract/handler.ts";
-import type { MaybePromise } from "../contract/maybe-promise.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { asError, describeError, isMqbError, kindOf } from "../errors/mqb-error.ts";
-import type { MessageBatch } from "../message/batch.ts";
+import { asError, isMqbError, kindOf } from "../errors/mqb-error.ts";
 import { Message } from "../message/message.ts";
 import { inheritOrigin } from "../message/origin.ts";
-import { createBackoff } from "./backoff.ts";
 import type { HandlerQueue } from "./handler-queue.ts";
 import { Yielder } from "./yielder.ts";
 
 export interface HandlerCallerOptions {
   readonly handler: Handler | BatchHandler;
   readonly route: string;
-  readonly clock: Clock;
   /** See `InputCapabilities.originKeys`. */
   readonly originKeys: readonly string[] | undefined;
-  /** Calls per message, including the first. */
-  readonly maxAttempts: number;
-  /** The delay before the first retry in milliseconds. It doubles with each attempt, up to 10 seconds. */
-  readonly backoffMs: number;
   /** Without a queue, the messages of a batch are handled sequentially. */
   readonly queue: HandlerQueue | undefined;
-  /** Requires `queue`. `undefined` is a key like any other. Must not throw. */
-  readonly keyOf: ((batch: MessageBatch, index: number) => string | undefined) | undefined;
-  /** Creates the message that the handler receives. Default: `batch.at`. */
-  messageAt?(batch: MessageBatch, index: number): Message;
-  /** Decides the outcome of a message after its last attempt. Must not throw. */
-  onFailure(batch: MessageBatch, index: number, error: unknown, signal: AbortSignal): MaybePromise<Outcome>;
-  /** Whether the source delivers a message again that has failed with this error. */
-  isRedelivered(error: unknown): boolean;
 }
 
-/** What a handler made of a batch. A message that is in neither `origins` nor `failures` had no result. */
-export interface HandlerResults {
-  /** In the order of the input. */
-  readonly messages: readonly Message[];
-  /** For each of them, its index in the batch. */
-  readonly origins: readonly number[];
-  /** The outcomes of the failed messages, by index. */
-  readonly failures: ReadonlyMap<number, Outcome>;
-  /**
-   * Fails each message that follows one with the same key that will be redelivered, so that both are redelivered in order.
-   * Call it with the outcomes of the whole batch, after the sink has responded.
-   */
-  keepOrder(outcomes: Outcome[]): Outcome[];
-}
-
-/** One batch while it is being handled. */
-interface Work {
-  readonly batch: MessageBatch;
-  readonly signal: AbortSignal;
-  /** The sequence number of its first message. */
-  readonly first: number;
+/** Messages to pass to the handler, each named by its index in a batch. One that is skipped gets neither callback. */
+export interface HandlerCalls {
+  /** In ascending order. */
+  readonly indices: readonly number[];
+  /** By index. Requires a `queue`. `undefined` is a key like any other. */
   readonly keys: readonly (string | undefined)[] | undefined;
-  /** By index: `null` for a success without a result, and `undefined` unless the message has succeeded. */
-  readonly results: (Message | null | undefined)[];
-  readonly failures: Map<number, Outcome>;
+  messageAt(index: number): Message;
+  /** Called just before the handler. `false` skips the message, and the later ones of its key. */
+  start(index: number): boolean;
+  /** @param result `null` if there is nothing to publish. */
+  onResult(index: number, result: Message | null): void;
+  /** @returns `true` if the message is not settled by this failure, which skips the later ones of its key. */
+  onError(index: number, error: unknown): boolean;
 }
 
-/** A handler's results for the messages at `indices`, or what it threw. */
-type Call = { readonly indices: readonly number[] } & ({ readonly returned: unknown } | { readonly error: unknown });
+/** The keys of the messages that were skipped, or have failed and are not settled. */
+type BlockedKeys = Set<string | undefined>;
 
-/**
- * Calls a handler for the batches of one connection: retries, bisection, the concurrency limit and the order of keys.
- *
- * With keys, a message is retried in place, while the later ones of its key wait. If it fails and will be redelivered, the
- * caller is halted: no later message is passed to the handler, and each fails with a `connection` error. The source then
- * starts again at its oldest unacknowledged message, with a new caller.
- */
+/** Makes one attempt per message, within the concurrency limit and in the order of each key. Retries are the route's task. */
 export class HandlerCaller {
   private readonly options: HandlerCallerOptions;
   private readonly yielder = new Yielder();
-  private nextSequence = 0;
-  /** The earliest message that will be redelivered, and the outcome of those after it. */
-  private halt: { readonly sequence: number; readonly outcome: Outcome } | undefined;
 
   constructor(options: HandlerCallerOptions) {
     this.options = options;
   }
 
-  /** Call it in the order of the input. Never rejects. */
-  async run(batch: MessageBatch, signal: AbortSignal): Promise<HandlerResults> {
-    const { handler, queue, keyOf } = this.options;
-    const indices = Array.from({ length: batch.length }, (_, index) => index);
-    const keys = keyOf && indices.map((index) => keyOf(batch, index));
-    const work: Work = { batch, signal, first: this.nextSequence, keys, results: [], failures: new Map() };
-    this.nextSequence += batch.length;
-    if (typeof handler !== "function") await this.submit(work, indices);
-    else if (queue) await Promise.all(indices.map((index) => this.submit(work, [index])));
-    else await this.callEach(work, handler);
-    const origins = indices.filter((index) => work.results[index]);
-    const messages = origins.map((index) => work.results[index]!);
-    return { messages, origins, failures: work.failures, keepOrder: (outcomes) => this.keepOrder(keys, outcomes) };
+  /** Resolves when every call has ended. Rejects only if a callback throws. */
+  run(calls: HandlerCalls): Promise<void> {
+    const { handler, queue } = this.options;
+    if (typeof handler === "function") {
+      return queue
+        ? this.callConcurrently(calls, handler, queue)
+        : this.callEach(calls, calls.indices, handler, new Set());
+    }
+
+    const call = () => this.callWithBatch(calls, handler);
+    return queue ? queue.run(keysOf(calls, calls.indices), call) : call();
   }
 
-  /** The default mode, in which a synchronous handler that succeeds needs no promise. */
-  private async callEach(work: Work, handler: Handler): Promise<void> {
-    for (let index = 0; index < work.batch.length; index++) {
+  /** A synchronous handler needs no promise per message. */
+  private async callEach(calls: HandlerCalls, indices: readonly number[], handler: Handler, blocked: BlockedKeys) {
+    for (const index of indices) {
+      if (!start(calls, index, blocked)) continue;
+
       try {
-        work.signal.throwIfAborted();
-        const message = this.messageAt(work, index);
+        const message = calls.messageAt(index);
         const returned = handler(message);
-        work.results[index] = this.toResult(isThenable(returned) ? await returned : returned, message);
+        calls.onResult(index, this.toResult(isThenable(returned) ? await returned : returned, message));
       } catch (error) {
-        await this.handle(work, [index], { indices: [index], error });
+        fail(calls, index, error, blocked);
       }
+
       const pause = this.yielder.yieldIfDue();
       if (pause) await pause;
     }
   }
 
-  private submit(work: Work, indices: readonly number[]): Promise<void> {
-    const { keys } = work;
-    if (!keys) return this.handle(work, indices);
-    const ownKeys = indices.map((index) => keys[index]);
-    return this.options.queue!.inOrder(ownKeys, () => this.handle(work, indices));
+  /**
+   * Each worker takes the next message. If another worker is busy with its key, the message joins that worker's backlog. Old
+   * messages are thus handled first, which lets a cumulative position advance.
+   */
+  private async callConcurrently(calls: HandlerCalls, handler: Handler, queue: HandlerQueue): Promise<void> {
+    const blocked: BlockedKeys = new Set();
+    const remaining = calls.indices.values();
+    const backlogs = new Map<unknown, number[]>();
+
+    const work = async (): Promise<void> => {
+      for (const next of remaining) {
+        const key = calls.keys ? calls.keys[next] : next;
+        const backlog = backlogs.get(key) ?? [];
+        backlog.push(next);
+        if (backlog.length > 1) continue;
+
+        backlogs.set(key, backlog);
+        for (const index of backlog) {
+          await queue.run(keysOf(calls, [index]), () => this.callEach(calls, [index], handler, blocked));
+        }
+        backlogs.delete(key);
+      }
+    };
+    await Promise.all(Array.from({ length: Math.min(queue.limit, calls.indices.length) }, work));
   }
 
-  /** Gives each message a result or a failure. `firstCall` is the first attempt, if that was already made. */
-  private handle(work: Work, indices: readonly number[], firstCall?: Call): Promise<void> {
-    return bisect(indices, indices, {
-      // Retrying every half would multiply the delays.
-      write: (part) => this.attempt(work, part, part.length === indices.length || part.length === 1, firstCall),
-      reject: (index, error) => this.fail(work, index, error),
+  private callWithBatch(calls: HandlerCalls, handler: BatchHandler): Promise<void> {
+    const blocked: BlockedKeys = new Set();
+
+    const write = async (candidates: readonly number[]) => {
+      const pause = this.yielder.yieldIfDue();
+      if (pause) await pause;
+
+      const indices = candidates.filter((index) => start(calls, index, blocked));
+      try {
+        if (indices.length > 0) await this.callOnce(calls, indices, handler, blocked);
+      } catch (error) {
+        const mayBeOneMessage = kindOf(error, "permanent") === "permanent";
+        if (mayBeOneMessage) return { error };
+        for (const index of indices) fail(calls, index, error, blocked);
+      }
+      return undefined;
+    };
+
+    return bisect(calls.indices, calls.indices, {
+      write,
+      reject: (index, error) => fail(calls, index, error, blocked),
       stopIndex: () => Number.POSITIVE_INFINITY,
       skip: () => {},
     });
   }
 
-  /** Calls the handler until the messages are settled. Returns a thrown error that a single message may have caused. */
-  private async attempt(work: Work, indices: readonly number[], retriesAnyError: boolean, firstCall?: Call) {
-    const { maxAttempts, backoffMs, clock } = this.options;
-    let backoff: ReturnType<typeof createBackoff> | undefined;
-    for (let attempt = 1; ; attempt++) {
-      const call = attempt === 1 && firstCall ? firstCall : await this.callInSlot(work, indices);
-      const canRetry = attempt < maxAttempts && !work.signal.aborted;
-      if ("returned" in call) {
-        if (await this.settleReturned(work, call.indices, call.returned, canRetry)) return undefined;
-      } else {
-        const { error } = call;
-        const mayBeOneMessage = kindOf(error, "permanent") === "permanent" && !work.signal.aborted;
-        if (!canRetry || !isRetryable(error) || (mayBeOneMessage && !retriesAnyError)) {
-          if (mayBeOneMessage) return { error };
-          for (const index of call.indices) await this.fail(work, index, error);
-          return undefined;
-        }
-      }
-      backoff ??= createBackoff(backoffMs);
-      await sleep(clock, backoff.next(), work.signal);
+  private async callOnce(calls: HandlerCalls, indices: readonly number[], handler: BatchHandler, blocked: BlockedKeys) {
+    const messages = indices.map((index) => calls.messageAt(index));
+    const returned = (await handler.batch(messages)) as readonly unknown[] | undefined;
+    if (returned !== undefined && !(Array.isArray(returned) && returned.length === indices.length)) {
+      const what = Array.isArray(returned) ? `${returned.length} results` : typeof returned;
+      throw coreErrors.BATCH_RESULT({ route: this.options.route, what, count: indices.length });
     }
-  }
 
-  private callInSlot(work: Work, indices: readonly number[]): Promise<Call> {
-    const { queue } = this.options;
-    return queue ? queue.withSlot(() => this.call(work, indices)) : this.call(work, indices);
-  }
-
-  /** Passes those of the messages that are not settled to the handler. */
-  private async call(work: Work, candidates: readonly number[]): Promise<Call> {
-    const { handler } = this.options;
-    const pause = this.yielder.yieldIfDue();
-    if (pause) await pause;
-    const indices = candidates.filter((index) => work.results[index] === undefined && !this.hasFailed(work, index));
-    if (indices.length === 0) return { indices, returned: undefined };
-    try {
-      work.signal.throwIfAborted();
-      const messages = indices.map((index) => this.messageAt(work, index));
-      if (typeof handler === "function")
-        return { indices, returned: [this.toResult(await handler(messages[0]!), messages[0]!)] };
-      const returned: unknown = await handler.batch(messages);
-      if (returned === undefined) return { indices, returned };
-      if (!Array.isArray(returned) || returned.length !== indices.length) {
-        const what = Array.isArray(returned) ? `${returned.length} results` : typeof returned;
-        throw coreErrors.BATCH_RESULT({ route: this.options.route, what, count: indices.length });
-      }
-      return { indices, returned: messages.map((message, at) => this.toBatchResult(returned[at], message)) };
-    } catch (error) {
-      return { indices, error };
-    }
-  }
-
-  /** Returns `false` if some of the messages need another attempt. */
-  private async settleReturned(work: Work, indices: readonly number[], returned: unknown, canRetry: boolean) {
-    const results = returned as readonly (Message | Error | null)[] | undefined;
-    /** The keys of earlier messages that are not settled. The results of their successors are discarded. */
-    const unsettledKeys = new Set<string | undefined>();
-    let isSettled = true;
+    const failedKeys: BlockedKeys = new Set();
     for (const [at, index] of indices.entries()) {
-      const result = results?.[at] ?? null;
-      const key = work.keys?.[index];
-      if (work.keys && unsettledKeys.has(key)) this.hasFailed(work, index);
-      else if (!isError(result)) work.results[index] = result;
-      else if (canRetry && isRetryable(result)) {
-        unsettledKeys.add(key);
-        isSettled = false;
-      } else {
-        await this.fail(work, index, result);
-        if (this.halt && this.halt.sequence <= work.first + index) unsettledKeys.add(key);
-      }
+      // It must take effect after the failed message of its key, so it is passed to the handler again.
+      if (calls.keys && failedKeys.has(calls.keys[index])) continue;
+
+      const result = this.toBatchResult(returned?.[at], messages[at]!);
+      if (isError(result)) fail(calls, index, result, failedKeys);
+      else calls.onResult(index, result);
     }
-    return isSettled;
-  }
-
-  private async fail(work: Work, index: number, error: unknown): Promise<void> {
-    if (work.results[index] !== undefined || this.hasFailed(work, index)) return;
-    const outcome = await this.options.onFailure(work.batch, index, error, work.signal);
-    work.failures.set(index, outcome);
-    const sequence = work.first + index;
-    const successor = work.keys && this.successorOutcome(outcome);
-    if (successor && !(this.halt && this.halt.sequence < sequence)) this.halt = { sequence, outcome: successor };
-  }
-
-  /** Whether a message has failed. One that follows the halt fails now. */
-  private hasFailed({ failures, first }: Work, index: number): boolean {
-    if (this.halt && first + index > this.halt.sequence && !failures.has(index)) failures.set(index, this.halt.outcome);
-    return failures.has(index);
-  }
-
-  /** The outcome of the messages that must not overtake one with this outcome, if it will be redelivered. */
-  private successorOutcome(outcome: Outcome): Outcome | undefined {
-    if (outcome.type !== "failed" || !this.options.isRedelivered(outcome.error)) return undefined;
-    return failed(coreErrors.KEY_ORDER({ reason: describeError(outcome.error) }));
-  }
-
-  private keepOrder(keys: Work["keys"], outcomes: Outcome[]): Outcome[] {
-    if (!keys) return outcomes;
-    const redelivered = new Map<string | undefined, Outcome>();
-    for (const [index, outcome] of outcomes.entries()) {
-      const earlier = redelivered.get(keys[index]);
-      if (outcome.type !== "failed") outcomes[index] = earlier ?? outcome;
-      else if (!earlier && this.options.isRedelivered(outcome.error))
-        // The same error, so that an outer `retry` resends both. A permanent one would be blamed on the wrong message.
-        redelivered.set(keys[index], isRetryable(outcome.error) ? outcome : this.successorOutcome(outcome)!);
-    }
-    return outcomes;
-  }
-
-  private messageAt({ batch }: Work, index: number): Message {
-    return this.options.messageAt?.(batch, index) ?? batch.at(index);
+    for (const key of failedKeys) blocked.add(key);
   }
 
   private toResult(returned: unknown, original: Message): Message | null {
@@ -260,8 +162,22 @@ export class HandlerCaller {
   }
 }
 
-function isRetryable(error: unknown): boolean {
-  return kindOf(error, "retryable") === "retryable";
+function keysOf({ keys }: HandlerCalls, indices: readonly number[]): (string | undefined)[] {
+  return keys ? indices.map((index) => keys[index]) : [];
+}
+
+function start(calls: HandlerCalls, index: number, blocked: BlockedKeys): boolean {
+  if (!calls.keys) return calls.start(index);
+
+  const key = calls.keys[index];
+  if (!blocked.has(key) && calls.start(index)) return true;
+  blocked.add(key);
+  return false;
+}
+
+function fail(calls: HandlerCalls, index: number, error: unknown, blocked: BlockedKeys): void {
+  const isUnsettled = calls.onError(index, error);
+  if (isUnsettled && calls.keys) blocked.add(calls.keys[index]);
 }
 
 function isError(value: unknown): value is Error {

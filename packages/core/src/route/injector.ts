@@ -54,6 +54,12 @@ export class Injector {
     });
   }
 
+  /** Whether a batch has only injected messages, whose sender waits for the result and retries by itself. */
+  isInjected(batch: MessageBatch): boolean {
+    if (this.latest && batch.positions === NO_POSITIONS) return true;
+    return batch.length === 1 && [...this.unsettled].some(({ message }) => message.id === batch.id(0));
+  }
+
   /** Looks for the injected messages in a batch that the output has processed. Of several parts, an undelivered one counts. */
   published(batch: MessageBatch, outcomes: readonly Outcome[] | undefined): void {
     if (this.unsettled.size === 0) return;

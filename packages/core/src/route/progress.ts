@@ -28,6 +28,11 @@ export class ProgressTracker {
     return attempts === 0 ? 0 : backoffDelay(NACK_BACKOFF, attempts - 1);
   }
 
+  /** Whether a cumulative position stays before the end of this batch, because of a nack in it or in an earlier one. */
+  isRewound(sequence: number): boolean {
+    return this.cumulative && sequence < this.firstAfterNack;
+  }
+
   /** Records the result of a batch (`undefined`: all acked) and returns whether it advances the source. */
   record(sequence: number, nextSequence: number, result: BatchResult | undefined): boolean {
     const { nacked = 0, dispositions = [], error } = result ?? {};

@@ -9,7 +9,8 @@ import {
   reject,
   reply,
 } from "../contract/disposition.ts";
-import { findMqbError, isExhausted, kindOf } from "../errors/mqb-error.ts";
+import { coreErrors } from "../errors/errors.ts";
+import { codeOf, findMqbError, isExhausted, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Accounting } from "./accounting.ts";
 import { stopError } from "./failure-policy.ts";
@@ -26,6 +27,8 @@ export interface BatchResult {
   readonly accepted: number;
   /** The first error that messages are nacked for. */
   readonly error?: unknown;
+  /** A send has failed, and may still be reading the batch if it timed out. */
+  readonly hadFailures?: boolean;
   /** Set when the route has to reconnect, stop or end because of it. */
   readonly fatal?: { readonly error: unknown; readonly kind: "connection" | "config" | "end" };
 }
@@ -82,12 +85,13 @@ export function classifyOutcomes(
   function settleFailed(index: number, error: unknown): Disposition {
     const kind = kindOf(error, "retryable");
     if (kind === "permanent" && !isExhausted(error)) return settleInvalid(index, error);
-    if (kind === "connection" || kind === "config" || kind === "end") fatal ??= { error, kind };
+    const isReturned = codeOf(error) === coreErrors.RETURNED.code;
+    if (!isReturned && (kind === "connection" || kind === "config" || kind === "end")) fatal ??= { error, kind };
     // Without redelivery a nack loses the message, which is intended only if the sink has ended.
     if (!redelivers && kind !== "end") drop(index, error, false);
     else {
       counts.nacked += 1;
-      first ??= { index, error };
+      if (!isReturned) first ??= { index, error };
     }
     return nack(error);
   }
@@ -121,6 +125,41 @@ export function classifyOutcomes(
   return { dispositions, nacked: counts.nacked, delivered, accepted, error: first?.error, ...(fatal ? { fatal } : {}) };
 }
 
+/** Classifies the outcomes of a batch whose messages finish at different times. Each message is counted once. */
+export class PartialResult {
+  /** By index; `undefined` until the message is finished. */
+  readonly dispositions: (Disposition | undefined)[];
+  private readonly batch: MessageBatch;
+  private readonly redelivers: boolean;
+  private readonly accounting: Accounting;
+  private delivered = 0;
+
+  constructor(batch: MessageBatch, redelivers: boolean, accounting: Accounting) {
+    this.batch = batch;
+    this.redelivers = redelivers;
+    this.accounting = accounting;
+    this.dispositions = new Array<Disposition | undefined>(batch.length).fill(undefined);
+  }
+
+  /** The caller settles the `accepted` messages of each result. */
+  add(indices: readonly number[], outcomes: readonly Outcome[]): BatchResult {
+    const part = this.batch.select(Uint32Array.from(indices));
+    const result = classifyOutcomes(part, outcomes, this.redelivers, this.accounting);
+    for (const [at, index] of indices.entries()) this.dispositions[index] = result.dispositions?.[at] ?? ACK;
+    this.delivered += result.delivered;
+    return result;
+  }
+
+  /** @param outcomes Those of the whole batch. */
+  complete(outcomes: readonly Outcome[]): BatchResult {
+    const isRemaining = (_: unknown, index: number): boolean => this.dispositions[index] === undefined;
+    const last = this.add([...outcomes.keys()].filter(isRemaining), outcomes.filter(isRemaining));
+    const dispositions = this.dispositions.map((disposition) => disposition ?? NACK);
+    const isAcked = dispositions.every((disposition) => disposition === ACK);
+    return { ...last, delivered: this.delivered, dispositions: isAcked ? undefined : dispositions };
+  }
+}
+
 /** Nacks the whole batch and makes the route reconnect. */
 export function nackAll(batch: MessageBatch, error: unknown, accounting: Accounting): BatchResult {
   accounting.settle("nacked", batch.length);
@@ -141,7 +180,7 @@ export async function publishUpTo(
   const dispositions = new Array<Disposition>(batch.length).fill(NACK);
   let last: BatchResult | undefined;
   let [from, delivered, accepted, nacked] = [0, 0, 0, 0];
-  while (from < batch.length && delivered < allowed && !last?.fatal) {
+  while (from < batch.length && delivered < allowed && !last?.fatal && !last?.nacked) {
     const length = Math.min(allowed - delivered, batch.length - from);
     last = await publish(batch.select(Uint32Array.from({ length }, (_, i) => from + i)));
     for (let i = 0; i < length; i++) dispositions[from + i] = last?.dispositions?.[i] ?? ACK;

@@ -1,23 +1,23 @@
-import { setMaxListeners } from "node:events";
-import type { RoutePlan } from "../config/check-route.ts";
-import type { RouteOptions } from "../config/route-options.ts";
-import { sleep } from "../contract/abort.ts";
+import { DEFAULT_MAX_ATTEMPTS, type RouteOptions } from "../config/route-options.ts";
+import { sleep, within } from "../contract/abort.ts";
 import type { Clock } from "../contract/clock.ts";
-import { failed, type Outcome } from "../contract/disposition.ts";
+import { ACK, type Disposition, failed, type Outcome } from "../contract/disposition.ts";
 import { isEndOfInput } from "../contract/end-of-input.ts";
 import type { Consumer, Delivery, Publisher } from "../contract/endpoint.ts";
 import type { Logger } from "../contract/log.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { asError, describeError, kindOf } from "../errors/mqb-error.ts";
+import { asError, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import { type Accounting, retainedBytes } from "./accounting.ts";
 import type { AckGate, StoreFailure } from "./ack-gate.ts";
-import type { Handled, HandlerRunner } from "./handler.ts";
+import { BatchRun, type RunContext, type RunOwner } from "./batch-run.ts";
+import { FINISH_MS, type Turn } from "./dispatcher.ts";
 import type { HealthMonitor } from "./health.ts";
 import type { Injector } from "./injector.ts";
 import type { LagTracker, TrackedBatch } from "./lag.ts";
+import { isOneToOne, SLICE_MS } from "./pacer.ts";
 import { ProgressTracker } from "./progress.ts";
-import { type BatchResult, classifyOutcomes, nackAll, publishUpTo } from "./publish.ts";
+import { type BatchResult, classifyOutcomes, nackAll, PartialResult, publishUpTo } from "./publish.ts";
 import { Sequencer } from "./sequencer.ts";
 import { RECEIVE_GRACE_MS } from "./until-idle.ts";
 import { Yielder } from "./yielder.ts";
@@ -40,12 +40,8 @@ type PumpState =
   | { readonly phase: "running" | "flushing"; readonly end?: undefined }
   | { readonly phase: "stopping" | "settling" | "done"; readonly end: PumpEnd };
 
-export interface PumpSettings {
-  readonly plan: RoutePlan;
+export interface PumpSettings extends Omit<RunContext, "clock" | "policy" | "send"> {
   readonly bridge: { readonly clock: Clock; readonly log: Logger };
-  readonly handler: HandlerRunner | undefined;
-  /** Batches are sent in order, and a nack makes the route reconnect, so that no message overtakes it. */
-  readonly keepsKeyOrder?: boolean;
   /** Whether the buffers of a fully acked batch may be recycled. */
   readonly recycleBuffers: boolean;
   /** Set if a sink may accept messages before they are durable. */
@@ -72,12 +68,14 @@ interface Receipt {
   readonly sourceBytes: number;
   /** Absent for an empty batch. */
   readonly tracked: TrackedBatch | undefined;
+  /** The number of its messages that were settled ahead of the others. */
+  settledEarly: number;
 }
 
 /** A delivery between its send and its commit. */
 interface Unsettled extends Receipt {
   /** Once it is detached, it has no batch. */
-  delivery: Pick<Delivery, "commit" | "unsafeRecycle">;
+  delivery: Partial<Delivery> & Pick<Delivery, "commit">;
   readonly length: number;
   /** Its share of `max_in_flight_bytes`. */
   bytes: number;
@@ -90,9 +88,10 @@ interface Unsettled extends Receipt {
 const HELD_BATCH_BYTES = 1024;
 /** The share of `max_in_flight_bytes` from which held deliveries are detached. */
 const DETACH_SHARE = 0.25;
-/** Attempts without progress after which a route is unhealthy, and after which a drain fails. */
+/** Attempts without progress after which a route is unhealthy. */
 const UNHEALTHY_ATTEMPTS = 3;
-const MAX_DRAIN_ATTEMPTS = 10;
+/** While messages wait for a retry, reading pauses at this many of them, or at this many unacknowledged messages. */
+const RETRY_WINDOW = { waiting: 1000, unsettled: 100_000 };
 /** Grace period for sends and commits in flight after an endpoint fails. */
 const FAILURE_GRACE_MS = 5000;
 /** Grace period for `send` to settle after its signal aborts. */
@@ -101,9 +100,8 @@ const OVERDUE_MS = 60_000;
 const OVERDUE = `send pending for more than ${OVERDUE_MS / 1000} s`;
 
 /**
- * Moves batches from an open consumer to an open publisher: reads while there is capacity, publishes up to `concurrency`
- * batches at a time, and commits each after the sink has responded and its messages are durable. The caller closes the
- * endpoints.
+ * Moves batches from an open consumer to an open publisher: reads while there is capacity, gives each batch to a
+ * `BatchRun`, and commits its messages once they are finished and durable. The caller closes the endpoints.
  */
 export class Pump {
   readonly progress: ProgressTracker;
@@ -112,14 +110,13 @@ export class Pump {
   private readonly options: RouteOptions;
   private readonly consumer: Consumer;
   private readonly publisher: Publisher;
-  private readonly sendOrder = new Sequencer();
+  private readonly runContext: RunContext;
   private readonly commitOrder = new Sequencer();
   private readonly reading = new AbortController();
-  private readonly sending = new AbortController();
   private readonly timers = new Set<() => void>();
   /** `publishing` counts the batches in the handler or the sink, and `held` those that are not durable. The others commit. */
   private readonly inFlight = { batches: 0, messages: 0, bytes: 0, publishing: 0, held: 0, overdue: 0 };
-  private readonly nextSequence = { commit: 0, send: 0 };
+  private nextSequence = 0;
   private state: PumpState = { phase: "running" };
   private sinkFailure: { readonly error: unknown } | undefined;
   private commitFailed = false;
@@ -139,8 +136,12 @@ export class Pump {
     this.options = settings.plan.options;
     this.progress = new ProgressTracker(settings.plan.input.input!.orderedCommit);
     settings.accounting.source.onHeld = (isHeld) => this.trackHeld(isHeld);
-    // Every concurrent send adds a listener, and Node warns above ten.
-    setMaxListeners(0, this.sending.signal);
+
+    const { accounting, dispatcher, handler, pacer } = settings;
+    const send: RunContext["send"] = (batch, signal) => this.send(batch, signal);
+    this.runContext = { ...settings, clock: this.clock, policy: accounting.policy, send };
+    // The results of a handler are finished work, which a stop still publishes.
+    pacer.stopping = () => (handler ? dispatcher.assignment.halted : dispatcher.assignment.interrupted).signal;
   }
 
   /** The unsettled batches and their payload bytes. */
@@ -165,8 +166,10 @@ export class Pump {
     });
   }
 
-  /** Stops reading and lets the batches in flight finish. The first `end` wins. */
-  stop(end: PumpEnd = { reason: "stopped" }): void {
+  /** Stops reading and starting new work, and settles the batches in flight. The first `end` wins. */
+  stop(end: PumpEnd = { reason: "stopped" }, finishMs = FINISH_MS): void {
+    // A source that has ended, or has failed at one message, does not take back the earlier ones.
+    if (end.reason !== "end") this.settings.dispatcher.stop(finishMs, end.reason === "failed");
     if (this.state.end) return;
     this.state = { phase: "stopping", end };
     this.settings.accounting.beginClosing();
@@ -186,9 +189,10 @@ export class Pump {
     const handsOver = successor !== undefined && consumer.handOver !== undefined;
     if (handsOver) consumer.handOver!(successor);
     const isLossy = consumer.stopReceiving !== undefined && settings.plan.input.input!.redelivery !== "durable";
-    const canDeliver = ms > 0 && !settings.isPaused?.() && this.progress.backoffMs === 0;
+    const canDeliver =
+      ms > 0 && !settings.isPaused?.() && this.progress.backoffMs === 0 && !settings.retries.isRetrying;
     if (!(isLossy || handsOver) || !canDeliver || this.state.end) {
-      this.stop();
+      this.stop({ reason: "stopped" }, ms);
       return;
     }
     this.isWindingDown = true;
@@ -204,7 +208,7 @@ export class Pump {
   abort(reason: unknown): void {
     if (this.state.phase === "done") return;
     this.stop();
-    this.sending.abort(reason);
+    this.settings.dispatcher.assignment.abort(reason);
     this.startTimer(SEND_GRACE_MS, () => this.finish());
   }
 
@@ -221,6 +225,7 @@ export class Pump {
     const end = this.state.end!;
     this.state = { phase: "done", end };
     for (const cancel of this.timers) cancel();
+    this.settings.dispatcher.cancelTimer();
     this.onDone?.(end);
   }
 
@@ -243,25 +248,26 @@ export class Pump {
 
   private async read(allowed: number): Promise<void> {
     const { signal } = this.reading;
-    const { backoffMs } = this.progress;
+    const { retries, pacer } = this.settings;
+    const backoffMs = Math.max(this.progress.backoffMs, retries.pausedUntil - this.clock.monotonic());
     if (backoffMs > 0 && !(await sleep(this.clock, backoffMs, signal))) return;
     const { source } = this.settings.accounting;
     const { reads, bytes } = source;
-    const sequence = this.nextSequence.commit++;
+    const sequence = this.nextSequence++;
     try {
-      const delivery = await this.consumer.receive(Math.min(this.options.batchSize, allowed), signal);
+      const delivery = await this.consumer.receive(Math.min(this.options.batchSize, allowed, pacer.readSize), signal);
       if (this.state.phase === "done") return;
       this.trackHeld(false);
       const { length, sourceTimeMs } = delivery.batch;
       const tracked = length > 0 ? this.settings.lag.received(source.timeMs ?? sourceTimeMs) : undefined;
       source.timeMs = undefined;
-      this.dispatch(delivery, { sequence, sourceBytes: source.bytes - bytes, tracked }, allowed);
+      this.dispatch(delivery, { sequence, sourceBytes: source.bytes - bytes, tracked, settledEarly: 0 }, allowed);
       // No delay if the transport had messages and a middleware removed or buffered them.
       if (delivery.batch.length === 0 && source.reads === reads)
         await sleep(this.clock, this.options.emptyBatchDelayMs, signal);
     } catch (error) {
       if (!isEndOfInput(error)) return this.stop(toPumpEnd(error));
-      this.nextSequence.commit = sequence;
+      this.nextSequence = sequence;
       await this.handleEndOfInput();
     }
   }
@@ -301,27 +307,22 @@ export class Pump {
 
   private async process(delivery: Delivery, receipt: Receipt, allowed: number): Promise<void> {
     const { batch } = delivery;
-    const { plan, accounting, handler, keepsKeyOrder } = this.settings;
-    const ordered = plan.output.output!.ordered || keepsKeyOrder;
-    const { signal } = this.sending;
-    const sendSequence = this.nextSequence.send++;
-    this.inFlight.publishing += 1;
-    const stopWatchdog = this.startWatchdog();
+    const { accounting, handler, dispatcher } = this.settings;
+    const turn = dispatcher.takeTurn();
     const withinLimit = batch.length <= allowed;
-    const handled = handler && withinLimit ? await handler.run(batch, signal) : undefined;
-    const queued = ordered ? this.sendOrder.enter(sendSequence) : undefined;
-    if (queued && withinLimit && !handled && !this.state.end) this.publisher.unsafePrepareSend?.(batch);
-    if (queued) await queued;
-    const publishPart = async (part: MessageBatch) => this.publish(part, await handler?.run(part, signal));
+    this.inFlight.publishing += 1;
+    if (turn.pending && withinLimit && !handler && !this.state.end) this.publisher.unsafePrepareSend?.(batch);
+
     const result = await (withinLimit
-      ? this.publish(batch, handled)
-      : publishUpTo(allowed, batch, accounting, publishPart));
-    stopWatchdog();
-    // Fail before the next batch may send, so that it cannot overtake the nacked messages.
-    if (result?.fatal) this.failSink(result.fatal);
-    else if (keepsKeyOrder && result?.error !== undefined && accounting.policy.redelivers)
-      this.failSink({ kind: "connection", error: coreErrors.KEY_ORDER({ reason: describeError(result.error) }) });
-    if (ordered) this.sendOrder.leave(sendSequence);
+      ? this.publish(batch, turn, { delivery, receipt })
+      : publishUpTo(allowed, batch, accounting, (part) => this.publish(part, turn)));
+
+    // Fail after the earlier batches have been sent and before the next one may, so that it cannot overtake the nacks.
+    if (result?.fatal) {
+      if (turn.pending) await turn.pending;
+      this.failSink(result.fatal);
+    }
+    turn.leave();
     this.inFlight.publishing -= 1;
     this.settle(delivery, receipt, result);
     this.wakeReader?.();
@@ -366,25 +367,65 @@ export class Pump {
     );
   }
 
-  /** Resolves with `undefined` if every message was delivered. */
-  private async publish(batch: MessageBatch, handled: Handled | undefined): Promise<BatchResult | undefined> {
-    const { accounting, plan } = this.settings;
+  /**
+   * Resolves with `undefined` if every message was delivered.
+   * @param whole Set if `batch` is that of the delivery, and not a part of it.
+   */
+  private async publish(
+    batch: MessageBatch,
+    turn: Turn,
+    whole?: { readonly delivery: Delivery; readonly receipt: Receipt },
+  ): Promise<BatchResult | undefined> {
+    const { accounting, plan, retries, injector, gate } = this.settings;
+    const redelivers = plan.input.input!.redelivery !== "none";
+    let partial: PartialResult | undefined;
+    let stopWatchdog = this.startWatchdog();
+
+    const owner: RunOwner = {
+      turn,
+      mayRetry: retries.isEnabled && !injector?.isInjected(batch),
+      acksEarly: !gate && whole?.delivery.commitPart !== undefined,
+      onFinished: async (indices, outcomes) => {
+        stopWatchdog();
+        stopWatchdog = this.startWatchdog();
+        // With deferred acks, the messages are not durable yet.
+        if (!whole || gate) return;
+
+        partial ??= new PartialResult(batch, redelivers, accounting);
+        accounting.settle("delivered", partial.add(indices, outcomes).accepted);
+        whole.receipt.settledEarly += indices.length;
+        this.inFlight.messages -= indices.length;
+        await this.commitPart(whole.delivery, [...partial.dispositions]);
+        if (!this.state.end) this.settings.health.progressed(true);
+      },
+      onWaiting: (isWaiting) => {
+        stopWatchdog();
+        if (isWaiting) this.wakeReader?.();
+        else stopWatchdog = this.startWatchdog();
+      },
+    };
+
     try {
-      const sent = await this.send(handled ? handled.publish : batch);
-      const outcomes = handled ? handled.outcomes(sent) : sent;
-      this.settings.injector?.published(batch, outcomes);
-      if (outcomes) return classifyOutcomes(batch, outcomes, plan.input.input!.redelivery !== "none", accounting);
-      return undefined;
+      const run = new BatchRun(batch, this.runContext, owner);
+      const outcomes = await run.run();
+      injector?.published(batch, outcomes);
+      if (!outcomes) return undefined;
+
+      const result = partial?.complete(outcomes) ?? classifyOutcomes(batch, outcomes, redelivers, accounting);
+      if (run.gaveUp) return { ...result, fatal: { ...run.gaveUp, kind: "config" } };
+      return { ...result, hadFailures: run.hasFailures };
     } catch (error) {
       // The connector returned malformed outcomes.
-      return nackAll(batch, error, accounting);
+      const fatal = { error, kind: "connection" } as const;
+      if (!partial) return nackAll(batch, error, accounting);
+      return { ...partial.complete(new Array<Outcome>(batch.length).fill(failed(error))), fatal };
+    } finally {
+      stopWatchdog();
     }
   }
 
-  private async send(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
-    const { signal } = this.sending;
+  private async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     try {
-      if (batch.length === 0) return undefined;
       signal.throwIfAborted();
       if (this.sinkFailure) throw this.sinkFailure.error;
       const pending = this.publisher.send(batch, signal);
@@ -403,6 +444,10 @@ export class Pump {
     if (this.sinkFailure || this.state.phase === "done") return;
     this.sinkFailure = { error };
     if (kind !== "end") this.settings.health.deliveryFailed(error);
+    this.settings.dispatcher.assignment.halt();
+    // The end of the source must not hide that its last messages have failed.
+    if (kind === "config" && this.state.end && this.state.end.reason === "end")
+      this.state = { ...this.state, end: { reason: "failed", error } };
     this.stop({ reason: kind === "config" ? "failed" : kind, error });
   }
 
@@ -412,24 +457,60 @@ export class Pump {
     const { orderedCommit } = plan.input.input!;
     const isStored = !unsettled.stored || (await this.untilStored(unsettled));
     const queued = orderedCommit ? this.commitOrder.enter(sequence) : undefined;
-    if (queued) await queued;
+    if (queued) {
+      // An earlier batch may wait for long, and its failed message holds back only its own partition.
+      const { delivery, result, length } = unsettled;
+      const mayAckEarly = isStored && !result?.nacked && delivery.commitPart !== undefined;
+      // That batch is not parked during an attempt.
+      const isBehindRetry = this.settings.dispatcher.parked.batches > 0;
+      if (mayAckEarly && (isBehindRetry || !(await within(this.clock, SLICE_MS, queued))))
+        await this.commitPart(delivery, result?.dispositions ?? new Array<Disposition>(length).fill(ACK));
+      await queued;
+    }
     try {
       if (!isStored) this.commitFailed = true;
       // After a failed commit, a later cumulative position would cover the failed batch too.
       const skip = !isStored || this.state.phase === "done" || (orderedCommit && this.commitFailed);
       if (!skip) await this.commitAndTrack(unsettled);
     } catch (error) {
-      this.commitFailed = true;
-      const end = toPumpEnd(error);
-      this.stop(end.reason === "end" ? { ...end, reason: "connection" } : end);
+      this.failCommit(error);
     }
     if (orderedCommit) this.commitOrder.leave(sequence);
     this.inFlight.batches -= 1;
     this.inFlight.bytes -= unsettled.bytes;
-    this.inFlight.messages -= unsettled.length;
+    this.inFlight.messages -= unsettled.length - unsettled.settledEarly;
     health.batchSettled();
     this.wakeReader?.();
     this.finishIfSettled();
+  }
+
+  private async commitPart(delivery: Unsettled["delivery"], dispositions: readonly (Disposition | undefined)[]) {
+    try {
+      if (this.state.phase !== "done" && !this.commitFailed) await delivery.commitPart?.(dispositions);
+    } catch (error) {
+      this.failCommit(error);
+    }
+  }
+
+  private failCommit(error: unknown): void {
+    this.commitFailed = true;
+    const end = toPumpEnd(error);
+    this.stop(end.reason === "end" ? { ...end, reason: "connection" } : end);
+  }
+
+  /** A log delivers everything after a nack again, including the messages that have passed the failed one. */
+  private rememberSettled(batch: MessageBatch, dispositions: BatchResult["dispositions"]): void {
+    const { plan, finishedWork, pacer } = this.settings;
+    const { positions, stableIds, changes } = plan.input.input!;
+    const isIdentified =
+      positions === "replayable" && stableIds && batch.locate && plan.input.middlewares.every(isOneToOne);
+    const needsReplay = plan.order.scope === "all" || changes || plan.storedPositions || pacer.keepsBatches;
+    const readsAgain = !this.state.end || this.state.end.reason === "connection";
+    if (!isIdentified || needsReplay || !readsAgain) return;
+
+    for (let index = 0; index < batch.length; index++) {
+      if (dispositions?.[index]?.type !== "nack") finishedWork?.remember(batch, index, "settled");
+    }
   }
 
   /** Resolves with `false` if the sink has lost the messages. They stay in flight until the source closes and requeues them. */
@@ -456,8 +537,9 @@ export class Pump {
     // Recorded before the commit, so that the reader already backs off while the nack is in flight.
     let advances = published && this.recordResult(sequence, result);
     if (tracked) lag.settled(tracked, result?.delivered ?? length, result?.nacked ?? 0);
+    if (delivery.batch && this.progress.isRewound(sequence)) this.rememberSettled(delivery.batch, result?.dispositions);
     await delivery.commit(result?.dispositions);
-    if (recycleBuffers && !result?.dispositions) delivery.unsafeRecycle?.();
+    if (recycleBuffers && !result?.dispositions && !result?.hadFailures) delivery.unsafeRecycle?.();
     // An empty batch is progress only if its commit acked messages that a middleware removed.
     if (!published && accounting.source.acks > acks) advances = this.recordResult(sequence, undefined);
     if (!advances || (result?.fatal && result.delivered === 0)) return;
@@ -469,17 +551,28 @@ export class Pump {
   }
 
   private recordResult(sequence: number, result: BatchResult | undefined): boolean {
-    const advances = this.progress.record(sequence, this.nextSequence.commit, result);
+    const advances = this.progress.record(sequence, this.nextSequence, result);
     const { attemptsWithoutProgress: attempts, lastError: error } = this.progress;
+    // Messages that are returned at a rebalance have not failed.
+    if (error === undefined) return advances;
+
+    const maxAttempts = Math.max(DEFAULT_MAX_ATTEMPTS, this.options.maxAttempts);
     if (attempts >= UNHEALTHY_ATTEMPTS) this.settings.health.deliveryFailed(error);
-    if (attempts >= MAX_DRAIN_ATTEMPTS && this.settings.limitsRetries()) this.failSink({ error, kind: "config" });
+    if (attempts >= maxAttempts && this.settings.limitsRetries()) this.failSink({ error, kind: "config" });
     return advances;
   }
 
   private hasCapacity(): boolean {
-    const { batches, publishing, held, bytes } = this.inFlight;
+    const { batches, publishing, held, bytes, messages } = this.inFlight;
     const { concurrency, commitConcurrencyLimit, maxInFlightBytes } = this.options;
-    return publishing < concurrency && batches - publishing - held < commitConcurrencyLimit && bytes < maxInFlightBytes;
+    const { parked } = this.settings.dispatcher;
+    if (parked.batches > 0 && (parked.messages >= RETRY_WINDOW.waiting || messages >= RETRY_WINDOW.unsettled))
+      return false;
+    return (
+      publishing - parked.batches < concurrency &&
+      batches - publishing - held < commitConcurrencyLimit &&
+      bytes < maxInFlightBytes
+    );
   }
 
   private nextSettlement(): Promise<void> {
@@ -515,6 +608,7 @@ export class Pump {
       cancel();
       this.timers.delete(cancel);
       if (overdue) this.inFlight.overdue -= 1;
+      overdue = false;
     };
   }
 

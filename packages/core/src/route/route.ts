@@ -15,12 +15,14 @@ import { createBackoff } from "./backoff.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
 import { Drops } from "./drops.ts";
 import { FailurePolicy } from "./failure-policy.ts";
+import { FinishedWork } from "./finished-work.ts";
 import { describeGuarantee } from "./guarantee.ts";
 import { type HandlerOptions, toRouteHandler } from "./handler.ts";
 import { HealthMonitor } from "./health.ts";
 import { LagTracker } from "./lag.ts";
 import { OpenTimeout } from "./open-timeout.ts";
 import { type PumpEnd, toPumpEnd } from "./pump.ts";
+import { RetryPolicy } from "./retries.ts";
 import {
   HEALTHY_STATES,
   type RouteLag,
@@ -30,7 +32,7 @@ import {
   roleOf,
 } from "./status.ts";
 
-export interface RouteRunOptions extends Omit<RouteCode, "handler">, HandlerOptions {
+export interface RouteRunOptions extends Omit<RouteCode, "handler" | "handlerKey">, HandlerOptions {
   /** Endpoints for `ref` that this route uses instead of the bridge's endpoints of the same name. */
   readonly endpoints?: Readonly<Record<string, unknown>>;
   /** Ends the route after exactly this many delivered messages. A positive integer. */
@@ -124,6 +126,7 @@ export class RouteRun {
     const health = new HealthMonitor(bridge.clock, accounting);
     const { redelivery, listener } = plan.input.input!;
     const lag = new LagTracker(bridge.clock, redelivery !== "none" && !listener);
+    const limitsRetries = (): boolean => this.limitsRetries;
     this.settings = {
       plan,
       bridge,
@@ -137,7 +140,15 @@ export class RouteRun {
       lag,
       remaining,
       isPaused: () => this.isPaused,
-      limitsRetries: () => this.limitsRetries,
+      limitsRetries,
+      retries: new RetryPolicy({
+        plan,
+        clock: bridge.clock,
+        log: bridge.log,
+        limitsRetries,
+        onUnhealthy: (step, error) => health.failures.record(error, { step }),
+      }),
+      finishedWork: policy.redelivers ? new FinishedWork(bridge.clock, plan.options.maxInFlightBytes) : undefined,
       onBatch: (batch) => this.notifyObservers(batch),
       onProgress,
     };
@@ -172,8 +183,8 @@ export class RouteRun {
   }
 
   /**
-   * Stops reading, finishes the batches in flight, flushes and closes. Calling it again with `graceMs` restarts the
-   * grace period.
+   * Starts no new work, publishes and acknowledges what is finished, flushes and closes. Calling it again with `graceMs`
+   * restarts the grace period.
    */
   async stop(options: StopOptions = {}): Promise<RouteResult> {
     if (this.current === "idle") this.finish({ reason: "stopped" }, () => {});
@@ -264,7 +275,10 @@ export class RouteRun {
     const drops = this.drops.list();
     const ends = this.connection?.status() ?? { inFlight: NO_LOAD };
     const unhealthyEnd = [ends.input, ends.output].find((end) => end?.healthy === false);
-    const problem = this.hasEnded ? undefined : (this.connection?.problem ?? this.settings.health.problem);
+    const retried = this.settings.retries.problem;
+    const problem = this.hasEnded
+      ? undefined
+      : (retried?.error ?? this.connection?.problem ?? this.settings.health.problem);
     const error =
       this.lastError ?? problem ?? this.connection?.lastError ?? unhealthyEnd?.error ?? this.drops.lastCause;
     const errorCode = codeOf(error);
@@ -279,12 +293,16 @@ export class RouteRun {
       ...(errorCode !== undefined && { errorCode }),
       healthy: HEALTHY_STATES.includes(this.current) && problem === undefined && !unhealthyEnd,
       ...(error === undefined ? {} : { error: describeError(error) }),
-      ...this.settings.health.report(isFailing ? error : undefined, this.connection?.unhealthyStep(ends)),
+      ...this.settings.health.report(
+        isFailing ? error : undefined,
+        retried?.step ?? this.connection?.unhealthyStep(ends),
+      ),
       guarantee: this.plan.guarantee.level,
       guaranteeReason: describeGuarantee(this.plan.guarantee),
       accounting: this.accounting.snapshot(),
       drops,
       reconnects: this.reconnects,
+      retries: this.settings.retries.count,
       ...(this.startedAt === undefined ? {} : { startedAt: this.startedAt }),
       ...ends,
     };

@@ -94,6 +94,8 @@ export interface RouteStatus {
   readonly accounting: AccountingSnapshot;
   readonly drops: readonly DropCount[];
   readonly reconnects: number;
+  /** How often the route has retried a message after a transient failure. */
+  readonly retries?: number;
   readonly startedAt?: number;
   readonly inFlight: { readonly batches: number; readonly bytes: number };
   readonly input?: EndpointStatus;

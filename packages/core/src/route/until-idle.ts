@@ -44,21 +44,30 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope, wa
     return delivery;
   }
 
+  function onAck(): void {
+    settledAt = clock.monotonic();
+    idleSince = undefined;
+    restartTimer?.();
+    if (timedOut) scope.accounting.source.rereads += 1;
+  }
+
   function track(delivery: Delivery): Delivery {
     idleSince = undefined;
     timedOut = false;
     hasReceived = true;
     uncommitted += 1;
+    const commitPart: Delivery["commitPart"] = async (dispositions) => {
+      await delivery.commitPart?.(dispositions);
+      onAck();
+    };
     return {
       batch: delivery.batch,
+      commitPart: delivery.commitPart && commitPart,
       unsafeRecycle: () => delivery.unsafeRecycle?.(),
       async commit(dispositions) {
         await delivery.commit(dispositions);
         uncommitted -= 1;
-        settledAt = clock.monotonic();
-        idleSince = undefined;
-        restartTimer?.();
-        if (timedOut) scope.accounting.source.rereads += 1;
+        onAck();
       },
     };
   }

@@ -6,7 +6,7 @@ import { sink } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
 
 const invalid = new MqbError("X", "permanent", "invalid");
-const onHandlerError = { deadLetter: { custom: { name: "dead", config: {} } } };
+const withDeadLetter = { dead_letter: { dead: {} }, max_attempts: 3 };
 
 async function run(texts: string[], batch: BatchHandler["batch"], options: RouteRunOptions = {}, route = {}) {
   const calls: string[] = [];
@@ -44,17 +44,17 @@ describe("a batch handler", () => {
 
   it("retries only the messages for which it returned a retryable error", async () => {
     const batch = (all: readonly Message[]) => all.map((one, index) => (index === 1 ? new Error("busy") : one));
-    const { calls, publisher } = await run(["a", "b", "c"], batch, { onHandlerError });
+    const { calls, publisher } = await run(["a", "b", "c"], batch, {}, withDeadLetter);
     expect(calls).toEqual(["a b c", "b"]);
-    expect(publisher.texts).toEqual(["a", "b", "c"]);
+    expect(publisher.texts).toEqual(["a", "c", "b"]);
   });
 
   it.each([
     ["permanent", invalid, ["a b c d", "a b", "c d", "c", "d"]],
-    ["unclassified", new Error("constraint"), ["a b c d", "a b c d", "a b c d", "a b", "c d", "c", "c", "c", "d"]],
+    ["unclassified", new Error("constraint"), ["a b c d", "a b", "c d", "c", "d", "c", "c"]],
   ])("isolates the message behind a %s exception", async (_, error, expected) => {
     const batch = (all: readonly Message[]) => (has(all, "c") ? Promise.reject(error) : all);
-    const { calls, dead, publisher, consumer } = await run(["a", "b", "c", "d"], batch, { onHandlerError });
+    const { calls, dead, publisher, consumer } = await run(["a", "b", "c", "d"], batch, {}, withDeadLetter);
     expect([calls, dead.texts, publisher.texts]).toEqual([expected, ["c"], ["a", "b", "d"]]);
     expect(consumer.nacked).toEqual([]);
   });
@@ -68,7 +68,7 @@ describe("a batch handler", () => {
   });
 
   it("fails the route without another call if the number of results is wrong", async () => {
-    const { calls, consumer, result } = await run(["a", "b"], ([a]) => [a], { onHandlerError });
+    const { calls, consumer, result } = await run(["a", "b"], ([a]) => [a], {}, withDeadLetter);
     expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_CORE_BATCH_RESULT" } });
     expect([calls, consumer.acked]).toEqual([["a b"], []]);
   });
@@ -79,7 +79,7 @@ describe("a batch handler", () => {
       all.map((one) => (one.text() === "a1" && fails-- > 0 ? new Error("x") : one));
     const { calls, publisher } = await run(["a1", "b1", "a2"], batch, { handlerKey: (one) => one.text()[0] });
     expect(calls).toEqual(["a1 b1 a2", "a1 a2"]);
-    expect(publisher.texts).toEqual(["a1", "b1", "a2"]);
+    expect(publisher.texts).toEqual(["b1", "a1", "a2"]);
   });
 
   it("with a key, calls nothing after a message that stops the route", async () => {

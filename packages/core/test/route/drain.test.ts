@@ -165,7 +165,10 @@ describe("a drain of a bounded source", () => {
         input: { orderedCommit: true },
         route: { ...drain, concurrency, batch_size: 2 },
       });
-      expect(await runToEnd(h)).toMatchObject({ outcome: "failed", error: { message: "busy" } });
+      expect(await runToEnd(h)).toMatchObject({
+        outcome: "failed",
+        error: { code: "MQB_CORE_MESSAGE_FAILED", cause: { message: "busy" } },
+      });
       expect(attempts).toBe(10);
       expect(h.clock.time).toBeGreaterThan(2000);
     },
@@ -176,9 +179,9 @@ describe("a drain of a bounded source", () => {
       Array.from({ length: 30 }, () => ["good", "bad"]),
       { ends: true },
     );
-    const publisher = new FakePublisher((_, call) => (call <= 30 ? [{ type: "accepted" }, busy] : undefined));
+    const publisher = new FakePublisher(({ length }) => (length === 2 ? [{ type: "accepted" }, busy] : undefined));
     const h = harness({ consumer, publisher, input: { orderedCommit: true }, route: drain });
-    expect(await runToEnd(h)).toMatchObject({ outcome: "completed", accounting: { delivered: 30, nacked: 30 } });
+    expect(await runToEnd(h)).toMatchObject({ outcome: "completed", accounting: { delivered: 60, nacked: 0 } });
   });
 
   it("flushes sends that wait for a fuller batch", async () => {

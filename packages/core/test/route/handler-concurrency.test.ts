@@ -59,13 +59,13 @@ describe("handlerKey", () => {
   it("keeps the order of a key across batches, in the handler and at an unordered sink", async () => {
     const h = setUp([["a1-slow", "b1"], ["a2", "b2"], ["b3"]], { handlerConcurrency: 8, handlerKey });
     await runToEnd(h);
-    expect(h.calls.started).toEqual(["a1-slow", "b1", "b2", "b3", "a2"]);
+    expect(h.calls.started).toEqual(["a1-slow", "b1", "a2", "b2", "b3"]);
     expect(h.publisher.texts).toEqual(["a1-slow", "b1", "a2", "b2", "b3"]);
   });
 
   it("continues with a key after its message was dead-lettered", async () => {
-    const onHandlerError = { deadLetter: { custom: { name: "dead", config: {} } } };
-    const h = setUp([["a1", "b1"], ["a2"]], { handlerKey, onHandlerError }, (text) => text === "a1" && new Error("x"));
+    const route = { exit_on_empty: true, concurrency: 4, dead_letter: { dead: {} }, max_attempts: 3 };
+    const h = setUp([["a1", "b1"], ["a2"]], { handlerKey }, (text) => text === "a1" && new Error("x"), { route });
     await runToEnd(h);
     expect([h.calls.started, h.dead.texts]).toEqual([["a1", "b1", "a1", "a1", "a2"], ["a1"]]);
   });
@@ -77,13 +77,14 @@ describe("handlerKey", () => {
     expect([h.consumer.nacked, h.consumer.acked, h.route.status().reconnects]).toEqual([["a1"], ["a2"], 0]);
   });
 
-  it("nacks the successors of a message that the sink has failed, and reconnects", async () => {
+  it("writes the successors of a message that the sink has failed after it, and handles none twice", async () => {
     const publisher = new FakePublisher((_, call) =>
       call === 1 ? [failed(new Error("x")), ACCEPTED, ACCEPTED] : undefined,
     );
     const h = setUp([["a1", "b1", "a2"], ["a3"]], { handlerKey }, undefined, { publisher });
     await runToEnd(h);
-    expect([h.consumer.acked, h.consumer.nacked, h.route.status().reconnects]).toEqual([["b1"], ["a1", "a2", "a3"], 1]);
+    expect(publisher.sent).toEqual([["a1", "b1", "a2"], ["a1"], ["a2"], ["a3"]]);
+    expect([h.calls.started.length, h.consumer.nacked]).toEqual([4, []]);
   });
 
   it.each(["message", "batch"])(
@@ -108,6 +109,7 @@ describe("handlerKey", () => {
       };
       const h = harness({
         consumer: () => source.open(),
+        input: { orderedCommit: true },
         route: { concurrency: 4, reconnect_interval_ms: 10 },
         run: {
           handler: mode === "batch" ? { batch: apply } : (message) => apply([message]),
@@ -122,7 +124,7 @@ describe("handlerKey", () => {
       await h.clock.run(allAcked);
       await h.clock.run(h.route.stop());
       expect([overtakers, succeeded.size]).toEqual([[], count]);
-      expect(h.route.status().reconnects).toBeGreaterThan(3);
+      expect(h.route.status().reconnects).toBeGreaterThan(1);
     },
   );
 });

@@ -12,8 +12,8 @@ function setUp(error: Error, deadLetters: FakePublisher, texts = ["bad", "good"]
   const h = harness({
     consumer: new FakeConsumer([texts], { ends: true }),
     endpoints: { deadLetters: sink(() => deadLetters) },
-    route: { exit_on_empty: true },
-    run: { handler, onHandlerError: { deadLetter: { custom: { name: "deadLetters", config: {} } } } },
+    route: { exit_on_empty: true, dead_letter: { deadLetters: {} }, max_attempts: 3 },
+    run: { handler },
   });
   return { ...h, handler };
 }

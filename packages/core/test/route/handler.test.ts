@@ -90,7 +90,7 @@ describe("a handler", () => {
     expect(consumer.nacked).toEqual(["bad"]);
     const [line] = log.lines.filter(({ level }) => level === "warn");
     expect(line!.message).toMatch(
-      /^Message [0-9a-f-]{36} goes back to the source: the handler of route "r" failed for message/,
+      /^route r: message [0-9a-f-]{36} failed in the handler: the handler of route "r" failed for message/,
     );
     const { cause } = line!.fields!["error"] as Error;
     expect((cause as Error).message).toMatch(/^(boom|thrown value: (boom|null|undefined|7))$/);

@@ -66,13 +66,14 @@ describe("commits", () => {
     await settled();
     expect(consumer.commits).toEqual([]);
     gates[0]!.resolve();
-    await until(() => consumer.commits.length === 3);
+    await settled();
+    expect(consumer.commits).toEqual([]);
+    await h.clock.run(h.route.stop());
     expect(consumer.commits.map(({ texts, dispositions }) => [texts[0], dispositions?.[0]?.type])).toEqual([
       ["bad", "nack"],
       ["1", undefined],
       ["2", undefined],
     ]);
-    await h.clock.run(h.route.stop());
   });
 
   it("after a failed one are skipped, because a later position would cover it", async () => {

@@ -19,6 +19,7 @@ describe("the status of a route", () => {
       accounting: expect.objectContaining({ received: 0 }),
       drops: [],
       reconnects: 0,
+      retries: 0,
       inFlight: { batches: 0, bytes: 0 },
     });
   });
@@ -88,7 +89,7 @@ describe("the status of a route", () => {
   });
 
   it("shows the cause of nacks until the route makes progress", async () => {
-    const consumer = new FakeConsumer([["a"], ["a"], ["a"]]);
+    const consumer = new FakeConsumer([["a"], ["b"], ["c"]]);
     const publisher = new FakePublisher((_, call) => {
       if (call < 3) throw new Error("table locked");
       return undefined;

@@ -61,7 +61,7 @@ describe("a stop ends", () => {
   it("although a handler never settles", async () => {
     const h = harness({ consumer: new FakeConsumer([["a"]]), run: { handler: () => never() } });
     await h.route.start();
-    expect(await stopping(h)).toMatchObject({ ms: 5250, result: { accounting: { nacked: 1, inFlight: 0 } } });
+    expect(await stopping(h)).toMatchObject({ ms: 5000, result: { accounting: { nacked: 1, inFlight: 0 } } });
   });
 
   it("as failed if a flush never settles, because durability is unknown", async () => {

@@ -149,6 +149,7 @@ export function writeCapabilities(
     };
     return { confirms: true, ordered: true, load };
   }
+  if (options.keep_names === "replace") return { confirms: true, ordered: true, keepsOrder: "replaces files by name" };
   if (mode === "write_time" || mode === "named") return { confirms: true, ordered: false };
   if (mode === "source_position")
     return { confirms: true, ordered: false, idempotent: byPosition, requiresPositions: "name_by: source_position" };

@@ -28,6 +28,8 @@ export interface Group {
 
 /** Decides which messages share a file, and stores the files. There is one for each `WriteMode`. */
 export interface FileSet {
+  /** The failure of a request that is being retried. It makes the route unhealthy. */
+  readonly retriedError?: Error | undefined;
   /** @param outcomes Initially `ACCEPTED` for every message. */
   write(batch: MessageBatch, outcomes: Outcome[], signal: AbortSignal): Promise<void>;
   close?(): Promise<void>;

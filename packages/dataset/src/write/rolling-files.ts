@@ -49,6 +49,8 @@ export class RollingFiles implements FileSet {
   private readonly log: CommitLog;
   private readonly mutex = new Mutex();
   private readonly files = new Map<string, DataFile>();
+  /** The last error of each request that `persist` is retrying. */
+  private readonly retried = new Map<() => Promise<void>, MqbError>();
   private readonly rollBytes: number;
   private readonly rollRows: number;
   private readonly intervalMs: number | undefined;
@@ -88,6 +90,10 @@ export class RollingFiles implements FileSet {
     await files.sweep(context.signal);
     files.removeListener = context.deferredAcks?.onDemand(files.completeSoon);
     return files;
+  }
+
+  get retriedError(): MqbError | undefined {
+    return this.retried.values().next().value;
   }
 
   write(batch: MessageBatch, outcomes: Outcome[]): Promise<void> {
@@ -228,10 +234,15 @@ export class RollingFiles implements FileSet {
     const backoff = new Backoff(RETRY_BACKOFF);
     for (let attempt = 1; ; attempt++) {
       try {
-        return await request();
+        await request();
+        this.retried.delete(request);
+        return;
       } catch (error) {
+        this.retried.delete(request);
         if (!retries || isMqbError(error) || closing.aborted || (draining && attempt === DRAIN_ATTEMPTS)) throw error;
-        log.warn(`an upload to ${target} failed and is retried`, { error: this.output.classify(error) });
+        const failure = this.output.classify(error);
+        this.retried.set(request, failure);
+        log.warn(`an upload to ${target} failed and is retried`, { error: failure });
         if (!(await sleep(clock, backoff.next(), closing))) throw error;
       }
     }

@@ -116,7 +116,7 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
       await files.close?.();
     }),
     status() {
-      const error = closing.signal.aborted ? errors.CLOSED({ target }) : lastError;
+      const error = closing.signal.aborted ? errors.CLOSED({ target }) : (files.retriedError ?? lastError);
       const details = { ...losses.counts, duplicates };
       return { healthy: !error, target, details, ...(error && { error: describeError(error) }) };
     },

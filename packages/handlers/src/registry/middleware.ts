@@ -157,10 +157,11 @@ function mappedConsumer(
       if (messages.length < length) dropped(length - messages.length);
       const batch = inheritPositions(batchOf(messages), delivery.batch, positions);
       if (messages.length === 0) return { batch, commit: () => delivery.commit() };
-      if (messages.length === length) return { batch, commit: (dispositions) => delivery.commit(dispositions) };
       return {
         batch,
         commit: (dispositions) => delivery.commit(dispositions && scatter(length, positions, dispositions, ACK, ACK)),
+        commitPart: async (dispositions) =>
+          await delivery.commitPart?.(scatter(length, positions, dispositions, ACK, ACK)),
       };
     },
     close,

@@ -8,13 +8,13 @@ export interface StoreReference {
   readonly url: string;
 }
 
-/** The input, the output and all endpoints nested in them or in their middlewares. */
-export function endpointsOf({ input, output }: RoutePlan): ResolvedEndpoint[] {
+/** The input, the output, the dead-letter endpoint and all endpoints nested in them or in their middlewares. */
+export function endpointsOf({ input, output, deadLetter }: RoutePlan): ResolvedEndpoint[] {
   const withChildren = (endpoint: ResolvedEndpoint): ResolvedEndpoint[] => [
     endpoint,
     ...endpoint.children.flatMap(withChildren),
   ];
-  return [...withChildren(input), ...withChildren(output)];
+  return [input, output, deadLetter].filter((endpoint) => endpoint !== undefined).flatMap(withChildren);
 }
 
 /** The distinct state stores that the endpoints, the middlewares and the schedule of a route use. */

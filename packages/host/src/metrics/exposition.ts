@@ -133,8 +133,8 @@ export function exposition({ version, routes, sides, retries, deadLetters, now }
   family(
     "mqb_route_retries_total",
     "counter",
-    "Messages resent by a retry middleware",
-    perRoute(routes, (one) => retries(one.name)),
+    "Messages retried by the route or by a retry middleware",
+    perRoute(routes, (route) => (route.retries ?? 0) + retries(route.name)),
   );
   family(
     "mqb_route_in_flight_messages",

@@ -81,7 +81,7 @@ async function probeEndpoint(endpoint: ResolvedEndpoint, plan: RoutePlan, contex
   const { clock, cwd: baseDir, log, registry } = context;
   const checks = await runProbe(context, async (signal) => {
     const sentAt = clock.now();
-    const routeInput = side === "output" ? plan.input.input : undefined;
+    const routeInput = side === "output" && endpoint.path[0] !== "dead_letter" ? plan.input.input : undefined;
     const results = await probe(config, {
       route: plan.name,
       routeInput,

@@ -112,12 +112,13 @@ function explainPlan(plan: RoutePlan, now: number): z.input<typeof explanationSc
 }
 
 /** The last entry of a middleware list runs first. */
-function stepsOf({ input, output }: RoutePlan): Step[] {
+function stepsOf({ input, output, deadLetter }: RoutePlan): Step[] {
   return [
     ...endpointSteps(input, "source"),
     ...input.middlewares.toReversed().flatMap(middlewareSteps),
     ...output.middlewares.toReversed().flatMap(middlewareSteps),
     ...endpointSteps(output, "sink"),
+    ...(deadLetter ? endpointSteps(deadLetter, "nested") : []),
   ];
 }
 
@@ -167,9 +168,26 @@ function identifyingSettings({ definition, config }: ResolvedEndpoint): string {
   return (identifying.length > 0 ? identifying : strings.flatMap(format).slice(0, 1)).join(", ");
 }
 
-function ordering({ options: { concurrency, batchSize }, input, output }: RoutePlan): string[] {
+function orderAfterFailure({ order, deadLetter, output }: RoutePlan): string[] {
+  if (order.scope === "none")
+    return [`The route keeps no order: ${order.reason}. Later messages may pass a failed one.`];
+
+  const waiting = order.scope === "key" ? "later messages of its key" : "all later messages";
+  const result = [`The route keeps the order: ${order.reason}. While a message fails, ${waiting} wait.`];
+  if (order.condition) result.push(`The order holds only if ${order.condition}.`);
+  if (deadLetter || output.middlewares.some(({ definition }) => definition.deadLetters))
+    result.push("A dead letter gives up the order of its key: replaying it can replace a newer value.");
+  return result;
+}
+
+function ordering(plan: RoutePlan): string[] {
+  const { input, output } = plan;
+  const { concurrency, batchSize } = plan.options;
   const batches = concurrency === 1 ? "One batch is" : `Up to ${concurrency} batches are`;
-  const result = [`${batches} processed at a time, each with at most ${batchSize} messages.`];
+  const result = [
+    ...orderAfterFailure(plan),
+    `${batches} processed at a time, each with at most ${batchSize} messages.`,
+  ];
   if (output.output!.ordered) result.push(`The output "${output.type}" writes batches in the order of receipt.`);
   else if (concurrency > 1) result.push("A batch may reach the output before an older one.");
   if (input.input!.orderedCommit) result.push(`The input "${input.type}" is acknowledged in the order of receipt.`);
@@ -190,7 +208,7 @@ function duplicates({ input, output, guarantee }: RoutePlan): string[] {
   return result;
 }
 
-function losses({ input, output, onError }: RoutePlan): string[] {
+function losses({ input, output, deadLetter, onError }: RoutePlan): string[] {
   const result: string[] = [];
   if (input.input!.redelivery !== "durable")
     result.push(
@@ -200,9 +218,10 @@ function losses({ input, output, onError }: RoutePlan): string[] {
   if (!output.output!.confirms)
     result.push(`Messages that the output "${output.type}" has not written when it fails: it does not confirm writes.`);
   const deadLetters = output.middlewares.find(({ name }) => name === "dlq")?.children[0];
-  if (deadLetters) result.push(`Permanent failures are not lost: \`dlq\` sends them to "${deadLetters.type}".`);
+  if (deadLetter) result.push(`Failed messages are not lost: \`dead_letter\` sends them to "${deadLetter.type}".`);
+  else if (deadLetters) result.push(`Permanent failures are not lost: \`dlq\` sends them to "${deadLetters.type}".`);
   else if (onError === "drop" || input.input!.redelivery === "none")
-    result.push("Messages that fail permanently: without `dlq` they are logged, counted and dropped.");
+    result.push("Messages that fail permanently: without `dead_letter` or `dlq` they are logged, counted and dropped.");
   else {
     const effect = input.input!.listener ? "the caller receives the error" : "the route stops at such a message";
     result.push(`Permanent failures are not dropped: with \`on_error: fail\`, ${effect}.`);

@@ -37,11 +37,6 @@ const REFERENCES: Readonly<Record<string, string | undefined>> = new Proxy(
 
 const FILE_NAME = /\.(?:[ct]sv|jsonl?|ndjson|parquet|txt|log)\b/i;
 
-const MIDDLEWARE_EXAMPLE = `      # middlewares:            # a failed message reaches retry first, then dlq
-      #   - retry: { max_attempts: 5 }
-      #   - dlq: { endpoint: { file: { path: rejected.jsonl } } }
-`;
-
 export const init = defineOperation({
   name: "init",
   description: "Generate a commented configuration with one route from two endpoint URIs",
@@ -114,7 +109,6 @@ function render({ name, file, input, output, exitOnEmpty }: RouteTemplate, regis
   const path = /[\s"\\]/.test(file) ? JSON.stringify(file) : file;
   const types = [...new Set([typeOf(input), typeOf(output)])];
   const discards = Object.keys(output).join() === "null";
-  const example = discards || output["middlewares"] !== undefined ? "" : MIDDLEWARE_EXAMPLE;
   return `# mqb configuration
 #   mqb check -c ${path}      validates it
 #   mqb explain -c ${path}    describes its routes and their delivery guarantees
@@ -129,8 +123,9 @@ routes:
     ${exitOnEmpty ? "exit_on_empty: true  " : "# exit_on_empty: true"}       # end when the source is empty
     # concurrency: 1            # batches in flight; more than 1 can reorder messages
     # batch_size: 512           # maximum messages per batch
+    # dead_letter: { file: { path: rejected.jsonl } }   # keep the messages that fail
     # required_delivery: at_least_once   # do not start with a weaker guarantee
-${renderEndpoint("input", input, registry)}${discards ? "    output: null\n" : renderEndpoint("output", output, registry)}${example}`;
+${renderEndpoint("input", input, registry)}${discards ? "    output: null\n" : renderEndpoint("output", output, registry)}`;
 }
 
 /** Renders an endpoint as indented YAML, with the first sentence of each description as a comment. */

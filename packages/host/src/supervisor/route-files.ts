@@ -45,6 +45,7 @@ export class RouteFiles {
     };
     if (!plan || !isMap(config)) return;
     visit(config["output"], "", false);
+    visit(config["dead_letter"], "", false);
     visit(config["input"], "", plan.input.input!.listener);
   }
 

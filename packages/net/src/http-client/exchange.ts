@@ -16,7 +16,7 @@ export interface ExchangeOptions {
   /** The largest body that is buffered, in bytes. */
   readonly maxResponseBytes: number;
   /** Limits the time for the request and its whole response. It starts again whenever a `BodyConsumer` has waited. */
-  readonly deadline?: { readonly ms: number; error(): Error };
+  readonly deadline?: { readonly ms: number; error(isConnected: boolean): Error };
   /** Called with the response headers. Return a consumer to stream the body instead of buffering it. */
   readonly consume?: ((head: ResponseHead) => BodyConsumer | undefined) | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -124,7 +124,8 @@ export class Exchange implements Dispatcher.DispatchHandler {
   private startDeadline(): void {
     const { deadline } = this.options;
     this.cancelDeadline?.();
-    this.cancelDeadline = deadline && this.clock.timer(deadline.ms, () => this.abort(deadline.error()));
+    this.cancelDeadline =
+      deadline && this.clock.timer(deadline.ms, () => this.abort(deadline.error(this.controller !== undefined)));
   }
 
   private abort(error: unknown): void {

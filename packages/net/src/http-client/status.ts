@@ -17,6 +17,8 @@ const STATUSES: readonly (readonly [ErrorCode, readonly number[]])[] = [
   ["NOT_FOUND", [404, 410]],
   ["THROTTLED", [408, 425, 429, 503]],
 ];
+/** The server behind a gateway is down or slow. Like `THROTTLED`, that is an outage. */
+const GATEWAY_FAILURES: readonly number[] = [502, 504];
 
 /**
  * Returns the error for a failure with an HTTP status. Only 400, 409, 413 and 422 reject the message; 408, 425, 429 and
@@ -25,6 +27,7 @@ const STATUSES: readonly (readonly [ErrorCode, readonly number[]])[] = [
 export function errorForStatus(status: number, failure: Failure, options: { retryAfterMs?: number } = {}): MqbError {
   const code = STATUSES.find(([, statuses]) => statuses.includes(status))?.[0];
   if (code) return errors[code](failure, options);
+  if (GATEWAY_FAILURES.includes(status)) return errors.REQUEST_FAILED(failure, { ...options, outage: "overloaded" });
   if (status >= 500 && status !== 501 && status !== 505) return errors.REQUEST_FAILED(failure, options);
   return errors.UNAVAILABLE(failure, { hint: "check the URL and method; redirects are not followed" });
 }

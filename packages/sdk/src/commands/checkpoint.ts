@@ -8,6 +8,8 @@ export type CheckpointContext = Pick<
 export interface LeaseContext extends Pick<OpenContext, "route" | "clock" | "signal" | "draining" | "standby"> {
   /** Called once if another process takes the lease. The source must fail with this `connection` error. */
   onLost(error: Error): void;
+  /** Called with the error of a failed renewal, which is tried again, and with `undefined` after a successful one. */
+  onRenewal?(error: unknown): void;
   /** Take the lease even from a live holder, which then becomes a standby. */
   readonly preempts?: boolean;
   /** A dry run takes no lease and stores no position. */

@@ -1,18 +1,20 @@
 import {
   ACCEPTED,
-  type Bisection,
   batchOf,
   bisect,
-  codeOf,
+  type Bisection,
   type EndpointStatus,
   failed,
+  isNotAttempted,
   type MaybePromise,
   type MessageBatch,
   type MqbError,
   type OpenContext,
-  type Outcome,
   orAborted,
+  outageOf,
+  type Outcome,
   type Publisher,
+  type SlowStep,
 } from "@mqb/core/plugin";
 import { bestEffort, once } from "../async.ts";
 import { CLOSE_STEP_MS, openWith } from "../connector/connection.ts";
@@ -54,6 +56,8 @@ export interface Writer<Item> extends StatusHandlers {
   readonly limits?: WriteLimits | undefined;
   /** The number of concurrent writes per batch. Above 1, their order is not preserved. Default: 1. */
   readonly concurrency?: number | undefined;
+  /** From `context.slowStep`, if each record takes time, as a request does. No write starts after its slice is over. */
+  readonly slowStep?: SlowStep | undefined;
   /** The size of a record for `limits`. Default: the length of the message's payload. */
   sizeOf?(record: Item): number;
   /** Records with different keys, such as table names, go to separate writes. The order within a key is preserved. */
@@ -106,9 +110,11 @@ class SendResult {
   outcomes: Outcome[] | undefined;
   /** The first failure that is not the message's fault. */
   transient: MqbError | undefined;
+  /** The index of the first message that failed with `transient`. */
+  firstTransient = Infinity;
   /** The lowest index of an invalid message. */
   firstInvalid = Infinity;
-  /** The outcome of the messages that were not written because they follow `firstInvalid`. */
+  /** The outcome of the messages that were not attempted. */
   skipped: Outcome | undefined;
   private readonly size: number;
 
@@ -122,7 +128,10 @@ class SendResult {
 
   fail(indices: readonly number[], error: MqbError): void {
     if (error.kind === "permanent") this.firstInvalid = Math.min(this.firstInvalid, indices[0]!);
-    else this.transient ??= error;
+    else if (!this.transient) {
+      this.transient = error;
+      this.firstTransient = indices[0]!;
+    }
     const outcome = failed(error);
     for (const index of indices) this.set(index, outcome);
   }
@@ -169,11 +178,23 @@ class BatchPublisher<Item> implements Publisher {
       stopIndex: () => (stopsAtFailure && !result.transient && !this.failure ? result.firstInvalid : Infinity),
       skip: (indices) => this.skip(indices, result),
     };
+
+    const slice = this.writer.slowStep?.begin();
+    let started = 0;
     const work = async (): Promise<void> => {
-      for (const { records, indices } of queue) await bisect(records, indices, bisection);
+      for (const { records, indices } of queue) {
+        if (slice?.isOver(started)) {
+          this.skip(indices, result);
+          continue;
+        }
+        started += records.length;
+        await bisect(records, indices, bisection);
+      }
     };
     const workers = Math.min(this.writer.concurrency ?? 1, chunks.length);
     await (workers > 1 ? Promise.all(Array.from({ length: workers }, work)) : work());
+    slice?.end();
+
     this.lastSendError = result.transient?.kind === "connection" ? result.transient : undefined;
     this.logDuplicates(batch, result.outcomes);
     return result.outcomes;
@@ -256,14 +277,18 @@ class BatchPublisher<Item> implements Publisher {
   ): Promise<{ readonly error: MqbError } | undefined> {
     const blocker = result.transient ?? this.failure;
     if (blocker) {
-      result.fail(indices, blocker);
+      // An outage would fail these messages too. The failure of an earlier message must not use up their attempts.
+      const isOfEarlierMessage =
+        blocker.kind === "retryable" && !outageOf(blocker) && indices[0]! > result.firstTransient;
+      if (isOfEarlierMessage && this.context.retries) this.skip(indices, result);
+      else result.fail(indices, blocker);
       return undefined;
     }
     const { connection } = this;
     try {
       const outcomes = await this.write(records, signal);
       for (const [i, outcome] of outcomes?.entries() ?? []) {
-        if (outcome.type === "failed" && codeOf(outcome.error) !== errors.NOT_ATTEMPTED.code)
+        if (outcome.type === "failed" && !isNotAttempted(outcome.error))
           result.fail([indices[i]!], connection.classify(outcome.error));
         else result.set(indices[i]!, outcome);
       }
@@ -277,7 +302,7 @@ class BatchPublisher<Item> implements Publisher {
     return undefined;
   }
 
-  /** Fails messages unwritten, because they follow one that stops the route. See `OpenContext.stopsAtFailure`. */
+  /** Leaves messages to the route without writing them. */
   private skip(indices: readonly number[], result: SendResult): void {
     result.skipped ??= failed(errors.NOT_ATTEMPTED({ target: this.connection.target }));
     for (const index of indices) result.set(index, result.skipped);

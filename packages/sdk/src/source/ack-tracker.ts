@@ -5,6 +5,8 @@ export interface Span<Item> {
   readonly item: Item;
   readonly from: number;
   readonly to: number;
+  /** The messages before this index are acked. It starts at `from`, and `settlePart` raises it. */
+  readonly ackedTo: number;
   readonly state: "queued" | "inFlight" | "acked" | "nacked" | "stale";
 }
 
@@ -16,6 +18,17 @@ export interface Span<Item> {
 export type NackPolicy = "rewind" | "requeue";
 
 type Entry<Item> = { -readonly [Key in keyof Span<Item>]: Span<Item>[Key] };
+
+function createSpan<Item>(item: Item, from: number, to: number, state: Span<Item>["state"]): Entry<Item> {
+  return { item, from, to, ackedTo: state === "acked" ? to : from, state };
+}
+
+/** Returns how many leading messages of a `commitPart` are finished. */
+export function finishedPrefix(dispositions: readonly (Disposition | undefined)[]): number {
+  let count = 0;
+  while (dispositions[count]) count += 1;
+  return count;
+}
 
 /** Returns the index of the first nack, or `undefined` if there is none. */
 export function firstNack(dispositions: readonly Disposition[] | undefined): number | undefined {
@@ -32,7 +45,8 @@ export function firstNack(dispositions: readonly Disposition[] | undefined): num
  * is always a new span.
  *
  * Invariants:
- * - `spans` covers the messages after the acked prefix exactly once, in source order.
+ * - `spans` covers the messages after the acked prefix exactly once, in source order. The acked part of a delivery in flight
+ *   is a span of its own.
  * - The prefix only grows, and never passes a message that is queued, in flight or nacked, in whatever order commits arrive.
  * - Messages after the first nack of a delivery count as nacked.
  * - `take` returns the oldest queued messages, so redeliveries precede new messages.
@@ -49,7 +63,7 @@ export function firstNack(dispositions: readonly Disposition[] | undefined): num
 export class AckTracker<Item> {
   private readonly policy: NackPolicy;
   private readonly spans: Entry<Item>[] = [];
-  private readonly uncommitted = new Set<Span<Item>>();
+  private readonly uncommitted = new Set<Entry<Item>>();
   private queuedCount = 0;
   private rewinds = 0;
 
@@ -83,7 +97,7 @@ export class AckTracker<Item> {
 
   /** Appends an item of `count` messages that the source delivers now, as a whole. */
   deliver(item: Item, count: number): Span<Item> {
-    const span: Entry<Item> = { item, from: 0, to: count, state: "inFlight" };
+    const span = createSpan(item, 0, count, "inFlight");
     this.spans.push(span);
     this.uncommitted.add(span);
     return span;
@@ -91,7 +105,7 @@ export class AckTracker<Item> {
 
   /** Appends an item of `count` messages for `take`. */
   enqueue(item: Item, count: number): void {
-    this.spans.push({ item, from: 0, to: count, state: "queued" });
+    this.spans.push(createSpan(item, 0, count, "queued"));
     this.queuedCount += 1;
   }
 
@@ -100,7 +114,7 @@ export class AckTracker<Item> {
    * @returns The last span of the acked prefix, if the prefix grew.
    */
   skip(item: Item): Span<Item> | undefined {
-    this.spans.push({ item, from: 0, to: 0, state: "acked" });
+    this.spans.push(createSpan(item, 0, 0, "acked"));
     return this.advance();
   }
 
@@ -109,12 +123,23 @@ export class AckTracker<Item> {
     if (this.queuedCount === 0) return undefined;
     const at = this.spans.findIndex(({ state }) => state === "queued");
     const { item, from, to } = this.spans[at]!;
-    const span: Entry<Item> = { item, from, to: Math.min(to, from + max), state: "inFlight" };
+    const span = createSpan(item, from, Math.min(to, from + max), "inFlight");
     this.spans[at] = span;
-    if (span.to < to) this.spans.splice(at + 1, 0, { item, from: span.to, to, state: "queued" });
+    if (span.to < to) this.spans.splice(at + 1, 0, createSpan(item, span.to, to, "queued"));
     else this.queuedCount -= 1;
     this.uncommitted.add(span);
     return span;
+  }
+
+  /**
+   * Records a `commitPart`. The span stays in flight until `settle`.
+   * @param count How many of its leading messages are acked, as `finishedPrefix` returns it.
+   * @returns Like `settle`. If an earlier delivery holds back the prefix, the call that settles it returns this part.
+   */
+  settlePart(span: Span<Item>, count: number): Span<Item> | undefined {
+    if (span.state !== "inFlight") return undefined;
+    this.ackUpTo(span, span.from + count);
+    return this.advance();
   }
 
   /**
@@ -126,12 +151,14 @@ export class AckTracker<Item> {
     const entry: Entry<Item> = span;
     this.uncommitted.delete(span);
     if (entry.state !== "inFlight") return undefined;
-    if (nacked === undefined) {
+    if (nacked === undefined || entry.ackedTo === entry.to) {
+      entry.ackedTo = entry.to;
       entry.state = "acked";
       return this.advance();
     }
     entry.state = "nacked";
-    this.requeueFrom(entry, entry.from + nacked);
+    this.ackUpTo(entry, entry.from + nacked);
+    this.requeueRest(entry);
     const acked = this.advance();
     if (this.policy === "rewind") this.rewind();
     return acked;
@@ -139,7 +166,7 @@ export class AckTracker<Item> {
 
   /** Forgets every message after the acked prefix, because the source reads from another position. */
   rewind(): void {
-    for (const span of this.spans) if (span.state === "inFlight") span.state = "stale";
+    for (const span of this.uncommitted) span.state = "stale";
     this.spans.length = 0;
     this.queuedCount = 0;
     this.rewinds += 1;
@@ -147,20 +174,22 @@ export class AckTracker<Item> {
 
   /** Queues the messages in flight again, because their deliveries were abandoned and will not be committed. */
   requeueInFlight(): void {
-    for (const span of this.spans.filter(({ state }) => state === "inFlight")) {
-      span.state = "stale";
-      this.requeueFrom(span, span.from);
-    }
+    for (const span of this.spans.filter(({ state }) => state === "inFlight")) this.requeueRest(span);
+    for (const span of this.uncommitted) span.state = "stale";
     this.uncommitted.clear();
   }
 
-  /** Replaces a span with its acked messages before `index` and its queued remainder. */
-  private requeueFrom(span: Entry<Item>, index: number): void {
-    const { item, from, to } = span;
-    const at = this.spans.indexOf(span);
-    this.spans[at] = { item, from: index, to, state: "queued" };
+  /** Splits off the newly acked messages before `index`. A span with no other message left is replaced by them. */
+  private ackUpTo(span: Entry<Item>, index: number): void {
+    if (index <= span.ackedTo) return;
+    const acked = createSpan(span.item, span.ackedTo, index, "acked");
+    this.spans.splice(this.spans.indexOf(span), index === span.to ? 1 : 0, acked);
+    span.ackedTo = index;
+  }
+
+  private requeueRest(span: Entry<Item>): void {
+    this.spans[this.spans.indexOf(span)] = createSpan(span.item, span.ackedTo, span.to, "queued");
     this.queuedCount += 1;
-    if (index > from) this.spans.splice(at, 0, { item, from, to: index, state: "acked" });
   }
 
   /** Removes the acked prefix. An empty delivery has no message to lose, so it does not hold back a later ack. */

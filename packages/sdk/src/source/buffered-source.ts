@@ -21,13 +21,17 @@ import type { Connection, StatusHandlers } from "../connector/types.ts";
 import { errors } from "../errors.ts";
 import { AckWindow } from "./ack-window.ts";
 import { Backlog, type BacklogEnd } from "./backlog.ts";
+import { returnsToBroker } from "./nack-rule.ts";
 import { type Entry, ReceiveBuffer } from "./receive-buffer.ts";
 
 /** How an open push or poll source settles its items. An error fails the source, and the route reconnects. */
 export interface AckHandlers<Item> extends StatusHandlers {
   /** For a source without `ack`: reading leaves the items at the server, so those that are buffered at the close are not lost. */
   readonly keepsItems?: boolean;
-  /** Acknowledges items. Omit it if the server keeps no copy; buffered messages then survive a lost connection. */
+  /**
+   * Acknowledges items. The items of one batch can arrive in several calls, as the route finishes them. Omit it if the server
+   * keeps no copy; buffered messages then survive a lost connection.
+   */
   ack?(items: readonly Item[]): MaybePromise<unknown>;
   /**
    * Settles items that the route dropped, for a server that can keep them, as a dead-letter exchange does. They must not
@@ -35,14 +39,14 @@ export interface AckHandlers<Item> extends StatusHandlers {
    */
   reject?(items: readonly Item[]): MaybePromise<unknown>;
   /**
-   * Returns nacked items to the server. Prefer to omit it: the SDK then redelivers them from memory, ahead of newer
-   * messages, and keeps the source open while the route reconnects its sink, so that an outage does not exhaust a
-   * broker's delivery limit.
+   * Returns failed items to the server, so that its delivery limit and dead-letter queue apply. Called only for a message
+   * that failed by itself, on a route that keeps no order. The SDK redelivers every other nacked message from memory, ahead
+   * of newer ones, so an outage or a stop uses up no delivery limit. A `listener` gets all of its nacked items.
    */
   nack?(items: readonly Item[]): MaybePromise<unknown>;
   /**
-   * For a source without `nack`: lets it return or discard a nacked item depending on the error. Must not throw.
-   * @returns `false` to redeliver the item from memory.
+   * Like `nack`, for a source that decides per item or needs the error. Must not throw.
+   * @returns `false` to pass the item to `nack`, or to redeliver it from memory if there is no `nack`.
    */
   release?(item: Item, error: unknown): boolean;
   /** Names an item in errors, such as `entry 17-0 of stream orders`. Default: the message id. */
@@ -53,7 +57,11 @@ export interface AckHandlers<Item> extends StatusHandlers {
   timeOf?(item: Item): number | undefined;
   /** Sends a reply to the sender of an item. Called before `ack`. */
   reply?(item: Item, message: Message): MaybePromise<unknown>;
-  /** Extends the visibility timeout or lock of all unsettled items periodically. A failure is logged. */
+  /**
+   * Extends the visibility timeout or lock of all unsettled items periodically. `renew` resolves with `false` if a lease has
+   * expired, so that another reader may have the item: the route then abandons its messages and reconnects. An error is
+   * logged, and also causes a reconnect if the route keeps an order.
+   */
   readonly lease?: { readonly renewEveryMs: number; renew(items: readonly Item[]): Promise<unknown> } | undefined;
   /**
    * In a drain, tells whether the server has no further messages for this source, including messages in transit. Used
@@ -94,6 +102,14 @@ export interface AckHandlers<Item> extends StatusHandlers {
   close?(unsettled: readonly Item[]): unknown;
 }
 
+/** The entries of one delivery. */
+interface OpenDelivery<Item> {
+  /** By their index in the batch. */
+  readonly entries: readonly Entry<Item>[];
+  /** The indexes that `commitPart` has settled. */
+  settled: Set<number> | undefined;
+}
+
 /** In a drain, the wait for new messages after which unsettled ones are assumed to block the prefetch window. */
 const WINDOW_IDLE_MS = 1000;
 /** The same wait in a load, which then fails. */
@@ -105,7 +121,7 @@ const SESSION_KEY = sessionKey<AsyncDisposable>("retained source");
  * consumer, in the route's session, while the route reconnects.
  *
  * States: attached to a consumer ⇄ retained in the session → disconnected. `failure` is final; the next open then creates a
- * new source. A received message is either in `buffer` or in `unsettled` until its commit, and returns to the buffer in
+ * new source. A received message is either in `buffer` or in `unsettled` until it is settled, and returns to the buffer in
  * its order of receipt. After a failure, no message is acked. A drain that has received its `backlog` unsubscribes, and ends
  * when the buffer is empty.
  */
@@ -119,7 +135,9 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   protected context: OpenContext;
   protected failure: MqbError | undefined;
   private readonly capabilities: Partial<InputCapabilities>;
-  private readonly unsettled = new Set<readonly Entry<Item>[]>();
+  private readonly unsettled = new Set<OpenDelivery<Item>>();
+  /** The number of commits that wait for the server. */
+  private commitsInFlight = 0;
   private handlers: AckHandlers<Item> = {};
   private reporter: StatusReporter | undefined;
   private cancelRenewal: (() => void) | undefined;
@@ -170,6 +188,11 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   /** Called after messages were taken from the buffer. */
   protected taken(): void {}
 
+  /** Runs the handlers that settle the items of one commit. */
+  protected acknowledge(send: () => Promise<void>): Promise<void> {
+    return send();
+  }
+
   /** Resolves when no more items can enter the buffer. */
   protected async quiesce(): Promise<void> {}
 
@@ -197,6 +220,11 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     if (this.stopped) return;
     this.failure = this.connection.classify(error);
     this.changed.notify();
+
+    // The server redelivers the unsettled messages. A route that is busy with them does not call `receive`, so it would
+    // not notice the failure.
+    const hasLostMessages = this.handlers.ack && this.unsettled.size > 0 && this.failure.kind !== "end";
+    if (hasLostMessages) this.context.ownership?.release();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -255,9 +283,11 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
         closed = true;
         this.ackWindow?.close();
         this.changed.notify();
-        if (this.redelivers) this.buffer.requeue([...this.unsettled].flat());
+        if (this.redelivers) this.buffer.requeue(this.unsettledEntries());
         this.unsettled.clear();
-        if (!context.willReconnect() || (this.handlers.nack && this.handlers.ack)) return this[Symbol.asyncDispose]();
+        // The callers of a listener must not wait for the end of an outage.
+        const hasWaitingCallers = this.capabilities.listener && this.handlers.nack;
+        if (!context.willReconnect() || hasWaitingCallers) return this[Symbol.asyncDispose]();
         context.session.set(SESSION_KEY, this);
         if (this.failure) await this.disconnect();
       }),
@@ -357,7 +387,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     const holdsAcks = this.context.load?.holdsAcks;
     if (idleMs < (holdsAcks ? LOAD_IDLE_MS : WINDOW_IDLE_MS)) return;
     if (!holdsAcks) throw endOfInput();
-    const count = [...this.unsettled].reduce((sum, entries) => sum + entries.length, 0);
+    const count = this.unsettledEntries().length;
     const reason = `it delivers no more messages while ${count} are unacknowledged, and a load acknowledges them only at its end`;
     const hint = "raise its limit of unacknowledged messages, such as prefetch_count, above the size of the backlog";
     throw errors.INVALID_CONFIG({ target: this.connection.target, reason }, { hint });
@@ -378,7 +408,8 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
 
   private deliver(max: number): Delivery {
     const entries = this.buffer.take(max);
-    this.unsettled.add(entries);
+    const delivery: OpenDelivery<Item> = { entries, settled: undefined };
+    this.unsettled.add(delivery);
     this.ackWindow?.onDelivery(entries.length);
     this.taken();
     const { handlers } = this;
@@ -393,68 +424,136 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       const positionAt = (index: number) => positions[index];
       batch.positions = positionAt;
     }
-    return { batch, commit: (dispositions) => this.commit(entries, dispositions) };
+    return {
+      batch,
+      commit: (dispositions) => this.commit(delivery, dispositions),
+      commitPart: (dispositions) => this.commitPart(delivery, dispositions),
+    };
   }
 
-  private async commit(entries: readonly Entry<Item>[], dispositions?: readonly Disposition[]): Promise<void> {
-    const { handlers, connection } = this;
+  private unsettledEntries(): Entry<Item>[] {
+    return [...this.unsettled].flatMap(({ entries, settled }) => without(entries, settled));
+  }
+
+  private assertOpen(delivery: OpenDelivery<Item>): void {
+    if (!this.unsettled.has(delivery)) throw errors.CLOSED({ target: this.connection.target });
+    if (this.failure && this.handlers.ack) throw this.failure;
+  }
+
+  private async commit(delivery: OpenDelivery<Item>, dispositions?: readonly Disposition[]): Promise<void> {
     // Wait for a renewal, because it may replace the handles that the ack needs.
     while (this.renewal) await this.renewal;
-    if (!this.unsettled.has(entries)) throw errors.CLOSED({ target: connection.target });
-    if (this.failure && handlers.ack) throw this.failure;
-    this.unsettled.delete(entries);
+    this.assertOpen(delivery);
+
+    const { entries, settled } = delivery;
+    this.unsettled.delete(delivery);
+    await this.settle(without(entries, settled), dispositions && without(dispositions, settled));
+  }
+
+  private async commitPart(
+    delivery: OpenDelivery<Item>,
+    dispositions: readonly (Disposition | undefined)[],
+  ): Promise<void> {
+    while (this.renewal) await this.renewal;
+    this.assertOpen(delivery);
+
+    // An ordered ack may be cumulative, so only the finished start of the oldest delivery is safe.
+    const isOrdered = this.capabilities.orderedCommit ?? true;
+    const [oldest] = this.unsettled;
+    if (isOrdered && (delivery !== oldest || this.commitsInFlight > 0)) return;
+
+    const settled = (delivery.settled ??= new Set());
+    const finished: Entry<Item>[] = [];
+    const results: Disposition[] = [];
+    for (const [index, entry] of delivery.entries.entries()) {
+      const disposition = dispositions[index];
+      if (!disposition && isOrdered) break;
+      if (!disposition || settled.has(index)) continue;
+      settled.add(index);
+      finished.push(entry);
+      results.push(disposition);
+    }
+    if (finished.length > 0) await this.settle(finished, results);
+  }
+
+  /** Passes entries that have just left `unsettled` to their handlers. */
+  private async settle(
+    entries: readonly Entry<Item>[],
+    dispositions: readonly Disposition[] | undefined,
+  ): Promise<void> {
+    const { handlers } = this;
     this.ackWindow?.onCommit(entries.length);
-    const { acked, rejected, nacked, replies } = this.classify(entries, dispositions);
-    if (nacked.length > 0 && !handlers.nack && this.redelivers) {
-      this.buffer.requeue(nacked);
+    const { acked, rejected, nacked, kept, replies } = this.classify(entries, dispositions);
+    if (kept.length > 0 && this.redelivers) {
+      this.buffer.requeue(kept);
       this.changed.notify();
     }
+
+    this.commitsInFlight += 1;
     try {
-      if (replies.length > 0) await Promise.all(replies.map(async (reply) => await handlers.reply?.(...reply)));
-      if (rejected.length > 0) await handlers.reject?.(rejected);
-      if (acked.length > 0) await handlers.ack?.(acked);
-      if (nacked.length > 0) await handlers.nack?.(nacked.map(({ item }) => item));
+      await this.acknowledge(async () => {
+        if (replies.length > 0) await Promise.all(replies.map(async (reply) => await handlers.reply?.(...reply)));
+        if (rejected.length > 0) await handlers.reject?.(rejected);
+        if (acked.length > 0) await handlers.ack?.(acked);
+        if (nacked.length > 0) await handlers.nack?.(nacked);
+      });
     } catch (error) {
       this.fail(error);
       // Let `close` requeue them.
-      if (handlers.ack) this.buffer.requeue(handlers.nack ? entries : entries.filter((one) => !nacked.includes(one)));
-      throw connection.classify(error);
+      if (handlers.ack) this.buffer.requeue(entries.filter((entry) => !kept.includes(entry)));
+      throw this.connection.classify(error);
+    } finally {
+      this.commitsInFlight -= 1;
     }
-    const returned = entries.length - acked.length - rejected.length - (handlers.nack ? 0 : nacked.length);
+
+    const returned = entries.length - acked.length - rejected.length - kept.length;
     if (returned > 0) this.reopenBacklog();
     if (this.endIsTentative) this.context.accounting.source.rereads += 1;
     // A commit can make more items available to a poll.
     this.changed.notify();
   }
 
-  /** Sorts entries by the handler that settles them. Nacked ones that `release` takes are omitted. */
+  /** Sorts entries by the handler that settles them. `kept` ones stay in memory, and those that `release` takes are omitted. */
   private classify(entries: readonly Entry<Item>[], dispositions: readonly Disposition[] | undefined) {
     const { handlers } = this;
     const acked: Item[] = [];
     const rejected: Item[] = [];
-    const nacked: Entry<Item>[] = [];
+    const nacked: Item[] = [];
+    const kept: Entry<Item>[] = [];
     const replies: [Item, Message][] = [];
-    for (const [i, entry] of entries.entries()) {
-      const disposition = dispositions?.[i];
-      if (disposition?.type === "reject" && handlers.reject) rejected.push(entry.item);
-      else if (disposition?.type !== "nack") acked.push(entry.item);
-      else if (!handlers.release?.(entry.item, disposition.error)) nacked.push(entry);
-      if (disposition?.type === "reply") replies.push([entry.item, disposition.message]);
+
+    for (const [index, entry] of entries.entries()) {
+      const disposition = dispositions?.[index];
+      if (disposition?.type === "nack") {
+        const isReturned = this.capabilities.listener || returnsToBroker(disposition.error, this.context);
+        if (isReturned && handlers.release?.(entry.item, disposition.error)) continue;
+        if (isReturned && handlers.nack) nacked.push(entry.item);
+        else kept.push(entry);
+      } else if (disposition?.type === "reject" && handlers.reject) {
+        rejected.push(entry.item);
+      } else {
+        acked.push(entry.item);
+        if (disposition?.type === "reply") replies.push([entry.item, disposition.message]);
+      }
     }
-    return { acked, rejected, nacked, replies };
+    return { acked, rejected, nacked, kept, replies };
   }
 
   private scheduleRenewal(): void {
     const { lease } = this.handlers;
     if (!lease || this.stopped) return;
     this.cancelRenewal = this.context.clock.timer(lease.renewEveryMs, () => {
-      const items = [...[...this.unsettled].flat(), ...this.buffer.peek()].map(({ item }) => item);
+      const items = [...this.unsettledEntries(), ...this.buffer.peek()].map(({ item }) => item);
       this.renewal = (async () => {
-        if (items.length > 0) await lease.renew(items);
+        if (items.length === 0 || (await lease.renew(items)) !== false || this.stopped) return;
+        this.fail(leaseLost(this.connection.target));
+        this.context.ownership?.lose();
       })()
         .catch((error: unknown) => {
           const message = `failed to renew the lease of ${items.length} messages from ${this.connection.target}`;
           this.context.log.warn(`${message}; they may be delivered twice`, { error });
+          // They could return after newer messages.
+          if (this.context.keepsOrder) this.fail(error);
         })
         .finally(() => {
           this.renewal = undefined;
@@ -462,4 +561,13 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
         });
     });
   }
+}
+
+export function leaseLost(target: string): MqbError {
+  const reason = "the lease of unacknowledged messages has expired, so another reader may have them";
+  return errors.UNAVAILABLE({ target, reason });
+}
+
+function without<T>(values: readonly T[], indexes: ReadonlySet<number> | undefined): readonly T[] {
+  return indexes ? values.filter((_, index) => !indexes.has(index)) : values;
 }

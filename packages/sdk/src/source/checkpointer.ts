@@ -1,10 +1,13 @@
-import { codeOf, kindOf, type OpenContext, type Session, sessionKey, sleep } from "@mqb/core/plugin";
+import { codeOf, kindOf, type MqbError, type OpenContext, type Session, sessionKey, sleep } from "@mqb/core/plugin";
+import { Mutex } from "../async.ts";
 import type { Checkpoint, LeaseContext } from "../commands/checkpoint.ts";
 import { checkpointErrors } from "../errors.ts";
 
 /** Timeout and retry interval for checkpoint writes. */
 const WRITE_TIMEOUT_MS = 10_000;
 const RETRY_INTERVAL_MS = 250;
+/** After that timeout the route continues, and the write is repeated at this interval. */
+const BACKGROUND_RETRY_MS = 5000;
 const SESSION_KEY = sessionKey<Checkpointer>("checkpointer");
 
 type Context = Pick<OpenContext, "session" | "log" | "load"> & Omit<LeaseContext, "onLost">;
@@ -32,7 +35,12 @@ export class Checkpointer {
   private readonly checkpoint: Checkpoint | undefined;
   private readonly context: Context;
   private readonly closing = new AbortController();
+  private readonly writes = new Mutex();
   private failingSince: number | undefined;
+  /** Why the last write and the last renewal of the lease failed, if they did. */
+  private writeError: unknown;
+  private renewalError: unknown;
+  private cancelRetry: (() => void) | undefined;
 
   constructor(checkpoint: Checkpoint | undefined, context: Context) {
     this.checkpoint = checkpoint;
@@ -42,6 +50,13 @@ export class Checkpointer {
     });
   }
 
+  /** Set while the checkpoint cannot be written. It makes the source unhealthy. */
+  get problem(): MqbError | undefined {
+    const cause = this.writeError ?? this.renewalError;
+    if (cause === undefined || !this.checkpoint) return undefined;
+    return checkpointErrors.NOT_STORED({ id: this.checkpoint.source }, { cause });
+  }
+
   /**
    * Acquires the checkpoint's lease, waiting as a standby if necessary, and restores the position. After a reconnect the
    * session's position wins, because its last write may have failed, unless another process has moved the checkpoint.
@@ -49,7 +64,10 @@ export class Checkpointer {
    * @throws If the lease cannot be written. Without it, two processes could read and overwrite each other's position.
    */
   async load(onLost: LeaseContext["onLost"]): Promise<string | undefined> {
-    await this.checkpoint?.acquire?.({ ...this.context, onLost });
+    const onRenewal = (error: unknown): void => {
+      this.renewalError = error;
+    };
+    await this.checkpoint?.acquire?.({ ...this.context, onLost, onRenewal });
     const stored = await this.checkpoint?.read();
     this.saved = stored && joinPosition(stored.value, stored.detail);
     const previous = this.context.session.get(SESSION_KEY);
@@ -60,33 +78,45 @@ export class Checkpointer {
   }
 
   /**
-   * Records a position. Calls must not overlap. A transient write failure is retried for ten seconds and then logged:
+   * Records a position. A transient write failure is retried for ten seconds, and after that in the background:
    * a stale checkpoint causes duplicates after a restart, but no loss. In a load, only the last position is written.
    * @throws `MQB_CHECKPOINT_LEASE_LOST`.
    */
   async save(position: string): Promise<void> {
     this.acked = position;
-    if (!this.context.load) await this.write(position);
+    if (!this.context.load) await this.writes.run(() => this.write(position));
   }
 
   private async write(position: string): Promise<void> {
     const { checkpoint, context } = this;
     const { value, detail } = splitPosition(position);
+    this.cancelRetry?.();
     while (checkpoint) {
       try {
         await checkpoint.write(value, detail);
         this.saved = position;
         this.failingSince = undefined;
+        this.writeError = undefined;
         return;
       } catch (error) {
         if (codeOf(error) === checkpointErrors.LEASE_LOST.code) throw error;
+        this.writeError = error;
         if (await this.backOff(error)) continue;
         context.log.warn(`failed to store the position of ${checkpoint.source}; a restart will repeat messages`, {
           error,
         });
+        this.retryLater(position);
         return;
       }
     }
+  }
+
+  /** An idle source has no next commit, and would stay unhealthy after the store has recovered. */
+  private retryLater(position: string): void {
+    if (this.closing.signal.aborted) return;
+    // A lost lease reaches the source through `onLost`.
+    const retry = (): void => void this.save(this.acked ?? position).catch(() => {});
+    this.cancelRetry = this.context.clock.timer(BACKGROUND_RETRY_MS, retry);
   }
 
   /** @throws `MQB_CHECKPOINT_LEASE_LOST`. */
@@ -96,6 +126,7 @@ export class Checkpointer {
 
   async close(): Promise<void> {
     this.closing.abort();
+    this.cancelRetry?.();
     await this.checkpoint?.close?.();
   }
 

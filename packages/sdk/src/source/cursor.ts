@@ -21,7 +21,7 @@ import { CLOSE_STEP_MS, openWith } from "../connector/connection.ts";
 import { StatusReporter } from "../connector/status.ts";
 import type { Connection, ConnectorContext, RoleOptions, Source, StatusHandlers } from "../connector/types.ts";
 import { errors } from "../errors.ts";
-import { AckTracker, firstNack, type Span } from "./ack-tracker.ts";
+import { AckTracker, finishedPrefix, firstNack, type Span } from "./ack-tracker.ts";
 import { Checkpointer, splitPosition } from "./checkpointer.ts";
 import { CursorPartition } from "./cursor-partition.ts";
 import { type PollInterval, pollBackoff } from "./poll.ts";
@@ -34,8 +34,8 @@ export interface Page {
   /** Where to continue after this page. It is stored once the page and all earlier ones are acked. */
   readonly position: string;
   /**
-   * Returns the position from which the message at `index` is read next, so that a nack repeats none of the messages
-   * before it. It may be an earlier one, or `undefined` for the start of the page, which is also the default.
+   * Returns the position from which the message at `index` is read next, so that a nack or a restart repeats none of
+   * the messages before it. It may be an earlier one, or `undefined` for the start of the page, which is also the default.
    * @param index At least 1.
    */
   readonly positionBefore?: (index: number) => string | undefined;
@@ -127,7 +127,10 @@ export function cursorSource<Config, Client>(options: CursorSourceOptions<Config
         try {
           if (checkpoint && restarts) await restartIfEmpty(checkpoint, context);
           // If the lease is lost before the consumer exists, its first commit fails.
-          const position = await checkpointer.load((error) => consumer?.fail(error));
+          const position = await checkpointer.load((error) => {
+            consumer?.fail(error);
+            if (consumer) context.ownership?.lose();
+          });
           reader = await options.open(opened, position, partition);
           if (partition) {
             partition.offsetAfter = reader.offsetAfter;
@@ -168,7 +171,7 @@ interface PageEnd {
 }
 
 /** The position to store once a span and everything before it is acked, if there is one. */
-function positionAfter({ item: page, to }: Span<PageEnd>): string | undefined {
+function positionAfter({ item: page, to }: Pick<Span<PageEnd>, "item" | "to">): string | undefined {
   if (page.isProvisional) return undefined;
   return to === page.length ? page.position : page.positionBefore?.(to);
 }
@@ -209,7 +212,11 @@ class CursorConsumer implements Consumer {
     this.reporter = new StatusReporter(reader, connection.target, context.clock);
     this.backoff = pollBackoff(reader);
     this.changed = new Notifier(context.clock);
-    connection.onFailure((error) => this.fail(error));
+    connection.onFailure((error) => {
+      this.fail(error);
+      // A route that waits at a failed message does not call `receive`, so it would not notice.
+      if (this.failure) context.ownership?.release();
+    });
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
@@ -241,7 +248,7 @@ class CursorConsumer implements Consumer {
   }
 
   status(): EndpointStatus {
-    const status = this.reporter.status(this.failure);
+    const status = this.reporter.status(this.failure ?? this.checkpointer.problem);
     const { saved } = this.checkpointer;
     const position = saved === undefined ? null : splitPosition(saved).value;
     return { ...status, details: { position, ...status.details } };
@@ -282,6 +289,7 @@ class CursorConsumer implements Consumer {
       batch,
       ...(unsafeRecycle && { unsafeRecycle }),
       commit: (dispositions) => this.commit(span, firstNack(dispositions)),
+      commitPart: (dispositions) => this.commitPart(span, finishedPrefix(dispositions)),
       unsafeDetach: () => this.detach(span),
     };
   }
@@ -296,6 +304,16 @@ class CursorConsumer implements Consumer {
     const acked = this.acks.settle(span, nacked);
     const position = acked && positionAfter(acked);
     if (span.state === "nacked") this.rewind(position ?? this.checkpointer.acked);
+    if (position !== undefined) await this.checkpointer.save(position);
+  }
+
+  private async commitPart(span: Span<PageEnd>, count: number): Promise<void> {
+    if (this.closing.signal.aborted) throw errors.CLOSED({ target: this.connection.target });
+    // A prefix that ends where the reader has no position would hide the end of the previous page.
+    if (count === 0 || positionAfter({ item: span.item, to: count }) === undefined) return;
+
+    const acked = this.acks.settlePart(span, count);
+    const position = acked && positionAfter(acked);
     if (position !== undefined) await this.checkpointer.save(position);
   }
 

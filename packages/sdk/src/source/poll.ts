@@ -3,6 +3,7 @@ import { Backoff } from "@mqb/core/plugin";
 import { openWith } from "../connector/connection.ts";
 import type { Connection, ConnectorContext, RoleOptions, Source } from "../connector/types.ts";
 import { type AckHandlers, BufferedSource } from "./buffered-source.ts";
+import { PendingFirst, type PendingMessages } from "./pending-first.ts";
 
 /** The delay after a poll that found nothing. */
 export interface PollInterval {
@@ -20,6 +21,8 @@ export interface Poller<Item> extends AckHandlers<Item>, PollInterval {
    * @param signal Aborts when the source closes.
    */
   poll(max: number, signal: AbortSignal): Promise<readonly Item[]>;
+  /** For a server that redelivers after a timeout. Without it, newer messages overtake those of a crashed process. */
+  readonly pendingMessages?: PendingMessages<Item> | undefined;
 }
 
 export interface PollSourceOptions<Config, Client, Item> extends RoleOptions<Config, InputCapabilities> {
@@ -83,11 +86,20 @@ class PollSource<Item> extends BufferedSource<Item> {
   private fetch!: (max: number) => Promise<void>;
   private backoff!: Backoff;
   private polling: Promise<void> | undefined;
+  private pendingFirst: PendingFirst<Item> | undefined;
 
   use(poller: Poller<Item>, toMessage: (item: Item) => Message): this {
     this.backoff = pollBackoff(poller);
+    if (this.context.keepsOrder && poller.pendingMessages)
+      this.pendingFirst = new PendingFirst(poller, poller.pendingMessages, this.context, this.connection.target);
+
+    const { signal } = this.closing;
+    const accept = (items: readonly Item[]): void => {
+      for (const item of items) this.accept(item, toMessage(item));
+    };
     this.fetch = async (max) => {
-      for (const item of await poller.poll(max, this.closing.signal)) this.accept(item, toMessage(item));
+      if (this.pendingFirst) await this.pendingFirst.poll(max, signal, accept);
+      else accept(await poller.poll(max, signal));
     };
     this.start(poller);
     return this;
@@ -108,6 +120,10 @@ class PollSource<Item> extends BufferedSource<Item> {
 
   protected idle(signal: AbortSignal): Promise<void> {
     return this.changed.wait(signal, this.backoff.next());
+  }
+
+  protected override acknowledge(send: () => Promise<void>): Promise<void> {
+    return this.pendingFirst ? this.pendingFirst.inOrder(send) : send();
   }
 
   protected override taken(): void {

@@ -83,7 +83,8 @@ class Scan {
   /** The page that is being delivered, and one that was prefetched. */
   private readonly pages: ScanPage[] = [];
   private nextRow = 0;
-  private readonly inFlight = new Set<MessageBatch>();
+  /** The unsettled rows of each delivered batch. */
+  private readonly inFlight = new Map<MessageBatch, MessageBatch>();
   private readonly nacked: MessageBatch[] = [];
   private delivered = 0;
   /** The unsettled batches whose rows are no longer in memory. The scan fails if the route abandons one. */
@@ -137,7 +138,7 @@ class Scan {
       status: () => this.status(),
       close: once(async () => {
         closed.abort();
-        this.nacked.unshift(...this.inFlight);
+        this.nacked.unshift(...[...this.inFlight.values()].filter(({ length }) => length > 0));
         this.inFlight.clear();
         this.changed.notify();
         await onClose();
@@ -181,6 +182,8 @@ class Scan {
     if (!page) return undefined;
     const end = Math.min(this.nextRow + max, page.length);
     const batch = page.slice(this.nextRow, end);
+    const firstRow = this.delivered + 1;
+    if (batch.length > 0) batch.locate ??= rowLocator(firstRow, this.target);
     this.delivered += batch.length;
     this.nextRow = end % page.length;
     if (this.nextRow === 0) {
@@ -191,7 +194,7 @@ class Scan {
   }
 
   private deliver(batch: MessageBatch, closed: AbortSignal): Delivery {
-    this.inFlight.add(batch);
+    this.inFlight.set(batch, batch);
     return {
       batch,
       commit: async (dispositions) => {
@@ -200,6 +203,11 @@ class Scan {
         const nacks = dispositions?.flatMap(({ type }, index) => (type === "nack" ? index : [])) ?? [];
         if (nacks.length > 0) this.nacked.push(batch.select(Uint32Array.from(nacks)));
         this.changed.notify();
+      },
+      commitPart: async (dispositions) => {
+        if (closed.aborted) throw errors.CLOSED({ target: this.target });
+        const unfinished = Uint32Array.from(dispositions.keys()).filter((index) => !dispositions[index]);
+        this.inFlight.set(batch, batch.select(unfinished));
       },
       unsafeDetach: () => {
         this.inFlight.delete(batch);
@@ -227,4 +235,8 @@ class Scan {
     if (this.context.draining) throw endOfInput();
     if (this.inFlight.size + this.detached === 0) throw errors.FINISHED({ target });
   }
+}
+
+function rowLocator(firstRow: number, target: string): (index: number) => string {
+  return (index) => `row ${firstRow + index} read from ${target}`;
 }

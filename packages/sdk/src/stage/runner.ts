@@ -34,6 +34,11 @@ export class StageRunner {
     this.context = context;
   }
 
+  /** Aborts when the middleware starts to close. */
+  get closed(): AbortSignal {
+    return this.closing.signal;
+  }
+
   /** Returns a promise only if the stage does. */
   process(batch: MessageBatch, max: number, signal?: AbortSignal): MaybePromise<StageResult> {
     this.stage.watch?.inspect(batch);

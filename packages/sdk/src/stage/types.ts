@@ -54,7 +54,7 @@ export interface StageCall {
  * What becomes of one message.
  * - A message replaces it.
  * - An array replaces it with any number of messages, each with its own id. An empty array filters it out.
- * - A permanent error, such as `errors.REJECTED`, rejects it. Any other error leaves it at the source to be retried.
+ * - A permanent error, such as `errors.REJECTED`, rejects it. After any other error it is retried.
  */
 export type MessageResult = Message | readonly Message[] | Error;
 
@@ -82,6 +82,13 @@ export interface StageResult {
    */
   onCommit?(dispositions: readonly Disposition[] | undefined): MaybePromise<readonly Disposition[] | undefined>;
   /**
+   * Like `onCommit`, for the messages that finish before the rest of a slow batch. If `onCommit` is set without it, they wait
+   * for the whole batch. Later calls, and `onCommit`, must return the same for them.
+   * @param dispositions One per received message; `undefined` if it is not finished. None is a nack.
+   * @returns The dispositions to commit now, in the same form.
+   */
+  onCommitPart?(dispositions: readonly (Disposition | undefined)[]): MaybePromise<readonly (Disposition | undefined)[]>;
+  /**
    * On an output: called after the sink has responded.
    * @param outcomes One per message that the stage received, or `undefined` if all were accepted.
    * @param signal The signal of the `send`.
@@ -93,7 +100,10 @@ export interface StageResult {
 /** A message that a stage cannot process. */
 export interface Rejection {
   readonly index: number;
-  /** On an input, an error that is not permanent fails the whole batch. */
+  /**
+   * On an input, `process` gets the message again after a `retryable` error. The whole batch fails instead if the route does
+   * not retry, or if the result has `rest`, `blocked`, `counted` or `onCommit`.
+   */
   readonly error: unknown;
   /** The middleware's own `on_error`. Default: the route's policy. On an output, `fail` must also be set on `error`. */
   readonly onError?: OnError | undefined;

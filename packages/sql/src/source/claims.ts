@@ -40,20 +40,24 @@ export function queueTypes(
 
 /**
  * Implements the claim methods of a queue on a database server.
- * @param lease Leases rows in an open transaction.
+ * @param lease Leases rows in an open transaction. `lock` is the locking clause of its SELECT.
  */
 export function claimMethods<Connection>(
   pool: Transactional<Connection>,
-  lease: (connection: Connection, max: number, leaseMs: number) => Promise<Claim>,
+  lease: (connection: Connection, max: number, leaseMs: number, lock: string) => Promise<Claim>,
 ): Pick<SqlQueue, "claim" | "takeUncertain"> {
   const uncertain: Claim[] = [];
   return {
-    async claim(max, leaseMs, signal) {
+    async claim(max, leaseMs, signal, inOrder) {
+      const lock = inOrder ? "FOR UPDATE" : "FOR UPDATE SKIP LOCKED";
       // Commits only after the rows have arrived, so that rows lost in transit are free again immediately.
       return retryOnDeadlock(async () => {
         let claim: Claim | undefined;
         try {
-          return await pool.transaction(async (connection) => (claim = await lease(connection, max, leaseMs)), signal);
+          return await pool.transaction(
+            async (connection) => (claim = await lease(connection, max, leaseMs, lock)),
+            signal,
+          );
         } catch (error) {
           // The server may have committed.
           if (claim && claim.ids.length > 0) uncertain.push(claim);

@@ -52,13 +52,22 @@ export async function openMove(
       ...scan,
       async receive(max, signal) {
         await orAborted((checked ??= remover.checkCascades(context.signal)), signal);
-        const { batch, commit } = await scan.receive(max, signal);
+        const { batch, commit, commitPart } = await scan.receive(max, signal);
         const rows = payloadsOf(batch);
+        let settled: readonly unknown[] = [];
+        const remove = (isDone: (index: number) => boolean): Promise<void> =>
+          remover.remove(rows.filter((_, index) => !settled[index] && isDone(index)));
         return {
           batch,
           async commit(dispositions) {
-            await remover.remove(rows.filter((_, index) => isAccepted(dispositions?.[index])));
+            await remove((index) => isAccepted(dispositions?.[index]));
             await commit(dispositions);
+          },
+          async commitPart(dispositions) {
+            const finished = [...dispositions];
+            await remove((index) => finished[index] !== undefined && isAccepted(finished[index]));
+            settled = finished;
+            await commitPart?.(finished);
           },
         };
       },

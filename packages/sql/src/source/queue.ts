@@ -1,4 +1,4 @@
-import { type ConnectorContext, Message, type Poller, pollSource, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, Message, type PendingMessages, type Poller, pollSource, sessionKey } from "@mqb/sdk";
 import { groupBy } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
@@ -7,6 +7,8 @@ import { parseTableName, type TableName } from "../table-name.ts";
 
 const LEASE_MS = 60_000;
 const RENEW_EVERY_MS = 20_000;
+/** A later `locked_until` is no lease: an application has delayed the row. The column may round to seconds. */
+const MAX_LEASE_MS = LEASE_MS + 1000;
 const MIN_PREVIEW_ROWS = 16;
 /** Claims that a broken connection could not release. The next one does, so that they need not wait for expiry. */
 const UNRELEASED = sessionKey<Set<Claim>>("unreleased claims");
@@ -33,23 +35,26 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
   const queue = await client.queue(table, config.select_query ?? undefined);
   // A custom statement can return rows in any order.
   const backlogEnd = context.endsAtBacklog && queue.browse ? await backlogEndOf(client, table) : undefined;
-  if (config.peek) return { ...browserOf(queue), backlogEnd };
-  if (context.readOnly) return previewOf(queue);
+  if (config.peek) return { ...browserOf(queue), backlogEnd, locate };
+  if (context.readOnly) return { ...previewOf(queue), locate };
   const deletes = config.delete_after_read ?? false;
   const repeats = queue.repeats && new RepeatFilter(deletes);
   const details = { driver: driverFor(config.url, context.service).dialect, mode: "queue" };
 
   const unreleased = session.ensure(UNRELEASED, () => new Set());
   await releasePending(queue, unreleased);
+  let heldRows = 0;
 
   return {
     intervalMs: config.polling_interval_ms ?? undefined,
     maxIntervalMs: config.max_polling_interval_ms ?? undefined,
     details: () => details,
     backlogEnd,
+    pendingMessages: deletes ? pendingRows(queue, () => heldRows) : undefined,
     async poll(max, signal) {
       const claimRows = async (): Promise<Row[]> => {
-        const { ids, payloads, token } = await queue.claim(max, LEASE_MS, signal);
+        const { ids, payloads, token } = await queue.claim(max, LEASE_MS, signal, context.keepsOrder);
+        heldRows += ids.length;
         return ids.map((id, i) => ({ id, payload: payloads[i]!, token }));
       };
       try {
@@ -61,28 +66,53 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
     },
     // An empty claim is not enough: it skips locked rows, and MariaDB locks every row of a small table to delete one.
     isDrained: async () => !repeats?.sawRepeats && (await queue.pending()) === 0,
-    locate: ({ id }) => `the queue row with id ${id}`,
+    locate,
     async ack(rows) {
       if (deletes) for (const { claim } of byLease(rows)) await queue.remove(claim, claim.ids);
+      heldRows -= rows.length;
       repeats?.settled(rows);
     },
     async nack(rows) {
       for (const row of rows) row.nacked = true;
       for (const { claim } of byLease(rows)) await queue.release(claim, claim.ids);
+      heldRows -= rows.length;
       repeats?.settled(rows);
     },
     lease: {
       renewEveryMs: RENEW_EVERY_MS,
       async renew(unsettled) {
         for (const { claim, rows } of byLease(unsettled)) {
-          const { token } = await queue.renew(claim, claim.ids, LEASE_MS);
+          const { token, count } = await queue.renew(claim, claim.ids, LEASE_MS);
           for (const row of rows) if (row.token === claim.token) row.token = token;
+          if (count < rows.length) return false;
         }
+        return true;
       },
     },
     async close(unsettled) {
       for (const { claim } of byLease(unsettled)) unreleased.add(claim);
       await releasePending(queue, unreleased);
+    },
+  };
+}
+
+function locate({ id }: Row): string {
+  return `the queue row with id ${id}`;
+}
+
+/** A lease does not name its owner, so the rows of other readers are the leased rows beyond those that this one holds. */
+function pendingRows(queue: SqlQueue, heldRows: () => number): PendingMessages<Row> | undefined {
+  const leases = queue.leases?.bind(queue);
+  if (!leases) return undefined;
+
+  let latestExpiry: string | undefined;
+  return {
+    timeoutMs: LEASE_MS,
+    async inspect() {
+      const { count, expiry } = await leases(MAX_LEASE_MS);
+      const isActive = count > 0 && latestExpiry !== undefined && expiry !== latestExpiry;
+      latestExpiry = expiry;
+      return { count: Math.max(0, count - heldRows()), isActive };
     },
   };
 }

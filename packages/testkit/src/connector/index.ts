@@ -20,6 +20,7 @@ import { idleClients } from "./scenarios/idle-clients.ts";
 import { ids } from "./scenarios/ids.ts";
 import { configValidation, failFast } from "./scenarios/invalid-config.ts";
 import { keyOrder } from "./scenarios/key-order.ts";
+import { lastValue } from "./scenarios/last-value.ts";
 import { handles, handlesAfterDisconnect } from "./scenarios/leaks.ts";
 import { routeLimit } from "./scenarios/limits.ts";
 import { backlogDrain, liveDrain } from "./scenarios/live-drain.ts";
@@ -32,12 +33,14 @@ import { probing } from "./scenarios/probes.ts";
 import { publishing } from "./scenarios/publishing.ts";
 import { reconnecting } from "./scenarios/reconnecting.ts";
 import { rejectedTwice } from "./scenarios/rejected-twice.ts";
+import { repeatedFailures } from "./scenarios/repeated-failures.ts";
 import { replies } from "./scenarios/replies.ts";
 import { roundTrip } from "./scenarios/round-trip.ts";
 import { serverRestart } from "./scenarios/server-restart.ts";
 import { sharing } from "./scenarios/sharing.ts";
 import { signals } from "./scenarios/signals.ts";
 import { silence } from "./scenarios/silence.ts";
+import { slowStep } from "./scenarios/slow-step.ts";
 import { status, statusReporting } from "./scenarios/status.ts";
 import { unusualMetadata } from "./scenarios/unusual-metadata.ts";
 import type { ConnectorSubject, ConnectorUnderTest, TestTarget } from "./types.ts";
@@ -58,6 +61,9 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   ...crashes,
   ...commitOrder,
   ...keyOrder,
+  ...lastValue,
+  ...slowStep,
+  ...repeatedFailures,
   earlyCommit,
   ...draining,
   liveDrain,

@@ -53,6 +53,9 @@ export const keepsMessages: Reason = requires(noListener, acknowledges, stored);
 export const redeliversInProcess: Reason = requires(noListener, redelivers, (s) =>
   keepsMessages(s) === undefined ? "the source keeps messages for the next run" : undefined,
 );
+/** Messages wait for a route, and those that it does not acknowledge are redelivered. */
+export const redeliversBacklog: Reason = requires(noListener, redelivers, stored);
+export const hasOrder: Reason = (s) => (s.input?.order === "none" ? "the source has no order" : input(s));
 export const cannotRedeliver: Reason = (s) =>
   input(s) ?? (s.input!.redelivery === "none" ? undefined : "the source redelivers");
 
@@ -76,6 +79,10 @@ const LABELS: Record<keyof Preserves, string> = {
 export const server: Reason = (s) => (s.fixture.server ? undefined : "the fixture has no server to proxy");
 export const restart: Reason = (s) => (s.fixture.restart ? undefined : "the fixture cannot restart the server");
 export const kill: Reason = (s) => (s.fixture.kill ? undefined : "the fixture cannot kill the server");
+export const killableReader: Reason = (s) =>
+  s.fixture.server || s.fixture.pluginUrl ? undefined : "the fixture sets neither server nor pluginUrl";
+export const competingReaders: Reason = (s) =>
+  s.fixture.competingReaders ? undefined : "the fixture does not set competingReaders";
 export const keyed: Reason = (s) => (s.fixture.withKey ? undefined : "the fixture does not set withKey");
 export const reportsBacklog: Reason = (s) =>
   s.fixture.reportsBacklog ? undefined : "the fixture does not set reportsBacklog";

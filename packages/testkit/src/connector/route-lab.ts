@@ -4,6 +4,7 @@ import {
   type Consumer,
   type EndpointDefinition,
   type OpenContext,
+  type OutputCapabilities,
   PLUGIN_BRAND,
   type Plugin,
   type PluginDefinition,
@@ -23,9 +24,9 @@ import type { ConnectorUnderTest, TestTarget } from "./types.ts";
 const STARTUP_TIMEOUT_MS = 20_000;
 const SERVER_DRAIN_IDLE_MS = 4000;
 
-type Options = Omit<RouteConfig, "input" | "output"> & { readonly clock?: Clock };
+type Options = Omit<RouteConfig, "input" | "output" | "dead_letter"> & { readonly clock?: Clock };
 
-export interface RouteFromInput extends Options {
+interface InputOptions extends Options {
   /** The middleware configurations of the input. */
   readonly middlewares?: readonly unknown[];
   /** Overrides the target's configuration. */
@@ -36,6 +37,13 @@ export interface RouteFromInput extends Options {
   readonly newSession?: boolean;
   /** Runs the route in a read-only bridge, as a dry run does. Default: false. */
   readonly readOnly?: boolean;
+}
+
+export interface RouteFromInput extends InputOptions {
+  /** Overrides capabilities of the fake sink. */
+  readonly sink?: Partial<OutputCapabilities>;
+  /** The route's `dead_letter`. */
+  readonly deadLetters?: Publisher;
 }
 
 /** Runs the tested endpoint in a route whose other end is a fake. */
@@ -67,21 +75,26 @@ export class RouteLab {
 
   /** A route from the tested source into a fake sink. */
   from(sink: Publisher, options: RouteFromInput = {}, extra: Partial<PluginDefinition> = {}): Route {
-    return this.fromInput(fakePlugin({ testkit_sink: { publisher: () => sink } }, extra), options);
+    const { sink: output = {}, deadLetters, ...rest } = options;
+    const endpoints = { testkit_sink: { publisher: sink, output } };
+    if (!deadLetters) return this.fromInput(fakePlugin(endpoints, extra), rest);
+
+    const fakes = fakePlugin({ ...endpoints, testkit_letters: { publisher: deadLetters } }, extra);
+    return this.fromInput(fakes, { ...rest, dead_letter: { testkit_letters: {} } });
   }
 
   /** A route from the tested source into a fake sink that declares `defersAcks`, and is opened for each connection. */
-  fromDeferring(open: (context: OpenContext) => Publisher, options: RouteFromInput): Route {
+  fromDeferring(open: (context: OpenContext) => Publisher, options: InputOptions): Route {
     const output = { confirms: true, defersAcks: true };
     return this.fromInput(fakePlugin({ testkit_sink: { publisher: (_, context) => open(context), output } }), options);
   }
 
   /** A route from the tested source into a fake sink that is opened for each connection. */
-  fromReopening(open: () => Publisher, options: RouteFromInput): Route {
+  fromReopening(open: () => Publisher, options: InputOptions): Route {
     return this.fromInput(fakePlugin({ testkit_sink: { publisher: open } }), options);
   }
 
-  private fromInput(fakes: Plugin, options: RouteFromInput): Route {
+  private fromInput(fakes: Plugin, options: InputOptions & { readonly dead_letter?: unknown }): Route {
     const { middlewares, config = this.target.input, handler, limit, newSession, readOnly, clock, ...rest } = options;
     const route = {
       startup_timeout_ms: STARTUP_TIMEOUT_MS,

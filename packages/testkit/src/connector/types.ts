@@ -79,6 +79,18 @@ export interface ConnectorFixture<T extends TestTarget = TestTarget> {
   readonly listenAddress?: (target: TestTarget) => MaybePromise<Address>;
   /** The server's address. Together with `TestTarget.via` it enables the network fault scenarios. */
   readonly server?: Address;
+  /**
+   * For a system without a `server`: the built module whose default export is the plugin. The suite reads the source in a child
+   * process and kills it, so the input's configuration must be JSON, with absolute paths.
+   */
+  readonly pluginUrl?: URL;
+  /**
+   * Milliseconds after which the system redelivers the messages of a lost reader. The suite waits this long before it
+   * compares final values, so configure a short timeout in `TestTarget.via`. Default: 0, for immediate redelivery.
+   */
+  readonly redeliveryTimeoutMs?: number;
+  /** Readers with the same configuration divide the messages among them, as in a consumer group. Default: false. */
+  readonly competingReaders?: boolean;
   /** Restarts the server gracefully and resolves when it accepts connections again. */
   readonly restart?: () => Promise<void>;
   /** Kills the server with SIGKILL, starts it and resolves when it accepts connections again. */
@@ -156,6 +168,8 @@ export interface TestTarget extends SideConfigs {
   readonly folder?: string;
   /** Returns the same configurations with the server's address replaced by that of a proxy. */
   via?(address: Address): SideConfigs;
+  /** If the redelivery timeout cannot be configured: makes the leases of a lost reader end within `redeliveryTimeoutMs`. */
+  shortenLeases?(): MaybePromise<unknown>;
   /** Called after the test, when all endpoints are closed. */
   cleanup?(): MaybePromise<void>;
 }

@@ -14,6 +14,7 @@ import {
   type Side,
   type StateStore,
   sessionKey,
+  UNPACED,
 } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 import { FakeClock } from "./clock.ts";
@@ -76,6 +77,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     willReconnect: () => false,
     reachedEnd: () => false,
     standby: () => () => {},
+    slowStep: () => UNPACED,
     describeInput: async () => [],
     local: (key, create) => scope.local(key, create),
     share: (key, create, dispose) => scope.share(key, create, dispose),

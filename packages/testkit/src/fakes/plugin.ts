@@ -43,6 +43,8 @@ export const OUTPUT: OutputCapabilities = {
   ordered: false,
   idempotent: false,
 };
+/** The capabilities of a sink that makes its route keep the order. */
+export const REPLACES_BY_KEY: Partial<OutputCapabilities> = { idempotent: { key: ["payload"], values: ["payload"] } };
 
 /**
  * Creates a plugin that makes a test's consumers and publishers available to a route. They accept any configuration.

@@ -1,6 +1,7 @@
 import { batchOf, type Message, MqbError } from "@mqb/core/plugin";
 import type { ConnectorFixture } from "../../src/index.ts";
 import type { WireFault } from "../support/wire-connector.ts";
+import { redeliversLate } from "./progress-faults.ts";
 
 /** A connector that mishandles connection failures, and the scenario that must detect it. */
 export interface FaultyWireConnector {
@@ -29,6 +30,14 @@ export const wireFaults: Readonly<Record<string, FaultyWireConnector>> = {
         throw new MqbError("MQB_WIRE", "connection", "gone");
       },
     },
+  },
+  "redelivers the messages of a broken connection after newer ones": {
+    scenario: "last value wins: after the source's connection breaks",
+    fault: { consumer: redeliversLate },
+  },
+  "redelivers the messages of a killed reader after newer ones": {
+    scenario: "last value wins: after the reader is killed",
+    fault: { consumer: redeliversLate },
   },
   "ignores a lost connection": {
     scenario: "a waiting source detects a dropped connection and resumes after it is reopened",

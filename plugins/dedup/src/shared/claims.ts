@@ -22,6 +22,8 @@ export interface Claim {
   readonly keys: readonly string[];
   /** Undefined for a key that another process has taken over. */
   versions: (string | undefined)[];
+  /** The indices of the keys that were stored before the claim was settled. They are no longer held. */
+  readonly early: Set<number>;
   /** When the reservation expires. */
   until: number;
   /** Serializes the operations on this claim. */
@@ -57,7 +59,7 @@ export class Claims {
         versions.push(result.version);
       } else others.set(keys[i]!, stateOf(result.current));
     }
-    return { claim: { keys: reservedKeys, versions, until, mutex: new Mutex() }, others };
+    return { claim: { keys: reservedKeys, versions, early: new Set(), until, mutex: new Mutex() }, others };
   }
 
   async getStates(keys: readonly string[]): Promise<ReadonlyMap<string, KeyState>> {
@@ -82,11 +84,25 @@ export class Claims {
     });
   }
 
+  /** Stores the keys of the messages that have finished before the others of their claim, which stay reserved. */
+  acceptEarly(claim: Claim, isFinished: (index: number) => boolean, expiresAt: number): Promise<void> {
+    return claim.mutex.run(async () => {
+      const accepted = heldIndices(claim).filter(isFinished);
+      if (accepted.length === 0) return;
+
+      const results = await this.store.putMany(accepted.map((i) => write(claim, i, SEEN, expiresAt)));
+      for (const [n, i] of accepted.entries()) {
+        claim.early.add(i);
+        if (results[n]?.type === "conflict") claim.versions[i] = undefined;
+      }
+    });
+  }
+
   /** Stores the accepted keys and releases the others. Returns how many were taken over. */
   settle(claim: Claim, failed: Uint8Array | undefined, expiresAt: number): Promise<number> {
     return claim.mutex.run(async () => {
       const held = heldIndices(claim);
-      const lost = claim.versions.length - held.length;
+      const lost = claim.versions.filter((version) => version === undefined).length;
       const accepted = failed ? held.filter((i) => failed[i] !== 1) : held;
       const writes = accepted.map((i) => write(claim, i, SEEN, expiresAt));
       if (failed) for (const i of held) if (failed[i] === 1) writes.push(write(claim, i, SEEN, 0));
@@ -100,9 +116,9 @@ export class Claims {
   }
 }
 
-function heldIndices({ versions }: Claim): number[] {
+function heldIndices({ versions, early }: Claim): number[] {
   const held: number[] = [];
-  for (let i = 0; i < versions.length; i++) if (versions[i] !== undefined) held.push(i);
+  for (let i = 0; i < versions.length; i++) if (versions[i] !== undefined && !early.has(i)) held.push(i);
   return held;
 }
 

@@ -1,8 +1,10 @@
 import {
   AbortScope,
   ACK,
+  describeError,
   type Disposition,
   EMPTY_BATCH,
+  type EndpointStatus,
   type MessageBatch,
   nack,
   sleep,
@@ -60,6 +62,8 @@ export class SharedDeduplicator implements Stage {
   private cancelRenewal: (() => void) | undefined;
   /** The last store error. */
   private lastError: unknown;
+  /** Why the last renewal failed, if it did. */
+  private renewalError: unknown;
 
   constructor(options: SharedOptions, context: DeduplicationContext) {
     this.options = options;
@@ -69,6 +73,11 @@ export class SharedDeduplicator implements Stage {
   beforeRead({ max }: StageCall): number {
     if (this.lastError !== undefined) throw storeUnavailable(this.lastError);
     return max;
+  }
+
+  status(inner: EndpointStatus): EndpointStatus {
+    if (this.renewalError === undefined) return inner;
+    return { ...inner, healthy: false, error: describeError(storeUnavailable(this.renewalError)) };
   }
 
   async process(batch: MessageBatch): Promise<StageResult> {
@@ -134,6 +143,12 @@ export class SharedDeduplicator implements Stage {
       batch: origins ? batch.select(origins) : batch,
       origins,
       counted: true,
+      onCommitPart: async (given) => {
+        await this.storeEarly(claim, (index) => given[kept[index]!] !== undefined);
+        const finished = given.slice();
+        for (const duplicate of waiting) if (!isStoredEarly(duplicate)) finished[duplicate.at] = undefined;
+        return finished;
+      },
       onCommit: async (given) => {
         await this.storeKeys(inFlight, failedOf(given && kept.map((at) => given[at]!)));
         if (waiting.length === 0) return given;
@@ -142,6 +157,16 @@ export class SharedDeduplicator implements Stage {
         return dispositions;
       },
     };
+  }
+
+  private async storeEarly(claim: Claim, isFinished: (index: number) => boolean): Promise<void> {
+    if (this.closing.signal.aborted) throw closedError();
+    try {
+      await this.options.claims.acceptEarly(claim, isFinished, this.context.clock.now() + this.options.ttlMs);
+    } catch (error) {
+      throw storeUnavailable(error);
+    }
+    if (this.closing.signal.aborted) throw closedError();
   }
 
   /** `failed` is in the order of the kept messages, like the claim's keys. */
@@ -217,14 +242,21 @@ export class SharedDeduplicator implements Stage {
       this.cancelRenewal = undefined;
       for (const inFlight of this.deliveries) this.renew(inFlight);
       if (this.deliveries.size > 0) this.scheduleRenewal();
+      else this.renewalError = undefined;
     });
   }
 
   private renew({ claim }: InFlight): void {
     if (claim.keys.length === 0 || claim.until - this.context.clock.now() > CLAIM_MS - RENEW_MS / 2) return;
     this.options.claims.renew(claim).then(
-      (takenOver) => takenOver > 0 && this.warnTakenOver(takenOver),
-      (error: unknown) => this.context.log.warn("failed to renew deduplication key leases", { error }),
+      (takenOver) => {
+        this.renewalError = undefined;
+        if (takenOver > 0) this.warnTakenOver(takenOver);
+      },
+      (error: unknown) => {
+        if (this.deliveries.size > 0) this.renewalError = error;
+        this.context.log.warn("failed to renew deduplication key leases", { error });
+      },
     );
   }
 
@@ -248,6 +280,10 @@ export class SharedDeduplicator implements Stage {
   }
 }
 
+function isStoredEarly({ key, inFlight }: Duplicate): boolean {
+  return inFlight?.claim.early.has(inFlight.indexByKey.get(key)!) ?? false;
+}
+
 function allFailed({ claim }: InFlight): Uint8Array {
-  return new Uint8Array(claim.keys.length).fill(1);
+  return Uint8Array.from(claim.keys, (_, index) => Number(!claim.early.has(index)));
 }

@@ -30,6 +30,8 @@ const CLOSING_CHECKS = 40;
  * instead; readers finish the old file and continue in the new one.
  */
 export class FileCompactor {
+  /** Why the last removal failed, if it did. It makes the readers unhealthy. */
+  problem: string | undefined;
   private readonly path: string;
   private readonly lock: PathLock;
   private readonly clock: Clock;
@@ -77,8 +79,10 @@ export class FileCompactor {
     this.running = this.running.then(async () => {
       try {
         await this.lock.run(work);
+        this.problem = undefined;
       } catch (error) {
-        if (!this.warned) this.log.warn(`acknowledged records cannot be removed from ${this.path}: ${reasonOf(error)}`);
+        this.problem = `acknowledged records cannot be removed from ${this.path}: ${reasonOf(error)}`;
+        if (!this.warned) this.log.warn(this.problem);
         this.warned = true;
       }
     });

@@ -47,6 +47,8 @@ export interface ConsumerOptions {
   acked(acked: Acked, header: CsvStreamHeader | undefined): Promise<void>;
   /** Called when a stream has ended, but some of its records are not settled. */
   onStreamEnd?(): void;
+  /** Returns a failure that is retried without failing a commit, while it lasts. */
+  problem?(): string | undefined;
   /** Releases resources other than the input. */
   closed(): Promise<void>;
 }
@@ -151,9 +153,12 @@ export class FileConsumer implements Consumer {
   status(): EndpointStatus {
     const regular = this.opened?.regular;
     const progress = this.progress();
+    const error = this.options.problem?.();
     return {
-      healthy: this.failure === undefined && (this.opened !== undefined || !this.options.draining),
+      healthy:
+        error === undefined && this.failure === undefined && (this.opened !== undefined || !this.options.draining),
       target: this.options.path,
+      ...(error !== undefined && { error }),
       ...(progress ? { progress } : {}),
       details: {
         ...this.options.losses.counts,

@@ -130,6 +130,7 @@ class FileSource {
         },
         reopen: (regular) => this.wrap(regular, 0),
         acked: (acked, header) => this.acked(acked, header),
+        problem: () => this.compactor?.value.problem,
         closed: () => this.close(),
       },
       opened,

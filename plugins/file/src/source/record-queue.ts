@@ -1,5 +1,5 @@
 import type { DecodedBatch } from "@mqb/formats";
-import { AckTracker, type Delivery, firstNack, type MessageBatch, type Span } from "@mqb/sdk";
+import { AckTracker, type Delivery, finishedPrefix, firstNack, type MessageBatch, type Span } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import type { Generation } from "./regular-input.ts";
 
@@ -79,6 +79,7 @@ export class RecordQueue {
     return {
       batch: batchIn(span),
       commit: (dispositions) => this.commit(span, firstNack(dispositions)),
+      commitPart: (dispositions) => this.advanceTo(this.tracker.settlePart(span, finishedPrefix(dispositions))),
       unsafeDetach: () => this.detach(span),
       unsafeRecycle: () => {
         if (!isRecycled) release(span);
@@ -101,8 +102,8 @@ export class RecordQueue {
 
   /** A regular file is read again after a reconnect, and a stream is not. */
   private detach(span: Span<Entry>): (() => Promise<void>) | undefined {
-    const { item, from, to } = span;
-    if (!item.generation || to - from < item.decoded!.batch.length) return undefined;
+    const { item, ackedTo, to } = span;
+    if (!item.generation || to - ackedTo < item.decoded!.batch.length) return undefined;
     item.decoded = item.release = undefined;
     return () => this.commit(span, undefined);
   }

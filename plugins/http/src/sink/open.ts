@@ -11,11 +11,11 @@ import {
 } from "@mqb/net/http-client";
 import { errors, HeaderEncoder, type OpenContext, type Publisher } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
+import { httpErrors } from "../errors.ts";
 import { signer } from "../webhook.ts";
 import { forwardedHeaders } from "../wire/forwarded.ts";
 import { DroppedHeaders } from "../wire/headers.ts";
 import { hasWaitingCallers } from "../wire/waiting-callers.ts";
-import { Attempts } from "./attempts.ts";
 import { compileBodies } from "./body.ts";
 import { OverridePolicy } from "./overrides.ts";
 import { compilePath } from "./path-template.ts";
@@ -58,9 +58,11 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     headers,
     dropped,
     overrides: new OverridePolicy(config, target, context.log),
-    deadline: { ms, error: () => timeoutError(target, ms) },
+    deadline: { ms, error: (isConnected) => timeoutError(target, ms, isConnected) },
     concurrency: config.batch_concurrency,
-    attempts: config.max_attempts == null ? undefined : new Attempts(config.max_attempts, context),
+    step: context.slowStep(config.batch_concurrency * (bodies?.batchSize ?? 1)),
+    keepsOrder: context.keepsOrder ?? false,
+    stopsAtOutage: context.retries !== undefined,
     stopsAtFailure: context.stopsAtFailure ?? false,
     passThroughStatus: config.pass_through_status,
     trustsMetadata: config.trust_metadata,
@@ -92,7 +94,14 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
   }
 }
 
-function timeoutError({ display }: Target, ms: number): Error {
+function timeoutError({ display }: Target, ms: number, isConnected: boolean): Error {
+  if (!isConnected) {
+    return httpErrors.UNREACHABLE(
+      { target: display, reason: `no connection within ${ms} ms` },
+      { outage: "unreachable" },
+    );
+  }
+
   const hint = "raise request_timeout_ms, or check the server's load";
   return errors.REQUEST_TIMEOUT({ target: display, reason: `the server did not respond within ${ms} ms` }, { hint });
 }

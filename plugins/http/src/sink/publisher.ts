@@ -26,11 +26,13 @@ import {
   type Outcome,
   type Publisher,
   replied,
+  type Slice,
+  type SlowStep,
 } from "@mqb/sdk";
+import { outageOf } from "@mqb/sdk/unstable";
 import { httpErrors, markBadGateway, reasonOf } from "../errors.ts";
 import type { Signer } from "../webhook.ts";
 import type { DroppedHeaders } from "../wire/headers.ts";
-import type { Attempts } from "./attempts.ts";
 import { type Bodies, failureIn } from "./body.ts";
 import { classifyStatus } from "./classify.ts";
 import type { OverridePolicy } from "./overrides.ts";
@@ -54,7 +56,11 @@ export interface SinkSettings {
   readonly overrides: OverridePolicy;
   readonly deadline: NonNullable<ExchangeRequest["deadline"]>;
   readonly concurrency: number;
-  readonly attempts: Attempts | undefined;
+  readonly step: SlowStep;
+  /** See `OpenContext.keepsOrder`. */
+  readonly keepsOrder: boolean;
+  /** The route retries messages itself, so the rest of a batch can wait for the end of an outage. */
+  readonly stopsAtOutage: boolean;
   readonly passThroughStatus: boolean;
   readonly trustsMetadata: boolean;
   /** See `OpenContext.stopsAtFailure`. Requests that are in flight still complete. */
@@ -75,6 +81,10 @@ export interface SinkSettings {
 const IDEMPOTENT_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "PUT", "DELETE"]);
 /** undici's codes for a request that it rejects itself, so that a retry cannot succeed. */
 const INVALID_REQUEST: ReadonlySet<unknown> = new Set(["UND_ERR_INVALID_ARG", "UND_ERR_NOT_SUPPORTED"]);
+/** The codes of a connection that the server accepted and then closed. */
+const DISCONNECTS: ReadonlySet<unknown> = new Set(["ECONNRESET", "EPIPE", "UND_ERR_SOCKET"]);
+/** After this many outage errors in a row, the other requests of a batch would only add to the server's load. */
+const MAX_CONSECUTIVE_OUTAGES = 5;
 const NO_BODY = Buffer.alloc(0);
 
 /**
@@ -153,6 +163,7 @@ class BatchSend {
   private readonly tokens: BatchTokens | undefined;
   private readonly outcomes: Outcome[];
   private next = 0;
+  private consecutiveOutages = 0;
 
   constructor(batch: MessageBatch, signal: AbortSignal, settings: SinkSettings) {
     this.batch = batch;
@@ -164,24 +175,29 @@ class BatchSend {
 
   async run(): Promise<readonly Outcome[]> {
     const length = Math.min(this.settings.concurrency, this.batch.length);
-    await Promise.all(Array.from({ length }, () => this.work()));
+    const slice = this.settings.step.begin();
+    await Promise.all(Array.from({ length }, () => this.work(slice)));
+    slice.end();
+
     if (this.tokens?.failure !== undefined) this.lastError = reasonOf(this.tokens.failure);
     return this.outcomes;
   }
 
-  private async work(): Promise<void> {
+  private async work(slice: Slice): Promise<void> {
     while (this.next < this.batch.length) {
+      if (slice.isOver(this.next)) return this.skipRest();
+
       const indices: number[] = [];
       try {
         // `take` throws synchronously, so that an invalid message can stop the requests after it.
         const call = this.take(indices);
         if (!call) return;
         this.inFlight += 1;
-        const { attempts, bodies } = this.settings;
-        const sent = attempts?.run(() => this.request(call), this.signal) ?? this.request(call);
-        const outcome = await sent.finally(() => (this.inFlight -= 1));
-        for (const index of indices) this.outcomes[index] = bodies?.batchSize ? ACCEPTED : outcome;
+        const outcome = await this.request(call).finally(() => (this.inFlight -= 1));
+        this.consecutiveOutages = 0;
+        for (const index of indices) this.outcomes[index] = this.settings.bodies?.batchSize ? ACCEPTED : outcome;
       } catch (error) {
+        this.consecutiveOutages = outageOf(error) ? this.consecutiveOutages + 1 : 0;
         for (const index of indices) this.fail(index, error);
       }
     }
@@ -211,11 +227,20 @@ class BatchSend {
   }
 
   private fail(index: number, error: unknown): void {
-    const { passThroughStatus, stopsAtFailure, target } = this.settings;
+    const { passThroughStatus, stopsAtFailure, keepsOrder, stopsAtOutage } = this.settings;
     if (passThroughStatus) markBadGateway(error);
     this.outcomes[index] = failed(error);
-    if (!stopsAtFailure || kindOf(error, "retryable") !== "permanent") return;
-    this.outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: target.display })), this.next);
+
+    const blocksLater = kindOf(error, "retryable") === "permanent" ? stopsAtFailure : keepsOrder;
+    const isServerDown = stopsAtOutage && this.consecutiveOutages >= MAX_CONSECUTIVE_OUTAGES;
+    if (blocksLater || isServerDown) this.skipRest();
+  }
+
+  /** Leaves the messages that have not started to the route. */
+  private skipRest(): void {
+    if (this.next === this.batch.length) return;
+
+    this.outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: this.settings.target.display })), this.next);
     this.next = this.batch.length;
   }
 
@@ -329,9 +354,15 @@ class BatchSend {
     const { client, target } = this.settings;
     const failure = { target: target.display, reason: reasonOf(cause) };
     if (cause instanceof ResponseTooLarge) return this.invalidResponse(call, head!, failure.reason, cause);
-    if (INVALID_REQUEST.has((cause as { code?: unknown }).code)) return errors.REJECTED(failure, { cause });
+    const { code } = cause as { code?: unknown };
+    if (INVALID_REQUEST.has(code)) return errors.REJECTED(failure, { cause });
     this.lastError = `${failure.target}: ${failure.reason}`;
     const tlsFault = target.secure ? client.tlsFault(cause) : undefined;
-    return tlsFault ?? (head ? httpErrors.INTERRUPTED : httpErrors.UNREACHABLE)(failure, { cause });
+    if (tlsFault) return tlsFault;
+    if (head || code === "UND_ERR_HEADERS_OVERFLOW") return httpErrors.INTERRUPTED(failure, { cause });
+
+    // A proxy without a backend closes connections, but so does a server that crashes on this message. The route waits
+    // for both, and an explicit `retry` can give up.
+    return httpErrors.UNREACHABLE(failure, { cause, outage: DISCONNECTS.has(code) ? "overloaded" : "unreachable" });
   }
 }

@@ -155,7 +155,7 @@ function readsKafka({ routeInput }: OpenContext): boolean {
 function timestampFilter(config: KafkaConfig, context: OpenContext): EncodeOptions["preservesTimestamp"] {
   if (config.timestamp != null) return () => true;
   // Retention goes by timestamp: a dead letter must not expire early because its record was old.
-  if (!(config.preserve_timestamp ?? !context.path.includes(".dlq."))) return undefined;
+  if (!(config.preserve_timestamp ?? !context.storesDeadLetters)) return undefined;
   if (readsKafka(context)) return () => true;
   const omitted = new OmittedMetadata(context);
   return (timestamp) => {

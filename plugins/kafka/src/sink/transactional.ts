@@ -21,7 +21,7 @@ import {
   isFenced,
   isNetworkFailure,
 } from "../classify.ts";
-import { kafkaErrors, unsupportedVersion } from "../errors.ts";
+import { kafkaErrors, transactionFailed, unsupportedVersion } from "../errors.ts";
 import type { CommittedOffset } from "../source/group.ts";
 import type { TransactionLink, TransactionOffsets, TransactionSink, TransactionSource } from "../transaction-source.ts";
 import { parseTxnOffsets, TXN_OFFSET_COMMIT, TXN_OFFSETS_VERSION, txnOffsetsRequest } from "../wire/txn-offsets.ts";
@@ -166,7 +166,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   ): Promise<readonly Outcome[] | undefined> {
     try {
       if (signal.aborted)
-        throw kafkaErrors.TRANSACTION({ id: this.id, action: "be written", reason: "the send was aborted" });
+        throw transactionFailed({ id: this.id, action: "be written", reason: "the send was aborted" });
       return await this.write(batch, source, signal);
     } catch (error) {
       // Hide the records that were already written.
@@ -195,7 +195,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     const positions = source.positionsOf(batch);
     if (positions.offsets.length > 0) await this.addOffsets(identity, source, positions.offsets);
     if (signal.aborted)
-      throw kafkaErrors.TRANSACTION({ id: this.id, action: "be committed", reason: "the send was aborted" });
+      throw transactionFailed({ id: this.id, action: "be committed", reason: "the send was aborted" });
     await this.end(identity, positions);
     if (signal.aborted) {
       // A timeout or a stop may already have nacked the batch. The input would then move the group back before it.
@@ -229,7 +229,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     const relevant = end < 0 ? kinds : kinds.slice(0, end);
     const rest = relevant.flatMap((kind, position) => (kind === "permanent" ? [] : [position]));
     const reason = "another message of the batch failed";
-    const rolledBack = failed(kafkaErrors.TRANSACTION({ id: this.id, action: "be committed", reason }));
+    const rolledBack = failed(transactionFailed({ id: this.id, action: "be committed", reason }));
     const merged = result.map((outcome) => (outcome.type === "failed" ? outcome : rolledBack));
     const isOutage = relevant.includes("connection") || relevant.includes("config");
     if (rest.length === result.length || rest.length === 0 || isOutage) return merged;
@@ -330,7 +330,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
         },
       );
     }
-    return kafkaErrors.TRANSACTION({ id: this.id, action, reason: errorName(code) });
+    return transactionFailed({ id: this.id, action, reason: errorName(code) });
   }
 
   private async backoff(): Promise<void> {

@@ -12,7 +12,7 @@ const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 export class AssignedPartitions {
   readonly partitions = new Map<string, Partition>();
   /** Revoked partitions that still have deliveries in flight. */
-  private readonly revokedPartitions = new Map<string, Partition>();
+  private readonly revoked = new Set<Partition>();
   private order: Partition[] = [];
   private cursor = 0;
   /** The records to deliver first, in reverse. */
@@ -24,15 +24,10 @@ export class AssignedPartitions {
     this.partitions.set(partition.key, partition);
   }
 
-  /** The previous assignment of this partition, if it still has deliveries in flight. */
-  revoked(key: string): Partition | undefined {
-    return this.revokedPartitions.get(key);
-  }
-
   revoke(partition: Partition): void {
     partition.revoke();
     this.partitions.delete(partition.key);
-    if (partition.inFlightCount > 0) this.revokedPartitions.set(partition.key, partition);
+    if (partition.inFlightCount > 0) this.revoked.add(partition);
   }
 
   revokeAll(): void {
@@ -40,8 +35,8 @@ export class AssignedPartitions {
   }
 
   /** Removes a revoked partition once its deliveries are settled. */
-  removeRevoked({ key }: Partition): void {
-    this.revokedPartitions.delete(key);
+  removeRevoked(partition: Partition): void {
+    this.revoked.delete(partition);
   }
 
   /** Delivers the next records in this order. It only orders: records that a nack or compaction changes are still read. */
@@ -105,7 +100,12 @@ export class AssignedPartitions {
     return this.failure === undefined && this.order.every((partition) => partition.isDrained);
   }
 
-  /** Whether any delivery is in flight. */
+  /** Whether every delivery is committed, including those of revoked partitions. */
+  get isSettled(): boolean {
+    return this.revoked.size === 0 && !this.isBusy;
+  }
+
+  /** Whether a delivery of an assigned partition is in flight. */
   get isBusy(): boolean {
     for (const { inFlightCount } of this.partitions.values()) if (inFlightCount > 0) return true;
     return false;

@@ -15,6 +15,8 @@ export interface CommitHost {
 
 /** Commits settled offsets in the background. Offsets of revoked partitions are never sent. */
 export interface Commits {
+  /** The failure of a commit that is being retried. It makes the route unhealthy. */
+  readonly retriedError?: unknown;
   add(partition: Partition): void;
   /** Defers commits until the rebalance is complete. */
   hold(): void;

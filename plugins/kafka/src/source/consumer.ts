@@ -133,6 +133,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.generations = new Generations({
       ...parts,
       draining: context.draining,
+      ownership: context.ownership,
       membership: this.membership,
       subscription: this.subscription,
       signal: stopping.signal,
@@ -164,6 +165,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     for (;;) {
+      // After the process was suspended, this call can precede the session's timer.
+      this.membership.checkSession();
       if (this.failure) throw this.failure.error;
       if (this.closed) throw errors.CLOSED({ target: "the Kafka input" });
       const delivery = this.paused ? undefined : this.take(max);
@@ -180,7 +183,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
 
   status(): EndpointStatus {
     const { topics, groupId, isSubscriber } = this.settings;
-    const error = this.failure?.error ?? this.fetcher?.errors.values().next().value;
+    const error = this.failure?.error ?? this.fetcher?.errors.values().next().value ?? this.commits.retriedError;
     const { hasJoined, rebalances } = this.generations;
     const { lateCommits } = this.settler;
     return {
@@ -208,6 +211,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
   failed(error: unknown): void {
     if (this.failure || this.closed) return;
     this.failure = { error: asEnvironmentFault(error) };
+    this.generations.release();
     this.fetcher?.stop();
     this.notifyReceiver();
     this.membership.end("rebalance");
@@ -240,11 +244,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     if (this.settings.addsSourceMetadata) this.positions.register(batch, segments);
     if (this.sourcePositions) batch.positions = this.sourcePositions.of(segments);
     this.warnAboutTombstones(segments);
-    return {
-      batch,
-      commit: (dispositions) => this.settler.settle(batch, spans, dispositions),
-      unsafeDetach: () => this.settler.detach(spans),
-    };
+    return this.settler.deliver(batch, spans);
   }
 
   private warnAboutTombstones(segments: readonly Segment[]): void {

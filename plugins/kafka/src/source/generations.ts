@@ -1,5 +1,6 @@
-import { errors, Notifier, sleep } from "@mqb/sdk";
+import { errors, Notifier, type OpenContext, sleep } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
+import { groupFailed } from "../errors.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { AssignedPartitions } from "./assigned.ts";
@@ -39,6 +40,7 @@ export interface GenerationsHost {
   readonly client: KafkaClient;
   readonly settings: ConsumerSettings;
   readonly draining: boolean;
+  readonly ownership: OpenContext["ownership"];
   readonly membership: Membership;
   readonly subscription: Subscription;
   readonly assigned: AssignedPartitions;
@@ -56,19 +58,23 @@ export interface GenerationsHost {
 }
 
 const LEAVE_TIMEOUT_MS = 1000;
-/** How long a rebalance waits for deliveries in flight. */
-const SETTLE_TIMEOUT_MS = 20_000;
+/** The share of the rebalance timeout for which a member waits for its deliveries. It needs the rest to commit and rejoin. */
+const SETTLE_SHARE = 0.9;
+/** How long the route may take to return its deliveries after it was told to abort them. */
+const RETURN_TIMEOUT_MS = 5000;
 
 /**
  * Follows the group's generations: tracks the assignment, and settles deliveries before each rebalance.
  *
  * States: joining → assigning → stable → ending → joining, until the input fails or closes. A generation ends with a
- * rebalance, which waits for the deliveries in flight and commits their offsets while heartbeats continue, or is lost, which
- * revokes all partitions at once.
+ * rebalance or is lost. In a rebalance the route finishes the work that it has started, and those offsets are committed while
+ * heartbeats continue. If the generation is lost, or the rebalance is about to time out, the route aborts that work.
  *
  * Invariants:
  * - Records are delivered only between `onAssigned` and `onRebalance`, and commits are held from the end of one generation
  *   until the next one has its partitions.
+ * - The route has committed all deliveries of a generation before the next is joined. An input middleware could otherwise
+ *   pass on an old one after `ownership.resume()`.
  * - A partition keeps its state only if the membership was continuous. Otherwise another member may have read it, so it
  *   restarts from the group's offset.
  * - Partitions are revoked before the member adopts a generation, so their offsets are never committed under it.
@@ -78,6 +84,8 @@ export class Generations {
   rebalances = 0;
   private readonly host: GenerationsHost;
   private readonly settled: Notifier;
+  /** What the route was last told. */
+  private ownership: "held" | "released" | "lost" = "held";
 
   constructor(host: GenerationsHost) {
     this.host = host;
@@ -98,6 +106,7 @@ export class Generations {
       this.rebalances += 1;
       this.host.onRebalance();
       await this.end(reason);
+      await this.awaitReturn();
     }
   }
 
@@ -134,8 +143,29 @@ export class Generations {
 
   /** Stops commits for a generation that has ended. */
   onGenerationEnd(reason: GenerationEnd): void {
-    if (reason === "lost") this.host.assigned.revokeAll();
+    if (reason === "lost") {
+      this.host.assigned.revokeAll();
+      this.lose();
+    }
     this.wake();
+  }
+
+  /** Tells the route to finish the work that it has started, and to return the other records. */
+  release(): void {
+    if (this.ownership !== "held") return;
+    this.ownership = "released";
+    this.host.ownership?.release();
+  }
+
+  private lose(): void {
+    this.ownership = "lost";
+    this.host.ownership?.lose();
+  }
+
+  private resume(): void {
+    if (this.ownership === "held") return;
+    this.ownership = "held";
+    this.host.ownership?.resume();
   }
 
   /** Signals that a delivery was settled or abandoned. */
@@ -161,6 +191,7 @@ export class Generations {
     await this.add(locations);
     if (isStopped()) return;
     this.hasJoined = true;
+    this.resume();
     onAssigned();
     commits.resume();
   }
@@ -183,7 +214,7 @@ export class Generations {
     });
     if (this.host.isStopped()) return;
     for (const { topic, partition: number, position, end, isNew } of startOffsets) {
-      const partition = new Partition(topic, number, position, assigned.revoked(partitionKey(topic, number)));
+      const partition = new Partition(topic, number, position);
       if (draining) partition.end = newestEnds?.get(partition.key) ?? end;
       partition.omitsNewer = settings.isReadOnly || newestEnds !== undefined;
       assigned.add(partition);
@@ -225,7 +256,23 @@ export class Generations {
 
   private async settleInFlight(): Promise<void> {
     const { settings, assigned, isStopped } = this.host;
-    const timeoutMs = Math.min(SETTLE_TIMEOUT_MS, settings.options.rebalanceTimeoutMs / 2);
+    const { rebalanceTimeoutMs, heartbeatMs } = settings.options;
+    // The rebalance may have begun one heartbeat interval before this member learned of it.
+    const timeoutMs = Math.max(1, rebalanceTimeoutMs * SETTLE_SHARE - heartbeatMs - LEAVE_TIMEOUT_MS);
+
+    this.release();
     await this.settled.until(() => !assigned.isBusy || isStopped(), undefined, timeoutMs);
+    if (assigned.isBusy) this.lose();
+  }
+
+  /** @throws If a delivery is still held, as by an input middleware. The reconnect discards it. */
+  private async awaitReturn(): Promise<void> {
+    const { settings, assigned, ownership, isStopped } = this.host;
+    // An application that reads by itself is not asked to return anything.
+    if (!ownership) return;
+
+    await this.settled.until(() => assigned.isSettled || isStopped(), undefined, RETURN_TIMEOUT_MS);
+    if (!assigned.isSettled)
+      throw groupFailed(settings.groupId, "be joined", "the route still holds records of the previous assignment");
   }
 }

@@ -27,7 +27,7 @@ export interface CommittedOffset {
   readonly offset: number;
 }
 
-/** Why a generation ended: a rebalance, or the eviction of this member. */
+/** Why a generation ended: a rebalance, or the eviction of this member or the expiry of its session. */
 export type GenerationEnd = "rebalance" | "lost";
 
 export interface GroupSettings {
@@ -80,6 +80,8 @@ export class GroupMember {
   /** The generation used for commits, set by `begin`. */
   generation = -1;
   memberId: string;
+  /** When the coordinator is last known to have renewed the session, on the monotonic clock. */
+  renewedAt = 0;
   /** The leader assigns partitions and watches for new ones. */
   isLeader = false;
   /** The topics sent in the last join request. */
@@ -110,6 +112,7 @@ export class GroupMember {
       try {
         const joined = await this.joinAndSync(broker);
         if (!joined) continue;
+        this.renewedAt = clock.monotonic();
         const isContinuous = this.memberId === memberBefore && joined.generation === generationBefore + 1;
         return { ...joined, isContinuous };
       } catch (error) {
@@ -128,11 +131,13 @@ export class GroupMember {
   /** Sends a heartbeat. Returns undefined while the generation continues. */
   async heartbeat(): Promise<GenerationEnd | undefined> {
     const broker = await this.findCoordinator();
+    const sentAt = this.client.clock.monotonic();
     const { errorCode: code } = await broker.request<{ readonly errorCode: number }>("Heartbeat", {
       groupId: this.settings.groupId,
       groupGenerationId: this.generation,
       memberId: this.memberId,
     });
+    if (code === 0 || code === CODE.REBALANCE_IN_PROGRESS) this.renewedAt = Math.max(this.renewedAt, sentAt);
     if (code === 0) return undefined;
     if (code === CODE.REBALANCE_IN_PROGRESS) return "rebalance";
     if (EVICTION_ERRORS.has(code)) return "lost";

@@ -67,6 +67,7 @@ export class Membership {
     this.heartbeats = new AbortScope(this.settings.signal);
     const { signal } = this.heartbeats;
     this.sendHeartbeats(signal).catch(this.settings.failed);
+    void this.watchSession(signal);
     this.watchPartitions(signal).catch(this.settings.failed);
     return ended;
   }
@@ -82,6 +83,21 @@ export class Membership {
   stopHeartbeats(): void {
     this.heartbeats?.abort();
     this.heartbeats?.release();
+  }
+
+  /** Ends the generation if no heartbeat has succeeded for a session timeout: the coordinator may have evicted this member. */
+  checkSession(): void {
+    if (!this.heartbeats || this.heartbeats.signal.aborted || this.remainingSessionMs > 0) return;
+    this.stopHeartbeats();
+    this.end("lost");
+  }
+
+  private get remainingSessionMs(): number {
+    return this.member.renewedAt + this.settings.options.sessionTimeoutMs - this.client.clock.monotonic();
+  }
+
+  private async watchSession(signal: AbortSignal): Promise<void> {
+    while (await sleep(this.client.clock, Math.max(1, this.remainingSessionMs), signal)) this.checkSession();
   }
 
   private async sendHeartbeats(signal: AbortSignal): Promise<void> {

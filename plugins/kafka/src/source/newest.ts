@@ -74,7 +74,7 @@ async function readLast(
   count: number,
   { client, options, signal }: Search,
 ): Promise<Stamped[]> {
-  const partition = new Partition(location.topic, location.partition, start, undefined);
+  const partition = new Partition(location.topic, location.partition, start);
   partition.end = end;
   partition.omitsNewer = true;
   const changed = new Notifier(client.clock);

@@ -58,15 +58,13 @@ export class Partition {
   isLost = false;
   /** After a rewind, fetching waits until all deliveries are settled, so that no message is in flight twice. */
   private awaitsSettlement = false;
-  /** The previous assignment of this partition, if it still has deliveries in flight. */
-  private readonly previous: Partition | undefined;
   private readonly queue: FetchedRecords[] = [];
   /** The chunk being delivered. */
   private current: RecordChunk | undefined;
   private consumed = 0;
   queuedBytes = 0;
 
-  constructor(topic: string, number: number, position: number, previous: Partition | undefined) {
+  constructor(topic: string, number: number, position: number) {
     this.topic = topic;
     this.number = number;
     this.key = partitionKey(topic, number);
@@ -75,7 +73,6 @@ export class Partition {
     this.settled = position;
     this.committed = position;
     this.highWatermark = position;
-    this.previous = previous;
   }
 
   /** The number of unsettled deliveries. */
@@ -91,7 +88,7 @@ export class Partition {
     if (this.awaitsSettlement && this.inFlightCount === 0) this.awaitsSettlement = false;
     // Otherwise a live producer could keep a drain running forever.
     if (this.end !== undefined && this.position >= this.end) return false;
-    return !this.isLost && !this.awaitsSettlement && (this.previous === undefined || this.previous.inFlightCount === 0);
+    return !this.isLost && !this.awaitsSettlement;
   }
 
   get isDrained(): boolean {
@@ -157,14 +154,23 @@ export class Partition {
   /** Advances `settled` over a delivery, or rewinds to its first nack. A stale delivery changes nothing. */
   settle(span: Span<Segment>, nacked: number | undefined): void {
     const [oldest] = this.acks.inFlight;
-    const acked = this.acks.settle(span, nacked);
+    this.advanceOver(this.acks.settle(span, nacked));
     if (span.state === "nacked") {
-      if (span === oldest) this.settled = span.item.offsets[nacked!]!;
+      if (span === oldest) this.settled = span.item.offsets[span.ackedTo]!;
       this.rewind(this.settled);
-    } else if (acked) {
+    } else if (span.state === "acked" && this.inFlightCount === 0 && !this.hasRecords) {
       // The fetch position is past trailing transaction markers, which produce no delivery.
-      this.settled = this.inFlightCount === 0 && !this.hasRecords ? this.position : acked.item.next;
+      this.settled = this.position;
     }
+  }
+
+  /** Advances `settled` over the first `count` records of a delivery, once all earlier records are acked. */
+  settlePart(span: Span<Segment>, count: number): void {
+    this.advanceOver(this.acks.settlePart(span, count));
+  }
+
+  private advanceOver(acked: Span<Segment> | undefined): void {
+    if (acked) this.settled = acked.item.offsets[acked.to] ?? acked.item.next;
   }
 
   /** Rereads from an offset. */

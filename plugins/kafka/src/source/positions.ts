@@ -1,11 +1,14 @@
 import type { MessageBatch, Metadata } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
-import { kafkaErrors } from "../errors.ts";
+import { kafkaErrors, transactionFailed } from "../errors.ts";
 import type { TransactionOffsets, TransactionSource } from "../transaction-source.ts";
 import { SOURCE } from "../wire/names.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { CommittedOffset, GroupMember } from "./group.ts";
 import type { Partition, Segment } from "./partition.ts";
+
+/** How often consecutive transactions may wait for earlier records before the route reads them again. */
+const MAX_WAITS = 5;
 
 /**
  * Computes the offsets to commit with a transactional batch: for each partition, the first delivered record that is in
@@ -17,6 +20,7 @@ export class TransactionPositions {
   private readonly pending: () => readonly Partition[];
   /** A fast path for batches that reach the output unchanged. */
   private readonly byBatch = new WeakMap<MessageBatch, readonly Segment[]>();
+  private waits = 0;
 
   constructor(partitions: ReadonlyMap<string, Partition>, pending: () => readonly Partition[]) {
     this.partitions = partitions;
@@ -36,12 +40,21 @@ export class TransactionPositions {
     for (const [key, offsetSet] of sent) {
       const partition = this.partitions.get(key);
       if (!partition || partition.isLost) throw notWritable(id, "a partition was reassigned to another member");
-      const { position, mark } = nextPosition(partition, offsetSet, id);
-      result.add(partition, position);
-      result.marks.push(mark);
+      const next = nextPosition(partition, offsetSet, id);
+      if (!next) throw this.mustWait(id);
+      result.add(partition, next.position);
+      result.marks.push(next.mark);
     }
     for (const partition of this.pending()) if (!sent.has(partition.key)) result.add(partition, partition.settled);
+    this.waits = 0;
     return result;
+  }
+
+  /** The earlier delivery is usually about to be committed, but not if a middleware has joined it with this one. */
+  private mustWait(id: string): Error {
+    const reason = "earlier messages are neither written nor settled yet";
+    this.waits += 1;
+    return this.waits > MAX_WAITS ? notWritable(id, reason) : transactionFailed({ id, action: "be written", reason });
   }
 
   /** Settled offsets that no transaction has committed. */
@@ -106,17 +119,20 @@ class Offsets implements TransactionOffsets {
   }
 }
 
-/** Throws if the transaction would expose records that may be redelivered, because they follow an unsettled one. */
+/**
+ * Returns `undefined` if the records follow an unsettled delivery, so that they could still be redelivered.
+ * @throws If they are certain to be redelivered.
+ */
 function nextPosition(
   partition: Partition,
   sent: ReadonlySet<number>,
   id: string,
-): { readonly position: number; mark(): void } {
+): { readonly position: number; mark(): void } | undefined {
   let position = partition.settled;
   let hasGap = false;
   let unmatched = sent.size;
   const marks: (() => void)[] = [];
-  for (const { item: delivery, state } of partition.acks.inFlight) {
+  for (const { item: delivery, state, ackedTo } of partition.acks.inFlight) {
     const { offsets, next } = delivery;
     let included = 0;
     for (const offset of offsets) if (sent.has(offset)) included += 1;
@@ -124,12 +140,12 @@ function nextPosition(
     const isCurrent = state !== "stale";
     if (included > 0 && !isCurrent)
       throw notWritable(id, "an earlier message was nacked, so these will be redelivered");
-    if (included > 0 && hasGap) throw notWritable(id, "earlier messages are neither written nor settled yet");
+    if (included > 0 && hasGap) return undefined;
     if (hasGap || !isCurrent) {
       hasGap = true;
       continue;
     }
-    let count = delivery.transacted;
+    let count = Math.max(delivery.transacted, ackedTo);
     while (count < offsets.length && sent.has(offsets[count]!)) count += 1;
     marks.push(() => {
       delivery.transacted = count;
@@ -144,8 +160,9 @@ function nextPosition(
   return { position, mark };
 }
 
+/** Sending the batch again cannot succeed, so the route reconnects. */
 function notWritable(id: string, reason: string): Error {
-  return kafkaErrors.TRANSACTION({ id, action: "be written", reason });
+  return kafkaErrors.TRANSACTION_LOST({ id, action: "be written", reason });
 }
 
 function offsetsIn(batch: MessageBatch, id: string): Map<string, Set<number>> {

@@ -1,8 +1,16 @@
-import { batchOf, type Disposition, firstNack, type MessageBatch, type OpenContext, type Span } from "@mqb/sdk";
+import {
+  type Delivery,
+  type Disposition,
+  finishedPrefix,
+  firstNack,
+  type MessageBatch,
+  type OpenContext,
+  type Span,
+} from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import type { AssignedPartitions } from "./assigned.ts";
 import type { Commits } from "./commits.ts";
-import type { Segment } from "./partition.ts";
+import type { Partition, Segment } from "./partition.ts";
 import { Replier, type Reply } from "./replies.ts";
 
 export interface SettlerHost {
@@ -19,46 +27,70 @@ export interface SettlerHost {
   readonly onPartitionIdle: () => void;
 }
 
-const DONE: Promise<void> = Promise.resolve();
+type Dispositions = readonly (Disposition | undefined)[];
 
-/** Applies dispositions: advances offsets up to the first nack, and sends replies. */
+/** Applies dispositions: sends replies, and then advances each partition up to its first nacked or unfinished record. */
 export class Settler {
   /** Commits that arrived after their partition was revoked. */
   lateCommits = 0;
   private readonly host: SettlerHost;
   private replier: Replier | undefined;
+  /** Once a reply is lost no offset advances, because a later call would take that reply for sent. */
+  private replyFailure: { readonly error: unknown } | undefined;
 
   constructor(host: SettlerHost) {
     this.host = host;
   }
 
-  /** Called once by each delivery, in the order of receipt. */
-  settle(
-    batch: MessageBatch,
-    spans: readonly Span<Segment>[],
-    dispositions: readonly Disposition[] | undefined,
-  ): Promise<void> {
+  /** Returns the delivery of a batch, which has the records of `spans` in that order. */
+  deliver(batch: MessageBatch, spans: readonly Span<Segment>[]): Delivery {
+    // Each call repeats the dispositions of the earlier ones.
+    const replied = new Set<number>();
+    return {
+      batch,
+      commit: (dispositions) =>
+        this.settle(this.takeReplies(batch, dispositions, replied), () => this.advanceAll(spans, dispositions)),
+      commitPart: (dispositions) => {
+        const finished = [...dispositions];
+        return this.settle(this.takeReplies(batch, finished, replied), () => this.advanceParts(spans, finished));
+      },
+      unsafeDetach: () => this.detach(spans),
+    };
+  }
+
+  private async settle(replies: readonly Reply[], advance: () => void): Promise<void> {
     const { host } = this;
-    const replies = dispositions ? this.repliesIn(batch, dispositions) : [];
     if (replies.length > 0) {
       this.replier ??= new Replier(host.client, host.context.log);
-      return this.replier.send(replies).then(
-        () => this.advanceAll(spans, dispositions),
-        (error: unknown) => {
-          host.failed(error);
-          throw host.failure()?.error ?? error;
-        },
-      );
+      await this.replier.send(replies).catch((error: unknown) => {
+        host.failed(error);
+        this.replyFailure ??= host.failure() ?? { error };
+      });
     }
-    this.advanceAll(spans, dispositions);
+    if (this.replyFailure) throw this.replyFailure.error;
+
+    advance();
     const failure = host.failure();
-    return failure ? Promise.reject(failure.error) : DONE;
+    if (failure) throw failure.error;
   }
 
   /** Forgets the records of a delivery, and returns the function that acks them. */
-  detach(spans: readonly Span<Segment>[]): () => Promise<void> {
+  private detach(spans: readonly Span<Segment>[]): (() => Promise<void>) | undefined {
+    // An acked part that waits for an earlier delivery still needs the offsets.
+    if (spans.some(({ ackedTo }) => ackedTo > 0)) return undefined;
     for (const { item } of spans) item.runs.length = item.offsets.length = 0;
-    return () => this.settle(batchOf([]), spans, undefined);
+    return () => this.settle([], () => this.advanceAll(spans, undefined));
+  }
+
+  private advanceParts(spans: readonly Span<Segment>[], dispositions: Dispositions): void {
+    let from = 0;
+    for (const span of spans) {
+      const { partition, offsets } = span.item;
+      const before = partition.settled;
+      partition.settlePart(span, finishedPrefix(dispositions.slice(from, from + offsets.length)));
+      if (partition.settled !== before) this.store(partition);
+      from += offsets.length;
+    }
   }
 
   private advanceAll(spans: readonly Span<Segment>[], dispositions: readonly Disposition[] | undefined): void {
@@ -71,7 +103,7 @@ export class Settler {
   }
 
   private advance(span: Span<Segment>, nacked: number | undefined): void {
-    const { assigned, commits, subscriberPositions, context } = this.host;
+    const { assigned, context } = this.host;
     const { partition } = span.item;
     partition.settle(span, nacked);
     if (partition.isLost) {
@@ -81,17 +113,25 @@ export class Settler {
       log.debug(`a commit for partition ${partition.number} of "${partition.topic}" arrived after it was revoked`);
       if (partition.inFlightCount === 0) assigned.removeRevoked(partition);
     } else if (span.state !== "stale") {
-      if (subscriberPositions) subscriberPositions.set(partition.key, partition.settled);
-      else if (partition.settled > partition.committed) commits.add(partition);
+      this.store(partition);
     }
     if (partition.inFlightCount === 0) this.host.onPartitionIdle();
   }
 
-  private repliesIn(batch: MessageBatch, dispositions: readonly Disposition[]): Reply[] {
-    if (this.host.subscriberPositions) return [];
+  private store(partition: Partition): void {
+    const { commits, subscriberPositions } = this.host;
+    if (subscriberPositions) subscriberPositions.set(partition.key, partition.settled);
+    else if (partition.settled > partition.committed) commits.add(partition);
+  }
+
+  /** Returns the replies whose indices are not in `replied`, and adds those indices. */
+  private takeReplies(batch: MessageBatch, dispositions: Dispositions | undefined, replied: Set<number>): Reply[] {
+    if (!dispositions || this.host.subscriberPositions) return [];
     const replies: Reply[] = [];
-    for (const [i, disposition] of dispositions.entries()) {
-      if (disposition.type === "reply") replies.push({ request: batch.metadata(i), message: disposition.message });
+    for (const [index, disposition] of dispositions.entries()) {
+      if (disposition?.type !== "reply" || replied.has(index)) continue;
+      replied.add(index);
+      replies.push({ request: batch.metadata(index), message: disposition.message });
     }
     return replies;
   }

@@ -23,15 +23,21 @@ export class TransactionCommits implements Commits {
   private waiting: AbortController | undefined;
   private running: Promise<void> | undefined;
   private held = false;
+  private lastError: unknown;
 
   constructor(host: TransactionCommitHost) {
     this.host = host;
+  }
+
+  get retriedError(): unknown {
+    return this.lastError;
   }
 
   /** Partitions with settled offsets that are not in a transaction yet. */
   pending(): readonly Partition[] {
     for (const partition of this.dirty)
       if (partition.isLost || partition.settled <= partition.committed) this.dirty.delete(partition);
+    if (this.dirty.size === 0) this.lastError = undefined;
     return [...this.dirty];
   }
 
@@ -86,7 +92,9 @@ export class TransactionCommits implements Commits {
     if (this.held || this.pending().length === 0) return;
     try {
       await this.host.link.sink?.commitPositions();
+      this.lastError = undefined;
     } catch (error) {
+      this.lastError = error;
       const kind = kindOf(error, "retryable");
       if (kind !== "connection" && kind !== "config") return;
       this.held = true;

@@ -24,6 +24,8 @@ const ENVIRONMENT = new Set([
 const ENVIRONMENT_STATE = /^(?:0A|21S01|25|42)/;
 /** Locks, deadlocks, resource limits and statements that must be prepared again, whatever their SQLSTATE. */
 const BUSY = new Set([1020, 1203, 1205, 1213, 1226, 1317, 1461, 1615, 1969, 3024]);
+/** A SIGNAL statement, which a trigger may run for one row only. */
+const SIGNALS = new Set([1643, 1644]);
 
 interface DriverError {
   readonly errno?: unknown;
@@ -46,6 +48,7 @@ export function classify(error: unknown, target: string): MqbError {
   if (INVALID_ROW.has(errno)) return rejectedStatement(failure, options);
   if (ENVIRONMENT.has(errno) || ENVIRONMENT_STATE.test(sqlState)) return sqlErrors.ENVIRONMENT(failure, options);
   if (INVALID_ROW_STATE.test(sqlState)) return rejectedStatement(failure, options);
+  if (SIGNALS.has(errno)) return commonErrors.REQUEST_FAILED(failure, options);
   return commonErrors.THROTTLED(failure, options);
 }
 

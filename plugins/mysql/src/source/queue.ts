@@ -19,8 +19,8 @@ export function openQueue(pool: Connections, { sql, columns }: MysqlTable): SqlQ
   const read = async (where: string, max: number): Promise<Claim> =>
     claimOf((await run(`SELECT id, payload FROM ${sql} WHERE ${where} ORDER BY id LIMIT ${max}`)).rows);
   return {
-    ...claimMethods<Session>(pool, async (session, max, leaseMs) => {
-      const select = `SELECT id, payload, ${expiryAfter(leaseMs)} FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max} FOR UPDATE SKIP LOCKED`;
+    ...claimMethods<Session>(pool, async (session, max, leaseMs, lock) => {
+      const select = `SELECT id, payload, ${expiryAfter(leaseMs)} FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max} ${lock}`;
       const claim = claimOf((await session.query(select)).rows);
       if (claim.ids.length > 0) {
         const ids = claim.ids.map(digits).join(",");
@@ -36,11 +36,18 @@ export function openQueue(pool: Connections, { sql, columns }: MysqlTable): SqlQ
     async release({ token }, ids) {
       if (ids.length > 0) await run(`UPDATE ${sql} SET locked_until = NULL WHERE ${isLeased(ids, token)}`);
     },
-    async renew(claim, ids, leaseMs): Promise<Claim> {
+    async renew(claim, ids, leaseMs) {
       const { rows } = await run(`SELECT ${expiryAfter(leaseMs)}`);
       const token = String(rows[0]![0]);
-      await run(`UPDATE ${sql} SET locked_until = ${textLiteral(token)} WHERE ${isLeased(ids, claim.token)}`);
-      return { ...claim, token };
+      const { affectedRows } = await run(
+        `UPDATE ${sql} SET locked_until = ${textLiteral(token)} WHERE ${isLeased(ids, claim.token)}`,
+      );
+      return { token, count: affectedRows };
+    },
+    async leases(withinMs) {
+      const isRunning = `locked_until BETWEEN UTC_TIMESTAMP(6) AND ${expiryAfter(withinMs)}`;
+      const { rows } = await run(`SELECT COUNT(*), MAX(locked_until) FROM ${sql} WHERE ${isRunning}`);
+      return { count: Number(rows[0]?.[0]), expiry: String(rows[0]?.[1]) };
     },
     async pending() {
       const { rows } = await run(`SELECT COUNT(*) FROM ${sql} WHERE ${free}`);

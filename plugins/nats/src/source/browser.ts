@@ -2,7 +2,7 @@ import { type ConnectorContext, type Message, type Poller, sessionKey } from "@m
 import type { ConsumerInfo, StreamInfo } from "nats";
 import type { NatsClient } from "../client.ts";
 import { type NatsConfig, required } from "../config.ts";
-import { HeaderCodec, type ReadOptions, toMessage } from "../convert.ts";
+import { type DeliveryInfo, HeaderCodec, type ReadOptions, toMessage } from "../convert.ts";
 import { storedMsg } from "../raw-headers.ts";
 import type { Streams } from "../streams.ts";
 import { ALL_SUBJECTS, durableName } from "../subjects.ts";
@@ -10,6 +10,10 @@ import { filtersOf, hasMultipleSubjects } from "./consumers.ts";
 import { type Stored, StoredMessages } from "./stored.ts";
 
 type Context = ConnectorContext<NatsConfig, NatsClient>;
+
+export interface StreamMessage extends DeliveryInfo {
+  readonly message: Message;
+}
 
 const NEXT_KEY = sessionKey<{ sequence: number }>("nats browser");
 const MAX_POLL_BYTES = 16 * 1024 * 1024;
@@ -23,7 +27,7 @@ export async function openBrowser(
   streams: Streams,
   stream: StreamInfo,
   end = Infinity,
-): Promise<Poller<{ readonly message: Message }>> {
+): Promise<Poller<StreamMessage>> {
   const { config, session } = context;
   const [{ name }, subject] = [stream.config, required(config, "subject")];
   const durable = config.durable ?? durableName(name, subject);
@@ -45,8 +49,9 @@ export async function openBrowser(
   }
 
   return {
+    locate: ({ sequence }) => `sequence ${sequence} of stream ${name}`,
     async poll(max, signal) {
-      const items: { message: Message }[] = [];
+      const items: StreamMessage[] = [];
       let { sequence } = next;
       for (let bytes = 0; items.length < max && bytes < MAX_POLL_BYTES && !signal.aborted; ) {
         const found = await Promise.all(filters.map((filter) => stored.next(filter, sequence)));
@@ -54,7 +59,7 @@ export async function openBrowser(
         if (!first || first.seq > end) break;
         sequence = first.seq + 1;
         if (isLatestOnly && (await isSuperseded(first))) continue;
-        items.push({ message: fromStored(first, options) });
+        items.push(fromStored(first, options));
         bytes += first.data?.length ?? 0;
       }
       // Only now, because a failed request discards the items.
@@ -77,9 +82,10 @@ async function firstSequence(
   return config.deliver_policy === "last" ? ((await stored.last(subject))?.seq ?? 1) : 1;
 }
 
-function fromStored({ subject, seq, hdrs = "", data = "", time }: Stored, options: ReadOptions): Message {
+export function fromStored({ subject, seq, hdrs = "", data = "", time }: Stored, options: ReadOptions): StreamMessage {
   const msg = storedMsg(subject, Buffer.from(hdrs, "base64"), Buffer.from(data, "base64"));
-  return toMessage(msg, options, { deliveries: 1, sequence: seq, storedAt: nanosOf(time), pending: 0 });
+  const info = { deliveries: 1, sequence: seq, storedAt: nanosOf(time), pending: 0 };
+  return { ...info, message: toMessage(msg, options, info) };
 }
 
 function nanosOf(time: string): bigint {

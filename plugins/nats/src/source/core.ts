@@ -16,6 +16,7 @@ export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
     redelivery: no_jetstream ? "none" : "in-process",
     advances: !subscriber_mode,
     orderedCommit: false,
+    order: subscriber_mode ? "kept" : "single-reader",
     system: { name: "nats" },
     originKeys: ["mqb.src.nats_subject"],
     metadataKeys: ["*"],
@@ -68,6 +69,7 @@ export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
     }
     return {
       capacity,
+      locate: ({ id }) => `message ${id} of subject ${subject}`,
       flow: {
         maxMessages: capacity,
         maxBytes: MAX_BUFFERED_BYTES,

@@ -1,40 +1,37 @@
-import {
-  type ConnectorContext,
-  errors,
-  findMqbError,
-  kindOf,
-  type Message,
-  orAborted,
-  type Poller,
-  sessionKey,
-} from "@mqb/sdk";
-import { backoffDelay } from "@mqb/sdk/unstable";
+import { type ConnectorContext, type Message, Notifier, orAborted, type Poller, sessionKey } from "@mqb/sdk";
 import type { ConsumerInfo, Msg, StreamInfo } from "nats";
 import { type NatsClient, permissionDenied } from "../client.ts";
 import { DEFAULTS, type NatsConfig } from "../config.ts";
-import { type DeliveryInfo, deliveryInfo, HeaderCodec, type ReadOptions, toMessage } from "../convert.ts";
+import { deliveryInfo, HeaderCodec, type ReadOptions, toMessage } from "../convert.ts";
 import { natsErrors } from "../errors.ts";
 import type { Streams } from "../streams.ts";
+import { fromStored, type StreamMessage } from "./browser.ts";
 import { EphemeralPosition, hasMultipleSubjects, openDurable } from "./consumers.ts";
 import { ConsumerPartition } from "./partition.ts";
+import { ConsumerPending, RecentAcks } from "./pending.ts";
 import { Puller } from "./pull.ts";
 import { Replier } from "./replier.ts";
+import type { Stored } from "./stored.ts";
+import { findTrialMessage } from "./trial.ts";
 
 const STATE_KEY = sessionKey<SourceState>("nats source");
 const DRAIN_POLL_MS = 50;
 /** A live route does not delay a batch for fewer pending messages, which other readers may receive. */
 const MIN_LIVE_BACKLOG = 32;
 const ACK_TIMEOUT_MS = 30_000;
-const FIRST_NAK_DELAY_MS = 100;
-const MAX_NAK_DELAY_MS = 30_000;
+/** A middleware can hold the trial message until others arrive. */
+const TRIAL_TIMEOUT_MS = 30_000;
 const MAX_TRACKED_FAILURES = 100_000;
 const MAX_LOGGED_SEQUENCES = 100;
 
 type Context = ConnectorContext<NatsConfig, NatsClient>;
 
-interface Received extends DeliveryInfo {
-  readonly message: Message;
-  readonly ackSubject: string;
+interface Received extends StreamMessage {
+  deliveries: number;
+  /** That of the latest delivery. A trial message has none until the consumer delivers it. */
+  ackSubject: string | undefined;
+  /** The monotonic time of the latest delivery. */
+  receivedAt: number;
 }
 
 /** State that survives reconnects. */
@@ -59,18 +56,25 @@ export async function openConsumer(
   snapshot?: StreamInfo,
 ): Promise<Poller<Received>> {
   const { config, session } = context;
+  const isFirstOpen = !session.has(STATE_KEY);
   const state = session.ensure(STATE_KEY, () => new SourceState());
   const consumer = await (config.subscriber_mode
     ? state.position.open(streams, context, snapshot)
     : openDurable(streams, context));
   const partition = config.subscriber_mode ? undefined : await ConsumerPartition.open(streams, consumer, context);
-  return new StreamPoller(context, streams, consumer, state, partition, end);
+  const trial = isFirstOpen ? await findTrialMessage(context, streams, consumer) : undefined;
+
+  const poller = new StreamPoller(context, streams, consumer, state, partition, end);
+  if (trial) poller.startTrial(trial);
+  return poller;
 }
 
 /**
  * Reads a JetStream consumer. A message is in `unsettled` from its arrival, including while it is prefetched, until its ack is
  * confirmed or it is returned to the server; the lease keeps the server from redelivering it meanwhile. On close, the unsettled
  * messages become the orphans of `SourceState`, and are nacked if the connection is still open.
+ *
+ * During a trial (see `findTrialMessage`), nothing is pulled until the route has settled that one message.
  *
  * A drain that ends at the backlog requests only as many messages as were pending, so that newer ones are not delivered and
  * returned. After the sequence `end` it requests only redeliveries, until the ack floor has passed it.
@@ -79,6 +83,7 @@ class StreamPoller implements Poller<Received> {
   readonly intervalMs = 0;
   readonly capacity: number;
   readonly lease: Poller<Received>["lease"];
+  readonly pendingMessages: ConsumerPending<Received> | undefined;
   readonly positionOf?: NonNullable<Poller<Received>["positionOf"]>;
   private readonly partition: ConsumerPartition | undefined;
   private readonly context: Context;
@@ -98,6 +103,10 @@ class StreamPoller implements Poller<Received> {
   private acksFinished = 0;
   private readonly end: number;
   private reachedEnd = false;
+  /** Set if a redelivery of an acknowledged message must be skipped. A cluster can lose acks when its leader changes. */
+  private recentAcks: RecentAcks | undefined;
+  private trial: { readonly sequence: number; readonly settled: Notifier } | undefined;
+  private renewedAt: number;
 
   constructor(
     context: Context,
@@ -136,16 +145,37 @@ class StreamPoller implements Poller<Received> {
         this.puller.fail(permissionDenied(target, denial));
       else this.replier.denied(denial);
     });
-    this.lease = {
-      renewEveryMs: ackWaitNanos / 1e6 / 3,
-      renew: async () => {
-        if (!client.closed.aborted) for (const item of this.unsettled.values()) this.respond(item, "+WPI");
-      },
-    };
+    if (context.keepsOrder) {
+      this.recentAcks = new RecentAcks();
+      this.pendingMessages = new ConsumerPending(context, consumer, {
+        puller: this.puller,
+        unsettled: this.unsettled,
+        info: () => this.info(),
+        isOnTrial: () => this.trial !== undefined,
+      });
+    }
+    this.renewedAt = clock.monotonic();
+    this.lease = { renewEveryMs: ackWaitNanos / 1e6 / 3, renew: async () => this.renew(ackWaitNanos / 1e6) };
     this.recoverOrphans(clock.monotonic() - state.orphanedAt < ackWaitNanos / 1e6);
   }
 
+  startTrial(stored: Stored): void {
+    const item = { ...fromStored(stored, this.readOptions), ackSubject: undefined, receivedAt: Infinity };
+    this.trial = { sequence: item.sequence, settled: new Notifier(this.context.clock) };
+    this.recentAcks ??= new RecentAcks();
+    this.unsettled.set(item.sequence, item);
+    this.puller.add(item, item.message.payload.length);
+  }
+
   async poll(max: number, signal: AbortSignal): Promise<Received[]> {
+    if (this.trial) {
+      if (this.puller.length > 0) return this.puller.takeAll();
+      const { sequence, settled } = this.trial;
+      await settled.until(() => !this.unsettled.has(sequence), signal, TRIAL_TIMEOUT_MS);
+      if (signal.aborted) return [];
+      this.trial = undefined;
+    }
+
     const { draining } = this.context;
     const minBacklog = draining ? 1 : MIN_LIVE_BACKLOG;
     const expectsMore = (): boolean => this.pending >= minBacklog && this.unsettled.size < this.capacity;
@@ -153,6 +183,24 @@ class StreamPoller implements Poller<Received> {
     if (!this.reachedEnd || !this.context.config.subscriber_mode) return items;
     // No other reader needs the newer messages of an ephemeral consumer.
     return items.filter(({ sequence }) => sequence <= this.end);
+  }
+
+  /** The server does not report an expired `ack_wait`, so this infers it from a late renewal, as after a suspended process. */
+  private renew(ackWaitMs: number): boolean {
+    const { client, clock, config } = this.context;
+    const expiredBefore = clock.monotonic() - ackWaitMs;
+    const isLate = this.renewedAt < expiredBefore && !config.subscriber_mode;
+    let isIntact = true;
+
+    for (const item of this.unsettled.values()) {
+      if (isLate && item.receivedAt < expiredBefore && !this.isLastDelivery(item)) {
+        // A nack at the close would take it from its new reader.
+        this.unsettled.delete(item.sequence);
+        isIntact = false;
+      } else if (!client.closed.aborted) this.respond(item, "+WPI");
+    }
+    this.renewedAt = clock.monotonic();
+    return isIntact;
   }
 
   locate({ sequence }: Received): string {
@@ -169,7 +217,12 @@ class StreamPoller implements Poller<Received> {
   }
 
   private async settle(items: readonly Received[], body: string): Promise<void> {
-    for (const { sequence } of items) this.unsettled.delete(sequence);
+    for (const item of items) {
+      this.unsettled.delete(item.sequence);
+      this.recentAcks?.add(item);
+    }
+    this.pendingMessages?.onAck(items.length);
+    this.trial?.settled.notify();
     this.acksStarted++;
     try {
       await this.sendAcks(items, body);
@@ -192,19 +245,18 @@ class StreamPoller implements Poller<Received> {
     const { client } = this.context;
     const last = this.end === Infinity ? undefined : items.at(-1);
     for (const item of items) if (item !== last) this.respond(item, body);
-    if (!last) return client.flush();
+    if (!last?.ackSubject) return client.flush();
     const response = client.connection.request(last.ackSubject, body || undefined, { timeout: ACK_TIMEOUT_MS });
     await orAborted(response, client.closed);
   }
 
-  /** Returns a failed message to the server, so that it does not block the others. After an outage it stays in memory. */
+  /** Returns a failed message to the server, so that it does not block the others. */
   release(item: Received, error: unknown): boolean {
     const { accounting, client } = this.context;
-    if (!isMessageFailure(error) || accounting.isClosing || client.closed.aborted || client.connection.isClosed())
-      return false;
+    if (!item.ackSubject || accounting.isClosing || client.closed.aborted || client.connection.isClosed()) return false;
     if (this.countFailure(item) >= (this.context.config.max_deliveries ?? Infinity)) this.terminate(item, error);
     else if (this.isLastDelivery(item)) return false;
-    else this.respond(item, delayedNak(item.deliveries));
+    else this.respond(item, "-NAK");
     this.unsettled.delete(item.sequence);
     return true;
   }
@@ -252,6 +304,7 @@ class StreamPoller implements Poller<Received> {
     this.saveOrphans();
     this.logLastDeliveries();
     if (context.client.closed.aborted) return;
+    this.pendingMessages?.close();
     await this.puller.stop();
     this.saveOrphans();
     if (context.config.peek) {
@@ -266,12 +319,26 @@ class StreamPoller implements Poller<Received> {
     state.orphans = state.orphans.filter((item) => this.isLastDelivery(item));
   }
 
-  private accept(msg: Msg): Received {
+  private accept(msg: Msg): Received | undefined {
     const ackSubject = msg.reply!;
     const info = deliveryInfo(ackSubject);
     const { deliveries, sequence, storedAt, pending } = info;
+    const receivedAt = this.context.clock.monotonic();
+    this.pendingMessages?.onDelivery(info, info.consumerSequence);
+
+    // Delivering a message a second time would put it after newer ones.
+    if (this.recentAcks?.has(info)) {
+      this.context.client.connection.publish(ackSubject);
+      return undefined;
+    }
+    const held = this.recentAcks && this.unsettled.get(sequence);
+    if (held?.storedAt === storedAt) {
+      Object.assign(held, { ackSubject, deliveries, receivedAt });
+      return undefined;
+    }
+
     const message = toMessage(msg, this.readOptions, info);
-    const item = { deliveries, sequence, storedAt, pending, ackSubject, message };
+    const item = { deliveries, sequence, storedAt, pending, ackSubject, receivedAt, message };
     this.pending = pending;
     this.reachedEnd ||= sequence >= this.end;
     this.limitRequests(this.puller.limit - 1, sequence);
@@ -286,7 +353,7 @@ class StreamPoller implements Poller<Received> {
   }
 
   private respond({ ackSubject }: Received, body: string): void {
-    this.context.client.connection.publish(ackSubject, body || undefined);
+    if (ackSubject) this.context.client.connection.publish(ackSubject, body || undefined);
   }
 
   private isAckSubject(subject: string): boolean {
@@ -355,19 +422,4 @@ class StreamPoller implements Poller<Received> {
 
 function failureKey({ storedAt, sequence }: Received): string {
   return `${storedAt} ${sequence}`;
-}
-
-/** Whether a nack blames the message. A nack without an error means that the message was not attempted. */
-function isMessageFailure(error: unknown): boolean {
-  if (error === undefined) return false;
-  if (findMqbError(error, ({ code }) => code === errors.THROTTLED.code || code === errors.ABORTED.code)) return false;
-  const kind = kindOf(error, "retryable");
-  return kind === "retryable" || kind === "permanent";
-}
-
-/** The first redelivery is immediate, as in mq-bridge. Later ones back off exponentially. */
-function delayedNak(deliveries: number): string {
-  if (deliveries <= 1) return "-NAK";
-  const ms = backoffDelay({ initialMs: FIRST_NAK_DELAY_MS, maxMs: MAX_NAK_DELAY_MS }, deliveries - 2);
-  return `-NAK ${JSON.stringify({ delay: ms * 1e6 })}`;
 }

@@ -36,7 +36,10 @@ export class ConsumerPartition implements SourcePartition {
     if ((config.max_deliver ?? -1) > 0) {
       if (!positionLink.isRequired) return undefined;
       const reason = `exactly_once needs unlimited deliveries, but the consumer ${name} has max_deliver ${config.max_deliver}`;
-      throw errors.INVALID_CONFIG({ target, reason }, { hint: "set it to -1, and use max_deliveries instead" });
+      throw errors.INVALID_CONFIG(
+        { target, reason },
+        { hint: "set it to -1, and use the route's max_attempts and dead_letter instead" },
+      );
     }
     const { created } = await manager.streams.info(stream);
     const id = `nats:${stream}@${created}/${name}/${filtersOf(config)?.join() ?? ">"}`;

@@ -9,6 +9,7 @@ const HEARTBEAT_NANOS = 5e9;
 const IDLE_TIMEOUT_MS = 12_500;
 /** While the server sends a backlog, the time to wait for the rest of a batch. */
 const GATHER_MS = 20;
+const FETCH_WAIT_MS = 250;
 const MAX_PREFETCH_BYTES = 16 * 1024 * 1024;
 
 /**
@@ -32,7 +33,12 @@ export class Puller<Item> {
   private lastActivity = 0;
   private failure: unknown;
 
-  constructor(context: ConnectorContext<unknown, NatsClient>, consumer: ConsumerInfo, accept: (msg: Msg) => Item) {
+  /** @param accept Converts a message, or returns `undefined` to skip it. */
+  constructor(
+    context: ConnectorContext<unknown, NatsClient>,
+    consumer: ConsumerInfo,
+    accept: (msg: Msg) => Item | undefined,
+  ) {
     const { client, clock } = context;
     this.context = context;
     this.consumer = consumer;
@@ -46,7 +52,9 @@ export class Puller<Item> {
           this.lastActivity = clock.monotonic();
           if (!msg.reply) return this.onStatus(msg);
           this.outstanding = Math.max(0, this.outstanding - 1);
-          this.add(accept(msg), msg.data.length);
+          const item = accept(msg);
+          if (item === undefined) this.changed.notify();
+          else this.add(item, msg.data.length);
         } catch (cause) {
           this.fail(cause);
         }
@@ -92,21 +100,34 @@ export class Puller<Item> {
     return entries.map(({ item }) => item);
   }
 
+  /** Requests `count` items regardless of `limit`, and returns those that arrive shortly. It requests no batch ahead. */
+  async fetch(count: number, signal: AbortSignal): Promise<Item[]> {
+    this.request(count, count);
+    await this.changed.until(() => this.outstanding === 0 || this.length >= count, signal, FETCH_WAIT_MS);
+    return this.takeAll();
+  }
+
+  /** Removes the prefetched items. */
+  takeAll(): Item[] {
+    this.bytes = 0;
+    return this.items.splice(0).map(({ item }) => item);
+  }
+
   /** Unsubscribes, and resolves when the messages in transit have arrived. */
   stop(): Promise<void> {
     return this.subscription.drain();
   }
 
   /** Ensures that a request is open unless enough is buffered, and returns whether more is wanted. */
-  private request(max: number): boolean {
+  private request(max: number, limit = this.limit): boolean {
     if (this.failure) throw this.failure;
     const { client, clock } = this.context;
-    if (this.limit === 0 || this.length >= max || this.bytes >= MAX_PREFETCH_BYTES) return false;
+    if (limit === 0 || this.length >= max || this.bytes >= MAX_PREFETCH_BYTES) return false;
     if (this.outstanding > 0 && clock.monotonic() - this.lastActivity < IDLE_TIMEOUT_MS) return true;
     const { max_batch, max_bytes, max_expires } = this.consumer.config;
     const expires = Math.min(EXPIRES_NANOS, max_expires || Infinity);
     const request = {
-      batch: Math.min(max - this.length, this.limit, max_batch || Infinity),
+      batch: Math.min(max - this.length, limit, max_batch || Infinity),
       max_bytes: Math.min(Math.max(MAX_PREFETCH_BYTES, 2 * client.maxPayload), max_bytes || Infinity),
       expires,
       idle_heartbeat: Math.min(HEARTBEAT_NANOS, Math.floor(expires / 2)),

@@ -34,6 +34,7 @@ const streamSource = pollSource<NatsConfig, NatsClient, { readonly message: Mess
     return {
       redelivery: config.peek || mayUseCore(config) ? "in-process" : "durable",
       orderedCommit: false,
+      order: isDurable ? "single-reader" : "kept",
       tracksPositions: isDurable,
       originKeys: ["mqb.src.nats_subject", "mqb.src.nats_stream_sequence"],
       metadataKeys: ["*"],
@@ -46,6 +47,7 @@ const streamSource = pollSource<NatsConfig, NatsClient, { readonly message: Mess
   },
   toMessage: ({ message }) => message,
   async open(context) {
+    checkMaxDeliveries(context);
     const { stream } = context.config;
     if (stream != null) return openStream(context, stream);
     const location = context.session.get(LOCATION_KEY) ?? (await locateStream(context));
@@ -81,6 +83,16 @@ export const source: Source<NatsConfig, NatsClient> = {
     );
   },
 };
+
+/** The option counts nacks, and a route that retries a message in place sends none. */
+function checkMaxDeliveries({ config, keepsOrder, deadLetters, target }: Context): void {
+  if (config.max_deliveries == null || (!keepsOrder && !deadLetters)) return;
+  const reason = `max_deliveries does not apply to a route that ${deadLetters ? "has a dead_letter" : "keeps an order"}`;
+  throw errors.INVALID_CONFIG(
+    { target, reason },
+    { hint: "remove it, and use the route's max_attempts and dead_letter" },
+  );
+}
 
 /** Whether the input subscribes to its subject if no stream captures it. */
 function mayUseCore({ subscriber_mode, stream, start_from, deliver_policy }: NatsConfig): boolean {

@@ -16,6 +16,8 @@ const NO_OPTIONS = /^unsupported (?:options )?startup parameter/;
 const INVALID_ROW = /^(?:21|22|23|27|44|54001|P000[14])/;
 /** A valid row would fail too: privileges, missing objects, a read-only node, exhausted resources, corruption. */
 const ENVIRONMENT = /^(?:0[ALP]|2200H|25|3F|42|53|54|55(?!P03|006)|58|F0|HV|XX00[12])/;
+/** Deadlocks, serialization failures, lock and statement timeouts, and internal errors. */
+const BUSY = /^(?:40|55|57|72|XX)/;
 
 /** Converts a driver error to an mqb error. */
 export function classify(error: unknown, target: string): MqbError {
@@ -34,7 +36,9 @@ export function classify(error: unknown, target: string): MqbError {
   if (isInvalidValue(serverError)) return rejectedStatement(failure, options);
   if (ENVIRONMENT.test(code)) return sqlErrors.ENVIRONMENT(failure, options);
   if (INVALID_ROW.test(code)) return rejectedStatement(failure, options);
-  return commonErrors.THROTTLED(failure, options);
+  if (BUSY.test(code)) return commonErrors.THROTTLED(failure, options);
+  // A trigger can raise any code for one row. As an outage, that would be retried without end.
+  return commonErrors.REQUEST_FAILED(failure, options);
 }
 
 /** Detects errors that one value caused although their SQLSTATE class usually describes the environment. */

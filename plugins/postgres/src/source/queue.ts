@@ -9,8 +9,8 @@ export function openQueue(pool: Connections, { sql, columns }: TableInfo): SqlQu
   const types = queueTypes(unquoted, pool.target, { isInteger: (type) => /^pg_catalog\.int[248]$/.test(type) });
   const bytes = types.payload === "pg_catalog.bytea" ? "t.payload" : "convert_to(t.payload::text, 'UTF8')";
   const free = "locked_until IS NULL OR locked_until < now()";
-  const claimSql = (max: number, leaseMs: number): string =>
-    `WITH picked AS (SELECT id FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max} FOR UPDATE SKIP LOCKED) UPDATE ${sql} AS t SET locked_until = now() + interval '${leaseMs} milliseconds' FROM picked WHERE t.id = picked.id RETURNING t.id, encode(${bytes}, 'base64'), t.locked_until::text`;
+  const claimSql = (max: number, leaseMs: number, lock: string): string =>
+    `WITH picked AS (SELECT id FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max} ${lock}) UPDATE ${sql} AS t SET locked_until = now() + interval '${leaseMs} milliseconds' FROM picked WHERE t.id = picked.id RETURNING t.id, encode(${bytes}, 'base64'), t.locked_until::text`;
   const isLeased = "id = ANY($1::text::int8[]) AND locked_until::text = $2";
   const run = (statement: string, values: readonly unknown[]): Promise<Awaited<ReturnType<typeof raw>>> =>
     retryOnDeadlock(() => pool.use((client) => raw(client, statement, values)));
@@ -19,7 +19,9 @@ export function openQueue(pool: Connections, { sql, columns }: TableInfo): SqlQu
     return claimOf((await run(select, [])).rows);
   };
   return {
-    ...claimMethods(pool, async (client, max, leaseMs) => claimOf(await lastRows(client, claimSql(max, leaseMs)))),
+    ...claimMethods(pool, async (client, max, leaseMs, lock) =>
+      claimOf(await lastRows(client, claimSql(max, leaseMs, lock))),
+    ),
     peek: (max) => read(free, max),
     browse: (after, max) => read(after === undefined ? "true" : `id > ${after}`, max),
     async remove({ token }, ids) {
@@ -28,10 +30,15 @@ export function openQueue(pool: Connections, { sql, columns }: TableInfo): SqlQu
     async release({ token }, ids) {
       await run(`UPDATE ${sql} SET locked_until = NULL WHERE ${isLeased}`, [arrayOf(ids), token]);
     },
-    async renew(claim, ids, leaseMs): Promise<Claim> {
+    async renew(claim, ids, leaseMs) {
       const update = `UPDATE ${sql} SET locked_until = now() + $3::text::interval WHERE ${isLeased} RETURNING locked_until::text`;
       const { rows } = await run(update, [arrayOf(ids), claim.token, `${leaseMs} milliseconds`]);
-      return { ...claim, token: rows[0]?.[0] ?? claim.token };
+      return { token: rows[0]?.[0] ?? claim.token, count: rows.length };
+    },
+    async leases(withinMs) {
+      const isRunning = `locked_until BETWEEN now() AND now() + interval '${withinMs} milliseconds'`;
+      const { rows } = await run(`SELECT count(*), max(locked_until)::text FROM ${sql} WHERE ${isRunning}`, []);
+      return { count: Number(rows[0]?.[0]), expiry: String(rows[0]?.[1]) };
     },
     async pending() {
       const { rows } = await run(`SELECT count(*) FROM ${sql} WHERE ${free}`, []);

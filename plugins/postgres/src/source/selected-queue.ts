@@ -44,7 +44,7 @@ export async function openSelectedQueue(
       const isLeased = `${matchesIds} AND locked_until::text = ANY($2::text::text[])`;
       await run(`UPDATE ${sql} SET locked_until = NULL WHERE ${isLeased}`, [arrayOf(ids), token]);
     },
-    renew: async (claim) => claim,
+    renew: async ({ token }, ids) => ({ token, count: ids.length }),
     // Only the statement defines which rows are pending, and it returned none.
     pending: async () => 0,
   };

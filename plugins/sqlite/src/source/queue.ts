@@ -12,13 +12,15 @@ export function openQueue(session: Access, { sql, columns }: TableInfo): SqlQueu
   queueTypes(columns, session.target, { isInteger: (type) => affinityOf(type) === "integer", ignoresCase: true });
   const free = `locked_until IS NULL OR locked_until <= ${NOW}`;
   const lease = (ms: number): string => `+${(ms / 1000).toFixed(3)} seconds`;
-  /** Runs an UPDATE or DELETE for the rows that still have this lease. */
+  /** Runs an UPDATE or DELETE for the rows that still have this lease, and counts them. */
   const changeLeased = (statement: string, values: readonly string[], ids: readonly string[], token: string) =>
     session.transaction(() => {
+      let count = 0;
       for (const chunk of chunks(ids.map(BigInt), MAX_IDS)) {
         const isLeased = `id IN (${chunk.map(() => "?").join(", ")}) AND locked_until = ?`;
-        session.prepare(`${statement} WHERE ${isLeased}`).run(...values, ...chunk, token);
+        count += Number(session.prepare(`${statement} WHERE ${isLeased}`).run(...values, ...chunk, token).changes);
       }
+      return count;
     });
   const read = async (where: string, max: number, ...values: bigint[]): Promise<Omit<Claim, "token">> => {
     const select = `SELECT id, ${textAsBytes("payload")} FROM ${sql} WHERE ${where} ORDER BY id LIMIT ?`;
@@ -48,12 +50,21 @@ export function openQueue(session: Access, { sql, columns }: TableInfo): SqlQueu
     peek: (max) => read(free, max),
     browse: (after, max) => (after === undefined ? read("true", max) : read("id > ?", max, after)),
     takeUncertain: () => [],
-    remove: ({ token }, ids) => changeLeased(`DELETE FROM ${sql}`, [], ids, token),
-    release: ({ token }, ids) => changeLeased(`UPDATE ${sql} SET locked_until = NULL`, [], ids, token),
-    async renew(claim, ids, leaseMs): Promise<Claim> {
+    async remove({ token }, ids) {
+      await changeLeased(`DELETE FROM ${sql}`, [], ids, token);
+    },
+    async release({ token }, ids) {
+      await changeLeased(`UPDATE ${sql} SET locked_until = NULL`, [], ids, token);
+    },
+    async renew(claim, ids, leaseMs) {
       const [token] = (await session.use(() => session.prepare(`SELECT ${LATER}`).get(lease(leaseMs)))) as [string];
-      await changeLeased(`UPDATE ${sql} SET locked_until = ?`, [token], ids, claim.token);
-      return { ...claim, token };
+      const count = await changeLeased(`UPDATE ${sql} SET locked_until = ?`, [token], ids, claim.token);
+      return { token, count };
+    },
+    async leases(withinMs) {
+      const select = `SELECT count(*), max(locked_until) FROM ${sql} WHERE locked_until > ${NOW} AND locked_until <= ${LATER}`;
+      const [count, expiry] = (await session.use(() => session.prepare(select).get(lease(withinMs)))) as unknown[];
+      return { count: Number(count), expiry: String(expiry) };
     },
     async pending() {
       const [count] = (await session.use(() => session.prepare(`SELECT count(*) FROM ${sql} WHERE ${free}`).get())) as [

@@ -2,6 +2,7 @@ import {
   asBuffer,
   batchOf,
   type Delivery,
+  type Disposition,
   EMPTY_BATCH,
   type Message,
   type MessageBatch,
@@ -21,6 +22,7 @@ export function joinBatches(parts: readonly MessageBatch[]): MessageBatch {
   const joined = slabs.every((slab) => slab !== undefined) ? joinSlabs(slabs, partIndex) : joinMessages(parts);
   if (parts.every((part) => part.positions || part.length === 0))
     joined.positions = (index) => partIndex.read(index, (part, at) => part.positions!(at));
+  if (parts.every((part) => part.locate || part.length === 0)) joined.locate = partIndex.locate.bind(partIndex);
   return joined;
 }
 
@@ -43,6 +45,10 @@ class PartIndex {
     this.starts = new Uint32Array(parts.length + 1);
     for (let i = 0; i < parts.length; i++) this.starts[i + 1] = this.starts[i]! + parts[i]!.length;
     this.length = this.starts[parts.length]!;
+  }
+
+  locate(index: number): string {
+    return this.read(index, (part, at) => part.locate!(at));
   }
 
   /** Calls `read` with the part and the position within it. */
@@ -106,6 +112,7 @@ export function joinDeliveries(parts: readonly Delivery[]): Delivery {
         from = to;
       }
     },
+    commitPart: parts.some((part) => part.commitPart) ? (dispositions) => commitParts(parts, dispositions) : undefined,
     unsafeRecycle() {
       for (const part of parts) part.unsafeRecycle?.();
     },
@@ -114,6 +121,18 @@ export function joinDeliveries(parts: readonly Delivery[]): Delivery {
       return first && inSequence([first, ...parts.slice(1).map(detachOrCommit)]);
     },
   };
+}
+
+async function commitParts(
+  parts: readonly Delivery[],
+  dispositions: readonly (Disposition | undefined)[],
+): Promise<void> {
+  let from = 0;
+  for (const part of parts) {
+    const own = dispositions.slice(from, from + part.batch.length);
+    if (own.some((disposition) => disposition !== undefined)) await part.commitPart?.(own);
+    from += own.length;
+  }
 }
 
 function detachOrCommit(part: Delivery): () => Promise<void> {

@@ -127,15 +127,14 @@ class MessageFilter implements Stage {
     });
     const result = { batch: batch.select(matched), origins: matched, rejected };
     if (unmatched !== "reject") return result;
-    return { ...result, onCommit: (dispositions) => rejectOthers(matched, batch.length, dispositions) };
-  }
-}
 
-function rejectOthers(matched: Uint32Array, length: number, dispositions?: readonly Disposition[]): Disposition[] {
-  const omitted = reject(new Error("the message does not match the filter"));
-  const kept = new Set(matched);
-  return Array.from({ length }, (_, index) => {
-    const disposition = dispositions?.[index] ?? ACK;
-    return disposition === ACK && !kept.has(index) ? omitted : disposition;
-  });
+    const omitted = reject(new Error("the message does not match the filter"));
+    const taken = new Set([...matched, ...failed.map(({ index }) => index)]);
+    const settle = (given: Disposition, index: number) => (given === ACK && !taken.has(index) ? omitted : given);
+    return {
+      ...result,
+      onCommit: (given) => Array.from({ length: batch.length }, (_, index) => settle(given?.[index] ?? ACK, index)),
+      onCommitPart: (dispositions) => dispositions.map((given, index) => given && settle(given, index)),
+    };
+  }
 }

@@ -9,6 +9,7 @@ import {
   type MessageBatch,
   onAbort,
 } from "@mqb/sdk";
+import { range } from "../batch/join.ts";
 import type { BatchSource, Slot, Waiter } from "./queue.ts";
 import { CORRELATION_ID, DONE, type Topic, topicTarget } from "./topic.ts";
 
@@ -20,6 +21,8 @@ interface MemoryConsumerSettings {
   readonly log: Logger;
   /** While the route closes, nacked messages are kept for `close`, which requeues all deliveries in their order. */
   readonly accounting?: { readonly isClosing: boolean };
+  /** Nacked messages always return to the front. */
+  readonly keepsOrder?: boolean | undefined;
   /** Called for each reply without a pending request. Default: log at debug level. */
   readonly onUnmatchedReply?: () => void;
 }
@@ -80,7 +83,8 @@ export class MemoryConsumer implements Consumer, Waiter {
     this.topic.readers -= 1;
     this.watch(undefined);
     this.stopWaiting();
-    if (this.outstanding) this.source.restore([...this.outstanding.values()]);
+    if (this.outstanding)
+      this.source.restore([...this.outstanding].flatMap(([delivery, slot]) => delivery.unsettledOf(slot)));
     this.outstanding?.clear();
     this.source.detach();
   }
@@ -95,8 +99,12 @@ export class MemoryConsumer implements Consumer, Waiter {
     };
   }
 
-  /** Called once by each delivery. */
-  settle(delivery: MemoryDelivery, dispositions: readonly Disposition[] | undefined): Promise<void> {
+  /** @param isPart Whether the delivery stays open for the messages without a disposition. */
+  settle(
+    delivery: MemoryDelivery,
+    dispositions: readonly (Disposition | undefined)[] | undefined,
+    isPart = false,
+  ): Promise<void> {
     if (this.outstanding && this.outstanding.get(delivery) !== delivery.slot) {
       const reason = "a batch was committed after it was requeued";
       return Promise.reject(errors.CLOSED({ target: `the consumer of ${topicTarget(this.topic)}`, reason }));
@@ -110,16 +118,18 @@ export class MemoryConsumer implements Consumer, Waiter {
     } else if (this.topic.replies.size > 0 && this.source.exclusive) {
       for (let i = 0; i < batch.length; i++) this.topic.replies.settle(batch.metadata(i))?.acknowledged();
     }
-    if (this.outstanding?.get(delivery) === delivery.slot) this.outstanding.delete(delivery);
+    if (isPart) delivery.settled = dispositions?.slice();
+    else if (this.outstanding?.get(delivery) === delivery.slot) this.outstanding.delete(delivery);
     return DONE;
   }
 
-  private settleEach(delivery: MemoryDelivery, dispositions: readonly Disposition[]): void {
+  private settleEach(delivery: MemoryDelivery, dispositions: readonly (Disposition | undefined)[]): void {
     const { batch } = delivery;
     const { replies } = this.topic;
     const nacked: number[] = [];
     for (let i = 0; i < dispositions.length; i++) {
-      const disposition = dispositions[i]!;
+      const disposition = dispositions[i];
+      if (!disposition || delivery.settled?.[i]) continue;
       if (disposition.type === "nack") nacked.push(i);
       else if (disposition.type === "reply") this.reply(batch, i, disposition);
       else if (replies.size > 0 && this.source.exclusive) replies.settle(batch.metadata(i))?.acknowledged();
@@ -149,7 +159,7 @@ export class MemoryConsumer implements Consumer, Waiter {
     const part = nacked.length === batch.length ? batch : batch.select(Uint32Array.from(nacked));
     const slot: Slot = { batch: part, from: 0, nackCount };
     if (this.settings.accounting?.isClosing) this.outstanding!.set(delivery, slot);
-    else if (nackCount < MAX_FRONT_REQUEUES) this.source.restore([slot]);
+    else if (this.settings.keepsOrder || nackCount < MAX_FRONT_REQUEUES) this.source.restore([slot]);
     else this.source.append(slot);
   }
 
@@ -193,6 +203,8 @@ export class MemoryConsumer implements Consumer, Waiter {
 class MemoryDelivery implements Delivery {
   readonly batch: MessageBatch;
   readonly slot: Slot;
+  /** The argument of the last `commitPart`. */
+  settled: readonly (Disposition | undefined)[] | undefined;
   private readonly consumer: MemoryConsumer;
 
   constructor(slot: Slot, consumer: MemoryConsumer) {
@@ -203,5 +215,17 @@ class MemoryDelivery implements Delivery {
 
   commit(dispositions?: readonly Disposition[]): Promise<void> {
     return this.consumer.settle(this, dispositions);
+  }
+
+  commitPart(dispositions: readonly (Disposition | undefined)[]): Promise<void> {
+    return this.consumer.settle(this, dispositions, true);
+  }
+
+  /** Removes the settled messages from the outstanding slot. One that a commit has replaced has only nacked messages. */
+  unsettledOf(slot: Slot): Slot[] {
+    const { settled } = this;
+    if (!settled || slot !== this.slot) return [slot];
+    const indexes = range(0, this.batch.length).filter((index) => !settled[index]);
+    return indexes.length > 0 ? [{ ...slot, batch: this.batch.select(indexes) }] : [];
   }
 }

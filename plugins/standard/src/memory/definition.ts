@@ -89,6 +89,7 @@ export const memory = defineEndpoint({
       // that a process has read are lost if it exits.
       redelivery: redeliveryOf(config),
       orderedCommit: false,
+      order: config.subscribe_mode || config.ipc ? "kept" : "single-reader",
       replies: !config.ipc,
       stableIds: true,
       positions: "none",
@@ -102,8 +103,8 @@ export const memory = defineEndpoint({
       if (ipc) return IpcConsumer.open(ipc, { capacity, enableNack }, context);
       const topic = topicOf(config, context);
       const source = config.subscribe_mode ? subscribe(topic, context) : topic.asQueue();
-      const { log, accounting } = context;
-      return new MemoryConsumer(topic, source, { enableNack, log, accounting });
+      const { log, accounting, keepsOrder } = context;
+      return new MemoryConsumer(topic, source, { enableNack, log, accounting, keepsOrder });
     },
   },
   output: {
@@ -143,7 +144,7 @@ function openPublisher(config: MemorySettings, context: OpenContext): Publisher 
   const topic = topicOf(config, context);
   if (config.subscribe_mode) topic.asLog();
   const publisher = new MemoryPublisher(topic, context);
-  return config.request_reply ? new RequestPublisher(publisher, config.request_timeout_ms, context.clock) : publisher;
+  return config.request_reply ? new RequestPublisher(publisher, config.request_timeout_ms, context) : publisher;
 }
 
 function topicOf(config: MemorySettings, context: OpenContext): Topic {

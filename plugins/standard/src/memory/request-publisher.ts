@@ -9,15 +9,19 @@ import {
   failed,
   type Message,
   type MessageBatch,
-  type Outcome,
+  type OpenContext,
   orAborted,
+  type Outcome,
   type Publisher,
   replied,
+  type SlowStep,
 } from "@mqb/sdk";
 import { allFailed } from "../composite.ts";
 import type { MemoryPublisher } from "./publisher.ts";
 import { CORRELATION_ID, type Topic, topicTarget } from "./topic.ts";
 
+/** The route gives a slow responder at least this many requests at a time. */
+const CONCURRENT_REQUESTS = 64;
 const TIMED_OUT = Symbol("timed out");
 
 /** Sends to a topic and waits for a reply to every message. */
@@ -25,17 +29,20 @@ export class RequestPublisher implements Publisher {
   private readonly inner: MemoryPublisher;
   private readonly timeoutMs: number;
   private readonly clock: Clock;
+  private readonly step: SlowStep;
   private readonly closing = new AbortScope();
 
-  constructor(inner: MemoryPublisher, timeoutMs: number, clock: Clock) {
+  constructor(inner: MemoryPublisher, timeoutMs: number, context: OpenContext) {
     this.inner = inner;
     this.timeoutMs = timeoutMs;
-    this.clock = clock;
+    this.clock = context.clock;
+    this.step = context.slowStep(CONCURRENT_REQUESTS);
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (batch.length === 0) return undefined;
     if (this.closing.signal.aborted) return allFailed(batch, errors.CLOSED({ target: topicTarget(this.inner.topic) }));
+    const slice = this.step.begin();
     const requests = new Requests(batch, this.inner.topic);
     // The timeout also covers waiting for topic capacity.
     const scope = new AbortScope(signal, this.closing.signal).abortAfter(this.clock, this.timeoutMs, () => TIMED_OUT);
@@ -52,6 +59,7 @@ export class RequestPublisher implements Publisher {
       if (reason === TIMED_OUT) requests.timeOut(this.timeoutMs);
       else requests.abortSend();
     }
+    slice.end();
     scope.release();
     // Withdraws a batch that still waits for capacity.
     if (isBlocked) scope.abort();

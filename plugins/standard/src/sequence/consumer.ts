@@ -154,6 +154,8 @@ export class SequenceConsumer implements Consumer {
           this.changed.notify();
         }
       },
+      // A phase ends only after `commit`, which also sees every nack.
+      commitPart: delivery.commitPart?.bind(delivery),
       ...(release ? { unsafeRecycle: () => release.call(delivery) } : {}),
     };
   }

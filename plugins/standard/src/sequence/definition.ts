@@ -87,10 +87,12 @@ export const sequence = defineEndpoint({
 /** Offers the guarantees that all phases share, and has the requirements of any phase. */
 function capabilitiesOf(settings: SequenceSettings, children: readonly ResolvedChild[]): InputCapabilities {
   const all = children.map((child) => child.input).filter((item) => item !== undefined);
+  const orders = all.map(({ order, orderedCommit }) => order ?? (orderedCommit ? "kept" : "single-reader"));
   return {
     redelivery:
       (["none", "in-process"] as const).find((level) => all.some((item) => item.redelivery === level)) ?? "durable",
     orderedCommit: all.some((item) => item.orderedCommit),
+    order: (["none", "single-reader"] as const).find((level) => orders.includes(level)) ?? "kept",
     replies: all.every((item) => item.replies),
     stableIds: all.every((item) => item.stableIds),
     positions:

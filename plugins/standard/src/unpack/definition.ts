@@ -2,6 +2,7 @@ import {
   ACK,
   asBuffer,
   defineMiddleware,
+  type Disposition,
   field,
   type InputCapabilities,
   inputStage,
@@ -106,20 +107,21 @@ class Unpacker implements Stage {
         else empty += 1;
       } catch (cause) {
         rejected.push({ index, error: errors.UNPACK_FAILED({}, { cause }), onError });
-        if (accounting.policy.action(onError) === "stop") break;
+        if (!this.context.deadLetters && accounting.policy.action(onError) === "stop") break;
       }
     }
     // Counted before they are returned, so that a stop accounts for the messages that are still buffered.
     accounting.settle("filtered", empty);
     accounting.receive(total - nonEmpty);
     this.perFrame = Math.max(1, total / batch.length);
+
+    // Only a frame with a single message can carry a reply.
+    const forFrame = (disposition: Disposition, frame: number): Disposition =>
+      disposition.type === "reply" && counts[frame] !== 1 ? ACK : disposition;
     return {
       ...new FramePortions(frames, total, rejected, this.reader).next(max),
-      // Only a frame with a single message can carry a reply.
-      onCommit: (dispositions) =>
-        dispositions?.map((disposition, frame) =>
-          disposition.type === "reply" && counts[frame] !== 1 ? ACK : disposition,
-        ),
+      onCommit: (dispositions) => dispositions?.map(forFrame),
+      onCommitPart: (dispositions) => dispositions.map((given, frame) => given && forFrame(given, frame)),
     };
   }
 

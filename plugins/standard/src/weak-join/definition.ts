@@ -15,6 +15,7 @@ export const weakJoin = defineMiddleware({
   readOnly: true,
   effects: () => ({
     losesPositions: true,
+    keepsBatches: true,
     writes: { metadata: ["generated"] },
     hazard: {
       reason: "may join other messages on a replay",

@@ -1,8 +1,8 @@
-import { batchOf, type MessageBatch } from "@mqb/core/plugin";
+import { ACK, batchOf, type MessageBatch } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
 import { lineBatch, messageBatch, texts } from "@mqb/testkit";
-import { expect, it } from "vitest";
-import { joinBatches } from "../../src/batch/join.ts";
+import { expect, it, vi } from "vitest";
+import { joinBatches, joinDeliveries } from "../../src/batch/join.ts";
 
 const lists = () => [messageBatch(2, { metadata: true }), messageBatch(3, { from: 2, metadata: true })];
 const slabs = () => [lineBatch(2), lineBatch(3, { from: 2 })];
@@ -42,6 +42,19 @@ it("keeps no terminator that only some parts have", () => {
   const joined = joinBatches([bare, lineBatch(1)]);
   expect(joined.unsafeSlab?.terminator).toBeUndefined();
   expect(joined.unsafeSlab?.bytes.toString()).toBe("message 0message 0");
+});
+
+it("maps locations and finished messages to the parts of a delivery", async () => {
+  const commitPart = vi.fn();
+  const parts = lists().map((batch, part) => {
+    batch.locate = (index) => `line ${index} of part ${part}`;
+    return { batch, commit: vi.fn(), commitPart };
+  });
+  const joined = joinDeliveries(parts);
+  await joined.commitPart!([ACK, undefined, undefined, ACK, ACK]);
+
+  expect(commitPart.mock.calls).toEqual([[[ACK, undefined]], [[undefined, ACK, ACK]]]);
+  expect(joined.batch.locate!(3)).toBe("line 1 of part 1");
 });
 
 it("returns a single batch unchanged", () => {

@@ -43,6 +43,7 @@ it("adds the error, route and time, and preserves the rest of the message", asyn
       "mq_bridge.dlq.timestamp_ms": String(clock.now()),
       "mqb.dlq.code": rejected.code,
       "mqb.dlq.attempts": "1",
+      "mqb.dlq.step": "output",
       "mqb.dlq.path": expect.any(String),
       "mqb.dlq.output": expect.stringMatching(/^[\da-f]{16}-[\da-f]{16}$/),
     },

@@ -13,15 +13,16 @@ async function setUp(messages_per_second: number, session = new Session()) {
 
 it("paces by messages, not by batches", async () => {
   const { clock, sink, publisher } = await setUp(100);
-  await publisher.send(messageBatch(50), NEVER);
-  const second = publisher.send(messageBatch(10), NEVER);
-  await clock.advance(499);
-  expect([sink.sends.length, await isPending(second)]).toEqual([1, true]);
+  const first = publisher.send(messageBatch(50), NEVER);
+  await clock.advance(249);
+  expect([sink.messages.length, await isPending(first)]).toEqual([25, true]);
   await clock.advance(1);
-  await within(second, "the second batch goes out after the time of the first");
-  const third = publisher.send(messageBatch(1), NEVER);
-  await clock.advance(100);
-  await within(third, "and the third after that of the second");
+  await within(first, "the second half goes out after the time of the first");
+  const second = publisher.send(messageBatch(10), NEVER);
+  await clock.advance(249);
+  expect(sink.messages.length).toBe(50);
+  await clock.advance(1);
+  await within(second, "and the next batch after that of the second");
   expect(clock.pending).toBe(0);
 });
 
@@ -61,7 +62,7 @@ it.each([1e-9, 0.001])("stops at once at a rate of %d in a second", async (rate)
 
 it("reassigns the slot of an aborted send", async () => {
   const { clock, sink, publisher } = await setUp(10);
-  await publisher.send(messageBatch(3), NEVER);
+  await publisher.send(messageBatch(2), NEVER);
   for (let n = 0; n < 20; n++) {
     const stop = new AbortController();
     const sends = Promise.allSettled([0, 1, 2].map(() => publisher.send(messageBatch(3), stop.signal)));
@@ -89,12 +90,12 @@ it("a close ends a wait, and sends nothing", async () => {
 it("preserves the rate across a reconnect", async () => {
   const session = new Session();
   const first = await setUp(1, session);
-  await first.publisher.send(messageBatch(10), NEVER);
+  await first.publisher.send(messageBatch(1), NEVER);
   const context = fakeContext({ side: "output", session, clock: first.clock });
   const sink = new CollectingPublisher();
   const again = await standard.middlewares!["limiter"]!.output!(sink, { messages_per_second: 1 }, context);
   const sending = again.send(messageBatch(1), NEVER);
-  await first.clock.advance(9_999);
+  await first.clock.advance(999);
   expect(sink.sends.length).toBe(0);
   await first.clock.advance(1);
   await within(sending, "it goes out");

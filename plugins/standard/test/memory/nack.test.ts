@@ -1,7 +1,15 @@
-import { ACK, NACK } from "@mqb/core/plugin";
+import { ACK, NACK, type OpenContext } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
+import { memory } from "../../src/memory/definition.ts";
 import { NEVER, TestBridge } from "../setup.ts";
+
+/** Opens the endpoint itself, because a nested input keeps no order. */
+async function openInput(context: OpenContext) {
+  const parsed = await memory.schema["~standard"].validate({ topic: "t", enable_nack: true });
+  if (parsed.issues) throw new Error(JSON.stringify(parsed.issues));
+  return await memory.input!.open(parsed.value, context);
+}
 
 it("redelivers nacked messages in order, before newer ones", async () => {
   const bridge = new TestBridge();
@@ -29,6 +37,29 @@ it("does not let a message that always fails block the others", async () => {
   }
   expect(seen).toContain("message 1");
   expect(seen.filter((text) => text === "message 0").length).toBeGreaterThan(3);
+});
+
+it("keeps a failing message first if the route keeps an order", async () => {
+  const bridge = new TestBridge();
+  const context = bridge.context({ keepsOrder: true });
+  const consumer = await openInput(context);
+  await (await bridge.publisher({ memory: { topic: "t" } })).send(messageBatch(2), NEVER);
+  for (let i = 0; i < 6; i++) {
+    const delivery = await consumer.receive(1, NEVER);
+    expect(texts(delivery.batch)).toEqual(["message 0"]);
+    await delivery.commit([NACK]);
+  }
+});
+
+it("requeues only the unfinished messages of a partly committed batch", async () => {
+  const bridge = new TestBridge();
+  const consumer = await openInput(bridge.context());
+  await (await bridge.publisher({ memory: { topic: "t" } })).send(messageBatch(3), NEVER);
+  await (await consumer.receive(3, NEVER)).commitPart!([ACK, undefined, ACK]);
+  await consumer.close();
+
+  const next = await openInput(bridge.context());
+  expect(texts((await next.receive(3, NEVER)).batch)).toEqual(["message 1"]);
 });
 
 it("does not merge requeued messages, preserving their nack count", async () => {

@@ -62,7 +62,7 @@ it("still applies to the rest of a batch when one requested delay is too long", 
   const replies = [[retryAfter(3_600_000), retryAfter(500)]];
   const inner = { send: async () => replies.shift(), close: async () => {} };
   const clock = new FakeClock();
-  const publisher = retryPublisher(inner, retrySchema.parse({ max_retry_after_ms: 10_000 }), clock);
+  const publisher = retryPublisher(inner, retrySchema.parse({ max_retry_after_ms: 10_000 }), { clock });
   const sent = publisher.send(messageBatch(2), NEVER);
   await turns();
   await clock.advance(500);

@@ -5,6 +5,6 @@ import { retryPublisher, retrySchema } from "../../src/retry.ts";
 export function setUp(config: object = {}) {
   const sink = new CollectingPublisher();
   const clock = new FakeClock();
-  const publisher = retryPublisher(sink, retrySchema.parse(config), clock);
+  const publisher = retryPublisher(sink, retrySchema.parse(config), { clock });
   return { sink, clock, publisher };
 }

@@ -93,7 +93,7 @@ it("passes an error that comes in time as it is", async () => {
 it("limits each attempt of an outer retry", async () => {
   const sink = new CollectingPublisher();
   const { clock, publisher } = setUp(sink, 50);
-  const retry = retryPublisher(publisher, retrySchema.parse({ max_attempts: 3, initial_interval_ms: 10 }), clock);
+  const retry = retryPublisher(publisher, retrySchema.parse({ max_attempts: 3, initial_interval_ms: 10 }), { clock });
   sink.stall();
   const sending = retry.send(messageBatch(1), NEVER);
   await sink.sent(1);

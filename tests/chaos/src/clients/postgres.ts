@@ -5,7 +5,7 @@ import type { SinkClient, SourceClient, TestContext } from "../pairs/pair.ts";
 import type { PrivateServer } from "../servers.ts";
 
 /** One column per field of a row. */
-const RECORD = "n bigint PRIMARY KEY, key text NOT NULL, text text NOT NULL";
+const RECORD = "n bigint NOT NULL, key text NOT NULL, text text NOT NULL";
 const QUEUE = "id bigserial PRIMARY KEY, payload bytea NOT NULL, locked_until timestamptz, created_at timestamptz";
 const MAX_ATTEMPTS = 30;
 
@@ -36,8 +36,12 @@ export class PostgresDatabase {
   }
 
   /** Creates a table with one column per field. */
-  async createTable(name: string): Promise<{ readonly source: SourceClient; readonly sink: SinkClient }> {
-    await this.run(`CREATE TABLE ${name} (${RECORD})`);
+  async createTable(
+    name: string,
+    primaryKey: "n" | "record" = "n",
+  ): Promise<{ readonly source: SourceClient; readonly sink: SinkClient }> {
+    const columns = primaryKey === "record" ? `${RECORD}, record bigint` : RECORD;
+    await this.run(`CREATE TABLE ${name} (${columns}, PRIMARY KEY (${primaryKey}))`);
     const insert = `INSERT INTO ${name} SELECT * FROM json_populate_recordset(NULL::${name}, $1::json) ON CONFLICT DO NOTHING`;
     return {
       source: { append: async (rows) => void (await this.run(insert, [`[${rows.join(",")}]`])) },

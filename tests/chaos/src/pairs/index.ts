@@ -16,6 +16,7 @@ import { kafkaToS3 } from "./object-store.ts";
 import type { Pair } from "./pair.ts";
 import { redisToRedis } from "./redis.ts";
 import { fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite } from "./sql.ts";
+import { intoUpsert } from "./upsert.ts";
 import { fileToZeromq } from "./zeromq.ts";
 
 export const pairs: readonly Pair[] = [
@@ -36,4 +37,6 @@ export const pairs: readonly Pair[] = [
   ...[httpToKafka, kafkaToHttp],
   ...[fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite],
   ...[postgresCdcToFile, postgresCdcToKafka, mysqlCdcToFile],
+  intoUpsert("nats-upsert", natsToFile),
+  intoUpsert("redis-upsert", redisToRedis),
 ];

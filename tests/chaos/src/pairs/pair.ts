@@ -49,7 +49,8 @@ export interface OpenPair {
   readonly source: SourceClient;
   readonly sink: SinkClient;
   readonly faults: FaultInjectors;
-  readonly order: Order;
+  /** `last value`: the sink keeps one row per record, which must be the newest. */
+  readonly order: Order | "last value";
   /** False if the pair guarantees no duplicates. */
   readonly allowsDuplicates: boolean;
   /** Duplicates caused by the test's own source retries or missing sink responses. */

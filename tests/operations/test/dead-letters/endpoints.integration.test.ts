@@ -67,14 +67,18 @@ const LINES = Array.from({ length: 300 }, (_, index) => `line ${index}.`);
 const BINARY = Buffer.from("\0\xff binary", "latin1");
 const route = "orders";
 
-async function setUp(dlq: object, input: string | Buffer) {
+async function setUp(dlq: object, input: string | Buffer, isRouteOption = false) {
   const dir = await TempDir.create();
   onTestFinished(() => dir.remove());
   await dir.write("in.txt", input);
   const hostWith = (middlewares: object[], name = route) => {
     const input = { file: { path: "in.txt", format: "raw" } };
-    const output = { file: { path: "out.txt", format: "raw" }, middlewares: [...middlewares, { dlq }] };
-    const text = JSON.stringify({ routes: { [name]: { input, output, startup_timeout_ms: 60_000 } } });
+    const output = {
+      file: { path: "out.txt", format: "raw" },
+      middlewares: isRouteOption ? middlewares : [...middlewares, { dlq }],
+    };
+    const dead_letter = isRouteOption && "endpoint" in dlq ? dlq.endpoint : undefined;
+    const text = JSON.stringify({ routes: { [name]: { input, output, dead_letter, startup_timeout_ms: 60_000 } } });
     return createHost({ installation, cwd: dir.path, environment: {}, source: { text } });
   };
   const rejecting = [{ transform: { schema: { type: "object" } } }];
@@ -112,6 +116,16 @@ describe.each(Object.entries({ ...LOGS, ...QUEUES }))("dead letters in %s", (nam
     expect(written.sort()).toEqual([...LINES.slice(0, -1), BINARY.toString("latin1")].sort());
   });
 });
+
+it.each(["PostgreSQL", "ClickHouse", "MongoDB", "JetStream"])(
+  "a route's dead_letter in %s is replayed",
+  async (name) => {
+    const { dir, drain, fixed } = await setUp(await LOGS[name]!(uniqueName()), "invalid\n", true);
+    await drain();
+    expect(await fixed.execute(operations.dlqReplay, { route })).toMatchObject({ replayed: 1, failed: 0 });
+    expect(await dir.read("out.txt")).toBe("invalid\n");
+  },
+);
 
 /** Starts the route on an empty input, and returns the pending count of its status. */
 async function countIn(dir: TempDir, host: Host): Promise<number | undefined> {

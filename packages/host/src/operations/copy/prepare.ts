@@ -149,13 +149,19 @@ async function planCopy(options: CopyInput, aliases: MetadataAliases, context: H
   // While --wait lasts, the backlog is still being written.
   const drainEnd = options.wait === undefined && !options.route_defaults ? "backlog" : "empty";
   const { concurrency, batch_size, startup_timeout = STARTUP_TIMEOUT_SECS } = options;
-  const check = (from: Endpoint, to = output, onError = options.on_error): ReturnType<typeof checkRoute> =>
+  const check = (
+    from: Endpoint,
+    to = output,
+    onError = options.on_error,
+    maxAttempts?: number,
+  ): ReturnType<typeof checkRoute> =>
     checkRoute(
       registry,
       {
         input: from,
         output: to,
         ...(onError !== undefined && { on_error: onError }),
+        ...(maxAttempts !== undefined && { max_attempts: maxAttempts }),
         exit_on_empty: draining,
         drain_end: drainEnd,
         ...(concurrency !== undefined && { concurrency }),
@@ -187,7 +193,8 @@ async function planCopy(options: CopyInput, aliases: MetadataAliases, context: H
     route = check((from = withRowSplit(from)));
   const to = withExpected(output, expect, route.plan, registry);
   const onError = options.on_error ?? (stopsByDefault(route.plan) ? "fail" : undefined);
-  if (to !== output || onError !== options.on_error) route = check(from, to, onError);
+  const maxAttempts = attemptsWithoutRedelivery(route.plan, options);
+  if (to !== output || onError !== options.on_error || maxAttempts) route = check(from, to, onError, maxAttempts);
   const { plan } = route;
   const planPeek = (): RoutePlan => check(endpointsOf(options, { ...flags, peek: true }, registry, context).input).plan;
   redactor.addLater(() => secretsOfPlan(plan));
@@ -260,6 +267,16 @@ function checkLoadOptions({ load }: RoutePlan, { limit, wait }: CopyInput): void
 function stopsByDefault({ input }: RoutePlan): boolean {
   const { advances, redelivery, listener } = input.input!;
   return advances && (redelivery === "durable" || listener);
+}
+
+/**
+ * By default, a route drops a message after a transient failure if its source cannot redeliver it. A copy retries instead, and
+ * one that follows its source does not give up.
+ */
+function attemptsWithoutRedelivery({ input, options }: RoutePlan, copy: CopyInput): number | undefined {
+  const { redelivery, listener } = input.input!;
+  if (redelivery !== "none" || listener || copy.route_defaults) return undefined;
+  return options.exitOnEmpty ? 12 : 1_000_000;
 }
 
 function checkRoute(

@@ -43,14 +43,17 @@ export const dlqPeek = defineOperation({
 
 export const dlqReplay = defineOperation({
   name: "dlq_replay",
-  description: "Send dead letters to the output that rejected them. Letters that fail again remain.",
+  description:
+    "Send dead letters to the output that rejected them. Letters that fail again remain, as do those of the input or the handler.",
   mutates: true,
   input: selectionSchema
     .extend({
       to: z
         .string()
         .optional()
-        .describe("The config path of a dlq. Its output receives the letters, whichever rejected them."),
+        .describe(
+          "The config path of a dlq, or `dead_letter`. Its output receives the letters, whichever rejected them.",
+        ),
       payload: z.string().optional().describe("Sent instead of the payload of the one letter in `ids`"),
       encoding: messageInput.shape.encoding,
     })

@@ -12,6 +12,7 @@ import {
   type Publisher,
   reject,
 } from "@mqb/core/plugin";
+import { writesLetterRecords } from "@mqb/core/unstable";
 import { acquireFileLock } from "@mqb/state";
 import {
   type ConsumingQueue,
@@ -32,10 +33,13 @@ const QUEUE_LOCK_WAIT_MS = 30_000;
 /** An id takes about 100 bytes, so an index uses at most a quarter of the heap. The routes of the process need the rest. */
 const HEAP_BYTES_PER_ID = 400;
 
-/** A dead-letter middleware of a route. */
+/** The path of the capture that is the route's own `dead_letter`. */
+export const ROUTE_CAPTURE = "dead_letter";
+
+/** A dead-letter middleware of a route, or its `dead_letter`. */
 export interface Capture {
   readonly path: string;
-  /** The endpoint with only the middlewares that the dead-letter middleware wraps. */
+  /** The endpoint with only the middlewares that the dead-letter middleware wraps. For `dead_letter`, the whole output. */
   readonly below: ResolvedEndpoint;
 }
 
@@ -290,25 +294,36 @@ class LetterQueue extends DeadLetterQueue {
   }
 }
 
-/** @throws A `config` error if the route has no dead-letter middleware, or its letters cannot be read. */
+/** @throws A `config` error if the route keeps no dead letters, or they cannot be read. */
 export function queuesOf(plan: RoutePlan, access: Access): DeadLetterQueue[] {
   const queues = new Map<string, DeadLetterQueue>();
+  const add = (storage: ResolvedEndpoint, hasRecords: boolean, capture: Capture): void => {
+    const created = queueOf(storage, hasRecords, plan.name, access);
+    const queue = queues.get(created.key) ?? created;
+    queues.set(queue.key, queue);
+    queue.captures.push(capture);
+  };
+
   const visit = (endpoint: ResolvedEndpoint): void => {
     const storages = new Set<ResolvedEndpoint>();
     endpoint.middlewares.forEach(({ definition, config, children: [storage], path, below }, index) => {
       if (!definition.deadLetters || !storage) return;
       storages.add(storage);
-      const queue = queueOf(storage, (config as RawConfig)["as_record"] === true, plan.name, access);
-      if (!queues.has(queue.key)) queues.set(queue.key, queue);
       const inner = {
         middlewares: endpoint.middlewares.slice(0, index),
         output: below as ResolvedEndpoint["output"] & {},
       };
-      queues.get(queue.key)!.captures.push({ path: formatPath(path), below: { ...endpoint, ...inner } });
+      add(storage, (config as RawConfig)["as_record"] === true, {
+        path: formatPath(path),
+        below: { ...endpoint, ...inner },
+      });
     });
     for (const child of endpoint.children) if (child.side === "output" && !storages.has(child)) visit(child);
   };
-  visit(plan.output);
+  const { output, deadLetter } = plan;
+  visit(output);
+  if (deadLetter) add(deadLetter, writesLetterRecords(deadLetter), { path: ROUTE_CAPTURE, below: output });
+
   if (queues.size === 0) throw hostErrors.NO_DEAD_LETTERS({ route: plan.name });
   return [...queues.values()];
 }
@@ -319,7 +334,10 @@ function queueOf(configured: ResolvedEndpoint, hasRecords: boolean, route: strin
   if (typeof store === "string") throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, type, reason: store });
   if ("take" in store) return new LetterQueue(access, route, type, store);
   if (store.payloadOnly && !hasRecords) {
-    const hint = "set as_record: true in the dlq, and use a new table";
+    const hint =
+      configured.path[0] === ROUTE_CAPTURE
+        ? "use a new table with columns: auto"
+        : "set as_record: true in the dlq, and use a new table or file";
     const reason = "it stores only their payloads, without the route and the error";
     throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, type, reason }, { hint });
   }

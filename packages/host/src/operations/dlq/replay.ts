@@ -4,6 +4,7 @@ import {
   batchOf,
   describeError,
   failed,
+  isNotAttempted,
   kindOf,
   type Message,
   type MessageBatch,
@@ -15,7 +16,7 @@ import {
 } from "@mqb/core/plugin";
 import { DEAD_LETTER, outputDigest } from "@mqb/sdk/commands";
 import { hostErrors } from "../../errors.ts";
-import type { Capture, DeadLetterQueue, Letter, Settler } from "./queue.ts";
+import { type Capture, type DeadLetterQueue, type Letter, ROUTE_CAPTURE, type Settler } from "./queue.ts";
 
 const MAX_ERRORS = 100;
 const WITHOUT_FAILURE = Object.values(DEAD_LETTER).map((key) => [key, undefined] as const);
@@ -67,15 +68,20 @@ export class Replay {
     try {
       const { name, capture: chosen } = this.target;
       const captures = chosen ? [chosen] : queue.captures;
-      const digests = captures.map(({ below }) => outputDigest(name, below));
+      // The letter of a middleware must not match the whole output, whose outer middlewares it has already passed.
+      const digests = captures.map(({ path, below }) => (path === ROUTE_CAPTURE ? path : outputDigest(name, below)));
       await queue.settle(isSelected, async (selected, remove) => {
         const groups = new Map<Capture, Letter[]>(captures.map((capture) => [capture, []]));
         for (const letter of selected) {
           const capture = chosen ?? captureOf(letter.message, captures, digests);
-          if (capture) groups.get(capture)!.push(letter);
+          const obstacle = obstacleOf(letter.message, queue, chosen);
+          if (obstacle) this.fail(letter, obstacle);
+          else if (capture) groups.get(capture)!.push(letter);
           else this.fail(letter, unknownOutput(captures));
         }
-        for (const [capture, letters] of groups) if (letters.length > 0) await this.replay(letters, capture, remove);
+        for (const [capture, letters] of groups) {
+          for (let rest = letters; rest.length > 0; ) rest = await this.replay(rest, capture, remove);
+        }
       });
     } catch (error) {
       if (!this.signal.aborted || error !== this.signal.reason) throw error;
@@ -88,16 +94,27 @@ export class Replay {
     }
   }
 
-  private async replay(letters: readonly Letter[], capture: Capture, remove: Parameters<Settler>[1]): Promise<void> {
+  /** Returns the letters to send again, because the output skipped them after a failure or at the end of a time slice. */
+  private async replay(
+    letters: readonly Letter[],
+    capture: Capture,
+    remove: Parameters<Settler>[1],
+  ): Promise<Letter[]> {
     const { edit } = this.target;
     const batch = batchOf(letters.map(({ message }) => restore(edit?.(message) ?? message)));
     batch.positions = NO_POSITIONS;
     const outcomes = await this.send(batch, capture);
     const settled: Letter[] = [];
+    const skipped: Letter[] = [];
+    const hasProgress = outcomes?.some((outcome) => outcome.type !== "failed" || !isNotAttempted(outcome.error));
     let outputError: unknown;
     for (const [index, letter] of letters.entries()) {
       const outcome = outcomes?.[index];
       const error = outcome && "error" in outcome ? outcome.error : undefined;
+      if (hasProgress && isNotAttempted(error)) {
+        skipped.push(letter);
+        continue;
+      }
       if (outcome?.type === "failed" || error !== undefined) {
         if (!["permanent", "retryable"].includes(kindOf(error, "retryable"))) outputError ??= error;
         this.fail(letter, describeError(error));
@@ -109,7 +126,7 @@ export class Replay {
       else this.result.replayed += 1;
     }
     await remove(settled);
-    if (outputError === undefined) return;
+    if (outputError === undefined) return skipped;
     const reason = `the output failed after ${this.result.replayed} were replayed, and the others remain`;
     throw hostErrors.CANNOT_REPLAY({ route: this.target.name, reason }, { cause: outputError });
   }
@@ -143,6 +160,22 @@ export class Replay {
   }
 }
 
+/** Why a letter must not be replayed: it would skip steps that it has not passed, such as one that masks or validates it. */
+function obstacleOf({ metadata }: Message, queue: DeadLetterQueue, chosen: Capture | undefined): string | undefined {
+  const step = metadata.get(DEAD_LETTER.step);
+  // The letters of mq-bridge name no step, but it has only the `dlq` of an output.
+  const isOfOutput =
+    step === undefined ? queue.captures.every(({ path }) => path !== ROUTE_CAPTURE) : step === "output";
+  if (!isOfOutput) {
+    return "it failed before the output, and a replay would skip steps of the route; copy it back to the source instead";
+  }
+
+  if (metadata.get(DEAD_LETTER.path) === ROUTE_CAPTURE && chosen && chosen.path !== ROUTE_CAPTURE) {
+    return `it has not passed the middlewares of the output, so it can be replayed only to ${ROUTE_CAPTURE}`;
+  }
+  return undefined;
+}
+
 /**
  * Finds the middleware that captured a letter. Branches can be reordered, so a branch is recognized only by its options.
  * The route's own output is also recognized after its options were corrected.
@@ -155,6 +188,8 @@ function captureOf(
   const path = metadata.get(DEAD_LETTER.path);
   // mq-bridge records no origin.
   if (path === undefined) return captures.length === 1 ? captures[0] : undefined;
+  if (path === ROUTE_CAPTURE) return captures.find((capture) => capture.path === path);
+
   const endpointOf = (of: string): string => of.slice(0, of.lastIndexOf(".middlewares["));
   const digest = metadata.get(DEAD_LETTER.output) ?? "";
   const identical = captures.filter((_, index) => digests[index] === digest);

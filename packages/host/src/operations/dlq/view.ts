@@ -7,6 +7,7 @@ import { messageViewSchema, toMessageView } from "../messages.ts";
 import type { Letter } from "./queue.ts";
 
 const FAILURE_KEYS: readonly string[] = Object.values(DEAD_LETTER).filter((key) => key !== DEAD_LETTER.redacted);
+const STEPS = ["input", "handler", "output"] as const;
 const MAX_ERROR_LENGTH = 2000;
 const MAX_PATTERN_LENGTH = 300;
 const VALUE = "…";
@@ -39,6 +40,7 @@ export const letterSchema = messageViewSchema.extend({
   reason: z.string().describe("The error code, or the pattern of the error if there is no code"),
   cause: verbatim(z.string()).describe("The id of the cause"),
   error: z.string(),
+  step: z.enum(STEPS).optional().describe("Where it failed. Only a letter of the output can be replayed."),
   attempts: z.number().optional(),
   position: z.string().optional().describe("The position in the route's source"),
   failed_at: z.string().optional().describe("An ISO 8601 time"),
@@ -92,6 +94,7 @@ export function describeLetter(letter: Letter, redactor: Redactor, maxBytes?: nu
     reason,
     cause,
     error,
+    step: STEPS.find((step) => step === metadata.get(DEAD_LETTER.step)),
     attempts: Number.isSafeInteger(attempts) ? attempts : undefined,
     position: position && redactor.text(position),
     failed_at: time > 0 ? new Date(time).toISOString() : undefined,

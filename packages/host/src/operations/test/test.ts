@@ -1,6 +1,7 @@
 import type { ConfiguredRoute } from "@mqb/config";
 import { createBridge, formatPath, type ResolvedEndpoint } from "@mqb/core";
 import { describeError, replied, silentLogger } from "@mqb/core/plugin";
+import { fromLetterRecord, writesLetterRecords } from "@mqb/core/unstable";
 import * as z from "zod";
 import {
   asDrain,
@@ -56,7 +57,8 @@ async function runCase(
 ): Promise<string[]> {
   const { name, config, plan } = configured;
   if (!plan) throw invalidConfiguration(loaded.name, errorsOf(configured));
-  const roles = new Map([...rolesOf(plan.input, "output"), ...rolesOf(plan.output, "output")]);
+  const letterRoles = plan.deadLetter ? rolesOf(plan.deadLetter, "dead_letters") : [];
+  const roles = new Map([...rolesOf(plan.input, "output"), ...rolesOf(plan.output, "output"), ...letterRoles]);
   const responses = new Map(Object.entries(testCase.responses).map(([path, list]) => [path, list.map(messageOf)]));
   const paths = `the route has ${[...roles.keys()].join(", ")}`;
   const failures = [...responses.keys()].flatMap((path) => (roles.has(path) ? [] : `responses: no ${path}; ${paths}`));
@@ -70,7 +72,12 @@ async function runCase(
     },
     write(batch, sink) {
       const role = roles.get(sink) ?? "output";
-      for (const message of batch) written[role].push({ sink, message: message.detach() });
+      // A test expects the same letter whether `dead_letter` is a file or a table.
+      const isRecord = sink.startsWith("dead_letter") && plan.deadLetter && writesLetterRecords(plan.deadLetter);
+      for (const stored of batch) {
+        const letter = isRecord ? fromLetterRecord(stored) : undefined;
+        written[role].push({ sink, message: letter ?? stored.detach() });
+      }
       const queue = responses.get(sink);
       if (queue) return Array.from(batch, () => replied(queue.length > 1 ? queue.shift()! : queue[0]!));
       if (role === "request") failures.push(`${sink} was queried, but the test has no responses for it`);

@@ -44,7 +44,12 @@ export class IpcConsumer implements Consumer {
       warned = true;
       log.warn(`replies to messages of ${address.url} are discarded: IPC is one-way`);
     };
-    const inner = new MemoryConsumer(receiveBuffer, receiveBuffer, { enableNack, log, onUnmatchedReply });
+    const inner = new MemoryConsumer(receiveBuffer, receiveBuffer, {
+      enableNack,
+      log,
+      onUnmatchedReply,
+      keepsOrder: context.keepsOrder,
+    });
     return new IpcConsumer(server, receiveBuffer, inner, context);
   }
 

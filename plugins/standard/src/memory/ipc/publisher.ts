@@ -125,7 +125,7 @@ export class IpcPublisher implements Publisher {
         outcomes[from] = failed(
           errors.MESSAGE_TOO_LARGE(
             { target: this.address.url, reason: `a frame has at most ${MAX_WRITTEN_BYTES} bytes` },
-            { hint: "add a dlq middleware to keep such messages" },
+            { hint: "add a dead_letter or a dlq to keep such messages" },
           ),
         );
       }

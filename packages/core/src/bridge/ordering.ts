@@ -1,0 +1,43 @@
+import { failed, type Outcome } from "../contract/disposition.ts";
+import type { Publisher } from "../contract/endpoint.ts";
+import { isExhausted, kindOf, MqbError } from "../errors/mqb-error.ts";
+import { Semaphore } from "../route/semaphore.ts";
+
+/**
+ * Lets several callers share a sink that declares `ordered`. A send that need not wait starts synchronously, so that a `flush`
+ * right after it covers its messages.
+ */
+export function serialized(inner: Publisher): Publisher {
+  const mutex = new Semaphore(1);
+  return withSend(inner, (batch, signal) => mutex.run(() => inner.send(batch, signal)));
+}
+
+/**
+ * A bulk write may continue after one of its records has failed. The retry of that record would then overwrite a newer value,
+ * so the records after it are reported as not written, and are written again after it.
+ */
+export function withoutOvertaking(inner: Publisher, type: string): Publisher {
+  return withSend(inner, async (batch, signal) => {
+    const outcomes = await inner.send(batch, signal);
+    const first = outcomes?.findIndex(isTransientFailure) ?? -1;
+    if (first < 0) return outcomes;
+
+    const reason = `to be written to "${type}" again, because an earlier message failed`;
+    const overtaking = failed(new MqbError("MQB_NOT_ATTEMPTED", "connection", reason));
+    return outcomes?.map((outcome, index) => (index > first && outcome.type !== "failed" ? overtaking : outcome));
+  });
+}
+
+function isTransientFailure(outcome: Outcome): boolean {
+  return (
+    outcome.type === "failed" && (kindOf(outcome.error, "retryable") !== "permanent" || isExhausted(outcome.error))
+  );
+}
+
+export function withSend(inner: Publisher, send: Publisher["send"]): Publisher {
+  const outer: Publisher = { send, close: () => inner.close() };
+  if (inner.flush) outer.flush = inner.flush.bind(inner);
+  if (inner.status) outer.status = inner.status.bind(inner);
+  if (inner.unsafePrepareSend) outer.unsafePrepareSend = inner.unsafePrepareSend.bind(inner);
+  return outer;
+}

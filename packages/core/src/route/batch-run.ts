@@ -1,0 +1,554 @@
+import type { RoutePlan } from "../config/check-route.ts";
+import type { Clock } from "../contract/clock.ts";
+import { ACCEPTED, DEDUPLICATED, failed, type Outcome } from "../contract/disposition.ts";
+import type { DeadLetters } from "../contract/failures.ts";
+import { coreErrors } from "../errors/errors.ts";
+import { isExhausted, isNotAttempted, kindOf, outageOf, rootCause } from "../errors/mqb-error.ts";
+import { batchOf, inheritPositions, type MessageBatch } from "../message/batch.ts";
+import type { Message } from "../message/message.ts";
+import type { Assignment } from "./assignment.ts";
+import type { Dispatcher, Turn } from "./dispatcher.ts";
+import { type FailurePolicy, stopError } from "./failure-policy.ts";
+import { type FinishedWork, recordOf, nackKey } from "./finished-work.ts";
+import { handlerFailure, keysOf, type RouteHandler } from "./handler.ts";
+import { type Pacer, SLICE_MS } from "./pacer.ts";
+import type { RetryPolicy } from "./retries.ts";
+import { selectCalls, selectSends, Task } from "./worklist.ts";
+
+/** On a route without an order, a failed write holds back later ones for this many attempts, which take about a second. */
+const BLOCKING_ATTEMPTS = 7;
+
+/** What the batches of one connection share. */
+export interface RunContext {
+  readonly plan: RoutePlan;
+  readonly clock: Clock;
+  readonly handler: RouteHandler | undefined;
+  readonly policy: FailurePolicy;
+  readonly retries: RetryPolicy;
+  readonly deadLetters: DeadLetters | undefined;
+  readonly finishedWork: FinishedWork | undefined;
+  readonly dispatcher: Dispatcher;
+  readonly pacer: Pacer;
+  /** Like `Publisher.send`, but never rejects. */
+  send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
+}
+
+/** Connects a run to its delivery. */
+export interface RunOwner {
+  readonly turn: Turn;
+  /** `false` if a transient failure goes back to the sender at once. */
+  readonly mayRetry: boolean;
+  /** Whether `onFinished` reaches the source. */
+  readonly acksEarly: boolean;
+  /** Called with messages that are settled while others of the batch are not. Must not reject. */
+  onFinished(indices: readonly number[], outcomes: readonly Outcome[]): Promise<void>;
+  /** Called when the run starts and stops to wait for a retry. */
+  onWaiting(isWaiting: boolean): void;
+}
+
+/**
+ * Takes one batch through the handler and the output, until each message has its outcome. `Task` describes the states of a
+ * message. A batch without a handler that succeeds in one send needs no tasks.
+ *
+ * One loop does all writes. The handler's calls run in the background, so that their results can be published every second.
+ *
+ * Invariants:
+ * - A message that has passed a step does not enter it again, unless it has overtaken a failed message of its key.
+ * - Nothing from `haltAt` on starts, and nothing is retried once it is set or the assignment is no longer active. When no more
+ *   work is possible, the unfinished messages are returned to the source.
+ * - The key of a returned message is never released, so no later batch of the assignment handles it.
+ */
+export class BatchRun {
+  /** Set if a drain has given up on a message. */
+  gaveUp: { readonly error: unknown } | undefined;
+  /** A send has failed. If it timed out, the sink may still be reading the batch. */
+  hasFailures = false;
+  private readonly batch: MessageBatch;
+  private readonly context: RunContext;
+  private readonly owner: RunOwner;
+  private readonly assignment: Assignment;
+  private readonly firstSequence: number;
+  private readonly keys: readonly (string | undefined)[] | undefined;
+  private readonly unfinishedByKey = new Map<string | undefined, number>();
+  private tasks: readonly Task[] = [];
+  private unfinished: readonly Task[] = [];
+  private unreported: Task[] = [];
+  private reportedAt: number;
+  private isCalling = false;
+  /** Ends the current calls early, because a failure has changed which messages may start. */
+  private pausesCalls = false;
+  private hasSent = false;
+  private haltAt = Number.POSITIVE_INFINITY;
+  /** The failure of the environment that ended the run. The unfinished messages get it too. */
+  private fatal: Outcome | undefined;
+  private onWake: (() => void) | undefined;
+
+  /** Create runs in the order of receipt. */
+  constructor(batch: MessageBatch, context: RunContext, owner: RunOwner) {
+    this.batch = batch;
+    this.context = context;
+    this.owner = owner;
+    this.assignment = context.dispatcher.assignment;
+    this.firstSequence = context.dispatcher.number(batch.length);
+    this.reportedAt = context.clock.monotonic();
+
+    this.keys = keysOf(batch, context.handler);
+    for (const key of this.keys ?? []) {
+      this.unfinishedByKey.set(key, (this.unfinishedByKey.get(key) ?? 0) + 1);
+      this.assignment.requestKey(key, this);
+    }
+  }
+
+  /**
+   * @returns The outcome of each message, or `undefined` if all were accepted.
+   * @throws If the sink returns malformed outcomes.
+   */
+  async run(): Promise<readonly Outcome[] | undefined> {
+    const { batch, context, owner } = this;
+    const { handler, pacer, dispatcher, retries } = context;
+    const earlierWork = context.finishedWork?.take(batch);
+    const queued = dispatcher.slots.acquire();
+    if (queued) await queued;
+
+    this.assignment.members.add(this);
+    try {
+      if (!handler && owner.turn.pending) await owner.turn.pending;
+
+      if (handler || earlierWork || pacer.sliceSize < batch.length || !this.mayWrite) this.createTasks(earlierWork);
+      else {
+        const outcomes = await this.write(batch);
+        if (!outcomes?.some(({ type }) => type === "failed")) {
+          if (outcomes?.some(isWritten) ?? true) retries.succeeded("output");
+          return outcomes;
+        }
+        this.createTasks(undefined);
+        this.recordSend(this.tasks, outcomes);
+      }
+
+      await this.finishTasks();
+      return this.tasks.map(({ outcome }) => outcome!);
+    } finally {
+      this.haltAt = 0;
+      this.assignment.members.delete(this);
+      dispatcher.slots.release();
+    }
+  }
+
+  wake(): void {
+    this.onWake?.();
+  }
+
+  private get mayRetry(): boolean {
+    return this.assignment.isActive && this.haltAt === Number.POSITIVE_INFINITY;
+  }
+
+  private get mayWrite(): boolean {
+    const { aborted, hasReturned } = this.assignment;
+    return !aborted.signal.aborted && !(hasReturned && this.context.plan.order.scope === "all");
+  }
+
+  private createTasks(earlierWork: ReturnType<FinishedWork["take"]>): void {
+    const state = this.context.handler ? "new" : "ready";
+    const tasks: Task[] = [];
+    for (let index = 0; index < this.batch.length; index++) {
+      const task = new Task(index, this.keys?.[index], state);
+      const work = earlierWork?.[index];
+      if (work === "settled") this.finish(task, DEDUPLICATED);
+      else if (work) this.recordResult(task, work);
+      tasks.push(task);
+    }
+    this.tasks = tasks;
+    this.unfinished = tasks;
+  }
+
+  private async finishTasks(): Promise<void> {
+    const { clock, pacer } = this.context;
+    const { turn } = this.owner;
+    void turn.pending?.then(() => this.wake());
+
+    for (;;) {
+      const now = clock.monotonic();
+      this.removeFinished(now);
+      if (this.unfinished.length === 0 || this.assignment.aborted.signal.aborted) break;
+
+      const letters = this.unfinished.filter(({ state }) => state === "letter");
+      const isDeferred = turn.pending || (this.isCalling && pacer.keepsBatches && this.assignment.isActive);
+      const sends = isDeferred ? [] : this.nextSends();
+      const hasNews = this.unreported.length > 0;
+
+      if (hasNews && now - this.reportedAt >= SLICE_MS / 2) await this.report();
+      else if (letters.length > 0) await this.writeLetters(letters);
+      else if (sends.length > 0) this.recordSend(sends, await this.write(this.batchOf(sends)));
+      else if (this.isCalling || this.startCalls() || turn.pending) await this.wait(SLICE_MS);
+      else if (!this.mayRetry) break;
+      else if (hasNews) await this.report();
+      else await this.waitForRetry(now);
+    }
+    this.returnUnfinished();
+  }
+
+  private removeFinished(now: number): void {
+    // A delayed nack would delay the acks of the other messages too.
+    const holdsAcks = !this.owner.acksEarly && this.tasks.some(({ state }) => state === "finished");
+
+    for (const task of this.unfinished) {
+      if (task.state === "nack" && (task.dueAt <= now || holdsAcks)) this.nack(task);
+    }
+    this.unfinished = this.unfinished.filter(({ state }) => state !== "finished");
+  }
+
+  private report(): Promise<void> {
+    const tasks = this.unreported;
+    this.unreported = [];
+    this.reportedAt = this.context.clock.monotonic();
+    return this.owner.onFinished(
+      tasks.map(({ index }) => index),
+      tasks.map(({ outcome }) => outcome!),
+    );
+  }
+
+  private isDue(task: Task, now: number): boolean {
+    if (task.index >= this.haltAt || task.dueAt > now || (task.failure && !this.mayRetry)) return false;
+    return !this.keys || this.assignment.ownerOf(task.key) === this;
+  }
+
+  private mayCall(task: Task, now: number): boolean {
+    return this.isDue(task, now) && this.assignment.mayStart(this.firstSequence + task.index);
+  }
+
+  private nextCalls(): Task[] {
+    const { plan, clock, pacer } = this.context;
+    const now = clock.monotonic();
+    const unpublished = this.unfinished.filter(({ state, failure }) => state === "ready" && !failure).length;
+    return selectCalls(this.unfinished, {
+      scope: this.keys ? "key" : plan.order.scope,
+      limit: this.owner.turn.pending ? pacer.sliceSize - unpublished : pacer.sliceSize,
+      isDue: (task) => this.mayCall(task, now),
+    });
+  }
+
+  /** Returns `false` if no message can be passed to the handler now. */
+  private startCalls(): boolean {
+    const { handler, clock, pacer, retries, plan } = this.context;
+    const selected = handler ? this.nextCalls() : [];
+    if (!handler || selected.length === 0) return false;
+
+    // Earlier batches have some of its keys.
+    const isIncomplete = this.owner.turn.pending && selected.length < this.unfinished.length;
+    if (pacer.keepsBatches && isIncomplete) return false;
+
+    for (const task of selected) task.state = "handling";
+    this.isCalling = true;
+    this.pausesCalls = false;
+    const startedAt = clock.monotonic();
+    let started = 0;
+
+    const calls = handler.caller.run({
+      indices: selected.map(({ index }) => index),
+      keys: this.keys,
+      messageAt: (index) => this.batch.at(index),
+      start: (index) => {
+        if (this.pausesCalls || !this.mayCall(this.tasks[index]!, startedAt)) return false;
+        this.assignment.started(this.firstSequence + index);
+        started += 1;
+        return true;
+      },
+      onResult: (index, result) => {
+        retries.succeeded("handler");
+        this.recordResult(this.tasks[index]!, result);
+      },
+      onError: (index, error) =>
+        this.recordError(this.tasks[index]!, handlerFailure(error, this.batch, index, plan.name)),
+    });
+
+    const onUnreadable = (cause: unknown): void => {
+      this.fatal = failed(coreErrors.UNREADABLE({}, { cause }));
+      this.haltAt = 0;
+    };
+    void calls.catch(onUnreadable).then(() => {
+      for (const task of selected) if (task.state === "handling") task.state = "new";
+      pacer.measured("handler", started, clock.monotonic() - startedAt);
+      this.isCalling = false;
+      this.wake();
+    });
+    return true;
+  }
+
+  private recordResult(task: Task, result: Message | null): void {
+    // An abort has returned the message while the call was running.
+    if (task.outcome) return;
+
+    task.failure?.settled();
+    task.failure = undefined;
+    task.state = "ready";
+    if (result) task.result = result;
+    else this.finish(task, ACCEPTED);
+  }
+
+  /** Returns whether the later messages of its key must wait. */
+  private recordError(task: Task, error: unknown): boolean {
+    if (task.outcome) return true;
+
+    task.state = "new";
+    this.fail(task, error, 1, this.context.clock.monotonic());
+    const isUnsettled = task.state === "new";
+    if (isUnsettled && !this.keys && this.context.plan.order.scope === "all") this.pausesCalls = true;
+    return isUnsettled;
+  }
+
+  private nextSends(): Task[] {
+    const { plan, clock, pacer, handler } = this.context;
+    // The handler's results are finished work. Without a handler, another slice would be new work.
+    const isNewWork = !handler && this.hasSent;
+    if (!this.mayWrite || (isNewWork && this.assignment.interrupted.signal.aborted)) return [];
+
+    const now = clock.monotonic();
+    return selectSends(this.unfinished, {
+      scope: plan.order.scope,
+      limit: pacer.sliceSize,
+      onePerKey: pacer.writesEachMessage,
+      isDue: (task) => this.isDue(task, now),
+      isExpected: (task) => {
+        // A call that hangs must not keep the results after it from being published at a stop.
+        if (task.failure || this.assignment.halted.signal.aborted) return false;
+        return task.state === "handling" || (task.state === "new" && this.mayCall(task, now));
+      },
+    });
+  }
+
+  private batchOf(tasks: readonly Task[]): MessageBatch {
+    const { batch } = this;
+    const indices = new Uint32Array(tasks.map(({ index }) => index));
+    if (!this.context.handler) return tasks.length === batch.length ? batch : batch.select(indices);
+    return inheritPositions(batchOf(tasks.map(({ result }) => result!)), batch, indices);
+  }
+
+  private async write(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
+    const { clock, pacer } = this.context;
+    const [startedAt, busyBefore] = [clock.monotonic(), pacer.busyMs];
+    this.hasSent = true;
+    const outcomes = await this.context.send(batch, this.assignment.aborted.signal);
+
+    const slowMs = Math.min(clock.monotonic() - startedAt, pacer.busyMs - busyBefore);
+    const succeeded = slowMs > 0 && outcomes ? outcomes.filter(({ type }) => type !== "failed").length : batch.length;
+    pacer.measured("output", succeeded, slowMs);
+    return outcomes;
+  }
+
+  private recordSend(tasks: readonly Task[], outcomes: readonly Outcome[] = []): void {
+    const { clock, retries } = this.context;
+    if (outcomes.length > 0 && outcomes.every(isSkipped)) {
+      // Outside a stop, only a sink that has given up skips every message.
+      if (this.assignment.isActive) this.fatal ??= outcomes[0];
+      this.haltAt = 0;
+      return;
+    }
+
+    const now = clock.monotonic();
+    const groupSizes = countByCause(outcomes);
+    const lastSuccess = outcomes.findLastIndex(isWritten);
+    const retriedKeys = new Set<string | undefined>();
+    let outageEndsAt = 0;
+
+    for (const [at, task] of tasks.entries()) {
+      const outcome = outcomes.length > 0 ? outcomes[at]! : ACCEPTED;
+      if (isSkipped(outcome)) task.dueAt = outageEndsAt;
+      else if (outcome.type === "failed") {
+        this.failSend(task, outcome.error, groupSizes.get(rootCause(outcome.error)) ?? 1, at < lastSuccess, now);
+        if (this.keys && this.isRedone(task)) retriedKeys.add(task.key);
+        if (outageOf(outcome.error)) outageEndsAt = Math.max(outageEndsAt, task.dueAt);
+      } else if (!(isWritten(outcome) && retriedKeys.has(task.key))) {
+        if (isWritten(outcome)) retries.succeeded("output");
+        this.finish(task, outcome);
+      }
+    }
+  }
+
+  private failSend(task: Task, error: unknown, groupSize: number, wasOvertaken: boolean, now: number): void {
+    const isFirstInLine = task.failure ? task.blocksOutput : !wasOvertaken;
+    this.fail(task, error, groupSize, now);
+    task.blocksOutput = isFirstInLine && task.state === "ready" && this.suspectsSink(task);
+    this.pausesCalls = true;
+    this.hasFailures = true;
+  }
+
+  /** Whether a failed message will be written later, by this run or after a redelivery. */
+  private isRedone({ state, outcome }: Task): boolean {
+    return state === "ready" || (outcome?.type === "failed" && this.context.policy.isRedelivered(outcome.error));
+  }
+
+  /** If a write failed because of the sink, letting later messages pass would only reorder them. */
+  private suspectsSink({ error, failure }: Task): boolean {
+    const { plan, pacer } = this.context;
+    if (pacer.writesEachMessage) return false;
+    return plan.input.input!.changes || outageOf(error) !== undefined || (failure?.attempts ?? 0) < BLOCKING_ATTEMPTS;
+  }
+
+  /** @param groupSize The number of messages that have failed with this one error. */
+  private fail(task: Task, error: unknown, groupSize: number, now: number): void {
+    const { policy, deadLetters } = this.context;
+    const kind = kindOf(error, "retryable");
+    const isInvalid = kind === "permanent" && !isExhausted(error);
+    task.error = error;
+
+    if (isInvalid && deadLetters) task.state = "letter";
+    else if (isInvalid && policy.actionFor(error) === "stop") this.halt(task, failed(error));
+    else if (isInvalid) this.finish(task, failed(error));
+    else if (kind !== "retryable" && kind !== "permanent") this.halt(task, (this.fatal = failed(error)));
+    else if (!this.owner.mayRetry) this.finish(task, failed(error));
+    else if (!this.assignment.aborted.signal.aborted) this.failTransiently(task, error, groupSize, now);
+  }
+
+  private failTransiently(task: Task, error: unknown, groupSize: number, now: number): void {
+    const { plan, retries, policy } = this.context;
+    const isOutage = outageOf(error) !== undefined;
+    const isShared = groupSize > 1;
+    const record = recordOf(this.batch, task.index);
+
+    if (this.usesRedrive) task.failure ??= retries.takeNacked(this.nackKey(task));
+    task.failure ??= retries.track(this.stepOf(task), record);
+    const decision = task.failure.failed(error, isShared);
+    const isFirst = task.failure.failures === 1;
+
+    if (decision.action === "retry") {
+      const isNacked = this.usesRedrive && !isOutage && (!isShared || (isFirst && !this.owner.acksEarly));
+      if (isNacked) task.state = "nack";
+      if (isShared && !isOutage && !isFirst) task.maxGroup = Math.ceil(groupSize / 2);
+      task.dueAt = isNacked && isFirst ? now : now + decision.delayMs;
+    } else if (decision.action === "dead_letter") task.state = "letter";
+    else if (!policy.redelivers && !isOutage && !plan.deadLetter) this.finish(task, failed(error));
+    else {
+      this.gaveUp ??= { error: isOutage ? error : stopError(record, "attempts", error) };
+      this.halt(task, failed(error));
+    }
+  }
+
+  /** A failed message goes back to its broker, whose delivery limit or redrive policy can then set it aside. */
+  private get usesRedrive(): boolean {
+    const { plan, policy } = this.context;
+    return policy.redelivers && !plan.input.input!.orderedCommit && plan.order.scope === "none" && !plan.deadLetter;
+  }
+
+  private nackKey({ index }: Task): string {
+    const { input, options } = this.context.plan;
+    // Mistaking a message for an equal one only lengthens its backoff, but a drain would give up too early.
+    return nackKey(this.batch, index, input.input!.stableIds || options.exitOnEmpty);
+  }
+
+  private nack(task: Task): void {
+    if (task.failure) this.context.retries.rememberNacked(this.nackKey(task), task.failure);
+    this.finish(task, failed(task.error));
+  }
+
+  private stepOf({ result }: Task): "handler" | "output" {
+    return this.context.handler && !result ? "handler" : "output";
+  }
+
+  private async writeLetters(candidates: readonly Task[]): Promise<void> {
+    const { batch } = this;
+    const step = this.stepOf(candidates[0]!);
+    const tasks = candidates.filter((task) => this.stepOf(task) === step);
+    const letters = tasks.map(({ index, result, error, failure }) => ({
+      message: result ?? batch.at(index),
+      error,
+      attempts: Math.max(1, failure?.attempts ?? 1),
+      location: batch.locate?.(index),
+    }));
+
+    const outcomes = await this.context.deadLetters!.write(step, letters, this.assignment.aborted.signal);
+    for (const [at, task] of tasks.entries()) {
+      const outcome = outcomes[at]!;
+      if (outcome.type === "failed") this.halt(task, outcome);
+      else this.finish(task, outcome);
+    }
+  }
+
+  /** Finishes a message with a failure that ends the connection or the route. */
+  private halt(task: Task, outcome: Outcome): void {
+    this.haltAt = Math.min(this.haltAt, task.index);
+    this.returnToSource(task, outcome);
+  }
+
+  private returnUnfinished(): void {
+    if (this.unfinished.length === 0) return;
+
+    const returned = this.fatal ?? failed(this.assignment.aborted.signal.reason ?? coreErrors.RETURNED({}));
+    this.assignment.hasReturned = true;
+    for (const task of this.unfinished) this.returnToSource(task, returned);
+  }
+
+  private returnToSource(task: Task, outcome: Outcome): void {
+    task.state = "finished";
+    task.outcome = outcome;
+    task.failure?.settled();
+    if (task.result) this.context.finishedWork?.remember(this.batch, task.index, task.result);
+  }
+
+  private finish(task: Task, outcome: Outcome): void {
+    task.state = "finished";
+    task.outcome = outcome;
+    task.failure?.settled();
+
+    // A nack waits for the commit of the whole delivery.
+    const { policy } = this.context;
+    if (outcome.type !== "failed" || (policy.redelivers && !policy.isRedelivered(outcome.error)))
+      this.unreported.push(task);
+
+    if (!this.keys) return;
+    const remaining = (this.unfinishedByKey.get(task.key) ?? 1) - 1;
+    this.unfinishedByKey.set(task.key, remaining);
+    if (remaining === 0) this.assignment.releaseKey(task.key, this);
+  }
+
+  /** Waits until a retry is due or an earlier batch releases a key. Later batches continue meanwhile, if they may. */
+  private async waitForRetry(now: number): Promise<void> {
+    const { plan, dispatcher } = this.context;
+    const { unfinished, owner } = this;
+    const dueAt = unfinished.reduce(
+      (first, task) => (task.dueAt > now ? Math.min(first, task.dueAt) : first),
+      Infinity,
+    );
+    const parks = plan.order.scope !== "all" && !unfinished.some(({ blocksOutput }) => blocksOutput);
+
+    if (parks) dispatcher.park(owner.turn, unfinished.length);
+    owner.onWaiting(true);
+    await this.wait(Math.ceil(dueAt - now));
+    if (parks) await dispatcher.unpark(unfinished.length);
+    owner.onWaiting(false);
+  }
+
+  /** Waits for `wake`, or for `ms` milliseconds. */
+  private wait(ms: number): Promise<void> {
+    const { clock } = this.context;
+    const overdueAt = clock.monotonic() + ms + SLICE_MS;
+    return new Promise((resolve) => {
+      const cancel = Number.isFinite(ms) ? clock.timer(ms, () => this.wake()) : undefined;
+      this.onWake = () => {
+        this.onWake = undefined;
+        cancel?.();
+        // The process was suspended. The source's timers must run before the next write, because its session may have expired.
+        if (clock.monotonic() > overdueAt) clock.timer(0, resolve);
+        else resolve();
+      };
+    });
+  }
+}
+
+function isWritten({ type }: Outcome): boolean {
+  return type === "accepted" || type === "replied" || type === "deduplicated";
+}
+
+function isSkipped(outcome: Outcome): boolean {
+  return outcome.type === "failed" && isNotAttempted(outcome.error);
+}
+
+/** Counts the failures by their root cause, because a middleware may wrap one error once per message. */
+function countByCause(outcomes: readonly Outcome[]): Map<unknown, number> {
+  const counts = new Map<unknown, number>();
+  for (const outcome of outcomes) {
+    if (outcome.type !== "failed") continue;
+    const cause = rootCause(outcome.error);
+    counts.set(cause, (counts.get(cause) ?? 0) + 1);
+  }
+  return counts;
+}

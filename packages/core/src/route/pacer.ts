@@ -1,0 +1,142 @@
+import type { RoutePlan } from "../config/check-route.ts";
+import { formatPath } from "../config/path.ts";
+import type { ResolvedEndpoint, ResolvedMiddleware } from "../config/resolve.ts";
+import { withDescendants } from "../config/stored-positions.ts";
+import type { Clock } from "../contract/clock.ts";
+import type { Slice, SlowStep } from "../contract/slow-step.ts";
+import { SOURCE_PART } from "../message/origin.ts";
+import type { RouteHandler } from "./handler.ts";
+
+/** The time after which finished work is published and acknowledged. */
+export const SLICE_MS = 1000;
+/** A slice is at most this many times as large as the largest one that was measured. */
+const GROWTH = 8;
+/** A concurrent step idles while a batch waits for its slowest message, so it gets several messages per worker. */
+const ROUNDS = { slice: 2, read: 4 };
+
+interface RegisteredStep {
+  readonly path: string;
+  readonly isSink: boolean;
+}
+
+/**
+ * Divides slow work into slices of about a second, for one connection. Only the handler and the components that call
+ * `OpenContext.slowStep` are measured: the time of other sinks hardly depends on the size of a batch.
+ *
+ * The first slow step of a route gets whole batches and ends each slice by itself, so a fast route is unaffected. A later step
+ * cannot do that, because the work of the earlier ones would be repeated or wait unpublished. A route that has one starts with
+ * small slices, and sizes them by recent timing.
+ */
+export class Pacer {
+  /** A component treats each batch as a unit. */
+  readonly keepsBatches: boolean;
+  /** The total time of the slow output steps, in milliseconds. */
+  busyMs = 0;
+  /** Returns the signal that aborts when the first slow output step must start nothing more. Set by the pump. */
+  stopping: () => AbortSignal | undefined = () => undefined;
+  private readonly clock: Clock;
+  private readonly hasHandler: boolean;
+  /** The output components above which nothing is harmed by receiving a message twice. */
+  private readonly interruptible: ReadonlySet<string>;
+  /** Innermost first, which is the order in which they open. */
+  private readonly steps: RegisteredStep[] = [];
+  private concurrency: number;
+  private readonly msPerMessage = { handler: 0, output: 0 };
+  private measuredSize = Number.POSITIVE_INFINITY;
+  private largestSlice = 0;
+
+  constructor(plan: RoutePlan, handler: RouteHandler | undefined, clock: Clock) {
+    const hasBatchHandler = handler !== undefined && typeof handler.handler !== "function";
+    const endpoints = [plan.input, plan.output].flatMap(withDescendants);
+
+    this.clock = clock;
+    this.hasHandler = handler !== undefined;
+    this.concurrency = handler?.queue?.limit ?? 1;
+    this.keepsBatches = hasBatchHandler || plan.load !== undefined || endpoints.some(keepsBatches);
+    this.interruptible = interruptiblePaths(plan.output);
+  }
+
+  /** A sink writes each message separately, so the failure of one says nothing about the next. */
+  get writesEachMessage(): boolean {
+    return this.steps.some(({ isSink }) => isSink);
+  }
+
+  /** The number of messages to read. It is small on a slow route, which leaves the others to further readers. */
+  get readSize(): number {
+    if (this.keepsBatches) return Number.POSITIVE_INFINITY;
+    return Math.max(this.measuredSize, this.concurrency > 1 ? this.concurrency * ROUNDS.read : 1);
+  }
+
+  /** The number of messages to pass through the handler and the output at a time. */
+  get sliceSize(): number {
+    const hasLaterStep = this.steps.some((step) => this.hasHandler || !this.endsSlices(step));
+    if (this.keepsBatches || !hasLaterStep) return Number.POSITIVE_INFINITY;
+
+    const size = Math.min(this.messagesPerSlice, this.largestSlice * GROWTH);
+    return Math.max(1, Math.floor(size / this.concurrency)) * this.concurrency;
+  }
+
+  hasStep(path: string): boolean {
+    return this.steps.some((step) => step.path === path);
+  }
+
+  register(step: RegisteredStep, concurrency: number): SlowStep {
+    // An endpoint with a templated destination opens one sink per destination.
+    if (!this.hasStep(step.path)) this.steps.push(step);
+    this.concurrency = Math.max(this.concurrency, concurrency);
+    return { begin: () => this.beginSlice(step, concurrency > 1 ? concurrency * ROUNDS.slice : 1) };
+  }
+
+  /** Records that `count` messages have spent `ms` milliseconds in slow work. */
+  measured(step: "handler" | "output", count: number, ms: number): void {
+    if (count === 0) return;
+    this.msPerMessage[step] = ms / count;
+    this.largestSlice = Math.max(this.largestSlice, count);
+
+    // A short measurement is mostly overhead, so it can only raise the size.
+    const size = this.messagesPerSlice;
+    this.measuredSize = ms >= SLICE_MS / 2 ? size : Math.max(this.measuredSize, size);
+  }
+
+  private get messagesPerSlice(): number {
+    return Math.ceil(SLICE_MS / (this.msPerMessage.handler + this.msPerMessage.output));
+  }
+
+  private endsSlices({ path }: RegisteredStep): boolean {
+    return !this.keepsBatches && path === this.steps.at(-1)?.path && this.interruptible.has(path);
+  }
+
+  private beginSlice(step: RegisteredStep, minimum: number): Slice {
+    const startedAt = this.clock.monotonic();
+    const elapsedMs = (): number => this.clock.monotonic() - startedAt;
+    const endsSlices = this.endsSlices(step);
+    const stopping = endsSlices ? this.stopping() : undefined;
+
+    return {
+      stopping,
+      isOver: (started) => endsSlices && (stopping?.aborted || (started >= minimum && elapsedMs() >= SLICE_MS)),
+      end: () => void (this.busyMs += elapsedMs()),
+    };
+  }
+}
+
+function keepsBatches({ middlewares, output }: ResolvedEndpoint): boolean {
+  // Such a sink writes one transaction, or one object, per batch.
+  const key = output?.idempotent ? output.idempotent.key : undefined;
+  const isKeyedByPosition = key?.includes("position") && !output?.storesPositions;
+  return isKeyedByPosition || middlewares.some(({ effects }) => effects?.keepsBatches);
+}
+
+function interruptiblePaths(output: ResolvedEndpoint): Set<string> {
+  const paths = new Set<string>();
+  for (const middleware of output.middlewares.toReversed()) {
+    paths.add(formatPath(middleware.path));
+    if (!isOneToOne(middleware)) return paths;
+  }
+  return paths.add(formatPath(output.path));
+}
+
+/** Whether a middleware neither splits nor merges messages, and has no state that a repeated message changes. */
+export function isOneToOne({ effects }: ResolvedMiddleware): boolean {
+  return !!effects && !effects.hazard && !effects.losesPositions && !effects.writes?.[`metadata:${SOURCE_PART}`];
+}

@@ -1,0 +1,99 @@
+import type { Outcome } from "../contract/disposition.ts";
+import type { FailingMessage } from "../contract/failures.ts";
+import type { Message } from "../message/message.ts";
+import type { RouteOrder } from "./order.ts";
+
+/**
+ * One message on its way through the handler and the output.
+ *
+ * new → handling → ready → finished. Without a handler it starts as `ready`. After a transient failure it is `new` or `ready`
+ * again, with a `dueAt`. It leaves that cycle through `letter`, in which it waits to be dead-lettered, or through `nack`, in
+ * which it waits for its backoff before it goes back to the broker.
+ */
+export class Task {
+  /** In the received batch. */
+  readonly index: number;
+  readonly key: string | undefined;
+  state: "new" | "handling" | "ready" | "letter" | "nack" | "finished";
+  /** What the handler returned. It is kept until it is published, so that a retry of the output does not call it again. */
+  result: Message | undefined;
+  /** Set in the state `finished`. */
+  outcome: Outcome | undefined;
+  /** Set from a transient failure until the message has passed that step. */
+  failure: FailingMessage | undefined;
+  error: unknown;
+  /** The monotonic time before which nothing is done with it. */
+  dueAt = 0;
+  /** It is sent with at most this many messages, to find the one that fails a whole write. */
+  maxGroup = Number.POSITIVE_INFINITY;
+  /** Later messages wait for it although the route keeps no order, because the sink probably fails for all of them. */
+  blocksOutput = false;
+
+  constructor(index: number, key: string | undefined, state: "new" | "ready") {
+    this.index = index;
+    this.key = key;
+    this.state = state;
+  }
+}
+
+/** The rules for choosing the next messages of a batch. */
+export interface Selection {
+  readonly scope: RouteOrder["scope"];
+  readonly limit: number;
+  /** Whether the message can start now, apart from the order within its batch. */
+  isDue(task: Task): boolean;
+}
+
+/** Chooses the messages for the handler from the unfinished ones. */
+export function selectCalls(tasks: readonly Task[], { scope, limit, isDue }: Selection): Task[] {
+  const selected: Task[] = [];
+  const blockedKeys = new Set<string | undefined>();
+
+  for (const task of tasks) {
+    if (selected.length >= limit || task.blocksOutput) break;
+    if (scope === "all" && selected[0]?.failure && !task.failure) break;
+    if (scope === "key" && blockedKeys.has(task.key)) continue;
+
+    const isHandled = task.state === "ready" && !task.failure;
+    if (isHandled) continue;
+
+    if (task.state === "new" && isDue(task)) selected.push(task);
+    else if (scope === "all") break;
+    else blockedKeys.add(task.key);
+  }
+  return selected;
+}
+
+export interface SendSelection extends Selection {
+  /** The sink writes the messages of one send concurrently, so they must have different keys. */
+  readonly onePerKey: boolean;
+  /** Whether the handler will soon have a result for the message. Results keep the order of the input. */
+  isExpected(task: Task): boolean;
+}
+
+/** Chooses the messages for one send from the unfinished ones. */
+export function selectSends(tasks: readonly Task[], selection: SendSelection): Task[] {
+  const { scope, onePerKey, isDue, isExpected } = selection;
+  const selected: Task[] = [];
+  const blockedKeys = new Set<string | undefined>();
+  let { limit } = selection;
+
+  for (const task of tasks) {
+    if (scope === "key" && blockedKeys.has(task.key)) continue;
+
+    if (task.state !== "ready" || !isDue(task)) {
+      if (scope === "all" || task.blocksOutput || isExpected(task)) break;
+      blockedKeys.add(task.key);
+      continue;
+    }
+
+    // A sink may write the rest of a batch after a failure, so a retry is sent without its successors.
+    if (scope !== "none" && selected.at(-1)?.failure && !task.failure) break;
+    limit = Math.min(limit, task.maxGroup);
+    if (selected.length >= limit) break;
+
+    selected.push(task);
+    if (onePerKey) blockedKeys.add(task.key);
+  }
+  return selected;
+}

@@ -1,0 +1,177 @@
+import { describe, expect, it } from "vitest";
+import { ACCEPTED, failed, type Message, MqbError } from "../../src/index.ts";
+import { type HarnessOptions, harness } from "../fakes/harness.ts";
+import { FakePartition, PARTITION } from "../fakes/partition.ts";
+import { sink } from "../fakes/plugin.ts";
+import { FakePublisher, type Send } from "../fakes/publisher.ts";
+
+const KEYED = { idempotent: { key: ["payload:id"], values: ["payload"] } } as const;
+const DEAD_LETTER = { dead_letter: { dead: {} } };
+
+const offsets = (length: number) => Array.from({ length }, (_, offset) => String(offset));
+const failing =
+  (isPoison: (offset: number) => boolean): Send =>
+  (batch) =>
+    [...batch].map((message) => (isPoison(Number(message.text())) ? failed(new Error("HTTP 500")) : ACCEPTED));
+
+async function start(
+  length: number,
+  send: Send,
+  options: Pick<HarnessOptions<never, never>, "route" | "run" | "output"> = {},
+) {
+  const partition = new FakePartition(length);
+  const dead = new FakePublisher();
+  const h = harness({
+    consumer: (context) => partition.open(context),
+    input: PARTITION,
+    publisher: new FakePublisher(send),
+    endpoints: { dead: sink(() => dead) },
+    ...options,
+  });
+  await h.route.start();
+  return { ...h, partition, dead };
+}
+
+describe("a message that always fails", () => {
+  it("is retried alone, and reported for as long as it fails", async () => {
+    const { clock, publisher, partition, route, log } = await start(
+      800,
+      failing((offset) => offset === 5),
+    );
+    await clock.advance(600_000);
+
+    expect(publisher.texts.filter((text) => text !== "5")).toHaveLength(799);
+    expect(publisher.texts.length).toBeLessThan(880);
+    expect(partition.committed).toBe(5);
+    expect(route.status()).toMatchObject({ healthy: false, error: "offset 5 keeps failing: HTTP 500" });
+    expect(log.lines.filter(({ message }) => message.includes("offset 5")).length).toBeGreaterThan(15);
+  });
+
+  it("does not repeat its successors after a rebalance", async () => {
+    const { clock, publisher, partition } = await start(
+      800,
+      failing((offset) => offset === 5),
+    );
+    await clock.advance(1000);
+    partition.revoke("release");
+    await clock.advance(100);
+    partition.resume();
+    await clock.advance(5000);
+
+    expect(partition.uncommittedDeliveries).toBe(2);
+    expect(publisher.texts.filter((text) => text !== "5")).toHaveLength(799);
+  });
+
+  it("holds back later messages once the window is full", async () => {
+    const route = { batch_size: 10, commit_concurrency_limit: 3 };
+    const { clock, publisher } = await start(
+      800,
+      failing((offset) => offset === 5),
+      { route },
+    );
+    await clock.advance(60_000);
+    expect(new Set(publisher.texts).size).toBe(40);
+  });
+
+  it("is not overtaken in the handler if the sink replaces by key", async () => {
+    const handled = new Set<string>();
+    const handler = (message: Message) => {
+      handled.add(message.text());
+      return message.text() === "3" ? Promise.reject(new Error("bug")) : message;
+    };
+    const { clock, publisher, partition } = await start(800, () => undefined, { output: KEYED, run: { handler } });
+    await clock.advance(60_000);
+    expect([[...handled], publisher.texts, partition.committed]).toEqual([offsets(4), offsets(3), 3]);
+  });
+
+  it("becomes the only letter, although it fails whole writes", async () => {
+    const send: Send = (batch) =>
+      [...batch].some((one) => one.text() === "70") ? Promise.reject(new Error("x")) : undefined;
+    const { clock, dead, partition, publisher } = await start(800, send, { output: KEYED, route: DEAD_LETTER });
+    await clock.advance(30_000);
+
+    expect([dead.texts, partition.committed]).toEqual([["70"], 800]);
+    expect(publisher.sent.filter((texts) => !texts.includes("70")).flat()).toEqual(offsets(800).toSpliced(70, 1));
+  });
+});
+
+it("records that overtook a failed one in a keyed sink are written again after it", async () => {
+  let failures = 2;
+  const { clock, publisher } = await start(
+    3,
+    failing((offset) => offset === 1 && failures-- > 0),
+    { output: KEYED },
+  );
+  await clock.advance(1000);
+  expect(publisher.sent).toEqual([["0", "1", "2"], ["1"], ["1"], ["2"]]);
+});
+
+it("the status lists a repeated failure after the route has recovered", async () => {
+  let failures = 4;
+  const { clock, route } = await start(
+    1,
+    failing(() => failures-- > 0),
+  );
+  await clock.advance(1000);
+  expect(route.status()).toMatchObject({ healthy: true, recentErrors: [{ step: "output", error: "HTTP 500" }] });
+});
+
+describe("dead letters", () => {
+  it("are limited to one a minute after three in a row", async () => {
+    let isBroken = true;
+    const { clock, dead, route, partition } = await start(
+      20,
+      failing(() => isBroken),
+      { route: DEAD_LETTER },
+    );
+    await clock.advance(60_000);
+    expect([dead.texts.length, route.status().healthy]).toEqual([3, false]);
+    await clock.advance(60_000);
+    expect(dead.texts).toHaveLength(4);
+
+    isBroken = false;
+    await clock.advance(10_000);
+    expect([partition.committed, route.status().healthy]).toEqual([20, true]);
+  });
+
+  it("are not limited if messages between them succeed", async () => {
+    const route = { ...DEAD_LETTER, exit_on_empty: true };
+    const h = await start(
+      100,
+      failing((offset) => offset % 10 === 0),
+      { route },
+    );
+    expect(await h.clock.run(h.route.done)).toMatchObject({ outcome: "completed", accounting: { deadLettered: 10 } });
+  });
+});
+
+it.each([
+  ["an unreachable server", new MqbError("X", "retryable", "down", { outage: "unreachable" })],
+  ["a lost connection", new MqbError("X", "connection", "down")],
+])("%s makes no letter, and neither reorders messages nor repeats the handler", async (_, error) => {
+  let isDown = true;
+  let calls = 0;
+  const written: string[] = [];
+  const send: Send = (batch) =>
+    isDown ? Promise.reject(error) : void written.push(...[...batch].map((one) => one.text()));
+  const handler = (message: Message) => {
+    calls += 1;
+    return message;
+  };
+  const { clock, dead, route } = await start(20, send, { route: { ...DEAD_LETTER, batch_size: 5 }, run: { handler } });
+  await clock.advance(300_000);
+  expect(route.status().healthy).toBe(false);
+
+  isDown = false;
+  await clock.advance(20_000);
+  expect([dead.texts, written, calls, route.status().healthy]).toEqual([[], offsets(20), 20, true]);
+});
+
+it.each([
+  ["kept", "all", "effectively_once", /payload:id$/],
+  ["single-reader", "all", "effectively_once", /provided that the input "source" has no other reader$/],
+  ["none", "none", "at_least_once", /has no order/],
+] as const)("a source whose order is %s gives a keyed sink the order %s and %s", (order, scope, level, reason) => {
+  const { plan } = harness({ input: { order }, output: KEYED }).route;
+  expect(plan).toMatchObject({ order: { scope }, guarantee: { level, reason: expect.stringMatching(reason) } });
+});

@@ -1,0 +1,118 @@
+import { describe, expect, it } from "vitest";
+import {
+  ACCEPTED,
+  failed,
+  type Message,
+  MqbError,
+  type Outcome,
+  type RouteRunOptions,
+  sleep,
+} from "../../src/index.ts";
+import { harness } from "../fakes/harness.ts";
+import { FakePartition, PARTITION } from "../fakes/partition.ts";
+import { FakePublisher } from "../fakes/publisher.ts";
+
+const SKIPPED = failed(new MqbError("MQB_NOT_ATTEMPTED", "connection", "skipped"));
+
+interface Setup {
+  readonly handlerMs?: (offset: number) => number;
+  readonly sinkMs?: number;
+  readonly run?: RouteRunOptions;
+  readonly input?: object;
+  readonly length?: number;
+}
+
+async function start({ handlerMs, sinkMs, run, input, length = 1000 }: Setup) {
+  const log = new FakePartition(length);
+  const handled: string[] = [];
+  const written: string[] = [];
+  const handler = async (message: Message): Promise<Message> => {
+    handled.push(message.text());
+    const ms = handlerMs?.(Number(message.text()));
+    if (ms) await sleep(h.clock, ms);
+    return message;
+  };
+  const h = harness({
+    consumer: (context) => log.open(context),
+    input: { ...PARTITION, ...input },
+    publisher(context) {
+      const step = sinkMs ? context.slowStep(1) : undefined;
+      return new FakePublisher(async (batch) => {
+        const slice = step?.begin();
+        const outcomes = new Array<Outcome>(batch.length).fill(SKIPPED);
+        for (let index = 0; index < batch.length && !slice?.isOver(index); index++) {
+          written.push(batch.at(index).text());
+          if (sinkMs) await sleep(context.clock, sinkMs);
+          outcomes[index] = ACCEPTED;
+        }
+        slice?.end();
+        return outcomes;
+      });
+    },
+    run: handlerMs ? { handler, ...run } : {},
+  });
+  await h.route.start();
+  return { ...h, log, handled, written };
+}
+
+describe.each<[string, Setup]>([
+  ["a slow handler", { handlerMs: () => 50 }],
+  ["a slow sink", { sinkMs: 50 }],
+  ["a fast handler and a slow sink", { handlerMs: () => 0, sinkMs: 50 }],
+  ["a handler that becomes slow", { handlerMs: (offset) => (offset < 600 ? 0 : 50) }],
+])("a route with %s", (_, setup) => {
+  it("acknowledges about once a second", async () => {
+    const { clock, log, route } = await start(setup);
+    for (let round = 0; round < 4; round++) {
+      const before = log.committed;
+      await clock.advance(1500);
+      expect(log.committed - before).toBeGreaterThanOrEqual(9);
+    }
+    await clock.run(route.stop());
+  });
+
+  it("starts nothing after a stop, and acknowledges all that it has started", async () => {
+    const { clock, log, route, handled, written } = await start(setup);
+    await clock.advance(2225);
+    const started = Math.max(handled.length, written.length);
+
+    const result = await clock.run(route.stop());
+
+    expect([written.length, log.committed, result.accounting.delivered]).toEqual([started, started, started]);
+    expect([result.abandoned, result.accounting.inFlight, clock.pending]).toEqual([undefined, 0, 0]);
+  });
+});
+
+it("a stop closes the gaps between the keys of a concurrent handler", async () => {
+  const handlerKey = (message: Message) => Number(message.text()) % 2;
+  const handlerMs = (offset: number) => (offset % 2 === 0 ? 50 : 20);
+  const { clock, log, route, handled } = await start({ handlerMs, run: { handlerKey, handlerConcurrency: 2 } });
+  await clock.advance(1000);
+  await clock.run(route.stop());
+  expect(log.committed).toBe(handled.length);
+});
+
+it("a stop finishes the received messages of a source that cannot redeliver", async () => {
+  const { clock, route, written } = await start({ handlerMs: () => 50, length: 40, input: { redelivery: "none" } });
+  await clock.advance(100);
+  await clock.run(route.stop());
+  expect(written).toHaveLength(40);
+});
+
+it.each([
+  ["release", 11],
+  ["lose", 0],
+] as const)("after ownership.%s, no call starts and %i results are written", async (how, count) => {
+  const { clock, log, route, handled, written } = await start({ handlerMs: () => 50, length: 30 });
+  await clock.advance(525);
+
+  log.revoke(how);
+  await clock.advance(100);
+  expect([handled.length, written.length, log.committed, log.uncommittedDeliveries]).toEqual([11, count, count, 0]);
+
+  log.resume();
+  await clock.advance(5000);
+  expect([written.length, log.committed]).toEqual([30, 30]);
+  expect(route.status()).toMatchObject({ healthy: true, reconnects: 0 });
+  await clock.run(route.stop());
+});

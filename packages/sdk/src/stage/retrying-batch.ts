@@ -1,0 +1,183 @@
+import {
+  EMPTY_BATCH,
+  type FailingMessage,
+  isNotAttempted,
+  kindOf,
+  type MaybePromise,
+  type MessageBatch,
+  type OpenContext,
+  outageOf,
+  type Retries,
+} from "@mqb/core/plugin";
+import { errors } from "../errors.ts";
+import type { FinalRejection, Portion } from "./staged-delivery.ts";
+import type { StageResult } from "./types.ts";
+
+/** A message that a broker can redeliver by itself is nacked once its backoff is this long, in milliseconds. */
+const REQUEUE_BACKOFF_MS = 1000;
+
+/** The latest result of one received message. */
+interface Entry {
+  /** The batch that the stage returned, and the indices of the message's parts in it. */
+  readonly batch: MessageBatch;
+  readonly parts: number[];
+  rejection?: FinalRejection;
+  /** Set while it needs another attempt. `failedAt` is a monotonic time. */
+  transient?: { readonly error: unknown; readonly isShared: boolean; readonly failedAt: number } | undefined;
+}
+
+/** Whether single messages of a result failed transiently, and the stage keeps no state that ties them to their batch. */
+export function needsRetry({ rejected, rest, blocked, counted, onCommit }: StageResult): boolean {
+  if (!rejected || rest || blocked || counted || onCommit) return false;
+  const kinds = rejected.map(({ error }) => kindOf(error, "retryable"));
+  return kinds.includes("retryable") && kinds.every((kind) => kind === "retryable" || kind === "permanent");
+}
+
+/**
+ * A received batch of which some messages failed transiently in a stage. It repeats only those, and returns all results in
+ * the order of the batch.
+ *
+ * The messages below `head` were returned. If the one at `head` has failed, `failing` reports it to the route, and the results
+ * after it wait. It is retried alone, so that an outage costs one request per backoff. Each success then doubles the number of
+ * failed messages that are retried together.
+ */
+export class RetryingBatch {
+  private readonly received: MessageBatch;
+  private readonly context: OpenContext;
+  private readonly retries: Retries;
+  private readonly entries: Entry[] = [];
+  private head = 0;
+  private failing: FailingMessage | undefined;
+  /** The monotonic time of the next attempt, once the route has decided on the latest failure. */
+  private retryAt: number | undefined;
+  private groupSize = 1;
+
+  constructor(received: MessageBatch, result: StageResult, retries: Retries, context: OpenContext) {
+    this.received = received;
+    this.context = context;
+    this.retries = retries;
+    this.store(
+      Array.from({ length: received.length }, (_, index) => index),
+      result,
+    );
+  }
+
+  /** Returns the milliseconds until `retry` is due, or `undefined` if `next` has results. */
+  backoff(): number | undefined {
+    const entry = this.entries[this.head]!;
+    if (this.retryAt === undefined) this.decide(entry);
+    if (this.retryAt === undefined) return undefined;
+    return Math.max(0, this.retryAt - this.context.clock.monotonic());
+  }
+
+  /** Passes the first failed messages to the stage again. */
+  async retry(process: (batch: MessageBatch) => MaybePromise<StageResult>): Promise<void> {
+    const failed = this.entries.flatMap(({ transient }, index) => (transient ? index : []));
+    const group = failed.slice(0, this.groupSize);
+    const result = await process(this.received.select(Uint32Array.from(group)));
+    if (result.rest || result.blocked || result.counted || result.onCommit) {
+      // Such a result cannot be merged with the earlier ones, so the route reconnects.
+      throw this.entries[this.head]!.transient?.error;
+    }
+
+    this.store(group, result);
+    this.retryAt = undefined;
+    this.groupSize = group.some((index) => this.entries[index]!.transient) ? 1 : 2 * group.length;
+  }
+
+  /** Returns the results from `head` up to the next message that has failed or that another call has processed. */
+  next(): Portion {
+    this.stopReporting();
+    const { batch } = this.entries[this.head]!;
+    const parts: number[] = [];
+    const origins: number[] = [];
+    const rejected: FinalRejection[] = [];
+
+    for (; this.head < this.entries.length; this.head++) {
+      const entry = this.entries[this.head]!;
+      if (entry.transient || entry.batch !== batch) break;
+      if (entry.rejection) rejected.push(entry.rejection);
+      for (const part of entry.parts) {
+        parts.push(part);
+        origins.push(this.head);
+      }
+    }
+
+    // Reported in the order of the batch, so that the route sees the successes between two failures.
+    if (parts.length > 0) this.retries.succeeded("input");
+
+    return {
+      batch: parts.length > 0 ? batch.select(Uint32Array.from(parts)) : EMPTY_BATCH,
+      origins: Uint32Array.from(origins),
+      rejected,
+      rest: this.head < this.entries.length ? { from: this.head, next: () => this.next() } : undefined,
+    };
+  }
+
+  /** Returns a last portion that nacks all remaining messages. It names no error, which would count toward a delivery limit. */
+  requeueRest(): Portion {
+    this.stopReporting();
+    const rejected: FinalRejection[] = [];
+    for (; this.head < this.entries.length; this.head++) {
+      rejected.push({ index: this.head, error: undefined, attempts: 1, requeues: true });
+    }
+    return { batch: EMPTY_BATCH, origins: new Uint32Array(0), rejected };
+  }
+
+  /** Removes the failing message from the route's health and log. */
+  stopReporting(): void {
+    this.failing?.settled();
+    this.failing = undefined;
+  }
+
+  /** Reports a new failure of the message at `head`, and either sets `retryAt` or makes the failure final. */
+  private decide(entry: Entry): void {
+    if (!entry.transient) return;
+    const { error, isShared, failedAt } = entry.transient;
+    const index = this.head;
+    const record = this.received.locate?.(index) ?? `message ${this.received.id(index)}`;
+    this.failing ??= this.retries.track("input", record);
+    const decision = this.failing.failed(error, isShared);
+    const { failures: attempts } = this.failing;
+
+    if (decision.action === "retry") {
+      if (decision.delayMs < REQUEUE_BACKOFF_MS || !this.canRequeue(error)) {
+        this.retryAt = failedAt + decision.delayMs;
+        return;
+      }
+      entry.rejection = { index, error, attempts, requeues: true };
+    } else if (decision.action === "dead_letter") {
+      entry.rejection = { index, error, attempts };
+    } else {
+      const reason = `it still failed after ${attempts} attempts`;
+      const exhausted = errors.REJECTED({ target: this.context.path, reason }, { cause: error });
+      entry.rejection = { index, error: exhausted, attempts, onError: "fail" };
+    }
+    entry.transient = undefined;
+  }
+
+  /** Whether later messages may pass this one, and the broker's own delivery limit decides about it. */
+  private canRequeue(error: unknown): boolean {
+    const { keepsOrder, deadLetters, draining, routeInput, accounting } = this.context;
+    if (keepsOrder || deadLetters || draining || outageOf(error)) return false;
+    return routeInput?.orderedCommit === false && accounting.policy.redelivers;
+  }
+
+  /** @param group The indices of the received messages that the stage has processed. */
+  private store(group: readonly number[], { batch, origins, rejected = [] }: StageResult): void {
+    for (const index of group) this.entries[index] = { batch, parts: [] };
+    for (let part = 0; part < batch.length; part++) this.entries[group[origins?.[part] ?? part]!]!.parts.push(part);
+
+    const failedAt = this.context.clock.monotonic();
+    const occurrences = new Map<unknown, number>();
+    for (const { error } of rejected) occurrences.set(error, (occurrences.get(error) ?? 0) + 1);
+
+    for (const rejection of rejected) {
+      const { error } = rejection;
+      const index = group[rejection.index]!;
+      const entry = this.entries[index]!;
+      if (kindOf(error, "retryable") !== "retryable") entry.rejection = { ...rejection, index };
+      else entry.transient = { error, failedAt, isShared: occurrences.get(error) !== 1 || isNotAttempted(error) };
+    }
+  }
+}

@@ -1,0 +1,156 @@
+import { type ConnectorContext, freshId, type Inbox, sessionKey } from "@mqb/sdk";
+import type { Channel, ConsumeMessage } from "amqplib";
+import type { Client } from "./client.ts";
+import type { Config } from "./config.ts";
+import { returnCount } from "./redelivery.ts";
+import { QUEUE_TYPE } from "./topology.ts";
+
+export const MAX_PREFETCH = 65_535;
+/** One return is normal after a restart. More suggest that the route fails at this message in every run. */
+const SUSPECT_RETURNS = 2;
+/** The longest time for which messages are taken one by one, because a middleware may wait for several. */
+const PROBE_MS = 30_000;
+const REDUCED_PREFETCH = sessionKey<number>("reduced prefetch");
+
+/**
+ * The consumer of one channel, and the number of unacked messages that it may have. The broker fixes that limit when a
+ * consumer starts, so a successor takes over to change it. The deliveries of a canceled consumer can still be acked.
+ *
+ * States: probing → open → stopped. While probing, the limit is 1. A quorum queue counts a delivery for every prefetched
+ * message when the channel closes, so a restart loop at one message would otherwise discard its neighbors too.
+ */
+export class PrefetchWindow {
+  /** Resolves when no consumer is being replaced. An earlier ack would let two consumers receive, in any order. */
+  replaced: Promise<void> = Promise.resolve();
+  /** The last delivery tag before the active consumer took over. */
+  lastReplacedTag = 0;
+  private readonly channel: Channel;
+  private readonly queue: string;
+  private readonly context: ConnectorContext<Config, Client>;
+  private readonly inbox: Inbox<ConsumeMessage | null>;
+  private readonly baseTag: string;
+  private state: "probing" | "open" | "stopped" = "open";
+  private activeTag: string;
+  private successors = 0;
+  private lastTag = 0;
+  /** The deliveries to the active consumer. */
+  private received = 0;
+  private cancelProbeTimer: (() => void) | undefined;
+  /** Measures the route's pace while the limit is reduced. */
+  private pace: { acks: number; readonly since: number } | undefined;
+
+  /** @param inbox Gets `null` if the broker cancels the consumer. */
+  constructor(
+    channel: Channel,
+    queue: string,
+    context: ConnectorContext<Config, Client>,
+    inbox: Inbox<ConsumeMessage | null>,
+  ) {
+    this.channel = channel;
+    this.queue = queue;
+    this.context = context;
+    this.inbox = inbox;
+    this.baseTag = context.config.subscribe_mode ? `mq-bridge_sub_${freshId()}` : "mq-bridge_amqp_consumer";
+    this.activeTag = this.baseTag;
+    channel.on("close", () => this.stop());
+  }
+
+  /** The limit after probing. */
+  get limit(): number {
+    const { load, session, config } = this.context;
+    // A load acknowledges nothing before its end.
+    return load ? MAX_PREFETCH : (session.get(REDUCED_PREFETCH) ?? config.prefetch_count);
+  }
+
+  get isStopped(): boolean {
+    return this.state === "stopped";
+  }
+
+  async start(hasBacklog: boolean): Promise<void> {
+    const { load, session, clock } = this.context;
+    const probes = hasBacklog && this.limit > 1 && !load && session.get(QUEUE_TYPE) !== "classic";
+    if (!probes) return await this.consume(this.limit);
+
+    this.state = "probing";
+    this.cancelProbeTimer = clock.timer(PROBE_MS, () => this.endProbe());
+    await this.consume(1);
+
+    // A delivery that is in transit during the first query arrives before the response to the second. A standby of a single
+    // active consumer gets none, and would give up its turn if it were replaced later.
+    await this.channel.checkQueue(this.queue);
+    await this.channel.checkQueue(this.queue);
+    if (this.received === 0) this.endProbe();
+    await this.replaced;
+  }
+
+  endProbe(): void {
+    if (this.state !== "probing") return;
+    this.state = "open";
+    this.cancelProbeTimer?.();
+    this.replace();
+  }
+
+  /** Lets a sink defer any number of acks, while no more than `limit` messages wait in the buffer. */
+  extend(): void {
+    if (this.state === "probing") this.endProbe();
+    else if (this.received >= this.limit) this.replace();
+  }
+
+  /** Halves the limit of the next channel, because the route did not finish this many messages within the consumer timeout. */
+  reduce(): void {
+    this.context.session.set(REDUCED_PREFETCH, Math.ceil(this.limit / 2));
+  }
+
+  /** Restores a reduced limit once the route acks a full window in half of the consumer timeout, as it does after an outage. */
+  onAck(count: number, ackTimeoutMs: number): void {
+    const { session, config, clock } = this.context;
+    if (this.state !== "open" || !session.has(REDUCED_PREFETCH)) return;
+
+    const now = clock.monotonic();
+    if (this.pace && now - this.pace.since < ackTimeoutMs / 2) this.pace.acks += count;
+    else this.pace = { acks: 0, since: now };
+    if (this.pace.acks < config.prefetch_count) return;
+
+    session.delete(REDUCED_PREFETCH);
+    // Replacing a single active consumer would activate a standby while this one still has messages.
+    if (!this.context.keepsOrder) this.replace();
+  }
+
+  /** Resolves when no further message arrives. */
+  async cancel(): Promise<void> {
+    if (this.isStopped) return;
+    this.stop();
+    await this.replaced;
+    await this.channel.cancel(this.activeTag);
+  }
+
+  stop(): void {
+    this.state = "stopped";
+    this.cancelProbeTimer?.();
+  }
+
+  private replace(): void {
+    this.received = 0;
+    const startSuccessor = async (): Promise<void> => {
+      if (this.isStopped) return;
+      const previous = this.activeTag;
+      this.activeTag = `${this.baseTag}_${++this.successors}`;
+      // In this order, because an auto-delete queue is deleted with its last consumer.
+      await this.consume(this.limit);
+      await this.channel.cancel(previous);
+      this.lastReplacedTag = this.lastTag;
+    };
+    this.replaced = this.replaced.then(startSuccessor).catch(this.inbox.fail);
+  }
+
+  private async consume(limit: number): Promise<void> {
+    const onDelivery = (delivery: ConsumeMessage | null): void => {
+      this.received += 1;
+      if (delivery) this.lastTag = delivery.fields.deliveryTag;
+      if (this.state === "probing" && delivery && returnCount(delivery) < SUSPECT_RETURNS) this.endProbe();
+      this.inbox.push(delivery);
+    };
+    await this.channel.prefetch(limit);
+    await this.channel.consume(this.queue, onDelivery, { consumerTag: this.activeTag });
+  }
+}

@@ -1,0 +1,80 @@
+import type { Consumer, OpenContext } from "@mqb/sdk";
+import { disposeSession, fakeContext } from "@mqb/testkit";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { createQueue, endpoint, parse, withChannel } from "./broker.ts";
+
+const QUORUM = { "x-queue-type": "quorum" };
+const BODIES = Array.from({ length: 30 }, (_, index) => String(index));
+
+const readyIn = async (queue: string) =>
+  (await withChannel((channel) => channel.queueDeclare(queue, { passive: true }))).messageCount;
+
+async function open(queue: string, context: OpenContext): Promise<Consumer> {
+  const consumer = await endpoint.input!.open(parse({ queue, prefetch_count: 8 }), context);
+  onTestFinished(async () => {
+    await consumer.close();
+    await disposeSession(context.session);
+  });
+  return consumer;
+}
+
+it.each([{}, QUORUM, { ...QUORUM, "x-single-active-consumer": true }])(
+  "prefetches a full window of new messages without waiting for an ack %j",
+  async (args) => {
+    const queue = await createQueue(args, BODIES);
+    await open(queue, fakeContext());
+    await expect.poll(() => readyIn(queue)).toBeLessThanOrEqual(BODIES.length - 8);
+  },
+);
+
+it("halves the prefetch after a consumer timeout, until the route is fast again", async () => {
+  const queue = await createQueue({}, BODIES);
+  const context = fakeContext();
+  const expired = await open(await createQueue({ "x-consumer-timeout": 200 }, BODIES), context);
+  await expect.poll(() => context.log.at("warn")).toEqual([expect.stringContaining("with a prefetch of 4")]);
+  await expired.close();
+
+  // The first message is in addition to the window.
+  const consumer = await open(queue, context);
+  await expect.poll(() => readyIn(queue)).toBe(BODIES.length - 1 - 4);
+
+  for (let acks = 0; acks < 9; acks++) await (await consumer.receive(1, context.signal)).commit();
+  await expect.poll(() => readyIn(queue)).toBeLessThanOrEqual(BODIES.length - 9 - 8);
+});
+
+describe.each([{}, QUORUM])("a route that keeps the order of the queue %j", (args) => {
+  const WARNING = [expect.stringContaining("has other consumers")];
+
+  it("warns of a consumer that was there first or joins later", async () => {
+    const queue = await createQueue(args, ["a"]);
+    const [first, second] = [fakeContext({ keepsOrder: true }), fakeContext({ keepsOrder: true })];
+    const delivery = await (await open(queue, first)).receive(1, first.signal);
+    await first.clock.advance(10_000);
+    await readyIn(queue);
+    expect(first.log.at("warn")).toEqual([]);
+
+    await delivery.commit();
+    await open(queue, second);
+    expect(second.log.at("warn")).toEqual(WARNING);
+    await first.clock.advance(10_000);
+    await expect.poll(() => first.log.at("warn")).toEqual(WARNING);
+  });
+
+  it("does not read past the messages that its previous connection holds", async () => {
+    const queue = await createQueue(args, BODIES);
+    const context = fakeContext({ keepsOrder: true });
+    const previous = await open(queue, context);
+    await expect(open(queue, context)).rejects.toMatchObject({ kind: "connection" });
+
+    await previous.close();
+    await expect.poll(() => readyIn(queue)).toBe(BODIES.length);
+    const consumer = await open(queue, context);
+    const received: string[] = [];
+    while (received.length < BODIES.length) {
+      const { batch, commit } = await consumer.receive(100, context.signal);
+      received.push(...Array.from(batch, (message) => message.text()));
+      await commit();
+    }
+    expect(received).toEqual(BODIES);
+  });
+});
