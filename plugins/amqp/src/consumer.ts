@@ -7,7 +7,7 @@ import type { Config } from "./config.ts";
 import { toMessage } from "./convert.ts";
 import { isAckTimeout } from "./errors.ts";
 import { PrefetchWindow } from "./prefetch.ts";
-import { locate, warnOfDeliveryLimit, warnOfRequeue } from "./redelivery.ts";
+import { locate, requeueGuard, warnOfDeliveryLimit, warnOfRequeue } from "./redelivery.ts";
 import { replier } from "./reply.ts";
 import { declareInput } from "./topology.ts";
 
@@ -74,14 +74,19 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
     }
 
     async function beforeSettling(): Promise<void> {
-      await window.replaced;
+      await window.beforeSettling();
       if (ackTimeout) throw ackTimeout;
     }
 
+    const mayRequeue = requeueGuard(queue, context);
     function requeue(delivery: ConsumeMessage): boolean {
       // A stream queue never delivers a message again. A drain would report success after the broker has discarded one.
       const isFromStream = delivery.properties.headers?.["x-stream-offset"] !== undefined;
       if (isFromStream || context.draining) return false;
+
+      // The message comes first again, so it would occupy a window of one.
+      window.endProbe();
+      if (!mayRequeue(delivery)) return false;
 
       try {
         channel.reject(delivery, true);
@@ -91,8 +96,6 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
       }
       unacked.delete(delivery.fields.deliveryTag);
       warnOfRequeue(delivery, queue, context);
-      // The message comes first again, so it would occupy a window of one.
-      window.endProbe();
       return true;
     }
 

@@ -31,6 +31,10 @@ export class PrefetchWindow {
   private readonly baseTag: string;
   private state: "probing" | "open" | "stopped" = "open";
   private activeTag: string;
+  /** The probing consumer, while it must outlive its replacement. See `endProbe`. */
+  private lingeringTag: string | undefined;
+  /** The probing consumer has a message that is not about to be settled. */
+  private holdsProbe = false;
   private successors = 0;
   private lastTag = 0;
   /** The deliveries to the active consumer. */
@@ -83,11 +87,24 @@ export class PrefetchWindow {
     await this.replaced;
   }
 
+  /**
+   * Canceling a single active consumer activates a standby, which would overtake the message in progress. So if the route keeps
+   * an order and the queue has other consumers, the probing one is canceled only when that message is settled.
+   */
   endProbe(): void {
     if (this.state !== "probing") return;
     this.state = "open";
     this.cancelProbeTimer?.();
     this.replace();
+  }
+
+  /** Resolves when finished messages may be acked or rejected. */
+  beforeSettling(): Promise<void> {
+    if (this.holdsProbe) {
+      this.holdsProbe = false;
+      this.replaced = this.replaced.then(() => this.cancelLingering()).catch(this.inbox.fail);
+    }
+    return this.replaced;
   }
 
   /** Lets a sink defer any number of acks, while no more than `limit` messages wait in the buffer. */
@@ -122,6 +139,7 @@ export class PrefetchWindow {
     this.stop();
     await this.replaced;
     await this.channel.cancel(this.activeTag);
+    await this.cancelLingering();
   }
 
   stop(): void {
@@ -137,16 +155,31 @@ export class PrefetchWindow {
       this.activeTag = `${this.baseTag}_${++this.successors}`;
       // In this order, because an auto-delete queue is deleted with its last consumer.
       await this.consume(this.limit);
-      await this.channel.cancel(previous);
+      if (previous === this.baseTag && (await this.couldBeOvertaken())) this.lingeringTag = previous;
+      else await this.channel.cancel(previous);
       this.lastReplacedTag = this.lastTag;
     };
     this.replaced = this.replaced.then(startSuccessor).catch(this.inbox.fail);
+  }
+
+  private async couldBeOvertaken(): Promise<boolean> {
+    if (!this.context.keepsOrder || !this.holdsProbe) return false;
+
+    const ownConsumers = 2;
+    return (await this.channel.checkQueue(this.queue)).consumerCount > ownConsumers;
+  }
+
+  private async cancelLingering(): Promise<void> {
+    const tag = this.lingeringTag;
+    this.lingeringTag = undefined;
+    if (tag) await this.channel.cancel(tag);
   }
 
   private async consume(limit: number): Promise<void> {
     const onDelivery = (delivery: ConsumeMessage | null): void => {
       this.received += 1;
       if (delivery) this.lastTag = delivery.fields.deliveryTag;
+      if (this.state === "probing") this.holdsProbe = true;
       if (this.state === "probing" && delivery && returnCount(delivery) < SUSPECT_RETURNS) this.endProbe();
       this.inbox.push(delivery);
     };

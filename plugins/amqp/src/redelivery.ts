@@ -1,14 +1,16 @@
-// AMQP can query neither the delivery limit of a queue nor its dead-letter exchange, and the broker does not tell a consumer
-// that it has discarded a message. So every return that could be the last one is logged.
+// AMQP cannot query the delivery limit of a queue, and the broker does not tell a consumer that it has discarded a message. So
+// a failing message is held before it reaches the default limit, and every return that could be the last one is logged.
 import { createHash } from "node:crypto";
 import type { ConnectorContext } from "@mqb/sdk";
 import type { Message as Delivery } from "amqplib";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
-import { QUEUE_TYPE } from "./topology.ts";
+import { hasDeadLetterExchange, QUEUE_TYPE } from "./topology.ts";
 
 type Context = ConnectorContext<Config, Client>;
 
+/** Leaves five returns of RabbitMQ's default limit for restarts and lost connections. */
+const MAX_UNPROTECTED_RETURNS = 15;
 const LIMIT_NOTE =
   "a quorum queue discards a message at its delivery limit (20 by default) unless it has a dead-letter exchange";
 
@@ -22,6 +24,30 @@ export function locate({ properties, content }: Delivery, queue: string): string
   if (properties.messageId) return `message ${JSON.stringify(properties.messageId)} of queue ${queue}`;
   const digest = createHash("sha256").update(content).digest("hex").slice(0, 12);
   return `the message of queue ${queue} whose SHA-256 starts with ${digest}`;
+}
+
+/**
+ * Returns a function that tells whether a failed message may be requeued. Near the default delivery limit, that needs a known
+ * dead-letter exchange. The first such message is held while the broker is asked for one.
+ */
+export function requeueGuard(queue: string, { client, config, log }: Context): (delivery: Delivery) => boolean {
+  let isProtected = config.arguments?.["x-dead-letter-exchange"] !== undefined;
+  let query: Promise<void> | undefined;
+
+  async function queryBroker(delivery: Delivery): Promise<void> {
+    isProtected = await hasDeadLetterExchange(client, queue);
+    if (isProtected) return;
+
+    const hint =
+      "set dead_letter on the route; if a policy gives the queue a dead-letter exchange, name it as x-dead-letter-exchange in the input's arguments";
+    log.warn(`${locate(delivery, queue)} is now retried from memory, because ${LIMIT_NOTE}`, { hint });
+  }
+
+  return (delivery) => {
+    if (isProtected || returnCount(delivery) < MAX_UNPROTECTED_RETURNS) return true;
+    query ??= queryBroker(delivery);
+    return false;
+  };
 }
 
 /** Reports a message that is requeued after its own failure. */

@@ -121,6 +121,19 @@ export async function declareInput(context: Context): Promise<string> {
 }
 
 /** `unknown` stands for another type, another broker, or RabbitMQ before 3.12. */
+/**
+ * Whether a quorum queue was declared with a dead-letter exchange. RabbitMQ names that argument when it rejects a declaration
+ * without it; the negative length keeps the request from creating a queue. An exchange that a policy sets cannot be seen, nor
+ * can any without the configure permission.
+ */
+export async function hasDeadLetterExchange(client: Client, queue: string): Promise<boolean> {
+  const options = { durable: true, arguments: { "x-queue-type": "quorum", "x-max-length": -1 } };
+  return await withChannel(client, (channel) => channel.assertQueue(queue, options)).then(
+    () => false,
+    (error: unknown) => String(error).includes("inequivalent arg 'x-dead-letter-exchange'"),
+  );
+}
+
 export type QueueType = "classic" | "quorum" | "stream" | "unknown";
 
 /** The type of an input's queue, if the input has determined it. */

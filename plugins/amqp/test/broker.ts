@@ -130,3 +130,13 @@ export async function drain(config: object, run?: RouteRunOptions): Promise<Mess
   if (outcome !== "completed") throw error;
   return sink.messages;
 }
+
+/** Raises the delivery count of the first message of a quorum queue. */
+export async function returnFirst(queue: string, times: number): Promise<void> {
+  await withChannel(async (channel) => {
+    for (let returns = 0; returns < times; returns++) {
+      const message = await channel.basicGet(queue, { noAck: false });
+      await message!.nack(true);
+    }
+  });
+}

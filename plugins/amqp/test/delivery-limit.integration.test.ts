@@ -1,7 +1,7 @@
 import { errors } from "@mqb/sdk";
 import { eventually } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { amqp, createQueue, createRoute, takeBodies, withChannel } from "./broker.ts";
+import { amqp, createQueue, createRoute, returnFirst, takeBodies, withChannel } from "./broker.ts";
 
 const BODIES = ["a", "b", "c", "d", "e"];
 const QUORUM = { "x-queue-type": "quorum", "x-delivery-limit": 2 };
@@ -92,5 +92,32 @@ describe("a quorum queue with a delivery limit of 2", () => {
     sink.failWhen(undefined);
     await expect.poll(state).toMatchObject({ messageCount: 0, consumerCount: 1 });
     await expect.poll(() => new Set(sink.messages.map((message) => message.text()))).toEqual(new Set(BODIES));
+  });
+});
+
+describe("a message that keeps failing near the default delivery limit", () => {
+  async function startFailing(queueArguments: Record<string, string>) {
+    const queue = await createQueue({ "x-queue-type": "quorum", ...queueArguments }, ["a"]);
+    await returnFirst(queue, 19);
+    const { route, sink, log } = createRoute({ input: amqp({ queue }) });
+    sink.failWhen(() => new Error("HTTP 500"));
+    await route.start();
+    return { sink, log };
+  }
+
+  it("is held if the queue would discard it", async () => {
+    const { sink, log } = await startFailing({});
+    await sink.sent(5);
+    sink.failWhen(() => undefined);
+
+    await sink.collected(1);
+    await expect.poll(() => log.at("warn")).toContainEqual(expect.stringContaining("is now retried from memory"));
+  });
+
+  it("reaches the queue's dead-letter exchange", async () => {
+    const dead = await createQueue();
+    await startFailing({ "x-dead-letter-exchange": "", "x-dead-letter-routing-key": dead });
+
+    await expect.poll(() => takeBodies(dead)).toEqual(["a"]);
   });
 });

@@ -1,7 +1,7 @@
 import type { Consumer, OpenContext } from "@mqb/sdk";
 import { disposeSession, fakeContext } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { createQueue, endpoint, parse, withChannel } from "./broker.ts";
+import { createQueue, endpoint, parse, returnFirst, withChannel } from "./broker.ts";
 
 const QUORUM = { "x-queue-type": "quorum" };
 const BODIES = Array.from({ length: 30 }, (_, index) => String(index));
@@ -26,6 +26,22 @@ it.each([{}, QUORUM, { ...QUORUM, "x-single-active-consumer": true }])(
     await expect.poll(() => readyIn(queue)).toBeLessThanOrEqual(BODIES.length - 8);
   },
 );
+
+it("activates a standby only after the message in progress is settled", async () => {
+  const queue = await createQueue({ ...QUORUM, "x-single-active-consumer": true }, BODIES);
+  await returnFirst(queue, 2);
+  const context = fakeContext({ keepsOrder: true });
+  const delivery = await (await open(queue, context)).receive(1, context.signal);
+  const standby = await open(queue, fakeContext({ keepsOrder: true }));
+
+  await context.clock.advance(30_000);
+  const state = () => withChannel((channel) => channel.queueDeclare(queue, { passive: true }));
+  await expect.poll(state).toMatchObject({ consumerCount: 3 });
+  expect(await readyIn(queue)).toBe(BODIES.length - 1);
+
+  await delivery.commit();
+  expect((await standby.receive(1, context.signal)).batch.at(0).text()).toBe("1");
+});
 
 it("halves the prefetch after a consumer timeout, until the route is fast again", async () => {
   const queue = await createQueue({}, BODIES);

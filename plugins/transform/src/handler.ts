@@ -27,6 +27,7 @@ import {
 import { type BatchHandler, type Handler, HandlerCaller, handlerEffects, HandlerQueue } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors, invalidConfig } from "./errors.ts";
+import { inKeyOrder, type MessageKeys } from "./key-order.ts";
 
 const file = z
   .string()
@@ -91,18 +92,26 @@ export const handler = defineMiddleware<Settings>({
   // One batch at a time, so that an outer `retry` or `dlq` has settled a failure before the next batch starts.
   outputCapabilities: (inner, { key }) =>
     key ? { ...inner, ordered: true, keepsOrder: "has a handler with a key" } : inner,
-  output: outputStage(open),
+  output(inner, settings, context) {
+    const step = context.slowStep(settings.concurrency ?? 1);
+    const resultKeys: MessageKeys = new WeakMap();
+    const mayReorder = settings.key && step.hasSlowSink && !context.below.ordered;
+    const below = mayReorder ? inKeyOrder(inner, resultKeys, context) : inner;
+
+    const open = async () =>
+      new HandlerStage(await createCaller(settings, context), settings, context, { step, resultKeys });
+    return outputStage<Settings>(open)(below, settings, context);
+  },
 });
 
-async function open(settings: Settings, context: Context): Promise<Stage> {
+async function createCaller(settings: Settings, context: Context): Promise<HandlerCaller> {
   const { key, concurrency } = settings;
-  const caller = new HandlerCaller({
+  return new HandlerCaller({
     handler: await load(settings, context),
     route: context.route,
     originKeys: context.routeInput?.originKeys,
     queue: concurrency || key ? context.session.ensure(QUEUE, () => new HandlerQueue(concurrency ?? 1)) : undefined,
   });
-  return new HandlerStage(caller, settings, context);
 }
 
 /** By index. A message that is in neither map was skipped. */
@@ -121,14 +130,21 @@ class HandlerStage implements Stage {
   private readonly context: Context;
   private readonly key: Template | undefined;
   private readonly step: SlowStep;
+  private readonly resultKeys: MessageKeys;
   private readonly unsent = new WeakMap<Message, Message | null>();
 
-  constructor(caller: HandlerCaller, { file, key, concurrency }: Settings, context: Context) {
+  constructor(
+    caller: HandlerCaller,
+    { file, key }: Settings,
+    context: Context,
+    { step, resultKeys }: { step: SlowStep; resultKeys: MessageKeys },
+  ) {
     this.caller = caller;
     this.file = file;
     this.context = context;
     this.key = key ? new Template(key, { clock: context.clock, env: process.env, counter: { next: 0 } }) : undefined;
-    this.step = context.slowStep(concurrency ?? 1);
+    this.step = step;
+    this.resultKeys = resultKeys;
   }
 
   async process(batch: MessageBatch, { signal }: StageCall): Promise<StageResult> {
@@ -152,6 +168,7 @@ class HandlerStage implements Stage {
       } else if (result) {
         messages.push(result);
         origins.push(index);
+        if (this.key) this.resultKeys.set(result, this.key.resolve(batch, index));
       }
     }
 

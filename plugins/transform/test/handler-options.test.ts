@@ -1,5 +1,5 @@
 import { createBridge, createRegistry, silentLogger } from "@mqb/core";
-import { batchOf, Message, type MessageBatch } from "@mqb/sdk";
+import { ACCEPTED, batchOf, failed, Message, type MessageBatch, type OpenContext } from "@mqb/sdk";
 import standard from "@mqb/standard";
 import { fakePlugin, TempDir } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
@@ -107,4 +107,35 @@ it("holds back the successors of a message whose dead letter was not written", a
 
 it("rejects a key that is not a template", async () => {
   await expect(run("", { key: "customer_id" }, (handler) => [handler], 0)).rejects.toThrow("${payload:customer_id}");
+});
+
+it("keeps the order of each key in a sink that makes concurrent requests", async () => {
+  const dir = await TempDir.create();
+  onTestFinished(() => dir[Symbol.asyncDispose]());
+  await dir.write("h.mjs", "export default (message) => message");
+
+  const sends: string[][] = [];
+  const publisher = (_config: unknown, context: OpenContext) => {
+    context.slowStep(16);
+    const send = async (batch: MessageBatch) => {
+      const isFirst = sends.push(textsOf(batch)) === 1;
+      return isFirst ? [failed(new Error("HTTP 500")), ACCEPTED] : undefined;
+    };
+    return { send, close: async () => {} };
+  };
+  const api = fakePlugin({ api: { publisher, output: { ordered: false } } });
+  const bridge = createBridge({
+    registry: createRegistry([standard, transform, api]),
+    baseDir: dir.path,
+    log: silentLogger,
+  });
+  onTestFinished(async () => void (await bridge.stop()));
+
+  const input = { memory: { topic: "in", enable_nack: true } };
+  const output = { api: {}, middlewares: [{ handler: { file: "h.mjs", ...KEYED } }] };
+  const messages = ["a1", "b1", "a2", "b2", "a3"].map((text) => new Message(text, new Map([["k", text[0]!]])));
+  await bridge.route<unknown>("r", { input, output }).start();
+  await (await bridge.openPublisher(input)).send(batchOf(messages), AbortSignal.timeout(10_000));
+
+  await expect.poll(() => sends).toEqual([["a1", "b1"], ["a1"], ["a2", "b2"], ["a3"]]);
 });

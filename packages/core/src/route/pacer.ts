@@ -84,7 +84,10 @@ export class Pacer {
     // An endpoint with a templated destination opens one sink per destination.
     if (!this.hasStep(step.path)) this.steps.push(step);
     this.concurrency = Math.max(this.concurrency, concurrency);
-    return { begin: () => this.beginSlice(step, concurrency > 1 ? concurrency * ROUNDS.slice : 1) };
+    return {
+      begin: () => this.beginSlice(step, concurrency > 1 ? concurrency * ROUNDS.slice : 1),
+      hasSlowSink: this.writesEachMessage,
+    };
   }
 
   /** Records that `count` messages have spent `ms` milliseconds in slow work. */

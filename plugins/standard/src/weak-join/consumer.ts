@@ -1,4 +1,5 @@
 import {
+  AbortScope,
   ACK,
   batchOf,
   type Consumer,
@@ -10,6 +11,7 @@ import {
   type InputCapabilities,
   isEndOfInput,
   type MiddlewareContext,
+  NACK,
 } from "@mqb/sdk";
 import { ReadAhead } from "../batch/read-ahead.ts";
 import { statusWith } from "../composite.ts";
@@ -20,7 +22,7 @@ import { type Group, type Groups, type Joined, Joiner, type JoinState } from "./
 
 export type JoinContext = Pick<
   MiddlewareContext<InputCapabilities>,
-  "accounting" | "clock" | "draining" | "below" | "log"
+  "accounting" | "clock" | "draining" | "below" | "log" | "ownership"
 >;
 
 const TOLERATED = { log: false, onError: "drop" } as const;
@@ -44,6 +46,8 @@ export class JoinConsumer implements Consumer {
   private readonly survivesReconnect: boolean;
   /** The input has ended, so incomplete groups cannot be completed. */
   private ended = false;
+  /** Aborts when the source waits to get the messages of the open groups back, as in a rebalance. */
+  private released: AbortSignal | undefined;
   private warnedOfMissingKey = false;
   private warnedOfUtf8 = false;
   private closed = false;
@@ -68,6 +72,8 @@ export class JoinConsumer implements Consumer {
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     for (;;) {
+      if (this.released?.aborted && this.groups.size > 0) return this.returnOpenGroups();
+
       const inputEnded = this.ended;
       this.ended = false;
       const discarded = this.expire(inputEnded ? Number.POSITIVE_INFINITY : this.context.clock.monotonic());
@@ -116,12 +122,26 @@ export class JoinConsumer implements Consumer {
     const deadline = groups.nextDeadline;
     if (deadline === undefined) return readAhead.receive(max, signal);
     const remainingMs = deadline - context.clock.monotonic();
-    if (this.isFull()) {
-      await this.commits.freed.wait(signal, remainingMs);
-      return undefined;
+    const wait = new AbortScope(signal, this.released);
+    try {
+      if (this.isFull()) {
+        await this.commits.freed.wait(wait.signal, remainingMs);
+        return undefined;
+      }
+      const delivery = await readAhead.receiveWithin(remainingMs, max, wait.signal);
+      return delivery ?? (signal.aborted ? await this.lastRead(max, signal) : undefined);
+    } finally {
+      wait.release();
     }
-    const delivery = await readAhead.receiveWithin(remainingMs, max, signal);
-    return delivery ?? (signal.aborted ? this.lastRead(max, signal) : undefined);
+  }
+
+  /** The source delivers nothing until these messages are settled, so their groups could only time out incomplete. */
+  private returnOpenGroups(): Delivery {
+    const { groups } = this;
+    this.context.accounting.settle("nacked", groups.messages);
+    for (let group = groups.takeExpired(Infinity); group; group = groups.takeExpired(Infinity))
+      this.settle(group, NACK);
+    return this.emptyDelivery();
   }
 
   private isFull(): boolean {
@@ -144,6 +164,7 @@ export class JoinConsumer implements Consumer {
     const { batch } = delivery;
     if (this.settings.ack === "on_receive") await delivery.commit();
     const pendingBatch = this.settings.ack === "on_join" ? this.commits.add(delivery) : undefined;
+    if (!this.survivesReconnect) this.released = context.ownership?.signals?.().released;
     const now = context.clock.monotonic();
     for (let i = 0; i < batch.length; i++) {
       const group = groups.add(batch.at(i).detach(), now, pendingBatch, i);

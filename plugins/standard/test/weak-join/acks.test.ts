@@ -24,6 +24,22 @@ it("acks a member only when its joined message is committed", async () => {
   expect(source.violations).toEqual([]);
 });
 
+it("returns the open groups in a rebalance, instead of waiting for their timeout", async () => {
+  const rebalance = new AbortController();
+  const signals = () => ({ released: rebalance.signal, lost: NEVER });
+  const { source, receive } = await setUp({}, { ownership: { release() {}, lose() {}, resume() {}, signals } });
+  source.push([message("x", "1"), message("x", "2"), message("y", "3")]);
+  await (await receive()).commit();
+
+  const waiting = receive();
+  rebalance.abort();
+  const returned = await waiting;
+  await returned.commit();
+
+  expect(returned.batch.length).toBe(0);
+  expect(types(source.commits)).toEqual([["ack", "ack", "nack"]]);
+});
+
 it("propagates a nack or reply of the joined message to its members", async () => {
   const { source, receive } = await setUp();
   const response = new Message("done");

@@ -1,4 +1,11 @@
-import { type Delivery, type InputCapabilities, Message, type MessageBatch, type Session } from "@mqb/core/plugin";
+import {
+  type Delivery,
+  type InputCapabilities,
+  Message,
+  type MessageBatch,
+  type Ownership,
+  type Session,
+} from "@mqb/core/plugin";
 import { fakeContext, ScriptedConsumer, within } from "@mqb/testkit";
 import standard from "../../src/index.ts";
 import { weakJoinSchema } from "../../src/weak-join/config.ts";
@@ -8,6 +15,7 @@ interface Options {
   readonly draining?: boolean;
   readonly below?: Partial<InputCapabilities>;
   readonly session?: Session;
+  readonly ownership?: Ownership;
 }
 
 /** A weak_join by `g` of two messages, around a scripted source whose messages are counted as received. */
@@ -23,7 +31,10 @@ export async function setUp(config: object = {}, options: Options = {}) {
     },
     close: () => source.close(),
   };
-  const consumer = await standard.middlewares!["weak_join"]!.input!(counting, settings, context);
+  const consumer = await standard.middlewares!["weak_join"]!.input!(counting, settings, {
+    ...context,
+    ownership: options.ownership,
+  });
   const receive = (max = 100): Promise<Delivery> => within(consumer.receive(max, NEVER), "a delivery arrives");
   return { context, clock: context.clock, source, consumer, receive };
 }
