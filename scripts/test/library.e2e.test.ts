@@ -63,7 +63,9 @@ it.each(["esm", "cjs"] as const)(
     await build({ ...options, define, entryPoints: [join(example, "main.ts")] });
     copyFileSync(join(example, "orders.jsonl"), join(folder, "orders.jsonl"));
     const result = await capture(process.execPath, [outfile, "--drain"], folder, { ORDERS: "order*.jsonl" });
-    expect(result).toMatchObject({ code: 0, output: "completed: 2 delivered, 1 dead-lettered\n" });
+    expect(result.code).toBe(0);
+    expect(result.output).toContain("completed: 2 delivered, 1 dead-lettered\n");
+    expect(result.output.match(/^mqb: .*/gm)).toEqual([expect.stringContaining("does not match its schema: quantity")]);
     const totals = (directory: string) => readFileSync(join(directory, "totals.jsonl"), "utf8");
     expect(totals(join(folder, "out"))).toBe(totals(join(example, "expected")));
   },

@@ -13,7 +13,7 @@ import { batchOf, systemClock } from "@mqb/core/plugin";
 import file from "@mqb/file";
 import standard from "@mqb/standard";
 import { type Address, CollectingPublisher, fakeContext, fakePlugin, recordingLogger } from "@mqb/testkit";
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 
 export const BROKER_URL = process.env["MQB_TEST_RABBITMQ_URL"] ?? "amqp://mqb:test-password@127.0.0.1:25672";
@@ -133,10 +133,12 @@ export async function drain(config: object, run?: RouteRunOptions): Promise<Mess
 
 /** Raises the delivery count of the first message of a quorum queue. */
 export async function returnFirst(queue: string, times: number): Promise<void> {
-  await withChannel(async (channel) => {
-    for (let returns = 0; returns < times; returns++) {
-      const message = await channel.basicGet(queue, { noAck: false });
-      await message!.nack(true);
-    }
-  });
+  for (let returns = 0; returns < times; returns++) {
+    await withChannel(async (channel) => {
+      await channel.prefetch(1);
+      await new Promise((resolve, reject) => void channel.basicConsume(queue, { noAck: false }, resolve).catch(reject));
+    });
+    const state = () => withChannel((channel) => channel.queueDeclare(queue, { passive: true }));
+    await expect.poll(state).toMatchObject({ consumerCount: 0 });
+  }
 }
