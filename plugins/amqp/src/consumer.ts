@@ -74,7 +74,7 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
     }
 
     async function beforeSettling(): Promise<void> {
-      await window.beforeSettling();
+      await window.releaseProbe();
       if (ackTimeout) throw ackTimeout;
     }
 

@@ -10,6 +10,8 @@ export const MAX_PREFETCH = 65_535;
 const SUSPECT_RETURNS = 2;
 /** The longest time for which messages are taken one by one, because a middleware may wait for several. */
 const PROBE_MS = 30_000;
+/** The same for a first message that is not suspect. Only a standby that starts at the same moment could overtake it. */
+const LINGER_MS = 1000;
 const REDUCED_PREFETCH = sessionKey<number>("reduced prefetch");
 
 /**
@@ -89,7 +91,7 @@ export class PrefetchWindow {
 
   /**
    * Canceling a single active consumer activates a standby, which would overtake the message in progress. So if the route keeps
-   * an order and the queue has other consumers, the probing one is canceled only when that message is settled.
+   * an order and the queue may have a standby, the probing one is canceled only when that message is settled.
    */
   endProbe(): void {
     if (this.state !== "probing") return;
@@ -98,8 +100,8 @@ export class PrefetchWindow {
     this.replace();
   }
 
-  /** Resolves when finished messages may be acked or rejected. */
-  beforeSettling(): Promise<void> {
+  /** Cancels a lingering consumer. Resolves when finished messages may be acked or rejected. */
+  releaseProbe(): Promise<void> {
     if (this.holdsProbe) {
       this.holdsProbe = false;
       this.replaced = this.replaced.then(() => this.cancelLingering()).catch(this.inbox.fail);
@@ -109,6 +111,7 @@ export class PrefetchWindow {
 
   /** Lets a sink defer any number of acks, while no more than `limit` messages wait in the buffer. */
   extend(): void {
+    void this.releaseProbe();
     if (this.state === "probing") this.endProbe();
     else if (this.received >= this.limit) this.replace();
   }
@@ -162,11 +165,21 @@ export class PrefetchWindow {
     this.replaced = this.replaced.then(startSuccessor).catch(this.inbox.fail);
   }
 
+  private onProbe(delivery: ConsumeMessage): void {
+    this.holdsProbe = true;
+    if (returnCount(delivery) >= SUSPECT_RETURNS) return;
+
+    const isFirst = this.received === 1;
+    this.endProbe();
+    if (isFirst) this.cancelProbeTimer = this.context.clock.timer(LINGER_MS, () => void this.releaseProbe());
+  }
+
   private async couldBeOvertaken(): Promise<boolean> {
     if (!this.context.keepsOrder || !this.holdsProbe) return false;
 
+    // A classic queue counts its standbys. A quorum queue counts none, not even the successor, so there may be others.
     const ownConsumers = 2;
-    return (await this.channel.checkQueue(this.queue)).consumerCount > ownConsumers;
+    return (await this.channel.checkQueue(this.queue)).consumerCount !== ownConsumers;
   }
 
   private async cancelLingering(): Promise<void> {
@@ -179,8 +192,7 @@ export class PrefetchWindow {
     const onDelivery = (delivery: ConsumeMessage | null): void => {
       this.received += 1;
       if (delivery) this.lastTag = delivery.fields.deliveryTag;
-      if (this.state === "probing") this.holdsProbe = true;
-      if (this.state === "probing" && delivery && returnCount(delivery) < SUSPECT_RETURNS) this.endProbe();
+      if (delivery && this.state === "probing") this.onProbe(delivery);
       this.inbox.push(delivery);
     };
     await this.channel.prefetch(limit);

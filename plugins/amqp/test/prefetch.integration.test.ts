@@ -35,9 +35,8 @@ it("activates a standby only after the message in progress is settled", async ()
   const standby = await open(queue, fakeContext({ keepsOrder: true }));
 
   await context.clock.advance(30_000);
-  const state = () => withChannel((channel) => channel.queueDeclare(queue, { passive: true }));
-  await expect.poll(state).toMatchObject({ consumerCount: 3 });
-  expect(await readyIn(queue)).toBe(BODIES.length - 1);
+  // Each query opens a connection, which takes more round trips than replacing a consumer.
+  for (let query = 0; query < 3; query++) expect(await readyIn(queue)).toBe(BODIES.length - 1);
 
   await delivery.commit();
   expect((await standby.receive(1, context.signal)).batch.at(0).text()).toBe("1");

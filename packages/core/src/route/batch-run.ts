@@ -13,7 +13,7 @@ import { type FinishedWork, recordOf, nackKey } from "./finished-work.ts";
 import { handlerFailure, keysOf, type RouteHandler } from "./handler.ts";
 import { type Pacer, SLICE_MS } from "./pacer.ts";
 import type { RetryPolicy } from "./retries.ts";
-import { selectCalls, selectSends, Task } from "./worklist.ts";
+import { inRotation, pauseForOutage, selectCalls, selectSends, Task } from "./worklist.ts";
 
 /** On a route without an order, a failed write holds back later ones for this many attempts, which take about a second. */
 const BLOCKING_ATTEMPTS = 7;
@@ -303,7 +303,8 @@ export class BatchRun {
     if (!this.mayWrite || (isNewWork && this.assignment.interrupted.signal.aborted)) return [];
 
     const now = clock.monotonic();
-    return selectSends(this.unfinished, {
+    const rotates = plan.order.scope === "none" && pacer.writesEachMessage && !plan.output.output!.ordered;
+    return selectSends(rotates ? inRotation(this.unfinished) : this.unfinished, {
       scope: plan.order.scope,
       limit: pacer.sliceSize,
       onePerKey: pacer.writesEachMessage,
@@ -348,20 +349,23 @@ export class BatchRun {
     const groupSizes = countByCause(outcomes);
     const lastSuccess = outcomes.findLastIndex(isWritten);
     const retriedKeys = new Set<string | undefined>();
-    let outageEndsAt = 0;
+    const skipped: Task[] = [];
+    let hasOutage = false;
 
     for (const [at, task] of tasks.entries()) {
       const outcome = outcomes.length > 0 ? outcomes[at]! : ACCEPTED;
-      if (isSkipped(outcome)) task.dueAt = outageEndsAt;
+      task.missedTurn = false;
+      if (isSkipped(outcome)) skipped.push(task);
       else if (outcome.type === "failed") {
         this.failSend(task, outcome.error, groupSizes.get(rootCause(outcome.error)) ?? 1, at < lastSuccess, now);
         if (this.keys && this.isRedone(task)) retriedKeys.add(task.key);
-        if (outageOf(outcome.error)) outageEndsAt = Math.max(outageEndsAt, task.dueAt);
+        hasOutage ||= outageOf(outcome.error) !== undefined;
       } else if (!(isWritten(outcome) && retriedKeys.has(task.key))) {
         if (isWritten(outcome)) retries.succeeded("output");
         this.finish(task, outcome);
       }
     }
+    if (hasOutage && skipped.length > 0) pauseForOutage(this.unfinished, skipped);
   }
 
   private failSend(task: Task, error: unknown, groupSize: number, wasOvertaken: boolean, now: number): void {

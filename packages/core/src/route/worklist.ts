@@ -1,5 +1,6 @@
 import type { Outcome } from "../contract/disposition.ts";
 import type { FailingMessage } from "../contract/failures.ts";
+import { outageOf } from "../errors/mqb-error.ts";
 import type { Message } from "../message/message.ts";
 import type { RouteOrder } from "./order.ts";
 
@@ -28,6 +29,8 @@ export class Task {
   maxGroup = Number.POSITIVE_INFINITY;
   /** Later messages wait for it although the route keeps no order, because the sink probably fails for all of them. */
   blocksOutput = false;
+  /** The sink skipped it in its latest send, because the messages before it had met an outage. */
+  missedTurn = false;
 
   constructor(index: number, key: string | undefined, state: "new" | "ready") {
     this.index = index;
@@ -96,4 +99,28 @@ export function selectSends(tasks: readonly Task[], selection: SendSelection): T
     if (onePerKey) blockedKeys.add(task.key);
   }
   return selected;
+}
+
+/** Makes the messages that have met an outage, and those that the sink has skipped for it, wait for the same backoff. */
+export function pauseForOutage(tasks: readonly Task[], skipped: readonly Task[]): void {
+  const failed = tasks.filter(waitsForSink);
+  const dueAt = failed.reduce((latest, task) => Math.max(latest, task.dueAt), 0);
+
+  for (const task of skipped) task.missedTurn = true;
+  for (const task of [...failed, ...skipped]) task.dueAt = dueAt;
+}
+
+/**
+ * A few records that always get HTTP 504 look like an outage, and would keep the sink from ever trying those behind them. So
+ * they wait until the skipped messages have had their turn. The oldest one stays, because its failures set the backoff.
+ */
+export function inRotation(tasks: readonly Task[]): readonly Task[] {
+  if (!tasks.some(({ missedTurn }) => missedTurn)) return tasks;
+
+  const oldest = tasks.find(waitsForSink);
+  return tasks.filter((task) => task === oldest || task.missedTurn || !waitsForSink(task));
+}
+
+function waitsForSink({ state, failure, error }: Task): boolean {
+  return state === "ready" && failure !== undefined && outageOf(error) !== undefined;
 }
