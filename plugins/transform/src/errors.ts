@@ -16,7 +16,7 @@ export const errors = defineErrors("MQB_TRANSFORM", {
   HANDLER_FAILED: errorRow<{ file: string; id: string }>({
     kind: "retryable",
     message: (p) => `the handler ${p.file} failed for message ${p.id}`,
-    hint: "add retry and dlq after the handler, or throw an error with retryable: false to reject the message",
+    hint: "the route's dead_letter takes it after max_attempts; to reject it at once, throw an error with retryable: false",
   }),
 });
 

@@ -121,8 +121,8 @@ interface Handled {
 }
 
 /**
- * Calls the handler once per send, and leaves retries to the route or to `retry`. A result stays in `unsent` until the output has
- * accepted it, so that sending its message again does not repeat the call.
+ * Calls the handler once per send, and leaves retries to the route or to `retry`. A result that would overtake a failed call stays in
+ * `withheld` until its message is sent again.
  */
 class HandlerStage implements Stage {
   private readonly caller: HandlerCaller;
@@ -131,7 +131,7 @@ class HandlerStage implements Stage {
   private readonly key: Template | undefined;
   private readonly step: SlowStep;
   private readonly resultKeys: MessageKeys;
-  private readonly unsent = new WeakMap<Message, Message | null>();
+  private readonly withheld = new WeakMap<Message, Message | null>();
 
   constructor(
     caller: HandlerCaller,
@@ -165,6 +165,7 @@ class HandlerStage implements Stage {
       else if (result === undefined || wouldOvertake) {
         skipped ??= failed(commonErrors.NOT_ATTEMPTED({ target: this.context.path }));
         unfinished.set(index, skipped);
+        if (result !== undefined) this.withheld.set(batch.at(index), result);
       } else if (result) {
         messages.push(result);
         origins.push(index);
@@ -172,13 +173,7 @@ class HandlerStage implements Stage {
       }
     }
 
-    const onSent: StageResult["onSent"] = (sent) => {
-      const outcomes = sent?.map((outcome, index) => unfinished.get(index) ?? outcome);
-      for (const [index, result] of results) {
-        if (outcomes?.[index]?.type === "failed") this.unsent.set(batch.at(index), result);
-      }
-      return outcomes;
-    };
+    const onSent: StageResult["onSent"] = (sent) => sent?.map((outcome, index) => unfinished.get(index) ?? outcome);
     return { batch: batchOf(messages), origins: Uint32Array.from(origins), rejected, onSent };
   }
 
@@ -187,8 +182,8 @@ class HandlerStage implements Stage {
     const handled: Handled = { results: new Map(), failures: new Map() };
     const indices = Array.from({ length: batch.length }, (_, index) => index);
     for (const index of indices) {
-      const earlier = this.unsent.get(batch.at(index));
-      if (this.unsent.delete(batch.at(index))) handled.results.set(index, earlier ?? null);
+      const earlier = this.withheld.get(batch.at(index));
+      if (this.withheld.delete(batch.at(index))) handled.results.set(index, earlier ?? null);
     }
 
     const slice = this.step.begin();

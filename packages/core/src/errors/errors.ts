@@ -29,6 +29,7 @@ const DLQ_OR_DROP =
 const WAYS_FORWARD = {
   attempts:
     "fix the cause, raise the route's max_attempts, or set such records aside with its dead_letter (mqb copy: append '|retry|dlq?endpoint=file:dead.jsonl' to the target)",
+  letters: "fix the handler or the target: so many records have failed in a row that they are probably not at fault",
   output: `correct the record, add a dead_letter to the route ${DLQ_OR_DROP}`,
   input: `correct the record, add a dead_letter to the route, or move the middleware to the output, unless it decodes the input, and add a dlq ${DLQ_OR_DROP}`,
   component:
@@ -114,6 +115,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
   ),
   RETURNED: connection<object>(() => "the message was returned to the source before it was finished"),
   UNREADABLE: connection<object>(() => "a received message cannot be read", "this is a bug in the connector"),
+  REFUSED_ALONE: retryable<object>(() => "the target accepts other messages, but not this one"),
   KEEPS_FAILING: retryable<{ record: string }>((p) => `${p.record} keeps failing`),
   ONLY_DEAD_LETTERS: retryable<{ count: number }>(
     (p) => `${p.count} messages in a row became dead letters, so the route writes at most one a minute`,

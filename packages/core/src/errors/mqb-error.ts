@@ -91,10 +91,17 @@ export function isNotAttempted(error: unknown): boolean {
   return codeOf(error) === NOT_ATTEMPTED;
 }
 
-/** Returns the first `outage` in the cause chain. The SDK's `errors.THROTTLED` is always one. */
+/** The system errors of a connection that was never established. A handler's client library may throw them. */
+const UNREACHABLE: ReadonlySet<unknown> = new Set(["ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH", "EAI_AGAIN"]);
+
+/** Returns the first `outage` in the cause chain. The SDK's `errors.THROTTLED` and a refused connection are always one. */
 export function outageOf(error: unknown): MqbError["outage"] {
   const link = findMqbError(error, ({ outage, code }) => outage !== undefined || code === "MQB_THROTTLED");
-  return link && (link.outage ?? "overloaded");
+  if (link) return link.outage ?? "overloaded";
+
+  const cause = rootCause(error);
+  const isUnreachable = cause instanceof Error && "code" in cause && UNREACHABLE.has(cause.code);
+  return isUnreachable && kindOf(error, "retryable") === "retryable" ? "unreachable" : undefined;
 }
 
 /** The last error of the cause chain. */

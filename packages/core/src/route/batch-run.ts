@@ -3,7 +3,7 @@ import type { Clock } from "../contract/clock.ts";
 import { ACCEPTED, DEDUPLICATED, failed, type Outcome } from "../contract/disposition.ts";
 import type { DeadLetters } from "../contract/failures.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { isExhausted, isNotAttempted, kindOf, outageOf, rootCause } from "../errors/mqb-error.ts";
+import { codeOf, isExhausted, isNotAttempted, kindOf, outageOf, rootCause } from "../errors/mqb-error.ts";
 import { batchOf, inheritPositions, type MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import type { Assignment } from "./assignment.ts";
@@ -241,6 +241,9 @@ export class BatchRun {
     this.isCalling = true;
     this.pausesCalls = false;
     const startedAt = clock.monotonic();
+    // With keys, a longer slice would leave more gaps for a stop to close.
+    const measuresTail = (handler.queue?.limit ?? 1) > 1 && !this.keys;
+    let lastStartedAt = startedAt;
     let started = 0;
 
     const calls = handler.caller.run({
@@ -251,6 +254,7 @@ export class BatchRun {
         if (this.pausesCalls || !this.mayCall(this.tasks[index]!, startedAt)) return false;
         this.assignment.started(this.firstSequence + index);
         started += 1;
+        if (measuresTail) lastStartedAt = clock.monotonic();
         return true;
       },
       onResult: (index, result) => {
@@ -267,6 +271,7 @@ export class BatchRun {
     };
     void calls.catch(onUnreadable).then(() => {
       for (const task of selected) if (task.state === "handling") task.state = "new";
+      if (measuresTail) pacer.measuredTail(clock.monotonic() - lastStartedAt);
       pacer.measured("handler", started, clock.monotonic() - startedAt);
       this.isCalling = false;
       this.wake();
@@ -370,10 +375,19 @@ export class BatchRun {
 
   private failSend(task: Task, error: unknown, groupSize: number, wasOvertaken: boolean, now: number): void {
     const isFirstInLine = task.failure ? task.blocksOutput : !wasOvertaken;
-    this.fail(task, error, groupSize, now);
+    this.fail(task, this.attribute(task, error, wasOvertaken), groupSize, now);
     task.blocksOutput = isFirstInLine && task.state === "ready" && this.suspectsSink(task);
     this.pausesCalls = true;
     this.hasFailures = true;
+  }
+
+  /** A response such as HTTP 403 or 404 is a fault of the environment, unless the server has accepted a later message. */
+  private attribute(task: Task, error: unknown, wasOvertaken: boolean): unknown {
+    const isRefusal = kindOf(error, "retryable") === "connection" && isExhausted(error) && !outageOf(error);
+    if (!isRefusal || !this.owner.mayRetry || !this.context.pacer.writesEachMessage) return error;
+
+    const wasRefusedAlone = codeOf(task.error) === coreErrors.REFUSED_ALONE.code;
+    return wasOvertaken || wasRefusedAlone ? coreErrors.REFUSED_ALONE({}, { cause: error }) : error;
   }
 
   /** Whether a failed message will be written later, by this run or after a redelivery. */
@@ -422,7 +436,7 @@ export class BatchRun {
     } else if (decision.action === "dead_letter") task.state = "letter";
     else if (!policy.redelivers && !isOutage && !plan.deadLetter) this.finish(task, failed(error));
     else {
-      this.gaveUp ??= { error: isOutage ? error : stopError(record, "attempts", error) };
+      this.gaveUp ??= { error: isOutage ? error : stopError(record, plan.deadLetter ? "letters" : "attempts", error) };
       this.halt(task, failed(error));
     }
   }

@@ -149,11 +149,13 @@ export class DeadLetterWriter implements DeadLetters {
     unreported.nextWarningAt = clock.monotonic() + WARNING_INTERVAL_MS;
 
     const fields: Record<string, string> = { step };
-    const stack = step === "handler" ? applicationStack(first.error) : undefined;
+    const isFromHandler =
+      step === "handler" || findMqbError(first.error, ({ code }) => code.endsWith("HANDLER_FAILED"));
+    const stack = isFromHandler ? applicationStack(first.error) : undefined;
     if (first.location) fields["record"] = this.redact(first.location);
     if (stack) fields["stack"] = this.redact(stack);
     const cause = this.redact(describeError(first.error));
-    log.warn(`${count} message(s) failed permanently; the first one with: ${cause}`, fields);
+    log.warn(`${count} message(s) go to the dead letters; the first one failed with: ${cause}`, fields);
   }
 }
 

@@ -1,9 +1,9 @@
 import type { RoutePlan } from "../config/check-route.ts";
-import { withDescendants } from "../config/stored-positions.ts";
 import type { Clock } from "../contract/clock.ts";
 import type { Ownership } from "../contract/ownership.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { Assignment } from "./assignment.ts";
+import { countsMessages } from "./pacer.ts";
 import { Semaphore } from "./semaphore.ts";
 import { Sequencer } from "./sequencer.ts";
 
@@ -102,12 +102,8 @@ export class Dispatcher implements Ownership {
 
     const { redelivery, listener, isPipe = false } = plan.input.input!;
     const isLossy = redelivery !== "durable" || listener || isPipe;
-    // A middleware such as `aggregate` has already counted the received messages.
-    const countsMessages = withDescendants(plan.input).some(({ middlewares }) =>
-      middlewares.some(({ effects }) => effects?.hazard),
-    );
 
-    assignment.finish(finishesAll || isLossy || countsMessages);
+    assignment.finish(finishesAll || isLossy || countsMessages(plan.input));
     if (!isLossy) this.cancelHalt = this.clock.timer(finishMs, () => assignment.halt());
   }
 

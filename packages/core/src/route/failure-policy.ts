@@ -66,7 +66,7 @@ export class FailurePolicy {
  */
 export function stopError(
   record: string,
-  side: "input" | "output" | "component" | "attempts",
+  side: "input" | "output" | "component" | "attempts" | "letters",
   cause: unknown,
 ): MqbError {
   const remedy = findMqbError(cause, ({ hint }) => hint !== undefined)?.hint;

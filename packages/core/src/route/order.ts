@@ -45,6 +45,9 @@ export function inferOrder(input: ResolvedEndpoint, output: ResolvedEndpoint, ha
 
   if (requirement && !obstacle) return { scope: "all", reason: requirement, condition };
   if (hasHandlerKey) return { scope: "key", reason: "the handler has a key", condition };
+  // Whoever reads the output applies the changes. Concurrent requests have no order that could be kept.
+  if (input.input!.changes && !output.output!.replies && !obstacle)
+    return { scope: "all", reason: `the output "${output.type}" passes on change events`, condition };
   return { scope: "none", reason: obstacle ?? `the output "${output.type}" does not replace records by key` };
 }
 

@@ -13,6 +13,10 @@ export const SLICE_MS = 1000;
 const GROWTH = 8;
 /** A concurrent step idles while a batch waits for its slowest message, so it gets several messages per worker. */
 const ROUNDS = { slice: 2, read: 4 };
+/** The same wait takes at most about a quarter of the time: a slice is this much longer, up to a limit. */
+const TAIL = { factor: 3, maxSliceMs: 10_000, decay: 0.8 };
+/** The size of the first read of a route that starts slowly. Each full read doubles it. */
+const FIRST_READ = 4;
 
 interface RegisteredStep {
   readonly path: string;
@@ -36,6 +40,8 @@ export class Pacer {
   stopping: () => AbortSignal | undefined = () => undefined;
   private readonly clock: Clock;
   private readonly hasHandler: boolean;
+  /** A stop may have to finish whole batches, so even the first ones must fit into the grace period. */
+  private readonly finishesAtStop: boolean;
   /** The output components above which nothing is harmed by receiving a message twice. */
   private readonly interruptible: ReadonlySet<string>;
   /** Innermost first, which is the order in which they open. */
@@ -44,6 +50,7 @@ export class Pacer {
   private readonly msPerMessage = { handler: 0, output: 0 };
   private measuredSize = Number.POSITIVE_INFINITY;
   private largestSlice = 0;
+  private sliceMs = SLICE_MS;
 
   constructor(plan: RoutePlan, handler: RouteHandler | undefined, clock: Clock) {
     const hasBatchHandler = handler !== undefined && typeof handler.handler !== "function";
@@ -51,6 +58,7 @@ export class Pacer {
 
     this.clock = clock;
     this.hasHandler = handler !== undefined;
+    this.finishesAtStop = countsMessages(plan.input) || leavesGaps(plan, handler);
     this.concurrency = handler?.queue?.limit ?? 1;
     this.keepsBatches = hasBatchHandler || plan.load !== undefined || endpoints.some(keepsBatches);
     this.interruptible = interruptiblePaths(plan.output);
@@ -61,10 +69,16 @@ export class Pacer {
     return this.steps.some(({ isSink }) => isSink);
   }
 
-  /** The number of messages to read. It is small on a slow route, which leaves the others to further readers. */
-  get readSize(): number {
+  /**
+   * The number of messages to read. It is small on a slow route, which leaves the others to further readers.
+   * @param received The number of messages that the connection has read so far.
+   */
+  readSize(received: number): number {
     if (this.keepsBatches) return Number.POSITIVE_INFINITY;
-    return Math.max(this.measuredSize, this.concurrency > 1 ? this.concurrency * ROUNDS.read : 1);
+
+    const startsSlowly = this.finishesAtStop && (this.hasHandler || this.steps.length > 0);
+    const size = startsSlowly ? Math.min(this.messagesPerSlice, FIRST_READ + received) : this.measuredSize;
+    return Math.max(size, this.concurrency > 1 ? this.concurrency * ROUNDS.read : 1);
   }
 
   /** The number of messages to pass through the handler and the output at a time. */
@@ -101,8 +115,13 @@ export class Pacer {
     this.measuredSize = ms >= SLICE_MS / 2 ? size : Math.max(this.measuredSize, size);
   }
 
+  /** Records how long a concurrent step has waited for its slowest message after starting its last one. */
+  measuredTail(ms: number): void {
+    this.sliceMs = Math.min(TAIL.maxSliceMs, Math.max(SLICE_MS, ms * TAIL.factor, this.sliceMs * TAIL.decay));
+  }
+
   private get messagesPerSlice(): number {
-    return Math.ceil(SLICE_MS / (this.msPerMessage.handler + this.msPerMessage.output));
+    return Math.ceil(this.sliceMs / (this.msPerMessage.handler + this.msPerMessage.output));
   }
 
   private endsSlices({ path }: RegisteredStep): boolean {
@@ -114,13 +133,35 @@ export class Pacer {
     const elapsedMs = (): number => this.clock.monotonic() - startedAt;
     const endsSlices = this.endsSlices(step);
     const stopping = endsSlices ? this.stopping() : undefined;
+    let lastStartMs: number | undefined;
 
     return {
       stopping,
-      isOver: (started) => endsSlices && (stopping?.aborted || (started >= minimum && elapsedMs() >= SLICE_MS)),
-      end: () => void (this.busyMs += elapsedMs()),
+      isOver: (started) => {
+        const ms = elapsedMs();
+        const isOver = endsSlices && (stopping?.aborted || (started >= minimum && ms >= this.sliceMs));
+        if (!isOver) lastStartMs = ms;
+        return isOver;
+      },
+      end: () => {
+        const ms = elapsedMs();
+        this.busyMs += ms;
+        if (minimum > 1 && lastStartMs !== undefined) this.measuredTail(ms - lastStartMs);
+      },
     };
   }
+}
+
+/** Whether an input has a middleware such as `aggregate`, which counts a message again if it returns to the source. */
+export function countsMessages(input: ResolvedEndpoint): boolean {
+  return withDescendants(input).some(({ middlewares }) => middlewares.some(({ effects }) => effects?.hazard));
+}
+
+/** Whether messages finish far out of order, although they can only be acknowledged in order. */
+function leavesGaps({ input, order, options }: RoutePlan, handler: RouteHandler | undefined): boolean {
+  const isCumulative = input.input!.orderedCommit || order.scope === "all";
+  const runsKeysAhead = handler?.handlerKey !== undefined && (handler.queue?.limit ?? 1) > 1;
+  return isCumulative && !input.input!.listener && (options.concurrency > 1 || runsKeysAhead);
 }
 
 function keepsBatches({ middlewares, output }: ResolvedEndpoint): boolean {

@@ -255,7 +255,8 @@ export class Pump {
     const { reads, bytes } = source;
     const sequence = this.nextSequence++;
     try {
-      const delivery = await this.consumer.receive(Math.min(this.options.batchSize, allowed, pacer.readSize), signal);
+      const paced = pacer.readSize(this.settings.accounting.get("received"));
+      const delivery = await this.consumer.receive(Math.min(this.options.batchSize, allowed, paced), signal);
       if (this.state.phase === "done") return;
       this.trackHeld(false);
       const { length, sourceTimeMs } = delivery.batch;

@@ -188,14 +188,15 @@ export class RetryPolicy implements Retries {
 
   /**
    * Invalid messages that are retried side by side use their last attempt at the same time. So a success between their first
-   * failures separates their letters too.
+   * failures separates their letters too, and a step is not broken if more messages have passed this one than are failing.
    */
   private admitLetter(failure: Failure): boolean {
     const now = this.settings.clock.monotonic();
     const successes = this.successes[failure.step];
     const latest = this.letterRuns.get(failure.step);
     const isConsecutive = latest?.successes === successes && latest.failure.successesBefore === failure.successesBefore;
-    const run = isConsecutive ? latest : undefined;
+    const isException = successes - failure.successesBefore > this.held.size;
+    const run = isConsecutive && !isException ? latest : undefined;
     if (run && run.count >= MAX_CONSECUTIVE_LETTERS && now - run.at < LETTER_INTERVAL_MS) return false;
 
     this.letterRuns.set(failure.step, { count: (run?.count ?? 0) + 1, at: now, failure, successes });
@@ -218,7 +219,7 @@ export class RetryPolicy implements Retries {
     let hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
     if (!plan.deadLetter && !outageOf(error))
       hint ??= "to set such messages aside, add dead_letter to the route, or retry and dlq to the output";
-    log.warn(`route ${plan.name}: ${text}`, { hint, code: codeOf(error), error });
+    log.warn(`route ${plan.name}: ${text}`, { ...(hint && { hint }), code: codeOf(error), error });
   }
 }
 

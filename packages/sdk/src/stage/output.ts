@@ -3,6 +3,7 @@ import {
   failed,
   FILTERED,
   findMqbError,
+  isExhausted,
   isNotAttempted,
   kindOf,
   type MessageBatch,
@@ -17,6 +18,7 @@ import { errors } from "../errors.ts";
 import type {} from "./unsafe-members.ts";
 import { partsBefore, runAll, StageRunner } from "./runner.ts";
 import type { Rejection, Stage, StageResult } from "./types.ts";
+import { resumeResult, type Unsent, UnsentResults } from "./unsent.ts";
 
 /** Applies a stage to what is sent to `inner`. */
 export function stagePublisher(
@@ -27,6 +29,7 @@ export function stagePublisher(
   const runner = new StageRunner(stage, inner, context);
   /** For each batch that was prepared and not sent yet, a function that returns its result or throws its error. */
   const prepared = new WeakMap<MessageBatch, () => StageResult>();
+  const unsent = new UnsentResults(context);
 
   function prepare(batch: MessageBatch): void {
     if (batch.length === 0) return;
@@ -51,13 +54,23 @@ export function stagePublisher(
     async send(batch, signal) {
       if (batch.length === 0) return inner.send(batch, signal);
       const takePrepared = prepared.get(batch);
-      // A retry processes the batch again, because the result's buffer may be recycled.
       prepared.delete(batch);
-      const processed = takePrepared ? takePrepared() : runner.process(batch, batch.length, signal);
+      const earlier = unsent.take(batch);
+      const process = (messages: MessageBatch) => runner.process(messages, messages.length, signal);
+      const processed = earlier ? resumeResult(batch, earlier, process) : (takePrepared?.() ?? process(batch));
       const result = processed instanceof Promise ? await processed : processed;
-      const outcomes = await sendResult(inner, batch.length, result, context, signal);
-      if (context.below.unsafeBufferReuse) result.unsafeRelease?.();
-      return result.onSent ? result.onSent(outcomes, signal) : outcomes;
+
+      const sent = await sendResult(inner, { length: batch.length, result, earlier }, context, signal);
+      const hasFailures = sent.outcomes?.some(isUnfinished);
+      if (context.below.unsafeBufferReuse && !hasFailures) result.unsafeRelease?.();
+      const outcomes = result.onSent ? await result.onSent(sent.outcomes, signal) : sent.outcomes;
+
+      for (const [index, entry] of hasFailures ? unsentOf(result, sent, earlier, context) : []) {
+        // A stage replaces an outcome if its own work has failed, which must then be repeated.
+        if (outcomes?.[index] === sent.outcomes?.[index]) unsent.keep(batch.at(index), entry);
+      }
+      if (sent.thrown) throw sent.thrown.error;
+      return outcomes;
     },
     close: once(() => runner.close()),
     ...runner.statusMember(),
@@ -66,18 +79,30 @@ export function stagePublisher(
   };
 }
 
+/** For each message that a stage has received, what is left of an earlier send. */
+type Earlier = readonly (Unsent | undefined)[] | undefined;
+
+/** The outcomes of one send. `undefined` means that all were accepted. */
+interface Sent {
+  /** For each message that the stage received. */
+  readonly outcomes: readonly Outcome[] | undefined;
+  /** For each message that it produced. Those that were not sent are missing at the end. */
+  readonly ofParts: readonly Outcome[] | undefined;
+  /** Set if the send has failed as a whole. */
+  readonly thrown?: { readonly error: unknown };
+}
+
 /**
  * Sends the result of a stage, and returns one outcome for each of the `length` messages that it received. A rejected message
  * fails, so that a `dlq` can take it. If it stops the route, or must not be overtaken, the messages after it are not sent.
  */
 async function sendResult(
   inner: Publisher,
-  length: number,
-  result: StageResult,
+  { length, result, earlier }: { length: number; result: StageResult; earlier: Earlier },
   context: OpenContext,
   signal: AbortSignal,
-): Promise<readonly Outcome[] | undefined> {
-  if (!result.origins) return await inner.send(result.batch, signal);
+): Promise<Sent> {
+  if (!result.origins) return await sendWhole(inner, result.batch, signal);
   const { rejected = [] } = result;
   const stop = rejected.find((rejection) => blocksLater(rejection, context));
   const merged = new Array<Outcome>(length).fill(FILTERED);
@@ -91,11 +116,53 @@ async function sendResult(
 
   for (let part = 0; part < origins.length; part++) {
     const index = origins[part]!;
-    const outcome = outcomes ? outcomes[part]! : ACCEPTED;
-    if (merged[index] === FILTERED || precedence(outcome, context) > precedence(merged[index]!, context))
-      merged[index] = outcome;
+    const soFar = merged[index] === FILTERED ? earlier?.[index]?.settled : merged[index];
+    merged[index] = combine(soFar, outcomes ? outcomes[part]! : ACCEPTED, context);
   }
-  return merged;
+  return { outcomes: merged, ofParts: outcomes ?? (stop && new Array<Outcome>(origins.length).fill(ACCEPTED)) };
+}
+
+async function sendWhole(inner: Publisher, batch: MessageBatch, signal: AbortSignal): Promise<Sent> {
+  try {
+    const outcomes = await inner.send(batch, signal);
+    return { outcomes, ofParts: outcomes };
+  } catch (error) {
+    const outcomes = new Array<Outcome>(batch.length).fill(failed(error));
+    return { outcomes, ofParts: outcomes, thrown: { error } };
+  }
+}
+
+/** Collects the parts that a retry has to send, by the index of their message. */
+function unsentOf({ batch, origins }: StageResult, sent: Sent, earlier: Earlier, context: OpenContext) {
+  const entries = new Map<number, { batch: MessageBatch; parts: number[]; settled: Outcome | undefined }>();
+  let followsFailure = false;
+
+  for (let part = 0; part < batch.length; part++) {
+    const index = origins?.[part] ?? part;
+    if (!isUnfinished(sent.outcomes?.[index] ?? ACCEPTED)) continue;
+
+    const entry = entries.get(index) ?? { batch, parts: [], settled: earlier?.[index]?.settled };
+    entries.set(index, entry);
+
+    const outcome = sent.ofParts ? sent.ofParts[part] : ACCEPTED;
+    const hasOvertaken = context.keepsOrder && followsFailure && outcome?.type !== "dead_lettered";
+    if (outcome && outcome.type !== "failed" && !hasOvertaken) entry.settled = combine(entry.settled, outcome, context);
+    else {
+      entry.parts.push(part);
+      followsFailure = true;
+    }
+  }
+  return [...entries].filter(([, { parts }]) => parts.length > 0);
+}
+
+/** Whether the message may be sent again. */
+function isUnfinished(outcome: Outcome): boolean {
+  if (outcome.type !== "failed") return false;
+  return kindOf(outcome.error, "retryable") !== "permanent" || isExhausted(outcome.error);
+}
+
+function combine(soFar: Outcome | undefined, next: Outcome, context: OpenContext): Outcome {
+  return soFar && precedence(soFar, context) >= precedence(next, context) ? soFar : next;
 }
 
 function blocksLater({ error, onError }: Rejection, context: OpenContext): boolean {
@@ -128,8 +195,8 @@ interface SentParts {
 }
 
 /**
- * Sends the remaining parts of a message in which the sink has stopped, for example after a part became a dead letter. The route
- * can only send the whole message again, which would repeat its first parts and stop at the same one.
+ * Sends the remaining parts of a message in which the sink has stopped, for example after a part became a dead letter. If an outer
+ * middleware copies messages, the next send would repeat its first parts and stop at the same one.
  */
 async function finishStartedMessage(
   inner: Publisher,

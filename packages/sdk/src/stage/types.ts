@@ -14,6 +14,7 @@ import type { FieldWatch } from "../field-watch.ts";
 export interface Stage {
   /**
    * Processes a batch that is not empty. On an input, calls never overlap. On an output, they do if the sink is not `ordered`.
+   * If the sink fails transiently, the result is kept for the retry, so `process` does not get that message again.
    * @returns One result per message, by index, or a `StageResult`, which needs no `Message` objects.
    * @throws To fail the whole batch. On an input, the route reconnects and the source redelivers it.
    */
