@@ -74,6 +74,7 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
     }
 
     async function beforeSettling(): Promise<void> {
+      window.endProbe();
       await window.releaseProbe();
       if (ackTimeout) throw ackTimeout;
     }

@@ -169,9 +169,8 @@ export class PrefetchWindow {
     this.holdsProbe = true;
     if (returnCount(delivery) >= SUSPECT_RETURNS) return;
 
-    const isFirst = this.received === 1;
     this.endProbe();
-    if (isFirst) this.cancelProbeTimer = this.context.clock.timer(LINGER_MS, () => void this.releaseProbe());
+    this.cancelProbeTimer = this.context.clock.timer(LINGER_MS, () => void this.releaseProbe());
   }
 
   private async couldBeOvertaken(): Promise<boolean> {

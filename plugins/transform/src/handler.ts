@@ -24,7 +24,16 @@ import {
   type StageResult,
   Template,
 } from "@mqb/sdk";
-import { type BatchHandler, type Handler, HandlerCaller, handlerEffects, HandlerQueue } from "@mqb/sdk/unstable";
+import {
+  type BatchHandler,
+  type Handler,
+  HandlerCaller,
+  handlerEffects,
+  HandlerQueue,
+  isExhausted,
+  isNotAttempted,
+  redeliveryKey,
+} from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors, invalidConfig } from "./errors.ts";
 import { inKeyOrder, type MessageKeys } from "./key-order.ts";
@@ -81,6 +90,7 @@ type Context = MiddlewareContext<OutputCapabilities>;
 
 const HANDLER = sessionKey<Handler | BatchHandler>("handler");
 const QUEUE = sessionKey<HandlerQueue>("handler queue");
+const INTERRUPTED = sessionKey<Map<string, Message>>("interrupted results");
 
 export const handler = defineMiddleware<Settings>({
   description:
@@ -122,7 +132,8 @@ interface Handled {
 
 /**
  * Calls the handler once per send, and leaves retries to the route or to `retry`. A result that would overtake a failed call stays in
- * `withheld` until its message is sent again.
+ * `withheld` until its message is sent again. One whose write ends the connection is passed to the next connection, by its
+ * redelivery key: it is `interrupted` in this one, and `inherited` in that one.
  */
 class HandlerStage implements Stage {
   private readonly caller: HandlerCaller;
@@ -132,6 +143,8 @@ class HandlerStage implements Stage {
   private readonly step: SlowStep;
   private readonly resultKeys: MessageKeys;
   private readonly withheld = new WeakMap<Message, Message | null>();
+  private readonly interrupted = new Map<string, Message>();
+  private readonly inherited: Map<string, Message>;
 
   constructor(
     caller: HandlerCaller,
@@ -145,6 +158,8 @@ class HandlerStage implements Stage {
     this.key = key ? new Template(key, { clock: context.clock, env: process.env, counter: { next: 0 } }) : undefined;
     this.step = step;
     this.resultKeys = resultKeys;
+    this.inherited = context.session.get(INTERRUPTED) ?? new Map();
+    context.session.set(INTERRUPTED, this.interrupted);
   }
 
   async process(batch: MessageBatch, { signal }: StageCall): Promise<StageResult> {
@@ -173,8 +188,26 @@ class HandlerStage implements Stage {
       }
     }
 
-    const onSent: StageResult["onSent"] = (sent) => sent?.map((outcome, index) => unfinished.get(index) ?? outcome);
+    const onSent: StageResult["onSent"] = (sent) => {
+      for (const [index, result] of this.context.retries ? results : []) {
+        if (result && endsConnection(sent?.[index])) this.interrupted.set(redeliveryKey(batch.at(index)), result);
+      }
+      return sent?.map((outcome, index) => unfinished.get(index) ?? outcome);
+    };
     return { batch: batchOf(messages), origins: Uint32Array.from(origins), rejected, onSent };
+  }
+
+  /** Removes and returns the result of an earlier call for this message. */
+  private takeResult(message: Message): Message | null | undefined {
+    const withheld = this.withheld.get(message);
+    if (this.withheld.delete(message) || this.inherited.size === 0) return withheld;
+
+    const key = redeliveryKey(message);
+    const inherited = this.inherited.get(key);
+    this.inherited.delete(key);
+    // The source has rewound further. The effects of the newer messages must follow those of this one.
+    if (!inherited && this.context.keepsOrder) this.inherited.clear();
+    return inherited;
   }
 
   private async call(batch: MessageBatch, signal: AbortSignal): Promise<Handled> {
@@ -182,8 +215,8 @@ class HandlerStage implements Stage {
     const handled: Handled = { results: new Map(), failures: new Map() };
     const indices = Array.from({ length: batch.length }, (_, index) => index);
     for (const index of indices) {
-      const earlier = this.withheld.get(batch.at(index));
-      if (this.withheld.delete(batch.at(index))) handled.results.set(index, earlier ?? null);
+      const earlier = this.takeResult(batch.at(index));
+      if (earlier !== undefined) handled.results.set(index, earlier);
     }
 
     const slice = this.step.begin();
@@ -224,6 +257,11 @@ class HandlerStage implements Stage {
     }
     return handled;
   }
+}
+
+function endsConnection(outcome: Outcome | undefined): boolean {
+  if (outcome?.type !== "failed" || isNotAttempted(outcome.error) || isExhausted(outcome.error)) return false;
+  return kindOf(outcome.error, "retryable") === "connection";
 }
 
 function isInvalid(error: unknown): boolean {

@@ -55,7 +55,7 @@ export interface OpenScope
   readonly bridge: BridgeScope;
   readonly deferredAcks?: AckGate | undefined;
   readonly pacer?: Pacer | undefined;
-  /** The key of a handler orders the messages, so a sink must keep their order even if it does not need it itself. */
+  /** The messages are change events or have the key of a handler, so a sink must keep their order even if it does not need it itself. */
   readonly hasKeyOrder?: boolean | undefined;
   /** Absent outside a route. */
   readonly guarded?: GuardedKeys;

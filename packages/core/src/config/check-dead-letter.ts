@@ -1,5 +1,6 @@
 import type { Problems } from "./problem.ts";
 import type { ResolvedEndpoint } from "./resolve.ts";
+import { withDescendants } from "./stored-positions.ts";
 
 const CODE = "MQB_CONFIG_DEAD_LETTER";
 const USE_STORAGE = "use a file, a table or a durable queue; to discard failed messages, set on_error: drop instead";
@@ -11,7 +12,7 @@ export function writesLetterRecords(deadLetter: ResolvedEndpoint): boolean {
 
 /** Reports a `dead_letter` that the route cannot have, or that would not keep its letters. */
 export function checkDeadLetter(input: ResolvedEndpoint, deadLetter: ResolvedEndpoint, problems: Problems): void {
-  if (input.input?.mirrors) {
+  if (withDescendants(input).some((endpoint) => endpoint.input?.mirrors)) {
     const message =
       "a mirror cannot have a dead_letter: without one of its changes, the target would differ from the source";
     problems.at("dead_letter").error(CODE, message, "remove dead_letter; the mirror then stops at a failed change");

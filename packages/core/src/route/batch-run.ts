@@ -10,7 +10,7 @@ import type { Assignment } from "./assignment.ts";
 import type { Dispatcher, Turn } from "./dispatcher.ts";
 import { type FailurePolicy, stopError } from "./failure-policy.ts";
 import { type FinishedWork, recordOf, nackKey } from "./finished-work.ts";
-import { handlerFailure, keysOf, type RouteHandler } from "./handler.ts";
+import { handlerFailure, isHandlerFailure, keysOf, type RouteHandler } from "./handler.ts";
 import { type Pacer, SLICE_MS } from "./pacer.ts";
 import type { RetryPolicy } from "./retries.ts";
 import { inRotation, pauseForOutage, selectCalls, selectSends, Task } from "./worklist.ts";
@@ -63,6 +63,8 @@ export class BatchRun {
   gaveUp: { readonly error: unknown } | undefined;
   /** A send has failed. If it timed out, the sink may still be reading the batch. */
   hasFailures = false;
+  /** The number of messages that were nacked only after their backoff. */
+  delayedNacks = 0;
   private readonly batch: MessageBatch;
   private readonly context: RunContext;
   private readonly owner: RunOwner;
@@ -105,7 +107,7 @@ export class BatchRun {
    */
   async run(): Promise<readonly Outcome[] | undefined> {
     const { batch, context, owner } = this;
-    const { handler, pacer, dispatcher, retries } = context;
+    const { handler, pacer, dispatcher } = context;
     const earlierWork = context.finishedWork?.take(batch);
     const queued = dispatcher.slots.acquire();
     if (queued) await queued;
@@ -118,7 +120,7 @@ export class BatchRun {
       else {
         const outcomes = await this.write(batch);
         if (!outcomes?.some(({ type }) => type === "failed")) {
-          if (outcomes?.some(isWritten) ?? true) retries.succeeded("output");
+          for (const outcome of outcomes ?? [ACCEPTED]) this.countSuccess(outcome);
           return outcomes;
         }
         this.createTasks(undefined);
@@ -192,7 +194,7 @@ export class BatchRun {
     const holdsAcks = !this.owner.acksEarly && this.tasks.some(({ state }) => state === "finished");
 
     for (const task of this.unfinished) {
-      if (task.state === "nack" && (task.dueAt <= now || holdsAcks)) this.nack(task);
+      if (task.state === "nack" && (task.dueAt <= now || holdsAcks)) this.nack(task, now);
     }
     this.unfinished = this.unfinished.filter(({ state }) => state !== "finished");
   }
@@ -342,7 +344,7 @@ export class BatchRun {
   }
 
   private recordSend(tasks: readonly Task[], outcomes: readonly Outcome[] = []): void {
-    const { clock, retries } = this.context;
+    const { clock } = this.context;
     if (outcomes.length > 0 && outcomes.every(isSkipped)) {
       // Outside a stop, only a sink that has given up skips every message.
       if (this.assignment.isActive) this.fatal ??= outcomes[0];
@@ -366,11 +368,18 @@ export class BatchRun {
         if (this.keys && this.isRedone(task)) retriedKeys.add(task.key);
         hasOutage ||= outageOf(outcome.error) !== undefined;
       } else if (!(isWritten(outcome) && retriedKeys.has(task.key))) {
-        if (isWritten(outcome)) retries.succeeded("output");
+        this.countSuccess(outcome);
         this.finish(task, outcome);
       }
     }
     if (hasOutage && skipped.length > 0) pauseForOutage(this.unfinished, skipped);
+  }
+
+  /** A filtered message says nothing about the sink. But it is how a `handler` middleware that returns nothing succeeds. */
+  private countSuccess(outcome: Outcome): void {
+    const { retries, handler } = this.context;
+    if (isWritten(outcome)) retries.succeeded("output");
+    if (!handler && (isWritten(outcome) || outcome.type === "filtered")) retries.succeeded("handler");
   }
 
   private failSend(task: Task, error: unknown, groupSize: number, wasOvertaken: boolean, now: number): void {
@@ -424,7 +433,7 @@ export class BatchRun {
     const record = recordOf(this.batch, task.index);
 
     if (this.usesRedrive) task.failure ??= retries.takeNacked(this.nackKey(task));
-    task.failure ??= retries.track(this.stepOf(task), record);
+    task.failure ??= retries.track(isHandlerFailure(error) ? "handler" : this.stepOf(task), record);
     const decision = task.failure.failed(error, isShared);
     const isFirst = task.failure.failures === 1;
 
@@ -453,7 +462,8 @@ export class BatchRun {
     return nackKey(this.batch, index, input.input!.stableIds || options.exitOnEmpty);
   }
 
-  private nack(task: Task): void {
+  private nack(task: Task, now: number): void {
+    if (task.dueAt <= now && (task.failure?.failures ?? 0) > 1) this.delayedNacks += 1;
     if (task.failure) this.context.retries.rememberNacked(this.nackKey(task), task.failure);
     this.finish(task, failed(task.error));
   }

@@ -9,6 +9,7 @@ import { coreErrors } from "../errors/errors.ts";
 import { describeError, findMqbError, isMqbError } from "../errors/mqb-error.ts";
 import { batchOf } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
+import { isHandlerFailure } from "./handler.ts";
 import { redeliveryKey, toLetter, toLetterRecord } from "./letter-format.ts";
 
 const WARNING_INTERVAL_MS = 10_000;
@@ -149,9 +150,7 @@ export class DeadLetterWriter implements DeadLetters {
     unreported.nextWarningAt = clock.monotonic() + WARNING_INTERVAL_MS;
 
     const fields: Record<string, string> = { step };
-    const isFromHandler =
-      step === "handler" || findMqbError(first.error, ({ code }) => code.endsWith("HANDLER_FAILED"));
-    const stack = isFromHandler ? applicationStack(first.error) : undefined;
+    const stack = step === "handler" || isHandlerFailure(first.error) ? applicationStack(first.error) : undefined;
     if (first.location) fields["record"] = this.redact(first.location);
     if (stack) fields["stack"] = this.redact(stack);
     const cause = this.redact(describeError(first.error));

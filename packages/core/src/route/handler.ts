@@ -1,7 +1,7 @@
 import type { RoutePlan } from "../config/check-route.ts";
 import type { BatchHandler, Handler } from "../contract/handler.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { asError, kindOf } from "../errors/mqb-error.ts";
+import { asError, findMqbError, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { HandlerCaller } from "./handler-caller.ts";
@@ -64,6 +64,11 @@ export function handlerFailure(thrown: unknown, batch: MessageBatch, index: numb
   } catch (unreadable) {
     return unreadable;
   }
+}
+
+/** Whether a handler has thrown the error. That includes the `handler` middleware, which is a part of the output. */
+export function isHandlerFailure(error: unknown): boolean {
+  return findMqbError(error, ({ code }) => code.endsWith("_HANDLER_FAILED")) !== undefined;
 }
 
 /** The key of each message, or `undefined` if the route has no `handlerKey`. */

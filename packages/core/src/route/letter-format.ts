@@ -106,10 +106,14 @@ export function fromLetterRecord(record: Message): Message | undefined {
 export function redeliveryKey(message: Message): string {
   const { metadata } = message;
   const position = positionOf(metadata);
-  const identity = position.length > 0 ? JSON.stringify(position.sort()) : message.id;
+  const isUnique = position.some(([name]) => UNIQUE_KEYS.test(name));
+  const identity = `${isUnique ? "" : message.id} ${JSON.stringify(position.sort())}`;
   const payload = createHash("sha1").update(message.payload).digest("base64");
   return `${identity} ${metadata.get(DEAD_LETTER.time) ?? ""} ${payload}`;
 }
+
+/** Source metadata that differs for each message. A topic does not, so two equal payloads would count as one message. */
+const UNIQUE_KEYS = /_(?:offset|lsn|record|chunk|stream_id|stream_sequence|sequence_number)$/;
 
 /** Source metadata that is not a position: request credentials, sender marks and the subject. */
 const NON_POSITION_KEYS = /^mqb\.src\.(?:http_|received\.|nats_subject$)/;

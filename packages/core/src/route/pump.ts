@@ -414,7 +414,7 @@ export class Pump {
 
       const result = partial?.complete(outcomes) ?? classifyOutcomes(batch, outcomes, redelivers, accounting);
       if (run.gaveUp) return { ...result, fatal: { ...run.gaveUp, kind: "config" } };
-      return { ...result, hadFailures: run.hasFailures };
+      return { ...result, hadFailures: run.hasFailures, delayedNacks: run.delayedNacks };
     } catch (error) {
       // The connector returned malformed outcomes.
       const fatal = { error, kind: "connection" } as const;

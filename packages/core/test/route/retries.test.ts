@@ -17,7 +17,7 @@ const failing =
 async function start(
   length: number,
   send: Send,
-  options: Pick<HarnessOptions<never, never>, "route" | "run" | "output"> = {},
+  options: Pick<HarnessOptions<never, never>, "route" | "run" | "input" | "output"> = {},
 ) {
   const partition = new FakePartition(length);
   const dead = new FakePublisher();
@@ -174,4 +174,99 @@ it.each([
 ] as const)("a source whose order is %s gives a keyed sink the order %s and %s", (order, scope, level, reason) => {
   const { plan } = harness({ input: { order }, output: KEYED }).route;
   expect(plan).toMatchObject({ order: { scope }, guarantee: { level, reason: expect.stringMatching(reason) } });
+});
+
+describe("a sink that makes a request per message", () => {
+  /** Like `http`, it skips the rest of a batch after five outages in a row. */
+  async function startApi(length: number, errorOf: (offset: number) => MqbError | undefined) {
+    const accepted: string[] = [];
+    const skipped = failed(new MqbError("MQB_NOT_ATTEMPTED", "connection", "skipped"));
+    const api = new FakePublisher((batch) => {
+      let outages = 0;
+      return Array.from(batch, (message) => {
+        if (outages === 5) return skipped;
+        const error = errorOf(Number(message.text()));
+        outages = error?.outage ? outages + 1 : 0;
+        if (!error) accepted.push(message.text());
+        return error ? failed(error) : ACCEPTED;
+      });
+    });
+
+    const partition = new FakePartition(length);
+    const dead = new FakePublisher();
+    const h = harness({
+      consumer: (context) => partition.open(context),
+      input: PARTITION,
+      publisher(context) {
+        context.slowStep(5);
+        return api;
+      },
+      output: { ordered: false },
+      endpoints: { dead: sink(() => dead) },
+      route: DEAD_LETTER,
+    });
+    await h.route.start();
+    await h.clock.advance(30_000);
+    return { accepted, dead, api };
+  }
+
+  const gatewayTimeout = () => new MqbError("MQB_TEST", "retryable", "HTTP 504", { outage: "overloaded" });
+  const notFound = () => new MqbError("MQB_TEST", "connection", "HTTP 404", { exhausted: true });
+
+  it("gets the messages behind adjacent ones that look like an outage", async () => {
+    const { accepted, dead } = await startApi(100, (offset) => (offset < 20 ? gatewayTimeout() : undefined));
+    expect([accepted, dead.texts]).toEqual([offsets(100).slice(20), []]);
+  });
+
+  it("gets few requests during a real outage", async () => {
+    let requests = 0;
+    await startApi(500, () => {
+      requests += 1;
+      return gatewayTimeout();
+    });
+    expect(requests).toBeLessThan(80);
+  });
+
+  it("has a message dead-lettered that it alone refuses", async () => {
+    const { accepted, dead } = await startApi(100, (offset) => (offset === 5 ? notFound() : undefined));
+    expect([accepted.length, dead.texts]).toEqual([99, ["5"]]);
+  });
+
+  it("has none dead-lettered if it refuses all", async () => {
+    expect((await startApi(100, notFound)).dead.texts).toEqual([]);
+  });
+
+  it("is not considered broken by adjacent failures that many messages have passed", async () => {
+    const serverError = () => new MqbError("MQB_TEST", "retryable", "HTTP 500");
+    const { dead } = await startApi(100, (offset) => (offset < 6 ? serverError() : undefined));
+    expect(dead.texts.toSorted()).toEqual(offsets(6));
+  });
+});
+
+it("makes no letter while the handler's connection is refused", async () => {
+  const handler = (): never => {
+    throw new TypeError("fetch failed", { cause: Object.assign(new Error("refused"), { code: "ECONNREFUSED" }) });
+  };
+  const { clock, dead, route } = await start(3, () => undefined, { route: DEAD_LETTER, run: { handler } });
+  await clock.advance(120_000);
+
+  expect([dead.texts, route.status().healthy]).toEqual([[], false]);
+});
+
+it("keeps the order of change events that the output only passes on", async () => {
+  let hasFailed = false;
+  const handler = (message: Message): Message => {
+    if (message.text() !== "1" || hasFailed) return message;
+    hasFailed = true;
+    throw new Error("busy");
+  };
+  const options = {
+    input: { ...PARTITION, changes: true },
+    output: { ordered: false, replies: false },
+    run: { handler },
+  };
+  const { clock, publisher } = await start(3, () => undefined, options);
+  await clock.advance(1000);
+
+  expect(publisher.texts).toEqual(offsets(3));
 });

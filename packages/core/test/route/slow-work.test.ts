@@ -19,10 +19,11 @@ interface Setup {
   readonly sinkMs?: number;
   readonly run?: RouteRunOptions;
   readonly input?: object;
+  readonly route?: object;
   readonly length?: number;
 }
 
-async function start({ handlerMs, sinkMs, run, input, length = 1000 }: Setup) {
+async function start({ handlerMs, sinkMs, run, input, route, length = 1000 }: Setup) {
   const log = new FakePartition(length);
   const handled: string[] = [];
   const written: string[] = [];
@@ -35,6 +36,7 @@ async function start({ handlerMs, sinkMs, run, input, length = 1000 }: Setup) {
   const h = harness({
     consumer: (context) => log.open(context),
     input: { ...PARTITION, ...input },
+    route: { ...route },
     publisher(context) {
       const step = sinkMs ? context.slowStep(1) : undefined;
       return new FakePublisher(async (batch) => {
@@ -90,6 +92,21 @@ it("a stop closes the gaps between the keys of a concurrent handler", async () =
   await clock.advance(1000);
   await clock.run(route.stop());
   expect(log.committed).toBe(handled.length);
+});
+
+it.each([500, 5000])("a stop after %i ms closes the gaps between concurrent batches", async (ms) => {
+  const { clock, log, route, handled } = await start({ handlerMs: () => 150, route: { concurrency: 4 } });
+  await clock.advance(ms);
+  await clock.run(route.stop());
+  expect(log.committed).toBe(handled.length);
+});
+
+it("a few slow calls do not leave a concurrent handler idle", async () => {
+  const handlerMs = (offset: number) => (offset % 50 === 7 ? 3000 : 50);
+  const { clock, route, handled } = await start({ handlerMs, run: { handlerConcurrency: 20 }, length: 5000 });
+  await clock.advance(30_000);
+  expect(handled.length).toBeGreaterThan(2500);
+  await clock.run(route.stop());
 });
 
 it("a stop finishes the received messages of a source that cannot redeliver", async () => {
