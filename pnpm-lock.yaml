@@ -3002,6 +3002,9 @@ importers:
       mysql2:
         specifier: 'catalog:'
         version: 3.24.6(@types/node@20.19.43)
+      nats:
+        specifier: 'catalog:'
+        version: 2.29.3
       pg:
         specifier: 'catalog:'
         version: 8.23.1

@@ -162,6 +162,8 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
     ? { setting: `load_mode: ${config.load_mode}`, replaces: config.load_mode === "replace" }
     : undefined;
   const overwrites = OVERWRITES.test(config.insert_query ?? "") || config.on_conflict === "update";
+  // With `exactly_once`, `idempotent` names the position, and so does not reveal that rows are replaced.
+  const hidesKey = config.exactly_once && isUpsert(config);
   const isSequential =
     (storesPositions ?? load) !== undefined || appliesChanges || config.columns === "detect" || isMirror(config);
   return {
@@ -172,7 +174,7 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
     replies,
     // With concurrent batches, an older value could overwrite a newer one.
     ordered: !replies && (isUpsert(config) || isSequential || overwrites),
-    keepsOrder: overwrites && !replies ? "changes existing rows" : undefined,
+    keepsOrder: (overwrites || hidesKey) && !replies ? "changes existing rows" : undefined,
     ...replayCapabilities(config, context),
     storesPositions,
     load,

@@ -100,7 +100,7 @@ describe("from Kafka", () => {
     expect(await numbers(database, "plain")).toEqual([1, 1, 1, 1, 2, 2, 3]);
   });
 
-  it("writes a message that a handler nacked, and not those that overtook it", async () => {
+  it("writes each message once and in order if a handler fails for one", async () => {
     const [topic, database] = [
       await createTopic(),
       await createDatabase("sqlite", TABLE, "CREATE TABLE latest (id INT PRIMARY KEY, n INT)"),

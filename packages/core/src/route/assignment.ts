@@ -26,8 +26,8 @@ export class Assignment {
   readonly aborted = new AbortScope();
   readonly members = new Set<Member>();
   isActive = true;
-  /** A message was returned to the source. On a route that keeps the order, no later batch may be written. */
-  hasReturned = false;
+  /** The lowest sequence number that was returned to the source. On a route that keeps the order, no later one is written. */
+  firstReturned = Number.POSITIVE_INFINITY;
   private readonly isCumulative: boolean;
   private lastStarted = -1;
   /** For each key, the batches with an unfinished message, in the order of receipt. */
@@ -43,7 +43,7 @@ export class Assignment {
     if (this.isActive || !this.interrupted.signal.aborted) return true;
 
     // Concurrent calls end out of order. The finished ones count only if the gaps between them are closed.
-    const closesGap = this.isCumulative && sequence < this.lastStarted && !this.hasReturned;
+    const closesGap = this.isCumulative && sequence < Math.min(this.lastStarted, this.firstReturned);
     return closesGap && !this.halted.signal.aborted;
   }
 

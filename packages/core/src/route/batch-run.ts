@@ -145,8 +145,8 @@ export class BatchRun {
   }
 
   private get mayWrite(): boolean {
-    const { aborted, hasReturned } = this.assignment;
-    return !aborted.signal.aborted && !(hasReturned && this.context.plan.order.scope === "all");
+    const { aborted, firstReturned } = this.assignment;
+    return !aborted.signal.aborted && !(firstReturned < this.firstSequence && this.context.plan.order.scope === "all");
   }
 
   private createTasks(earlierWork: ReturnType<FinishedWork["take"]>): void {
@@ -501,7 +501,10 @@ export class BatchRun {
     if (this.unfinished.length === 0) return;
 
     const returned = this.fatal ?? failed(this.assignment.aborted.signal.reason ?? coreErrors.RETURNED({}));
-    this.assignment.hasReturned = true;
+    this.assignment.firstReturned = Math.min(
+      this.assignment.firstReturned,
+      this.firstSequence + this.unfinished[0]!.index,
+    );
     for (const task of this.unfinished) this.returnToSource(task, returned);
   }
 

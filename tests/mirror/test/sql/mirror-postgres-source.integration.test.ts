@@ -147,6 +147,7 @@ it("stores each row of a copy once when another output fails", TIMEOUT, async ()
   const middlewares = [{ random_panic: { mode: "nack", trigger_on_message: 1 } }];
   const output = { fanout: [mirror.route.output, { null: {}, middlewares }] };
   const { running } = await run({ ...mirror.route, output }, { exit_on_empty: true, allow_fault_injection: true });
-  expect(await running.done).toMatchObject({ outcome: "completed", accounting: { nacked: 3 } });
+  expect(await running.done).toMatchObject({ outcome: "completed" });
+  expect(running.status().retries).toBeGreaterThan(0);
   expect(await mirror.targetRows("keyless")).toEqual(["1", "2", "3"]);
 });

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { S3 } from "@aws-sdk/client-s3";
 import { createHost, type Host, operations } from "@mqb/host";
 import { TempDir } from "@mqb/testkit";
+import { connect } from "nats";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createSchema, installation, requiredEnv, uniqueName } from "./support.ts";
 
@@ -32,6 +33,18 @@ async function s3(Bucket: string) {
   return { endpoint: { object_store: { url: `s3://${Bucket}/dead`, endpoint: origin } } };
 }
 
+/** Each stream reserves a gigabyte of the server's quota, so it must not outlive its test. */
+function jetStream(stream: string) {
+  const url = requiredEnv("MQB_TEST_NATS_URL");
+  onTestFinished(async () => {
+    const connection = await connect({ servers: url });
+    const { streams } = await connection.jetstreamManager();
+    for await (const name of streams.names()) if (name.includes(stream)) await streams.delete(name);
+    await connection.close();
+  });
+  return { endpoint: { nats: { url, stream, subject: `${stream}.orders` } } };
+}
+
 const table = (type: string, options: object) => ({
   as_record: true,
   endpoint: { [type]: { auto_create_table: true, ...options } },
@@ -40,9 +53,7 @@ const table = (type: string, options: object) => ({
 const LOGS: Record<string, Fixture> = {
   Kafka: (topic) => ({ endpoint: { kafka: { url: requiredEnv("MQB_TEST_KAFKA_URL"), topic, partitions: 3 } } }),
   Redis: (stream) => ({ endpoint: { redis_streams: { url: requiredEnv("MQB_TEST_REDIS_URL"), stream } } }),
-  JetStream: (stream) => ({
-    endpoint: { nats: { url: requiredEnv("MQB_TEST_NATS_URL"), stream, subject: `${stream}.orders` } },
-  }),
+  JetStream: jetStream,
   "a RabbitMQ stream": (queue) => amqp(queue, "stream"),
   async PostgreSQL() {
     const { url, schema } = await createSchema();
