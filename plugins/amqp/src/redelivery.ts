@@ -32,9 +32,10 @@ export function locate({ properties, content }: Delivery, queue: string): string
  */
 export function requeueGuard(queue: string, { client, config, log }: Context): (delivery: Delivery) => boolean {
   let isProtected = config.arguments?.["x-dead-letter-exchange"] !== undefined;
-  let query: Promise<void> | undefined;
+  let hasQueried = false;
 
   async function queryBroker(delivery: Delivery): Promise<void> {
+    hasQueried = true;
     isProtected = await hasDeadLetterExchange(client, queue);
     if (isProtected) return;
 
@@ -45,7 +46,7 @@ export function requeueGuard(queue: string, { client, config, log }: Context): (
 
   return (delivery) => {
     if (isProtected || returnCount(delivery) < MAX_UNPROTECTED_RETURNS) return true;
-    query ??= queryBroker(delivery);
+    if (!hasQueried) void queryBroker(delivery);
     return false;
   };
 }
