@@ -120,10 +120,12 @@ function sample(context: Context, start: Start, prefetch: number, through = -1):
     };
     await channel.prefetch(prefetch);
     await channel.consume(queue, onDelivery, { arguments: { "x-stream-offset": start } });
-    // Starting a reader involves the stream's own process, which has then handled the first reader too.
-    await channel.cancel(
-      (await channel.consume(queue, () => {}, { arguments: { "x-stream-offset": "next" } })).consumerTag,
-    );
+    // Starting a reader involves the stream's own process, which has then handled the first reader too. On the same channel,
+    // the broker could deliver to the second reader before confirming it, which amqplib treats as a channel error.
+    await withChannel(client, async (other) => {
+      await other.prefetch(1);
+      await other.consume(queue, () => {}, { arguments: { "x-stream-offset": "next" } });
+    });
     const { messageCount } = await channel.checkQueue(queue);
     const mustArrive = through >= 0 || (messageCount > 0 && (start === "first" || start === "last"));
     while (!isComplete()) {

@@ -120,7 +120,6 @@ export async function declareInput(context: Context): Promise<string> {
   return queue;
 }
 
-/** `unknown` stands for another type, another broker, or RabbitMQ before 3.12. */
 /**
  * Whether a quorum queue was declared with a dead-letter exchange. RabbitMQ names that argument when it rejects a declaration
  * without it; the negative length keeps the request from creating a queue. An exchange that a policy sets cannot be seen, nor
@@ -134,6 +133,7 @@ export async function hasDeadLetterExchange(client: Client, queue: string): Prom
   );
 }
 
+/** `unknown` stands for another type, another broker, or RabbitMQ before 3.12. */
 export type QueueType = "classic" | "quorum" | "stream" | "unknown";
 
 /** The type of an input's queue, if the input has determined it. */
