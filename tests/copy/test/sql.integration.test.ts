@@ -399,7 +399,8 @@ describe("an incremental load", () => {
     await succeed(incremental(`$${name}_CDC?tables=${name === "PG" ? "public.*" : "*"}`));
     expect(await sqlite("snapshot.db").run("SELECT id FROM orders")).toEqual(["1", "2"]);
     const command = incremental(`$${name}_CDC?tables=orders`);
-    const { stderr } = await succeed(command);
+    // Creating the slot waits for the open transactions of all tests on the server.
+    const { stderr } = await succeed(`${command} --startup-timeout 120`);
     await source.run("DELETE FROM orders WHERE id = 1");
     expect((await succeed(command)).stdout).toContain("copied 1 row");
     expect(await sqlite("replica.db").run("SELECT id FROM orders")).toEqual(["2"]);

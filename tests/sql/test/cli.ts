@@ -4,6 +4,9 @@ import type { Database } from "./databases.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
+/** For a copy that creates a replication slot, which waits for the open transactions of all tests on the server. */
+export const WAIT_FOR_SLOT = "--startup-timeout=120";
+
 /** Starts the built CLI with the plugins of this checkout. */
 export function startCli(home: string, ...args: string[]): ReturnType<typeof runProcess> {
   const env = { HOME: home, MQB_PLUGIN_DIR: `${ROOT}/plugins` };

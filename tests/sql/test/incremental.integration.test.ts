@@ -50,8 +50,9 @@ describe("a cursor on PostgreSQL", () => {
     const db = await createDatabase("postgres", "CREATE TABLE t (at timestamptz, v text)");
     await db.query("INSERT INTO t VALUES (now() - interval '1 minute', 'a')");
     await openTransaction(db, "SELECT 1");
-    const drain = await cursorOn(db.url, { cursor_column: "at", ...SHORT_WAIT });
+    const drain = await cursorOn(db.url, { cursor_column: "at" });
     expect((await drain()).rows).toEqual(["a"]);
+    // The transaction stays open, so a drain that waited for it would not have stored its position.
     expect((await drain()).rows).toEqual([]);
   });
 

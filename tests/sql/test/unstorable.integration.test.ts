@@ -1,7 +1,7 @@
 import { createBridge } from "@mqb/core";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { mirrorUri, runCli } from "./cli.ts";
+import { mirrorUri, runCli, WAIT_FOR_SLOT } from "./cli.ts";
 import { copy, createDatabase, openSink, registry, uri } from "./databases.ts";
 import { ALL } from "./sink-suite.ts";
 
@@ -92,7 +92,7 @@ describe("values that PostgreSQL cannot store", () => {
     );
     const target = await createDatabase("postgres");
     const converting = `${target.url}?invalid_dates=clamp&invalid_times=set_null&nul_characters=remove`;
-    const mirror = (to: string) => runCli(dir.path, "copy", mirrorUri(source), to, "--drain");
+    const mirror = (to: string) => runCli(dir.path, "copy", mirrorUri(source), to, "--drain", WAIT_FOR_SLOT);
     expect(await mirror(target.url)).toMatchObject({
       code: 1,
       stderr: expect.stringMatching(/column d of .*key(?:ed|less) cannot store.*invalid_dates/),

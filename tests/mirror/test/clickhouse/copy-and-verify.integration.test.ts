@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { runProcess, TempDir } from "@mqb/testkit";
 import pg from "pg";
 import { expect, it, onTestFinished } from "vitest";
+import { WAIT_FOR_SLOT } from "../../../sql/test/cli.ts";
 import { CLICKHOUSE_URL, POSTGRES_URL, queryClickHouse } from "./servers.ts";
 
 const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
@@ -47,7 +48,7 @@ it("creates a table for a change stream with a composite key, and keeps it equal
     `INSERT INTO t SELECT 'é' || g, '\\xff00', '2024-01-02 03:04:05.5+02', g, 'null', decode(repeat('80', 4000 + g), 'hex')
     FROM generate_series(1, 3) g`,
   );
-  const copy = () => run("copy", changesOf(postgres, name, dir), `${clickhouse}?table=t`, "--drain");
+  const copy = () => run("copy", changesOf(postgres, name, dir), `${clickhouse}?table=t`, "--drain", WAIT_FOR_SLOT);
   expect(await copy()).toMatchObject({ code: 0, stderr: expect.stringContaining("ReplacingMergeTree") });
   await source.query(`UPDATE t SET k = '\\x81' WHERE n = 1; DELETE FROM t WHERE n = 2`);
   await source.query("ALTER TABLE t ADD extra text, ALTER n TYPE bigint");
@@ -66,7 +67,7 @@ it("does not merge the equal rows of a table without a key", async () => {
     "CREATE TABLE t (v int NOT NULL); ALTER TABLE t REPLICA IDENTITY FULL; CREATE PUBLICATION p FOR TABLE t",
     "INSERT INTO t VALUES (1), (1)",
   );
-  const result = await run("copy", changesOf(postgres, name, dir), `${clickhouse}?table=t`, "--drain");
+  const result = await run("copy", changesOf(postgres, name, dir), `${clickhouse}?table=t`, "--drain", WAIT_FOR_SLOT);
   expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("public.t has no primary key") });
   expect(await queryClickHouse(`SHOW TABLES FROM ${name}`)).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { createBridge } from "@mqb/core";
 import { recordingLogger } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { mirrorUri, runCli, schemaOf } from "../../../sql/test/cli.ts";
+import { mirrorUri, runCli, schemaOf, WAIT_FOR_SLOT } from "../../../sql/test/cli.ts";
 import { drain, isPostgres, registry } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 
@@ -53,14 +53,14 @@ describe.each(["postgres", "mariadb"] as const)("a mirror from %s", TIMEOUT, (fr
     const { source, target, dir, inTarget } = await createMirror(from, "postgres", ...TABLE);
     const mqb = (command: string, ...flags: string[]) =>
       runCli(dir.path, command, mirrorUri(source), target.url, ...flags);
-    const first = await mqb("copy", "--drain", "--startup-timeout", "60");
+    const first = await mqb("copy", "--drain", WAIT_FOR_SLOT);
     expect(first.code, first.stderr).toBe(0);
     expect(first.stderr).toContain("created the table");
     if (isPostgres(from)) expect(first.stderr).toContain("created the publication");
     if (isPostgres(from)) expect(first.stdout + first.stderr).toMatch(/pg_drop_replication_slot\('mqb_copy_\w+'\)/);
     await source.query("DELETE FROM t WHERE id = 1");
     await target.query(`UPDATE ${inTarget("t")} SET v = 'planted' WHERE id = 2`);
-    expect(await mqb("copy", "--drain", "--startup-timeout", "60")).toMatchObject({ code: 0 });
+    expect(await mqb("copy", "--drain", WAIT_FOR_SLOT)).toMatchObject({ code: 0 });
     // The planted value survives only if the second run resumed instead of copying again.
     expect(await mqb("verify")).toMatchObject({
       code: 1,

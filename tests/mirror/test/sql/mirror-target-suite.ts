@@ -15,7 +15,7 @@ import { createMirror } from "../../../sql/test/mirror.ts";
 const registry = createRegistry([standard, file, expression, transform, postgres, mysql, sqlite]);
 
 export const TIMEOUT = { timeout: 120_000 };
-const POLL = { timeout: 30_000 };
+const POLL = { timeout: 60_000 };
 
 function startRoute(config: object) {
   const log = recordingLogger();

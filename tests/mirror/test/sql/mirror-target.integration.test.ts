@@ -1,6 +1,6 @@
 import { Message } from "@mqb/sdk";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { mirrorUri, runCli } from "../../../sql/test/cli.ts";
+import { mirrorUri, runCli, WAIT_FOR_SLOT } from "../../../sql/test/cli.ts";
 import { createDatabase, openSink } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 import { attempt, inTarget, mirrorTargetSuite, TIMEOUT, withSink } from "./mirror-target-suite.ts";
@@ -116,8 +116,10 @@ it("stops instead of rounding a number, and does not suggest merging rows", TIME
 it("continues the same mirror after a conversion option is added", TIMEOUT, async () => {
   const table = ["CREATE TABLE t (id int PRIMARY KEY, d date)", "INSERT INTO t VALUES (1, '2020-01-01')"];
   const { source, target, dir } = await createMirror("postgres", "mariadb", ...table);
-  const copy = (options: string) => runCli(dir.path, "copy", mirrorUri(source), target.url + options, "--drain");
-  expect((await copy("")).code).toBe(0);
+  const copy = (options: string) =>
+    runCli(dir.path, "copy", mirrorUri(source), target.url + options, "--drain", WAIT_FOR_SLOT);
+  const first = await copy("");
+  expect(first.code, first.stderr).toBe(0);
   await source.query("INSERT INTO t VALUES (2, 'infinity')");
   expect((await copy("?invalid_dates=clamp")).code).toBe(0);
   expect(await source.query("SELECT count(*) FROM pg_replication_slots WHERE database = current_database()")).toEqual([

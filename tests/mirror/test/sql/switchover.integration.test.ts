@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { promisify } from "node:util";
 import { TempDir } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
-import { runCli, startCli } from "../../../sql/test/cli.ts";
+import { runCli, startCli, WAIT_FOR_SLOT } from "../../../sql/test/cli.ts";
 import { createDatabase, drain } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 import { switchMirror } from "./switchover.ts";
@@ -63,7 +63,7 @@ it("migrates a schema with foreign keys, triggers, partitions and sequences as t
   const switchOver = () => runCli(dir.path, ...argumentsOf(switchover!), "--quiet-secs", "0");
 
   await promisify(execFile)("sh", ["-c", dump!], { env: { ...process.env, ...env } });
-  await using mirror = startCli(dir.path, ...argumentsOf(copy!), "--startup-timeout", "120");
+  await using mirror = startCli(dir.path, ...argumentsOf(copy!), WAIT_FOR_SLOT);
   const purchaseAndCount = async () => {
     await source.query("CALL purchase()");
     return (await target.query("SELECT id FROM tags")).length;
@@ -92,7 +92,7 @@ it("migrates a schema with foreign keys, triggers, partitions and sequences as t
   expect(await target.query(newest)).toEqual(await source.query(newest));
   expect(await target.query("SELECT id FROM audit WHERE id > 5000 ORDER BY id")).toEqual(["5001", "5003"]);
 
-  const again = await runCli(dir.path, ...argumentsOf(copy!), "--drain");
+  const again = await runCli(dir.path, ...argumentsOf(copy!), "--drain", WAIT_FOR_SLOT);
   expect(again).toMatchObject({ code: 1, stderr: expect.stringContaining("was switched over") });
   expect(await target.query("SELECT max(id) FROM tags")).toEqual(["5005"]);
   expect(await source.query(leftInSource)).toEqual([]);

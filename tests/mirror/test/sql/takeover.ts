@@ -41,7 +41,13 @@ async function createPair(server: Server, { kind, delayMs = 0, endsLease }: Take
   };
   const start = (delay_ms: number): RunningProcess => {
     const output = { sqlx: sink, middlewares: delay_ms > 0 ? [{ delay: { delay_ms } }] : [] };
-    const route = { input: { postgres_cdc: input }, output, batch_size: 10, reconnect_interval_ms: 100 };
+    const route = {
+      input: { postgres_cdc: input },
+      output,
+      batch_size: 10,
+      reconnect_interval_ms: 100,
+      startup_timeout_ms: DEADLINE_MS,
+    };
     started.push(startCli(dir.path, "run", "--no-metrics", "--config-str", JSON.stringify({ routes: { r: route } })));
     return started.at(-1)!;
   };
