@@ -81,7 +81,8 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
 
     const mayRequeue = requeueGuard(queue, context);
     function requeue(delivery: ConsumeMessage): boolean {
-      // A stream queue never delivers a message again. A drain would report success after the broker has discarded one.
+      // A queue of unknown type may be a stream, which never delivers a message again. A drain would report success after the
+      // broker has discarded one.
       const isFromStream = delivery.properties.headers?.["x-stream-offset"] !== undefined;
       if (isFromStream || context.draining) return false;
 

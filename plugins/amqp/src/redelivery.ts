@@ -54,7 +54,7 @@ export function requeueGuard(queue: string, { client, config, log }: Context): (
 /** Reports a message that is requeued after its own failure. */
 export function warnOfRequeue(delivery: Delivery, queue: string, { log }: Context): void {
   const returns = returnCount(delivery);
-  // A classic queue has no limit. On a first delivery the type is unknown, and the route has just logged the failure.
+  // A classic queue has no limit. On a first delivery, the route has just logged the failure.
   if (returns === 0) return;
   log.warn(
     `${locate(delivery, queue)} is requeued after ${returns + 1} deliveries; ${LIMIT_NOTE}. Set dead_letter on the route to keep it`,

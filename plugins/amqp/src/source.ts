@@ -38,7 +38,7 @@ export const source: Source<Config, Client> = {
     return { cursor_id: id, ...(store !== undefined && { checkpoint_store: store }), ...written };
   },
   async open(config, context, connect) {
-    if (config.subscribe_mode || !dependsOnType(config, context)) return await consumer.open(config, context, connect);
+    if (config.subscribe_mode) return await consumer.open(config, context, connect);
     const connected = once(connect);
     const known = context.session.get(READER);
     if (known) return await known.open(config, context, connect);
@@ -66,12 +66,6 @@ export async function backlog(context: BacklogContext<Config, Client>): Promise<
   const { client } = await context.connect();
   const { messageCount } = await withChannel(client, (channel) => channel.checkQueue(namesOf(config, route).queue));
   return { messages: messageCount + (session.get(UNACKED)?.size ?? 0) };
-}
-
-/** The broker logs the request that reveals the type as an error, so a plain route does not send it. */
-function dependsOnType(config: Config, { draining, messageLimit }: OpenContext): boolean {
-  const hasPosition = config.stream_offset !== "next" || config.cursor_id != null;
-  return config.peek || config.selective || hasPosition || draining || messageLimit !== undefined;
 }
 
 /** @throws A `config` error if the options cannot be honored for this type of queue. */

@@ -18,6 +18,7 @@ import type { Client } from "./client.ts";
 import { type Config, INTERVAL } from "./config.ts";
 import { MAX_PREFETCH } from "./prefetch.ts";
 import { toMessage } from "./convert.ts";
+import { replier } from "./reply.ts";
 import { namesOf, withChannel } from "./topology.ts";
 
 type Context = ConnectorContext<Config, Client>;
@@ -150,6 +151,7 @@ class StreamReader implements CursorReader {
   private readonly context: Context;
   private readonly range: Range;
   private readonly changed: Notifier;
+  private readonly reply: ReturnType<typeof replier>;
   private channel: Channel | undefined;
   private buffer: ConsumeMessage[] = [];
   private next: number | undefined;
@@ -160,6 +162,7 @@ class StreamReader implements CursorReader {
     this.context = context;
     this.range = range;
     this.changed = new Notifier(context.clock);
+    this.reply = replier(context);
   }
 
   async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
@@ -184,6 +187,7 @@ class StreamReader implements CursorReader {
       ),
       position: String(offsetOf(last)),
       positionBefore: (index) => String(offsets[index - 1]),
+      reply: async (index, message) => await this.reply(deliveries[index]!, message),
     };
   }
 

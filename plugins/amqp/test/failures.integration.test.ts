@@ -31,7 +31,10 @@ describe("a route that fails in every run", () => {
       await route.done;
       warnings.push(log.at("warn").filter((message) => message.includes("delivery limit")));
     }
-    expect(warnings).toEqual([[], [expect.stringContaining("after up to 2 deliveries")]]);
+    expect(warnings).toEqual([
+      [expect.stringContaining("after their first delivery")],
+      [expect.stringContaining("after up to 2 deliveries")],
+    ]);
   });
 });
 

@@ -49,9 +49,8 @@ it("halves the prefetch after a consumer timeout, until the route is fast again"
   await expect.poll(() => context.log.at("warn")).toEqual([expect.stringContaining("with a prefetch of 4")]);
   await expired.close();
 
-  // The first message is in addition to the window.
   const consumer = await open(queue, context);
-  await expect.poll(() => readyIn(queue)).toBe(BODIES.length - 1 - 4);
+  await expect.poll(() => readyIn(queue)).toBe(BODIES.length - 4);
 
   for (let acks = 0; acks < 9; acks++) await (await consumer.receive(1, context.signal)).commit();
   await expect.poll(() => readyIn(queue)).toBeLessThanOrEqual(BODIES.length - 9 - 8);

@@ -113,10 +113,11 @@ describe("existing queues", () => {
   });
 
   it.each([
-    { name: "one unacknowledged message with prefetch_count: 1", prefetch_count: 1, ready: 4 },
-    { name: "the first message of a backlog and prefetch_count others", prefetch_count: 2, ready: 2 },
-  ])("deliver at most $name", async ({ prefetch_count, ready }) => {
-    const queue = await createQueue({}, ["a", "b", "c", "d", "e"]);
+    { name: "one unacknowledged message with prefetch_count: 1", type: "classic", prefetch_count: 1, ready: 4 },
+    { name: "prefetch_count messages", type: "classic", prefetch_count: 2, ready: 3 },
+    { name: "the first message of a backlog and prefetch_count others", type: "quorum", prefetch_count: 2, ready: 2 },
+  ])("deliver at most $name", async ({ type, prefetch_count, ready }) => {
+    const queue = await createQueue({ "x-queue-type": type }, ["a", "b", "c", "d", "e"]);
     const { route, sink } = createRoute({ input: amqp({ queue, prefetch_count }) });
     sink.stall();
     await route.start();

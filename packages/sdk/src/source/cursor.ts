@@ -3,11 +3,13 @@ import {
   type Backoff,
   type Consumer,
   type Delivery,
+  type Disposition,
   EMPTY_DELIVERY,
   endOfInput,
   type EndpointStatus,
   fencePredecessor,
   type InputCapabilities,
+  type Message,
   type MessageBatch,
   type MqbError,
   type OpenContext,
@@ -41,6 +43,8 @@ export interface Page {
   readonly positionBefore?: (index: number) => string | undefined;
   /** The position is not stored, because messages may still appear before it. All later pages must be provisional too. */
   readonly isProvisional?: boolean;
+  /** For a source that declares `replies`: sends the reply to the message at `index`, before that message is acked. */
+  readonly reply?: (index: number, message: Message) => Promise<void>;
   /** See `Delivery.unsafeRecycle`. */
   readonly unsafeRecycle?: () => void;
 }
@@ -280,17 +284,39 @@ class CursorConsumer implements Consumer {
     await this.changed.wait(signal, this.backoff.next());
   }
 
-  private deliver({ batch, unsafeRecycle, position, positionBefore, isProvisional }: Page): Delivery {
+  private deliver({ batch, unsafeRecycle, position, positionBefore, isProvisional, reply }: Page): Delivery {
     const { length } = batch;
     const span = this.acks.deliver({ position, positionBefore, isProvisional, length }, length);
     this.position = position;
     this.backoff.reset();
+    const sendReplies = reply && this.replySender(reply);
     return {
       batch,
       ...(unsafeRecycle && { unsafeRecycle }),
-      commit: (dispositions) => this.commit(span, firstNack(dispositions)),
-      commitPart: (dispositions) => this.commitPart(span, finishedPrefix(dispositions)),
+      commit: async (dispositions) => {
+        if (sendReplies && dispositions) await sendReplies(dispositions);
+        await this.commit(span, firstNack(dispositions));
+      },
+      commitPart: async (dispositions) => {
+        const finished = finishedPrefix(dispositions);
+        if (sendReplies) await sendReplies(dispositions);
+        await this.commitPart(span, finished);
+      },
       unsafeDetach: () => this.detach(span),
+    };
+  }
+
+  /** Sends each reply of a page once, although every commit repeats the dispositions of the earlier ones. */
+  private replySender(reply: NonNullable<Page["reply"]>) {
+    const sent = new Map<number, Promise<void>>();
+    return async (dispositions: readonly (Disposition | undefined)[]): Promise<void> => {
+      try {
+        for (const [index, disposition] of dispositions.entries())
+          if (disposition?.type === "reply" && !sent.has(index)) sent.set(index, reply(index, disposition.message));
+        await Promise.all(sent.values());
+      } catch (error) {
+        throw this.connection.classify(error);
+      }
     };
   }
 
