@@ -38,9 +38,10 @@ const DELIVERY_TIMEOUT_MS = 10_000;
 const RANGE = sessionKey<Range>("stream range");
 
 const offsetOf = ({ properties }: ConsumeMessage): number => Number(properties.headers?.["x-stream-offset"]);
+const isFixedStart = ({ stream_offset }: Config): boolean => /^(?:first|\d+)$/.test(String(stream_offset));
 const atOffset = (value: number): Start => ({ "!": "long", value });
 
-/** Reads a stream queue, which keeps its messages. The position is the offset of the last message. */
+/** Reads a stream queue, which keeps its messages. The position is the offset of the last message, or -1 before the first. */
 export const stream = cursorSource<Config, Client>({
   capabilities,
   checkpoint(config, context) {
@@ -49,7 +50,7 @@ export const stream = cursorSource<Config, Client>({
     const { queue } = namesOf(config, context.route);
     const key = checkpointKey(queue, id);
     const parse = (text: string): string => {
-      if (/^\d+$/.test(text)) return text;
+      if (/^(?:-1|\d+)$/.test(text)) return text;
       throw checkpointErrors.INVALID({ id: key, reason: "expected the offset of the last message that was read" });
     };
     const open = async () => stateStorage(await context.openStore(store, { purpose: "checkpoint", namespace: "amqp" }));
@@ -148,6 +149,7 @@ function sample(context: Context, start: Start, prefetch: number, through = -1):
  * another offset, after a nack, replaces it. An ack only opens the prefetch window, so messages are acked as they are read.
  */
 class StreamReader implements CursorReader {
+  readonly initialPosition: string | undefined;
   private readonly context: Context;
   private readonly range: Range;
   private readonly changed: Notifier;
@@ -161,6 +163,7 @@ class StreamReader implements CursorReader {
   constructor(context: Context, range: Range) {
     this.context = context;
     this.range = range;
+    this.initialPosition = isFixedStart(context.config) ? undefined : String(range.first - 1);
     this.changed = new Notifier(context.clock);
     this.reply = replier(context);
   }

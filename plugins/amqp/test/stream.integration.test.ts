@@ -1,7 +1,7 @@
 import { Message } from "@mqb/sdk";
-import { FaultProxy } from "@mqb/testkit";
+import { FaultProxy, TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { addressOf, amqp, BROKER_URL, createQueue, createRoute, takeAll, urlAt, withChannel } from "./broker.ts";
+import { addressOf, amqp, BROKER_URL, createQueue, createRoute, drain, takeAll, urlAt, withChannel } from "./broker.ts";
 
 const STREAM = { "x-queue-type": "stream" };
 
@@ -42,3 +42,23 @@ describe.each([{}, { stream_offset: "first" }])("a route from a stream queue wit
     expect(replies.sort()).toEqual(["a: A", "b: B", "c: C"]);
   });
 });
+
+it.each([{ earlier: [] }, { earlier: ["old"] }])(
+  "resumes a reader that stopped before its first message, after $earlier",
+  async ({ earlier }) => {
+    await using dir = await TempDir.create();
+    const queue = await createQueue(STREAM, earlier);
+    const input = amqp({ queue, cursor_id: "c", checkpoint_store: `file://${dir.file("c.json")}` });
+    const { route } = createRoute({ input });
+    await route.start();
+    await route.stop();
+
+    await withChannel((channel) => channel.basicPublish("", queue, "new"));
+
+    const { route: restarted, sink } = createRoute({ input });
+    await restarted.start();
+    await expect.poll(() => sink.messages.map((message) => message.text())).toEqual(["new"]);
+    await restarted.stop();
+    expect(await drain({ input })).toEqual([]);
+  },
+);

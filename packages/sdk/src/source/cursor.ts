@@ -52,6 +52,11 @@ export interface Page {
 /** An open cursor source. */
 export interface CursorReader extends StatusHandlers, PollInterval, Pick<Consumer, "describe"> {
   /**
+   * For a start that moves with time, such as the end of a log: the position that it has now. An empty checkpoint gets it before
+   * the route starts, so that a restart before the first ack skips nothing.
+   */
+  readonly initialPosition?: string | undefined;
+  /**
    * Reads at most `max` messages after a position. Calls never overlap. `after` is the position of the previous page,
    * or an earlier one after a nack, in which case a reader that streams or prefetches must start over.
    * @param after `undefined` for the beginning.
@@ -136,6 +141,8 @@ export function cursorSource<Config, Client>(options: CursorSourceOptions<Config
             if (consumer) context.ownership?.lose();
           });
           reader = await options.open(opened, position, partition);
+          const isFirstRun = checkpoint && position === undefined && !context.readOnly;
+          if (isFirstRun && reader.initialPosition !== undefined) await checkpointer.save(reader.initialPosition);
           if (partition) {
             partition.offsetAfter = reader.offsetAfter;
             await fencePredecessor(link, partition);
