@@ -548,6 +548,11 @@ export interface SqlQueue {
    * @param inOrder Wait for rows that a transaction has locked, instead of skipping them.
    */
   claim(max: number, leaseMs: number, signal: AbortSignal, inOrder?: boolean): Promise<Claim>;
+  /**
+   * Returns this queue with `claim`, `peek` and `pending` limited to the ids up to and including `lastId`. Absent if a custom
+   * statement selects the rows.
+   */
+  upTo?(lastId: bigint): SqlQueue;
   /** Returns the rows that `claim` would, and changes nothing. */
   peek(max: number, signal: AbortSignal): Promise<Omit<Claim, "token">>;
   /** Returns the rows after an id, leased or not, and changes nothing. Absent if a custom statement selects the rows. */

@@ -1,5 +1,5 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import type { Plugin } from "@mqb/core/plugin";
+import type { Plugin, Publisher } from "@mqb/core/plugin";
 import { CollectingPublisher, eventually, FakeClock, fakePlugin, recordingLogger, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 
@@ -9,6 +9,8 @@ interface QueueDatabase {
   url(): string;
   /** Runs a statement through an independent client. */
   sql(statement: string): Promise<unknown[][]>;
+  /** Opens a connection of an independent client. Absent if the database has no row locks. */
+  connect?(): Promise<{ query(statement: string): Promise<unknown>; end(): Promise<unknown> }>;
   /** The column types of `payload` and `locked_until`. */
   readonly types: { readonly bytes: string; readonly time: string };
 }
@@ -22,7 +24,7 @@ async function nextMillisecond(): Promise<void> {
 }
 
 /** The behavior that all queue inputs share. */
-export function testQueueLeases({ plugin, url, sql, types }: QueueDatabase): void {
+export function testQueueLeases({ plugin, url, sql, connect, types }: QueueDatabase): void {
   const [id, payload, lockedUntil] = ["id bigint PRIMARY KEY", `payload ${types.bytes}`, `locked_until ${types.time}`];
 
   function open(table: string, clock?: FakeClock) {
@@ -98,6 +100,59 @@ export function testQueueLeases({ plugin, url, sql, types }: QueueDatabase): voi
       const rows = await sql("SELECT id, locked_until FROM q_renewed");
       expect(rows.map(([key, time]) => [String(key), time])).toEqual([["1", null]]);
       await consumer.close();
+    });
+  });
+
+  describe("a drain that ends at its backlog", () => {
+    /** Returns the delivered payloads. `onFirstBatch` runs before the first ack. */
+    async function drain(table: string, onFirstBatch: () => Promise<unknown>): Promise<string[]> {
+      const delivered: string[] = [];
+      const publisher: Publisher = {
+        async send(batch) {
+          const isFirst = delivered.length === 0;
+          delivered.push(...texts(batch));
+          if (isFirst) await onFirstBatch();
+          return undefined;
+        },
+        close: async () => {},
+      };
+      const route = createBridge({ registry: createRegistry([plugin, fakePlugin({ sink: { publisher } })]) }).route(
+        "r",
+        {
+          input: { sqlx: { url: url(), table, delete_after_read: true, polling_interval_ms: 5 } },
+          output: { sink: {} },
+          exit_on_empty: true,
+          drain_end: "backlog",
+          startup_timeout_ms: 60_000,
+        },
+      );
+
+      await route.start();
+      expect((await route.done).outcome).toBe("completed");
+      return delivered;
+    }
+
+    it("leaves newer rows in the queue", async () => {
+      await createQueue("q_newer");
+      const produce = () => sql("INSERT INTO q_newer (id, payload) VALUES (3, 'c')");
+
+      expect(await drain("q_newer", produce)).toEqual(["a", "b"]);
+      expect((await sql("SELECT id FROM q_newer")).map(String)).toEqual(["3"]);
+    });
+
+    if (!connect) return;
+
+    it("delivers a row that was locked when it claimed the last one", async () => {
+      await createQueue("q_locked");
+      const other = await connect();
+      try {
+        await other.query("START TRANSACTION");
+        await other.query("SELECT id FROM q_locked WHERE id = 1 FOR UPDATE");
+
+        expect(await drain("q_locked", () => other.query("COMMIT"))).toEqual(["b", "a"]);
+      } finally {
+        await other.end();
+      }
     });
   });
 

@@ -1,3 +1,4 @@
+import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll } from "vitest";
 import { testQueueLeases } from "../../../packages/sql/test/queue-leases.ts";
 import plugin from "../src/index.ts";
@@ -13,5 +14,6 @@ testQueueLeases({
   plugin,
   url: () => database.url,
   sql: (statement) => sql(statement, database.url),
+  connect: () => createConnection(database.url),
   types: { bytes: "LONGBLOB", time: "DATETIME(6)" },
 });

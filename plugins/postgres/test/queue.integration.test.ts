@@ -1,3 +1,4 @@
+import pg from "pg";
 import { afterAll, beforeAll } from "vitest";
 import { testQueueLeases } from "../../../packages/sql/test/queue-leases.ts";
 import plugin from "../src/index.ts";
@@ -13,5 +14,10 @@ testQueueLeases({
   plugin,
   url: () => database.url,
   sql: (statement) => sql(statement, database.url),
+  async connect() {
+    const client = new pg.Client(database.url);
+    await client.connect();
+    return client;
+  },
   types: { bytes: "bytea", time: "timestamptz" },
 });

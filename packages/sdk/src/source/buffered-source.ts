@@ -73,6 +73,7 @@ export interface AckHandlers<Item> extends StatusHandlers {
    * received. Either the number of items, or a function that is called once per item in order of receipt, and returns `true`
    * for the last item of the backlog or a newer one. The SDK then stops polling or calls `stopReceiving`, delivers everything
    * that it has received, and ends. `isDrained` still applies, because other consumers may take part of the backlog.
+   * If an item can overtake an older one, omit this and exclude newer items from `poll` and `isDrained` instead.
    */
   readonly backlogEnd?: BacklogEnd<Item> | undefined;
   /**

@@ -32,10 +32,18 @@ export const queueSource = pollSource<SqlxConfig, SqlDatabase, Row>({
 async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Promise<Poller<Row>> {
   const { config, client, session } = context;
   const table = parseTableName(config.table, "table");
-  const queue = await client.queue(table, config.select_query ?? undefined);
-  // A custom statement can return rows in any order.
-  const backlogEnd = context.endsAtBacklog && queue.browse ? await backlogEndOf(client, table) : undefined;
-  if (config.peek) return { ...browserOf(queue), backlogEnd, locate };
+  let queue = await client.queue(table, config.select_query ?? undefined);
+
+  // A claim skips locked rows, so the last row of the backlog can arrive before earlier ones. The drain therefore ignores
+  // newer rows, and ends when no other row is pending.
+  let lastId: bigint | undefined;
+  if (context.endsAtBacklog && queue.upTo) {
+    lastId = await lastIdOf(client, table);
+    if (lastId === undefined) return { poll: async () => [] };
+    queue = queue.upTo(lastId);
+  }
+
+  if (config.peek) return { ...browserOf(queue, lastId), locate };
   if (context.readOnly) return { ...previewOf(queue), locate };
   const deletes = config.delete_after_read ?? false;
   const repeats = queue.repeats && new RepeatFilter(deletes);
@@ -49,7 +57,6 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
     intervalMs: config.polling_interval_ms ?? undefined,
     maxIntervalMs: config.max_polling_interval_ms ?? undefined,
     details: () => details,
-    backlogEnd,
     pendingMessages: deletes ? pendingRows(queue, () => heldRows) : undefined,
     async poll(max, signal) {
       const claimRows = async (): Promise<Row[]> => {
@@ -117,18 +124,18 @@ function pendingRows(queue: SqlQueue, heldRows: () => number): PendingMessages<R
   };
 }
 
-async function backlogEndOf(database: SqlDatabase, table: TableName): Promise<Poller<Row>["backlogEnd"]> {
+/** Returns `undefined` for an empty table. */
+async function lastIdOf(database: SqlDatabase, table: TableName): Promise<bigint | undefined> {
   const { sql } = (await database.describe(table))!;
   const greatest = (await database.execute(`SELECT max(id) FROM ${sql}`, []))[0]?.[0];
-  if (greatest == null) return 0;
-  const last = BigInt(String(greatest));
-  return ({ id }) => BigInt(id) >= last;
+  return greatest == null ? undefined : BigInt(String(greatest));
 }
 
 /** Implements `peek`: delivers each row once, including those that a consumer has leased. */
-function browserOf(queue: SqlQueue): Poller<Row> {
+function browserOf(queue: SqlQueue, lastId: bigint | undefined): Poller<Row> {
   let after: bigint | undefined;
   return {
+    backlogEnd: ({ id }) => lastId !== undefined && BigInt(id) >= lastId,
     async poll(max) {
       const { ids, payloads } = await queue.browse!(after, max);
       if (ids.length > 0) after = BigInt(ids.at(-1)!);

@@ -5,13 +5,15 @@ import type { Session } from "../client/session.ts";
 import { textLiteral } from "../literal.ts";
 
 /** Reads a table as a queue. The expiry time of a lease, in UTC, also identifies its owner. */
-export function openQueue(pool: Connections, { sql, columns }: MysqlTable): SqlQueue {
+export function openQueue(pool: Connections, table: MysqlTable, lastId?: bigint): SqlQueue {
+  const { sql, columns } = table;
   const isInteger = (type: string): boolean => /^(?:tinyint|smallint|mediumint|int|bigint)\b/.test(type);
   const types = queueTypes(columns, pool.target, { isInteger, ignoresCase: true });
   const precision = /\((\d)\)/.exec(types.lockedUntil)?.[1] ?? "0";
   const expiryAfter = (ms: number): string =>
     `CAST(UTC_TIMESTAMP(6) + INTERVAL ${Math.round(ms)} * 1000 MICROSECOND AS DATETIME(${precision}))`;
-  const free = "locked_until IS NULL OR locked_until < UTC_TIMESTAMP(6)";
+  const unleased = "locked_until IS NULL OR locked_until < UTC_TIMESTAMP(6)";
+  const free = lastId === undefined ? unleased : `(${unleased}) AND id <= ${lastId}`;
   const isLeased = (ids: readonly string[], token: string): string =>
     `id IN (${ids.map(digits).join(",")}) AND locked_until = ${textLiteral(token)}`;
   const run = (statement: string): ReturnType<Session["query"]> =>
@@ -28,6 +30,7 @@ export function openQueue(pool: Connections, { sql, columns }: MysqlTable): SqlQ
       }
       return claim;
     }),
+    upTo: (id) => openQueue(pool, table, id),
     peek: (max) => read(free, max),
     browse: (after, max) => read(after === undefined ? "true" : `id > ${after}`, max),
     async remove({ token }, ids) {

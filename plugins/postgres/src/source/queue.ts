@@ -4,11 +4,13 @@ import { arrayOf, lastRows, type RawResult, raw } from "../client/query.ts";
 import { withoutQuotes } from "../convert.ts";
 
 /** Reads a table as a queue. The expiry time of a lease also identifies its owner. */
-export function openQueue(pool: Connections, { sql, columns }: TableInfo): SqlQueue {
+export function openQueue(pool: Connections, table: TableInfo, lastId?: bigint): SqlQueue {
+  const { sql, columns } = table;
   const unquoted = columns.map(({ name, type }) => ({ name, type: withoutQuotes(type) }));
   const types = queueTypes(unquoted, pool.target, { isInteger: (type) => /^pg_catalog\.int[248]$/.test(type) });
   const bytes = types.payload === "pg_catalog.bytea" ? "t.payload" : "convert_to(t.payload::text, 'UTF8')";
-  const free = "locked_until IS NULL OR locked_until < now()";
+  const unleased = "locked_until IS NULL OR locked_until < now()";
+  const free = lastId === undefined ? unleased : `(${unleased}) AND id <= ${lastId}`;
   const claimSql = (max: number, leaseMs: number, lock: string): string =>
     `WITH picked AS (SELECT id FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max} ${lock}) UPDATE ${sql} AS t SET locked_until = now() + interval '${leaseMs} milliseconds' FROM picked WHERE t.id = picked.id RETURNING t.id, encode(${bytes}, 'base64'), t.locked_until::text`;
   const isLeased = "id = ANY($1::text::int8[]) AND locked_until::text = $2";
@@ -22,6 +24,7 @@ export function openQueue(pool: Connections, { sql, columns }: TableInfo): SqlQu
     ...claimMethods(pool, async (client, max, leaseMs, lock) =>
       claimOf(await lastRows(client, claimSql(max, leaseMs, lock))),
     ),
+    upTo: (id) => openQueue(pool, table, id),
     peek: (max) => read(free, max),
     browse: (after, max) => read(after === undefined ? "true" : `id > ${after}`, max),
     async remove({ token }, ids) {

@@ -8,9 +8,11 @@ const LATER = "strftime('%Y-%m-%d %H:%M:%f', 'now', ?)";
 const MAX_IDS = 500;
 
 /** Reads a table as a queue. The expiry time of a lease also identifies its owner. */
-export function openQueue(session: Access, { sql, columns }: TableInfo): SqlQueue {
+export function openQueue(session: Access, table: TableInfo, lastId?: bigint): SqlQueue {
+  const { sql, columns } = table;
   queueTypes(columns, session.target, { isInteger: (type) => affinityOf(type) === "integer", ignoresCase: true });
-  const free = `locked_until IS NULL OR locked_until <= ${NOW}`;
+  const unleased = `locked_until IS NULL OR locked_until <= ${NOW}`;
+  const free = lastId === undefined ? unleased : `(${unleased}) AND id <= ${lastId}`;
   const lease = (ms: number): string => `+${(ms / 1000).toFixed(3)} seconds`;
   /** Runs an UPDATE or DELETE for the rows that still have this lease, and counts them. */
   const changeLeased = (statement: string, values: readonly string[], ids: readonly string[], token: string) =>
@@ -47,6 +49,7 @@ export function openQueue(session: Access, { sql, columns }: TableInfo): SqlQueu
         };
       });
     },
+    upTo: (id) => openQueue(session, table, id),
     peek: (max) => read(free, max),
     browse: (after, max) => (after === undefined ? read("true", max) : read("id > ?", max, after)),
     takeUncertain: () => [],
