@@ -9,7 +9,7 @@ import { isAckTimeout } from "./errors.ts";
 import { PrefetchWindow } from "./prefetch.ts";
 import { locate, requeueGuard, warnOfDeliveryLimit, warnOfRequeue } from "./redelivery.ts";
 import { replier } from "./reply.ts";
-import { declareInput } from "./topology.ts";
+import { declareInput, QUEUE_TYPE } from "./topology.ts";
 
 /** RabbitMQ's default `consumer_timeout`. A broker reports another value only once it has expired. */
 export const DEFAULT_ACK_TIMEOUT_MS = 30 * 60_000;
@@ -33,10 +33,16 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
       if (context.session.get(UNACKED) === unacked) context.session.delete(UNACKED);
     });
 
+    // Each new consumer of a stream starts at its end, so this reader would skip messages at a reconnect. If the broker does
+    // not name the type of the queue, only the first delivery reveals a stream.
+    const statedType = config.arguments?.["x-queue-type"];
+    const mayBeStream = context.session.get(QUEUE_TYPE) === "unknown" && (statedType ?? "stream") === "stream";
+
     const window = new PrefetchWindow(channel, queue, context, {
       fail: inbox.fail,
       push(delivery) {
         if (!delivery) return inbox.fail(errors.UNAVAILABLE({ target, reason: "the broker canceled the consumer" }));
+        if (mayBeStream && hasStreamOffset(delivery)) return inbox.fail(unsupportedStream(target));
         unacked.add(delivery.fields.deliveryTag);
         inbox.push(delivery);
       },
@@ -81,10 +87,8 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
 
     const mayRequeue = requeueGuard(queue, context);
     function requeue(delivery: ConsumeMessage): boolean {
-      // A queue of unknown type may be a stream, which never delivers a message again. A drain would report success after the
-      // broker has discarded one.
-      const isFromStream = delivery.properties.headers?.["x-stream-offset"] !== undefined;
-      if (isFromStream || context.draining) return false;
+      // A drain would report success after the broker has discarded the message.
+      if (context.draining) return false;
 
       // The message comes first again, so it would occupy a window of one.
       window.endProbe();
@@ -166,6 +170,18 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
     };
   },
 });
+
+function hasStreamOffset({ properties }: ConsumeMessage): boolean {
+  return properties.headers?.["x-stream-offset"] !== undefined;
+}
+
+function unsupportedStream(target: string): Error {
+  const reason =
+    "a message has the header x-stream-offset, and reading a stream queue requires RabbitMQ 3.10.8 or later";
+  const hint =
+    "upgrade the broker; if the queue is not a stream, state its type with arguments: { x-queue-type: classic }";
+  return errors.INVALID_CONFIG({ target, reason }, { hint });
+}
 
 /**
  * Newer messages with a priority can overtake the backlog, so only those without one count toward its `size`. Otherwise it

@@ -79,7 +79,7 @@ function readerOf(type: QueueType, config: Config, context: OpenContext, target:
     throw invalid("the broker stores no position for the reader of a stream queue", hint);
   }
   if (!ANY_QUEUE_OFFSETS.includes(config.stream_offset))
-    throw invalid("stream_offset requires a stream queue on RabbitMQ 3.12 or later", "remove stream_offset");
+    throw invalid("stream_offset requires a stream queue on RabbitMQ 3.10.8 or later", "remove stream_offset");
   if (config.selective && !config.peek) {
     if (type === "classic" && context.draining) return peek;
     if (type === "classic")
@@ -94,7 +94,7 @@ function readerOf(type: QueueType, config: Config, context: OpenContext, target:
     const reason =
       type === "quorum"
         ? "it is a quorum queue, which counts each peek as a failed delivery and discards or dead-letters a message at its delivery limit"
-        : "a peek could discard messages at a delivery limit, because it is not known to be a classic queue on RabbitMQ 3.12 or later";
+        : "a peek could discard messages at a delivery limit, because it is not known to be a classic queue on RabbitMQ 3.10.8 or later";
     throw invalid(reason, MOVE_HINT);
   }
   if (context.draining) return peek;

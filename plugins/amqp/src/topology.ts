@@ -133,7 +133,7 @@ export async function hasDeadLetterExchange(client: Client, queue: string): Prom
   );
 }
 
-/** `unknown` stands for another type, another broker, or RabbitMQ before 3.12. */
+/** `unknown` stands for another type, another broker, or RabbitMQ before 3.10.8. */
 export type QueueType = "classic" | "quorum" | "stream" | "unknown";
 
 /** The type of an input's queue, if the input has determined it. */
@@ -146,8 +146,8 @@ export const QUEUE_TYPE = sessionKey<QueueType>("queue type");
  */
 export async function queueType(client: Client, queue: string): Promise<QueueType> {
   const { product, version = "" } = client.connection.connection.serverProperties;
-  // Other brokers could ignore the offset and deliver the whole queue.
-  if (product !== "RabbitMQ" || version.localeCompare("3.12", "en", { numeric: true }) < 0) return "unknown";
+  // RabbitMQ 3.9.9 ignores the offset and delivers the whole queue, and other brokers could do so too.
+  if (product !== "RabbitMQ" || version.localeCompare("3.10.8", "en", { numeric: true }) < 0) return "unknown";
   try {
     await withChannel(client, (channel) =>
       channel.consume(queue, () => {}, { arguments: { "x-stream-offset": "next" } }),

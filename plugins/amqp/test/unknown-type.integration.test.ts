@@ -1,0 +1,31 @@
+import { expect, it, vi } from "vitest";
+import { amqp, createQueue, createRoute, drain, withChannel } from "./broker.ts";
+
+// The test server is recent, so this is the only difference from a broker that does not name the type of a queue.
+vi.mock("../src/topology.ts", async (importOriginal) => ({
+  ...(await importOriginal<object>()),
+  queueType: async () => "unknown",
+}));
+
+it("fails at the first message of a stream queue", async () => {
+  const queue = await createQueue({ "x-queue-type": "stream" });
+  const { route, sink } = createRoute({ input: amqp({ queue }) });
+  await route.start();
+
+  await withChannel((channel) => channel.basicPublish("", queue, "a"));
+
+  const { outcome, error } = await route.done;
+  expect(outcome).toBe("failed");
+  expect(String(error)).toContain("reading a stream queue requires RabbitMQ 3.10.8");
+  expect(sink.messages).toEqual([]);
+});
+
+it.each([
+  { headers: {}, options: {} },
+  { headers: { "x-stream-offset": 7 }, options: { arguments: { "x-queue-type": "classic" } } },
+])("reads a classic queue with the headers $headers and $options", async ({ headers, options }) => {
+  const queue = await createQueue();
+  await withChannel((channel) => channel.basicPublish("", queue, "a", { headers }));
+
+  expect(await drain({ input: amqp({ queue, ...options }) })).toHaveLength(1);
+});
