@@ -80,7 +80,7 @@ const PORTION_MS = 250;
 
 /** Tracks when the next messages are admitted. The cost of a batch is proportional to its length. */
 class RateLimiter {
-  private readonly msPerMessage: number;
+  readonly msPerMessage: number;
   private readonly clock: Clock;
   private next: number;
 
@@ -246,7 +246,7 @@ function limitedPublisher(
       if (batch.length > portionSize) return sendPortions(batch, slice, signal).finally(() => slice.end());
 
       const error = await admit(batch.length, 0, slice, signal);
-      slice.end();
+      slice.end(error ? 0 : batch.length * rateLimiter.msPerMessage);
       if (error) throw error;
       return inner.send(batch, signal);
     },

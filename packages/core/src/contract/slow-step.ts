@@ -29,8 +29,12 @@ export interface Slice {
   isOver(started: number): boolean;
   /** Aborts when a stop ends the slice, for a step that waits between messages. */
   readonly stopping: AbortSignal | undefined;
-  /** Call it once, when the step's own work is done. A middleware does not include the time of the publisher that it wraps. */
-  end(): void;
+  /**
+   * Call it once, when the step's own work is done. A middleware does not include the time of the publisher that it wraps.
+   * @param reservedMs The time that the started messages use up, if later ones wait for it. A rate limiter passes its first
+   * message at once, so the route would otherwise take it for a fast step. Default: 0.
+   */
+  end(reservedMs?: number): void;
 }
 
 const UNLIMITED_SLICE: Slice = { isOver: () => false, stopping: undefined, end() {} };

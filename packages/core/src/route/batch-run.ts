@@ -333,11 +333,12 @@ export class BatchRun {
 
   private async write(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
     const { clock, pacer } = this.context;
-    const [startedAt, busyBefore] = [clock.monotonic(), pacer.busyMs];
+    const [startedAt, busyBefore, reservedBefore] = [clock.monotonic(), pacer.busyMs, pacer.reservedMs];
     this.hasSent = true;
     const outcomes = await this.context.send(batch, this.assignment.aborted.signal);
 
-    const slowMs = Math.min(clock.monotonic() - startedAt, pacer.busyMs - busyBefore);
+    const busyMs = Math.min(clock.monotonic() - startedAt, pacer.busyMs - busyBefore);
+    const slowMs = Math.max(busyMs, pacer.reservedMs - reservedBefore);
     const succeeded = slowMs > 0 && outcomes ? outcomes.filter(({ type }) => type !== "failed").length : batch.length;
     pacer.measured("output", succeeded, slowMs);
     return outcomes;

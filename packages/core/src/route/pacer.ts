@@ -36,6 +36,8 @@ export class Pacer {
   readonly keepsBatches: boolean;
   /** The total time of the slow output steps, in milliseconds. */
   busyMs = 0;
+  /** The total time that the slow output steps have reserved, in milliseconds. See `Slice.end`. */
+  reservedMs = 0;
   /** Returns the signal that aborts when the first slow output step must start nothing more. Set by the pump. */
   stopping: () => AbortSignal | undefined = () => undefined;
   private readonly clock: Clock;
@@ -143,9 +145,11 @@ export class Pacer {
         if (!isOver) lastStartMs = ms;
         return isOver;
       },
-      end: () => {
+      end: (reservedMs = 0) => {
         const ms = elapsedMs();
         this.busyMs += ms;
+        // A step that ends its own slices does not depend on their predicted size.
+        if (!endsSlices) this.reservedMs += reservedMs;
         if (minimum > 1 && lastStartMs !== undefined) this.measuredTail(ms - lastStartMs);
       },
     };

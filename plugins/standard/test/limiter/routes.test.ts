@@ -84,3 +84,29 @@ it("does not divide a batch that is packed afterwards", async () => {
   await clock.runUntil(route.done);
   expect(sink.messages).toHaveLength(1);
 });
+
+describe.each([1, 0.5])("a limit of %d per second in a branch of a fan-out", (rate) => {
+  it.each([0, 3])("lets a stop finish after %i messages that did not have to wait", async (spaced) => {
+    const [clock, source] = [new FakeClock(), new ScriptedConsumer()];
+    const [fast, slow] = [new CollectingPublisher(), new CollectingPublisher()];
+    const fakes = fakePlugin({ source: { consumer: source }, fast: { publisher: fast }, slow: { publisher: slow } });
+    const config: object = {
+      input: { source: {} },
+      output: { fanout: [{ fast: {} }, { slow: {}, middlewares: [{ limiter: { messages_per_second: rate } }] }] },
+    };
+    const route = createBridge({ registry: createRegistry([standard, fakes]), clock }).route("r", config);
+    await route.start();
+
+    for (let i = 0; i < spaced; i++) {
+      source.push(messageBatch(1));
+      await clock.advance(10_000);
+    }
+    source.push(messageBatch(40));
+    await clock.runUntil(slow.collected(spaced + 2));
+    void route.stop();
+
+    const { outcome, accounting } = await clock.runUntil(route.done);
+    expect(outcome).toBe("stopped");
+    expect([fast.messages.length, slow.messages.length]).toEqual([accounting.delivered, accounting.delivered]);
+  });
+});
