@@ -81,6 +81,20 @@ describe("a group", () => {
     expect(await source.take()).toEqual(["new"]);
   });
 
+  it.each([
+    ["was empty", ""],
+    ["had no complete record", "ne"],
+    ["did not exist", undefined],
+  ])("skips nothing after a crash with read_from_tail if the file %s", async (_, contents) => {
+    await using workspace = await Workspace.create();
+    const config = { ...group, read_from_tail: true };
+    if (contents !== undefined) await workspace.dir.write("a.log", contents);
+    await workspace.source(config, workspace.context());
+
+    await workspace.dir.write("a.log", "new\n");
+    expect(await run(workspace, config)).toEqual(["new"]);
+  });
+
   it("redelivers unacked records after a crash with read_from_tail", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "old\n");
@@ -212,4 +226,16 @@ describe("a group whose file changed between runs", () => {
     await workspace.dir.write("a.log.g.offset", "0".repeat(20));
     expect(await run(workspace)).toHaveLength(30);
   });
+});
+
+it("a subscriber without a group reads a file that appears during a reconnect from its start", async () => {
+  await using workspace = await Workspace.create();
+  const config = { path: "a.log", format: "raw", mode: "subscribe" } as const;
+  const context = workspace.context();
+  await (await workspace.source(config, context)).close();
+
+  await workspace.dir.write("a.log", "first\n");
+  const source = await workspace.source(config, context);
+  await workspace.append("a.log", "second\n");
+  expect((await source.take())[0]).toBe("first");
 });

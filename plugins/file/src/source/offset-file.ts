@@ -17,7 +17,8 @@ export interface StoredPosition {
 
 interface PendingPosition {
   readonly offset: number;
-  readonly file: { readonly identity: FileIdentity };
+  /** Undefined if the file does not exist yet. */
+  readonly file: { readonly identity: FileIdentity } | undefined;
 }
 
 /**
@@ -32,7 +33,7 @@ export class OffsetFile {
   /** The serialized identity on disk. */
   private stored: string | undefined;
   /** The file of the last stored position. */
-  private file: PendingPosition["file"] | undefined;
+  private file: PendingPosition["file"];
   private readonly positions = new GroupCommit<PendingPosition>((positions) =>
     this.write(positions.at(-1)!).catch((cause: unknown) => {
       throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause) }, { cause });
@@ -78,7 +79,7 @@ export class OffsetFile {
   }
 
   /** Stores a position. Calls during a write are coalesced into the next one. Rejects with a coded error. */
-  store(offset: number, file: { readonly identity: FileIdentity }): Promise<void> {
+  store(offset: number, file: PendingPosition["file"]): Promise<void> {
     return this.positions.add({ offset, file });
   }
 
@@ -96,6 +97,8 @@ export class OffsetFile {
   }
 
   private async write({ offset, file }: PendingPosition): Promise<void> {
+    if (!file) return this.writeOffset(offset);
+
     const identity = JSON.stringify(file.identity);
     if (identity !== this.stored) {
       // A crash between these steps leaves offset 0, so either file is read from its start.

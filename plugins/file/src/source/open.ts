@@ -34,6 +34,7 @@ interface SourceState {
   acked: Acked | undefined;
   header: CsvStreamHeader | undefined;
   epoch: number;
+  waitedForFile: boolean;
   readonly kernelBuffers: KernelBuffers;
 }
 
@@ -75,7 +76,6 @@ class FileSource {
   private compactor: Shared<FileCompactor> | undefined;
   private compactingReader: CompactingReader | undefined;
   private group: { holder: FileSource | undefined } | undefined;
-  private waitedForFile = false;
   private warned = false;
   private warnedAboutHeader = false;
 
@@ -89,6 +89,7 @@ class FileSource {
       acked: undefined,
       header: undefined,
       epoch: epochOf(context),
+      waitedForFile: false,
       kernelBuffers: { left: MAX_KERNEL_BUFFERS },
     }));
     if (this.mode === "group_subscribe")
@@ -125,7 +126,6 @@ class FileSource {
         }),
         open: () => this.openInput(),
         waitForFile: async (signal) => {
-          this.waitedForFile = true;
           await sleep(context.clock, WAIT_FOR_FILE_MS, signal);
         },
         reopen: (regular) => this.wrap(regular, 0),
@@ -169,6 +169,9 @@ class FileSource {
       if (context.draining || (code !== "ENOENT" && code !== "EACCES" && code !== "ENOTDIR")) throw error;
       if (!this.warned) context.log.warn(`${this.config.path} cannot be opened yet (${code}); waiting for it`);
       this.warned = true;
+      // All records of a file that appears later are new, also after a reconnect or a restart.
+      this.state.waitedForFile = true;
+      if (start.at === "end" && !context.readOnly) await this.offsets?.store(0, undefined);
       return undefined;
     }
     const regular = new RegularInput(file.fd, file.identity, settings.isPacked ? 0 : file.offset, {
@@ -197,7 +200,7 @@ class FileSource {
   }
 
   private async start(): Promise<Start> {
-    const { acked } = this.state;
+    const { acked, waitedForFile } = this.state;
     if (acked?.generation) {
       const { generation, offset } = acked;
       return { at: "offset", offset: offset - generation.shift, identity: generation.identity };
@@ -206,17 +209,19 @@ class FileSource {
       await this.offsets.checkUsable();
       const stored = await this.offsets.load();
       if (stored) return { at: "offset", ...(stored satisfies Resume) };
-      return { at: this.config.read_from_tail === true && !this.waitedForFile ? "end" : "start" };
+      return { at: this.config.read_from_tail === true && !waitedForFile ? "end" : "start" };
     }
     // A file that is created after the subscription is read from its start.
-    return { at: this.mode === "subscribe" && !this.waitedForFile ? "end" : "start" };
+    return { at: this.mode === "subscribe" && !waitedForFile ? "end" : "start" };
   }
 
   /** Stores the start position, so that a restart before the first ack does not skip unacked records. */
   private async storeStart(regular: RegularInput, offset: number): Promise<void> {
     const { generation } = regular;
     this.state.acked ??= { generation, offset, records: 0 };
-    if (this.offsets && offset > 0 && !this.context.readOnly) await this.offsets.store(offset, generation);
+    if (this.context.readOnly) return;
+    // With `read_from_tail`, a group without a position starts at the end, so even offset 0 must be stored.
+    if (offset > 0 || this.config.read_from_tail) await this.offsets?.store(offset, generation);
   }
 
   private async headerAt(fd: number, offset: number): Promise<CsvStreamHeader | undefined> {
