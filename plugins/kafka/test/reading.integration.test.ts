@@ -2,10 +2,11 @@ import { ACK, NACK, Session } from "@mqb/core/plugin";
 import { CollectingPublisher, emptyAtEnd, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { addPartitions, committedTotal, produce } from "./admin.ts";
+import { AdvertisingProxy, API } from "./advertising-proxy.ts";
 import { openInput, receiveAll } from "./open.ts";
 import { readAll } from "./records.ts";
 import { drain, kafka, startRoute, texts, topicWith } from "./routes.ts";
-import { freshName, KAFKA_URL, withKafka } from "./server.ts";
+import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const DISCOVERY = { consumer_options: [["topic.metadata.refresh.interval.ms", "1000"]] as [string, string][] };
 const signal = (): AbortSignal => AbortSignal.timeout(30_000);
@@ -90,6 +91,32 @@ await withKafka(() => {
       await receiveAll({ url: KAFKA_URL, topic, group_id: topic }, 1);
       await expect.poll(() => committedTotal(topic)).toBe(1);
       expect(texts(await drain(kafka(topic, { group_id: topic, start_from: "latest" })))).toEqual([..."bc"]);
+    });
+
+    it.each([
+      ["the end", "latest", 3],
+      ["a time", base + 1, 1],
+    ])("is committed before a new group is joined, if it is %s", async (_, start_from, offset) => {
+      const topic = await topicWith(records);
+      const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
+      onTestFinished(() => proxy.close());
+      proxy.dropResponses(API.JOIN_GROUP, Infinity, "silent");
+
+      const url = `${proxy.address.host}:${proxy.address.port}`;
+      const input = await openInput({ url, topic, group_id: topic, start_from });
+      onTestFinished(() => input.close());
+      expect(await committedTotal(topic)).toBe(offset);
+    });
+
+    it("is committed at the assignment if the group has members that read other topics", async () => {
+      const group = { url: KAFKA_URL, group_id: freshName() };
+      const other = await openInput({ ...group, topic: await topicWith([]) });
+      onTestFinished(() => other.close());
+      await expect.poll(() => other.status!().pending).toBe(0);
+
+      const input = await openInput({ ...group, topic: await topicWith(records), start_from: base + 1 });
+      onTestFinished(() => input.close());
+      await expect.poll(() => committedTotal(group.group_id)).toBe(1);
     });
 
     it("is the beginning in a partition added after a subscriber started", async () => {

@@ -154,6 +154,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
   /** Checks the topics and starts to join. A subscriber waits for its assignment, so that it misses no later record. */
   async open(signal: AbortSignal): Promise<void> {
     await this.subscription.open();
+    // A load and a transactional output decide themselves when offsets are committed.
+    if (this.commits instanceof MemberCommits && !this.context.load) await this.generations.commitStart();
     const running = this.settings.isReadOnly ? this.generations.observe() : this.generations.run();
     running.catch((error: unknown) => this.failed(error));
     const staleAfterMs = 2 * this.options.maxWaitMs;

@@ -10,7 +10,7 @@ import type { Membership } from "./membership.ts";
 import { findNewest } from "./newest.ts";
 import type { TopicPartition } from "./offsets.ts";
 import { Partition } from "./partition.ts";
-import { findStartOffsets, type Start } from "./start-offsets.ts";
+import { findStartOffsets, isMovingStart, type Start, type StartOffset } from "./start-offsets.ts";
 import type { Subscription } from "./subscription.ts";
 
 export interface ConsumerSettings {
@@ -92,6 +92,24 @@ export class Generations {
     this.settled = new Notifier(host.client.clock);
   }
 
+  /**
+   * Commits a start that moves with time. Call it before `run`: a join takes seconds, and the records that arrive until a
+   * join succeeds would be skipped.
+   */
+  async commitStart(): Promise<void> {
+    const { settings, subscription, membership } = this.host;
+    if (settings.isSubscriber || settings.isReadOnly || !isMovingStart(settings.start)) return;
+
+    const locations = await this.listPartitions(subscription.topics);
+    if (locations.length === 0) return;
+    const offsets = (await this.startOffsetsOf(locations))
+      .filter(({ isNew }) => isNew)
+      .map(({ topic, partition, position }) => ({ topic, partition, offset: position }));
+
+    // Only a group without members accepts this commit. Otherwise `add` commits the start of each assigned partition.
+    if (offsets.length > 0) await membership.member.commit(offsets);
+  }
+
   /** Resolves when the input has ended. Rejects if it cannot stay in the group. */
   async run(): Promise<void> {
     const { membership, settings, draining, isStopped } = this.host;
@@ -115,9 +133,7 @@ export class Generations {
     const { client, settings, subscription, assigned, draining, signal, isStopped } = this.host;
     for (;;) {
       const { topics } = subscription;
-      const all = [...(await client.topics(topics))]
-        .filter(([topic]) => topics.includes(topic))
-        .flatMap(([topic, { leaders }]) => this.partitionsOf(topic, leaders.length));
+      const all = await this.listPartitions(topics);
       const added = all.filter(({ topic, partition }) => !assigned.partitions.has(partitionKey(topic, partition)));
       const removed = [...assigned.partitions.values()].filter(({ topic }) => !topics.includes(topic));
       if (!this.hasJoined || added.length + removed.length > 0) {
@@ -131,6 +147,12 @@ export class Generations {
       if (draining || !(await sleep(client.clock, settings.options.metadataMaxAgeMs, signal))) return;
       await subscription.refresh();
     }
+  }
+
+  private async listPartitions(topics: readonly string[]): Promise<TopicPartition[]> {
+    return [...(await this.host.client.topics(topics))]
+      .filter(([topic]) => topics.includes(topic))
+      .flatMap(([topic, { leaders }]) => this.partitionsOf(topic, leaders.length));
   }
 
   private partitionsOf(topic: string, count: number): TopicPartition[] {
@@ -199,9 +221,27 @@ export class Generations {
   /** Adds newly assigned partitions at their start offsets. */
   private async add(locations: readonly TopicPartition[]): Promise<void> {
     if (locations.length === 0) return;
-    const { client, settings, draining, signal, assigned, subscriberPositions, commits } = this.host;
+    const { settings, draining, assigned, subscriberPositions, commits } = this.host;
     const newestEnds = await this.startAtNewest(locations);
-    const startOffsets = await findStartOffsets(client, locations, {
+    const startOffsets = await this.startOffsetsOf(locations);
+    if (this.host.isStopped()) return;
+    for (const { topic, partition: number, position, end, isNew } of startOffsets) {
+      const partition = new Partition(topic, number, position);
+      if (draining) partition.end = newestEnds?.get(partition.key) ?? end;
+      partition.omitsNewer = settings.isReadOnly || newestEnds !== undefined;
+      assigned.add(partition);
+      if (subscriberPositions) subscriberPositions.set(partition.key, partition.settled);
+      else if (isNew && isMovingStart(settings.start) && !settings.isReadOnly) {
+        // Commit the start offset, or a restart would skip the records that arrive before the first commit.
+        partition.committed = -1;
+        commits.add(partition);
+      }
+    }
+  }
+
+  private startOffsetsOf(locations: readonly TopicPartition[]): Promise<StartOffset[]> {
+    const { client, settings, draining, signal, subscriberPositions } = this.host;
+    return findStartOffsets(client, locations, {
       groupId: settings.groupId,
       start: settings.start,
       isAdded: (location) => this.host.subscription.isAdded(location),
@@ -212,19 +252,6 @@ export class Generations {
       until: settings.until,
       signal,
     });
-    if (this.host.isStopped()) return;
-    for (const { topic, partition: number, position, end, isNew } of startOffsets) {
-      const partition = new Partition(topic, number, position);
-      if (draining) partition.end = newestEnds?.get(partition.key) ?? end;
-      partition.omitsNewer = settings.isReadOnly || newestEnds !== undefined;
-      assigned.add(partition);
-      if (subscriberPositions) subscriberPositions.set(partition.key, partition.settled);
-      else if (isNew && settings.start === "latest" && !settings.isReadOnly) {
-        // Commit the start offset, or a restart would skip the records that arrive before the first commit.
-        partition.committed = -1;
-        commits.add(partition);
-      }
-    }
   }
 
   /** Sets the first positions of a subscriber with `start_from: -N`, and returns the end offsets of its search. */

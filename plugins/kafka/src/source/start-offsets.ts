@@ -16,6 +16,11 @@ export function startOf(config: KafkaConfig, options: ConsumerOptions, draining:
   return configured ?? options.reset ?? (config.group_id == null && !draining ? "latest" : "earliest");
 }
 
+/** Whether a later run could start at a later offset. A time can come from an age such as `1h`, which each run resolves anew. */
+export function isMovingStart(start: Start): boolean {
+  return start === "latest" || typeof start === "number";
+}
+
 export interface StartOffset extends TopicPartition {
   /** The first offset to read. */
   readonly position: number;
