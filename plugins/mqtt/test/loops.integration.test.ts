@@ -33,7 +33,7 @@ function mirror(from: string, to: string, root: string, input: object = {}, outp
   };
 }
 
-/** Resolves when the routes have filtered `count` echoes, after which nothing is in flight. */
+/** Resolves when the routes have filtered `count` echoes, after which they publish nothing more. */
 function echoes(routes: readonly Route[], count: number): Promise<unknown> {
   const total = () => routes.reduce((sum, route) => sum + route.status().accounting.filtered, 0);
   return eventually(() => total() === count, `${count} filtered echoes`);
@@ -116,7 +116,8 @@ it("stops after one echo and names the remedy if the routes identify a broker di
   ];
   await (await watch(A, root)).publish("on");
   await echoes(routes, 1);
-  expect(routes.map((route) => route.status().accounting.delivered)).toEqual([1, 1]);
+  // The broker can deliver the echo before it acknowledges it to its publisher.
+  await expect.poll(() => routes.map((route) => route.status().accounting.delivered)).toEqual([1, 1]);
   expect(first.log.text()).toContain("set the same broker_id");
 });
 
