@@ -97,7 +97,9 @@ export async function openCapture(
   // A time series collection is also a view.
   const isView = mode === "snapshot" && type !== "collection";
   const tracked = tracksPositions(config) ? partition : undefined;
-  const isBounded = context.endsAtBacklog && !isView && parsePosition(start).snapshot !== undefined;
+  // The change stream delivers the newer documents of a tail, so its snapshot would repeat them.
+  const isTail = config.last != null && mode === "capture_all";
+  const isBounded = (context.endsAtBacklog || isTail) && !isView && parsePosition(start).snapshot !== undefined;
   const [greatestId] = isBounded ? await greatestIds(context, collection, 0, 1) : [];
   const opened = { start, openedAt: operationTime, isView, partition: tracked, greatestId };
   return new CaptureReader(context, collection, opened);
@@ -174,7 +176,7 @@ interface Opened {
   /** The cluster time that a drain must reach. */
   readonly openedAt: bigint;
   readonly isView: boolean;
-  /** The end of the first snapshot in a drain that ends at its backlog. */
+  /** The end of the first snapshot, with `last` or in a drain that ends at its backlog. */
   readonly greatestId: BsonValue | undefined;
   /** Set if a sink stores the positions of changes. The documents of a snapshot have none. */
   readonly partition: SourcePartition | undefined;
