@@ -26,6 +26,9 @@ const kafka = {
   name: "kafka",
   description: "Apache Kafka, one node: open, SASL, TLS, SASL over TLS, TLS with client certificates",
   ports: { main: 28092, controller: 28093, sasl: 28094, tls: 28095, "sasl-tls": 28096, mtls: 28097 },
+  // The controller fences a broker whose session expires. If a busy machine pauses for that long, every running test loses
+  // its only broker.
+  start: (runtime) => startSingleNode(runtime, 45_000),
   env: (runtime) => ({
     MQB_TEST_KAFKA_URL: address(runtime, "main"),
     MQB_TEST_KAFKA_SASL_URL: address(runtime, "sasl"),
@@ -45,6 +48,8 @@ const spare = {
   name: "kafka-spare",
   description: "A second Apache Kafka, for tests that stop, kill and restart it",
   ports: { main: 28192, controller: 28193, sasl: 28194, tls: 28195, "sasl-tls": 28196, mtls: 28197 },
+  // A restart waits until the session of the killed broker has expired.
+  start: (runtime) => startSingleNode(runtime, 2000),
   env: (runtime) => ({ MQB_TEST_KAFKA_SPARE_URL: address(runtime, "main") }),
 };
 
@@ -71,12 +76,16 @@ export default [kafka, spare, ...cluster];
 function common() {
   const packages = ["default-jre-headless", "maven", "openssl"];
   // Startup takes three seconds on an idle machine.
-  return { packages, waitSeconds: 120, isInstalled, install, start, ready };
+  return { packages, waitSeconds: 120, isInstalled, install, ready };
 }
 
-/** @param {import("../services-lib/server.mjs").Runtime} runtime */
-async function start(runtime) {
-  await launch(runtime, await brokerSettings(runtime));
+/**
+ * @param {import("../services-lib/server.mjs").Runtime} runtime
+ * @param {number} sessionTimeoutMs How long the broker's registration lasts without a heartbeat.
+ */
+async function startSingleNode(runtime, sessionTimeoutMs) {
+  const settings = await brokerSettings(runtime);
+  await launch(runtime, { ...settings, "broker.session.timeout.ms": sessionTimeoutMs });
 }
 
 /**
@@ -176,8 +185,6 @@ async function brokerSettings(runtime) {
     "log.cleaner.dedupe.buffer.size": 4 << 20,
     // Compacts topics within seconds.
     "log.cleaner.backoff.ms": 500,
-    // A restart must wait this long for the killed broker's registration to expire.
-    "broker.session.timeout.ms": 2000,
     "broker.heartbeat.interval.ms": 200,
     "controller.quorum.election.timeout.ms": 200,
     "controller.quorum.election.backoff.max.ms": 100,
