@@ -36,13 +36,14 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
     // Each new consumer of a stream starts at its end, so this reader would skip messages at a reconnect. If the broker does
     // not name the type of the queue, only the first delivery reveals a stream.
     const statedType = config.arguments?.["x-queue-type"];
-    const mayBeStream = context.session.get(QUEUE_TYPE) === "unknown" && (statedType ?? "stream") === "stream";
+    let mayBeStream = context.session.get(QUEUE_TYPE) === "unknown" && (statedType ?? "stream") === "stream";
 
     const window = new PrefetchWindow(channel, queue, context, {
       fail: inbox.fail,
       push(delivery) {
         if (!delivery) return inbox.fail(errors.UNAVAILABLE({ target, reason: "the broker canceled the consumer" }));
-        if (mayBeStream && hasStreamOffset(delivery)) return inbox.fail(unsupportedStream(target));
+        if (mayBeStream && looksLikeStream(delivery)) return inbox.fail(unsupportedStream(target));
+        mayBeStream = false;
         unacked.add(delivery.fields.deliveryTag);
         inbox.push(delivery);
       },
@@ -171,8 +172,9 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
   },
 });
 
-function hasStreamOffset({ properties }: ConsumeMessage): boolean {
-  return properties.headers?.["x-stream-offset"] !== undefined;
+/** A sender can set the header too, but a stream adds it to every message and never redelivers one. */
+function looksLikeStream({ fields, properties }: ConsumeMessage): boolean {
+  return !fields.redelivered && properties.headers?.["x-stream-offset"] !== undefined;
 }
 
 function unsupportedStream(target: string): Error {

@@ -29,3 +29,26 @@ it.each([
 
   expect(await drain({ input: amqp({ queue, ...options }) })).toHaveLength(1);
 });
+
+it("ignores a sender's offset header after a message without one", async () => {
+  const queue = await createQueue();
+  await withChannel(async (channel) => {
+    await channel.basicPublish("", queue, "a");
+    await channel.basicPublish("", queue, "b", { headers: { "x-stream-offset": 7 } });
+  });
+
+  expect(await drain({ input: amqp({ queue }) })).toHaveLength(2);
+});
+
+it("passes a first message with a sender's offset header after a restart", async () => {
+  const queue = await createQueue();
+  const { route } = createRoute({ input: amqp({ queue }) });
+  await route.start();
+  await withChannel((channel) => channel.basicPublish("", queue, "a", { headers: { "x-stream-offset": 7 } }));
+  expect((await route.done).outcome).toBe("failed");
+
+  const restarted = createRoute({ input: amqp({ queue }) });
+  await restarted.route.start();
+  await expect.poll(() => restarted.sink.messages).toHaveLength(1);
+  await restarted.route.stop();
+});
