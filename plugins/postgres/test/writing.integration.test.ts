@@ -1,5 +1,6 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, Message } from "@mqb/core/plugin";
+import { FakeClock } from "@mqb/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { read, send } from "./endpoints.ts";
@@ -25,7 +26,9 @@ const modes = [
 it.each(modes)("the error names a table that is dropped while it is written by %s", async (name, options) => {
   const t = `gone_${name.toLowerCase()}`;
   await rows(`CREATE TABLE ${t} (id int)`);
-  const publisher = await createBridge({ registry: createRegistry([plugin]) }).openPublisher({
+  // The cached schema must not expire, so that the write itself finds the table missing.
+  const clock = new FakeClock();
+  const publisher = await createBridge({ registry: createRegistry([plugin]), clock }).openPublisher({
     sqlx: output(t, options),
   });
   try {
