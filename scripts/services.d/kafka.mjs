@@ -50,7 +50,7 @@ const spare = {
   ports: { main: 28192, controller: 28193, sasl: 28194, tls: 28195, "sasl-tls": 28196, mtls: 28197 },
   // A restart waits until the session of the killed broker has expired.
   start: (runtime) => startSingleNode(runtime, 2000),
-  env: (runtime) => ({ MQB_TEST_KAFKA_SPARE_URL: address(runtime, "main") }),
+  env: (runtime) => ({ MQB_TEST_KAFKA_SPARE_URL: address(runtime, "main"), MQB_TEST_KAFKA_LIB: LIBRARY }),
 };
 
 const CLUSTER_CONTROLLER_PORT = 28290;

@@ -37,7 +37,7 @@ export const postgresCdcToKafka: Pair = {
   services: ["postgres", "kafka"],
   async open(context) {
     const { server, source, end, input } = await changes(context);
-    const kafka = await PrivateServer.start("kafka", context);
+    const kafka = await PrivateServer.start("kafka-spare", context);
     const topic = await KafkaTopic.create(kafka, "rows", 1, context);
     const sink = await kafkaProxy(kafka, context);
     return {

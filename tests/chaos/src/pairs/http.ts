@@ -12,7 +12,7 @@ export const httpToKafka: Pair = {
   name: "http-kafka",
   services: ["kafka"],
   async open(context) {
-    const server = await PrivateServer.start("kafka", context);
+    const server = await PrivateServer.start("kafka-spare", context);
     const topic = await KafkaTopic.create(server, "rows", 3, context);
     const listens = { host: "127.0.0.1", port: await freePort() };
     const [source, sink] = [await proxyTo(listens, context), await kafkaProxy(server, context)];
@@ -38,7 +38,7 @@ export const kafkaToHttp: Pair = {
   name: "kafka-http",
   services: ["kafka"],
   async open(context) {
-    const server = await PrivateServer.start("kafka", context);
+    const server = await PrivateServer.start("kafka-spare", context);
     const topic = await KafkaTopic.create(server, "rows", 3, context);
     const flaky = await FlakyServer.listen(FAILURE_SEED);
     context.defer(() => flaky.close());

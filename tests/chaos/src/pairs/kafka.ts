@@ -10,7 +10,7 @@ export const fileToKafka: Pair = {
   name: "file-kafka",
   services: ["kafka"],
   async open(context) {
-    const server = await PrivateServer.start("kafka", context);
+    const server = await PrivateServer.start("kafka-spare", context);
     const topic = await KafkaTopic.create(server, "rows", 1, context);
     const sink = await kafkaProxy(server, context);
     const input = join(context.directory, "in.jsonl");
@@ -39,7 +39,7 @@ function betweenTopics(name: string, output: object, allowsDuplicates: boolean):
     name,
     services: ["kafka"],
     async open(context) {
-      const server = await PrivateServer.start("kafka", context);
+      const server = await PrivateServer.start("kafka-spare", context);
       const from = await KafkaTopic.create(server, "from", PARTITIONS, context);
       const to = await KafkaTopic.create(server, "to", PARTITIONS, context);
       const [source, sink] = [await kafkaProxy(server, context), await kafkaProxy(server, context)];

@@ -33,7 +33,10 @@ export const kafkaToNats: Pair = {
   name: "kafka-nats",
   services: ["kafka", "nats"],
   async open(context) {
-    const [kafka, nats] = [await PrivateServer.start("kafka", context), await PrivateServer.start("nats", context)];
+    const [kafka, nats] = [
+      await PrivateServer.start("kafka-spare", context),
+      await PrivateServer.start("nats", context),
+    ];
     const topic = await KafkaTopic.create(kafka, "rows", 3, context);
     const stream = await NatsStream.create(nats, "rows");
     const [source, sink] = [await kafkaProxy(kafka, context), await proxyTo(nats.address, context)];
@@ -56,7 +59,10 @@ export const natsToKafka: Pair = {
   name: "nats-kafka",
   services: ["kafka", "nats"],
   async open(context) {
-    const [kafka, nats] = [await PrivateServer.start("kafka", context), await PrivateServer.start("nats", context)];
+    const [kafka, nats] = [
+      await PrivateServer.start("kafka-spare", context),
+      await PrivateServer.start("nats", context),
+    ];
     const topic = await KafkaTopic.create(kafka, "rows", 3, context);
     const stream = await NatsStream.create(nats, "rows");
     const [source, sink] = [await proxyTo(nats.address, context), await kafkaProxy(kafka, context)];

@@ -10,7 +10,7 @@ export const kafkaToS3: Pair = {
   name: "kafka-s3",
   services: ["kafka", "minio"],
   async open(context) {
-    const kafka = await PrivateServer.start("kafka", context);
+    const kafka = await PrivateServer.start("kafka-spare", context);
     const minio = await PrivateServer.start("minio", context);
     const topic = await KafkaTopic.create(kafka, "rows", 3, context);
     const [source, sink] = [await kafkaProxy(kafka, context), await proxyTo(minio.address, context)];

@@ -76,7 +76,7 @@ export const postgresToKafka: Pair = {
   async open(context) {
     const [postgres, kafka] = [
       await PrivateServer.start("postgres", context),
-      await PrivateServer.start("kafka", context),
+      await PrivateServer.start("kafka-spare", context),
     ];
     const database = await PostgresDatabase.on(postgres, context);
     const { source: end } = await database.createTable("rows");

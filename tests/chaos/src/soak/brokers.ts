@@ -17,7 +17,7 @@ const RETENTION = { "retention.bytes": String(256 << 20), "segment.bytes": Strin
 
 export const brokers: Readonly<Record<string, (context: TestContext) => Promise<Broker>>> = {
   async kafka(context) {
-    const server = await PrivateServer.start("kafka", context);
+    const server = await PrivateServer.start("kafka-spare", context);
     const topic = await KafkaTopic.create(server, "rows", 3, context, RETENTION);
     return {
       server,
