@@ -63,7 +63,7 @@ it("the compiler names the wrong field of a route", async () => {
 it.each(["esm", "cjs"] as const)(
   "the example service runs as an esbuild bundle without node_modules (%s)",
   async (format) => {
-    const [folder, example] = [scratch(), join(root, "examples/order-service")];
+    const [folder, example] = [scratch(), join(root, "examples/typed-route")];
     const outfile = join(folder, format === "esm" ? "service.mjs" : "service.cjs");
     const options = { bundle: true, platform: "node", format, outfile, logLevel: "silent" } as const;
     const define = format === "cjs" ? { "import.meta.url": "__filename" } : {};
