@@ -3,18 +3,19 @@ import {
   type BatchHandler,
   type BatchHandlerResult,
   type ConfigSchema,
+  type HandlerContext,
   isMqbError,
   type MaybePromise,
   type Message,
 } from "@mqb/core/plugin";
-import { type Body, describe, toMessage } from "./body.ts";
+import { type Body, describe, toResult } from "./body.ts";
 import { errors } from "./errors.ts";
 import { type Nothing, type TypedOptions, withValue } from "./handler.ts";
 
-/** One entry per message: a body to publish, `null` to publish nothing, or an error that fails the message. */
+/** One entry per message: what a `command` would return for it, or an error that fails it. */
 export type BatchCommandResult = readonly (Body | Error | null | undefined)[] | Nothing;
 
-type BatchFunction = (values: readonly unknown[], messages: readonly Message[]) => unknown;
+type BatchFunction = (values: readonly unknown[], messages: readonly Message[], context: HandlerContext) => unknown;
 
 /**
  * Like `command`, with one call per batch. With a schema, invalid messages fail on their own and are not passed to the
@@ -22,27 +23,33 @@ type BatchFunction = (values: readonly unknown[], messages: readonly Message[]) 
  * @example
  * batchCommand(orderSchema, async (orders) => await prices.lookUp(orders.map((order) => order.sku)));
  */
-export function batchCommand(handle: (messages: readonly Message[]) => MaybePromise<BatchCommandResult>): BatchHandler;
+export function batchCommand(
+  handle: (messages: readonly Message[], context: HandlerContext) => MaybePromise<BatchCommandResult>,
+): BatchHandler;
 export function batchCommand<Value>(
   schema: ConfigSchema<Value>,
-  handle: (values: readonly Value[], messages: readonly Message[]) => MaybePromise<BatchCommandResult>,
+  handle: (
+    values: readonly Value[],
+    messages: readonly Message[],
+    context: HandlerContext,
+  ) => MaybePromise<BatchCommandResult>,
   options?: TypedOptions,
 ): BatchHandler;
 export function batchCommand(...args: readonly unknown[]): BatchHandler {
   return createBatchHandler(args, (returned, messages) => {
     if (returned === undefined || returned === null) return [];
     if (Array.isArray(returned) && returned.length === messages.length)
-      return messages.map((message, index) => toResult(returned[index], message));
+      return messages.map((message, index) => toEntry(returned[index], message));
     const got = describe(returned);
     throw errors.WRONG_COUNT({ name: "handler", method: "the batch function", expected: messages.length, got });
   });
 }
 
 /** Like `event`, with one call per batch. The messages are acknowledged when the function completes. */
-export function batchEvent(handle: (messages: readonly Message[]) => unknown): BatchHandler;
+export function batchEvent(handle: (messages: readonly Message[], context: HandlerContext) => unknown): BatchHandler;
 export function batchEvent<Value>(
   schema: ConfigSchema<Value>,
-  handle: (values: readonly Value[], messages: readonly Message[]) => unknown,
+  handle: (values: readonly Value[], messages: readonly Message[], context: HandlerContext) => unknown,
   options?: TypedOptions,
 ): BatchHandler;
 export function batchEvent(...args: readonly unknown[]): BatchHandler {
@@ -55,12 +62,12 @@ function createBatchHandler(
 ): BatchHandler {
   const { handle, validate } = resolveArguments(args);
   return {
-    async batch(messages) {
+    async batch(messages, context) {
       const results = new Array<BatchHandlerResult>(messages.length).fill(null);
       const valid: { readonly index: number; readonly value: unknown }[] = [];
       for (const [index, message] of messages.entries()) {
         try {
-          const boxed = validate(message);
+          const boxed = validate(message, context);
           valid.push({ index, value: ("value" in boxed ? boxed : await boxed).value });
         } catch (error) {
           results[index] = asError(error);
@@ -69,7 +76,7 @@ function createBatchHandler(
       if (valid.length === 0) return results;
       const passed = valid.map(({ index }) => messages[index]!);
       const values = valid.map(({ value }) => value);
-      for (const [at, result] of toResults(await handle(values, passed), passed).entries())
+      for (const [at, result] of toResults(await handle(values, passed, context), passed).entries())
         results[valid[at]!.index] = result;
       return results;
     },
@@ -79,12 +86,15 @@ function createBatchHandler(
 interface ResolvedArguments {
   readonly handle: BatchFunction;
   /** The value is boxed, because a payload may have a `then` field. */
-  readonly validate: (message: Message) => MaybePromise<{ readonly value: unknown }>;
+  readonly validate: (message: Message, context: HandlerContext) => MaybePromise<{ readonly value: unknown }>;
 }
 
 function resolveArguments([first, handle, options]: readonly unknown[]): ResolvedArguments {
-  if (typeof first === "function" && handle === undefined)
-    return { handle: (messages) => (first as (all: unknown) => unknown)(messages), validate: (value) => ({ value }) };
+  if (typeof first === "function" && handle === undefined) {
+    const untyped = first as BatchHandler["batch"];
+    return { handle: (_, messages, context) => untyped(messages, context), validate: (value) => ({ value }) };
+  }
+
   const schema = first as Partial<ConfigSchema> | null | undefined;
   if (typeof handle !== "function" || typeof schema?.["~standard"]?.validate !== "function")
     throw new TypeError("a batch handler requires a function, or a Standard Schema and a function");
@@ -92,11 +102,11 @@ function resolveArguments([first, handle, options]: readonly unknown[]): Resolve
   return { handle: handle as BatchFunction, validate };
 }
 
-/** An invalid entry fails only its message, because the call has taken effect. */
-function toResult(entry: unknown, message: Message): BatchHandlerResult {
+/** The error of an invalid entry belongs to its message, because the call has taken effect for the others. */
+function toEntry(entry: unknown, message: Message): BatchHandlerResult {
   if (entry === undefined || entry === null || entry instanceof Error || isMqbError(entry)) return entry;
   try {
-    return toMessage(entry as Body, "a batch handler", message);
+    return toResult(entry, message);
   } catch (error) {
     return asError(error);
   }

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { randomUUID } from "node:crypto";
-import { Message, type MessageId, type Metadata } from "@mqb/core/plugin";
+import { type HandlerResult, Message, type MessageId, type Metadata } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
 
 /** A message, a payload as a string or bytes, or a value to serialize as JSON. */
@@ -16,7 +16,8 @@ export interface JsonMessageOptions {
 
 /**
  * Creates a message with a JSON payload. A `bigint` is written as a number.
- * @throws A `permanent` error for a value that JSON cannot represent, including NaN and the infinities.
+ * @throws A `permanent` error for `undefined`, NaN and the infinities, and a `config` error for a type that JSON cannot
+ *   represent, such as a `Map` or a promise.
  */
 export function jsonMessage(value: unknown, options: JsonMessageOptions = {}): Message {
   const { kind, metadata = [], id } = options;
@@ -27,12 +28,19 @@ export function jsonMessage(value: unknown, options: JsonMessageOptions = {}): M
 
 /**
  * Converts a body to a message. A bare payload inherits the id and metadata of `original`.
- * @throws A `permanent` error that names `where` if the body cannot be converted.
+ * @throws Like `jsonMessage`, with an error that names `where`.
  */
 export function toMessage(body: unknown, where: string, original?: Message): Message {
   if (isMessage(body)) return body;
   const payload = toPayload(body, where);
   return original ? original.with({ payload }) : new Message(payload);
+}
+
+/** Converts the return value of a command. An array of messages is several results; any other array is one JSON payload. */
+export function toResult(returned: unknown, original: Message): HandlerResult {
+  if (returned === undefined || returned === null) return undefined;
+  if (Array.isArray(returned) && returned.every(isMessage)) return returned;
+  return toMessage(returned, "the handler", original);
 }
 
 /** Also true for a message of another copy of core. */
@@ -52,9 +60,12 @@ function serialize(value: unknown, where: string): Buffer {
   try {
     text = stringify(value);
   } catch (cause) {
-    throw errors.NO_MESSAGE({ what: describe(value), where }, { cause });
+    // The data can cause NaN or too deep a nesting. A wrong type or a cycle is a bug, for which no message may be dropped.
+    const createError = cause instanceof TypeError ? errors.WRONG_TYPE : errors.NO_MESSAGE;
+    throw createError({ what: describe(value), where }, { cause });
   }
-  if (text === undefined) throw errors.NO_MESSAGE({ what: describe(value), where });
+  if (value === undefined) throw errors.NO_MESSAGE({ what: describe(value), where });
+  if (text === undefined) throw errors.WRONG_TYPE({ what: describe(value), where });
   return Buffer.from(text);
 }
 
@@ -88,13 +99,29 @@ export function parsePayload(message: Message): unknown {
 
 /**
  * Like `JSON.stringify`, but writes a `bigint` as a number.
- * @throws For NaN and the infinities, which `JSON.stringify` turns into null.
+ * @throws A `RangeError` for NaN and the infinities, which `JSON.stringify` turns into null, and a `TypeError` for an object
+ *   whose content it would lose.
  */
 function stringify(value: unknown): string | undefined {
   let tag: string | undefined;
   const text: string | undefined = JSON.stringify(value, (key, item: unknown) => {
     if (typeof item === "number" && !Number.isFinite(item)) throw new RangeError(`${key || "the value"} is ${item}`);
+    const type = typeof item === "object" && item !== null ? opaqueType(item) : undefined;
+    if (type) throw new TypeError(`${key ? `the member "${key}"` : "the value"} has the type ${type}`);
     return typeof item === "bigint" ? `${(tag ??= randomUUID())}${item}` : item;
   });
   return tag === undefined ? text : text.replace(new RegExp(`"${tag}(-?\\d+)"`, "g"), "$1");
+}
+
+const JSON_TAGS: ReadonlySet<string> = new Set(["Object", "Number", "String", "Boolean"]);
+
+/** Names the type of an object whose fields are not its content, such as a `Map`, a promise, a stream or a message. */
+function opaqueType(value: object): string | undefined {
+  if (Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype) return undefined;
+  if (isMessage(value)) return "Message";
+  if (Symbol.asyncIterator in value) return "AsyncIterable";
+
+  const tag = Object.prototype.toString.call(value).slice("[object ".length, -1);
+  if (JSON_TAGS.has(tag)) return undefined;
+  return tag === "Error" || Object.keys(value).length === 0 ? tag : undefined;
 }

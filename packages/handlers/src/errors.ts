@@ -15,6 +15,16 @@ export const errors = defineErrors("MQB_HANDLERS", {
     message: (p) => `${p.where} provided ${p.what}, which cannot be converted to a message`,
     hint: "use a Message, a string, bytes, or a JSON-serializable value",
   }),
+  WRONG_TYPE: errorRow<{ what: string; where: string }>({
+    kind: "config",
+    message: (p) => `${p.where} provided ${p.what}, which cannot be converted to a message`,
+    hint: "use a Message, a string, bytes or plain JSON data; for several results, a handler returns an array that has only messages",
+  }),
+  RESULT_LOST: errorRow<{ wrapper: string }>({
+    kind: "config",
+    message: (p) => `the handler wrapper ${p.wrapper} did not return the result of the handler`,
+    hint: "return the promise of next(), or its value",
+  }),
   NO_REPLY: errorRow<{ id: string }>({
     kind: "retryable",
     message: (p) => `the request ${p.id} was accepted without a reply`,

@@ -1,11 +1,11 @@
-import type { ConfigSchema, Handler, MaybePromise, Message, SchemaIssue } from "@mqb/core/plugin";
-import { type Body, parsePayload, toMessage } from "./body.ts";
+import type { ConfigSchema, Handler, HandlerContext, MaybePromise, Message, SchemaIssue } from "@mqb/core/plugin";
+import { type Body, parsePayload, toResult } from "./body.ts";
 import { errors } from "./errors.ts";
 
 // biome-ignore lint/suspicious/noConfusingVoidType: an async function without a return has a promise of void
 export type Nothing = undefined | null | void;
 
-/** The result of a command: a body to publish or reply with, or nothing. */
+/** The result of a command: a body to publish or reply with, an array of messages, or nothing. */
 export type CommandResult = Body | Nothing;
 
 export interface TypedOptions {
@@ -16,41 +16,44 @@ export interface TypedOptions {
 }
 
 /**
- * Creates a handler that returns at most one message per input, to be published or sent as the reply. A result that is
- * not a `Message` inherits the input's id and metadata. With a Standard Schema (zod, valibot, arktype, …), the function
- * receives the validated payload, and invalid payloads fail permanently.
+ * Creates a handler whose result is published, or sent as the reply. A result that is not a `Message` inherits the input's id
+ * and metadata. An array of messages is published as several; any other array is one JSON payload. With a Standard Schema (zod,
+ * valibot, arktype, …), the function receives the validated payload, and invalid payloads fail permanently.
+ * @example
+ * command(orderSchema, async (order, _message, { signal }) => await prices.quote(order, signal));
  */
-export function command(handle: (message: Message) => MaybePromise<CommandResult>): Handler;
+export function command(handle: (message: Message, context: HandlerContext) => MaybePromise<CommandResult>): Handler;
 export function command<Value>(
   schema: ConfigSchema<Value>,
-  handle: (value: Value, message: Message) => MaybePromise<CommandResult>,
+  handle: (value: Value, message: Message, context: HandlerContext) => MaybePromise<CommandResult>,
   options?: TypedOptions,
 ): Handler;
 export function command(...args: readonly unknown[]): Handler {
   const handle = resolveHandler<CommandResult>(args);
-  const finish = (result: CommandResult, message: Message): Message | undefined =>
-    result === undefined || result === null ? undefined : toMessage(result, "a command handler", message);
-  return (message) => then(handle(message), (result) => finish(result, message));
+  return (message, context) => then(handle(message, context), (result) => toResult(result, message));
 }
 
 /** Creates a handler that publishes nothing. Each message is acknowledged when the function completes. */
-export function event(handle: (message: Message) => unknown): Handler;
+export function event(handle: (message: Message, context: HandlerContext) => unknown): Handler;
 export function event<Value>(
   schema: ConfigSchema<Value>,
-  handle: (value: Value, message: Message) => unknown,
+  handle: (value: Value, message: Message, context: HandlerContext) => unknown,
   options?: TypedOptions,
 ): Handler;
 export function event(...args: readonly unknown[]): Handler {
   const handle = resolveHandler<unknown>(args);
-  return (message) => then(handle(message), () => undefined);
+  return (message, context) => then(handle(message, context), () => undefined);
 }
 
-function resolveHandler<Result>(args: readonly unknown[]): (message: Message) => MaybePromise<Result> {
+function resolveHandler<Result>(
+  args: readonly unknown[],
+): (message: Message, context: HandlerContext) => MaybePromise<Result> {
   const [first, handle, options] = args;
-  if (typeof first === "function" && handle === undefined) return first as (message: Message) => MaybePromise<Result>;
+  if (typeof first === "function" && handle === undefined)
+    return first as (message: Message, context: HandlerContext) => MaybePromise<Result>;
   const schema = first as Partial<ConfigSchema> | null | undefined;
   if (typeof handle === "function" && typeof schema?.["~standard"]?.validate === "function") {
-    const typed = handle as (value: unknown, message: Message) => MaybePromise<Result>;
+    const typed = handle as (value: unknown, message: Message, context: HandlerContext) => MaybePromise<Result>;
     return withValue(schema as ConfigSchema, typed, options as TypedOptions | undefined);
   }
   throw new TypeError("a handler requires a function, or a Standard Schema and a function");
@@ -59,14 +62,14 @@ function resolveHandler<Result>(args: readonly unknown[]): (message: Message) =>
 /** Wraps a function so that it receives the validated payload. */
 export function withValue<Value, Result>(
   schema: ConfigSchema<Value>,
-  handle: (value: Value, message: Message) => MaybePromise<Result>,
+  handle: (value: Value, message: Message, context: HandlerContext) => MaybePromise<Result>,
   { parse = parseJson }: TypedOptions = {},
-): (message: Message) => MaybePromise<Result> {
+): (message: Message, context: HandlerContext) => MaybePromise<Result> {
   const { validate } = schema["~standard"];
-  return (message) =>
+  return (message, context) =>
     then(validate(parse(message)), (result) => {
       if (result.issues) throw errors.INVALID({ id: message.id, issues: result.issues.map(issueText) });
-      return handle(result.value, message);
+      return handle(result.value, message, context);
     });
 }
 
@@ -107,10 +110,10 @@ export interface KindHandlerOptions {
 export function handlerByKind(handlers: Readonly<Record<string, Handler>>, options: KindHandlerOptions = {}): Handler {
   const byKind = new Map(Object.entries(handlers));
   const unknown = options.onUnknownKind ?? "fail";
-  return (message: Message) => {
+  return (message, context) => {
     const kind = message.metadata.get("kind");
     const handler = (kind === undefined ? undefined : byKind.get(kind)) ?? options.fallback;
-    if (handler) return handler(message);
+    if (handler) return handler(message, context);
     if (unknown === "pass") return message;
     if (unknown === "drop") return undefined;
     throw errors.UNKNOWN_KIND({ kind, known: [...byKind.keys()] });

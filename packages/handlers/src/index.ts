@@ -32,3 +32,4 @@ export {
 export type { FactoryContext } from "./registry/factory.ts";
 export type { CodeMiddleware, MiddlewareFactory, MiddlewareOptions } from "./registry/middleware.ts";
 export { openSender, type Sender, type SendOptions } from "./sender.ts";
+export { wrapHandler } from "./wrap.ts";

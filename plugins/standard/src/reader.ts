@@ -37,6 +37,7 @@ export const reader = defineEndpoint({
     capabilities: (): OutputCapabilities => ({
       confirms: true,
       replies: true,
+      replyOnly: true,
       ordered: false,
       idempotent: false,
     }),

@@ -15,6 +15,7 @@ export const response = defineEndpoint({
     capabilities: (): OutputCapabilities => ({
       confirms: true,
       replies: true,
+      replyOnly: true,
       ordered: false,
       idempotent: false,
     }),

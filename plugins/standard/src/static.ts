@@ -86,6 +86,7 @@ export const staticEndpoint = defineEndpoint({
     capabilities: (): OutputCapabilities => ({
       confirms: true,
       replies: true,
+      replyOnly: true,
       ordered: false,
       idempotent: false,
       readOnly: true,

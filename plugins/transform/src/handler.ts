@@ -35,8 +35,11 @@ import {
   redeliveryKey,
 } from "@mqb/sdk/unstable";
 import * as z from "zod";
+import { Attempts } from "./attempts.ts";
 import { errors, invalidConfig } from "./errors.ts";
 import { inKeyOrder, type MessageKeys } from "./key-order.ts";
+
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 const file = z
   .string()
@@ -65,7 +68,11 @@ const options = z.strictObject({
   }),
   concurrency: z.int().min(1).nullish().meta({
     description:
-      "The maximum number of calls at a time, over all batches. Results keep the order of the input. By default, the messages of a batch are handled sequentially.",
+      "The maximum number of calls at a time, over all batches. Results keep the order of the input, but a reply leaves when its call ends. By default, the messages of a batch are handled sequentially.",
+  }),
+  timeout_ms: z.int().min(1).max(MAX_TIMER_MS).nullish().meta({
+    description:
+      "The deadline of each call. It then aborts `context.signal`, and the message fails with a retryable error. A late result is discarded. By default, a call has no deadline.",
   }),
   key: z
     .string()
@@ -86,11 +93,13 @@ const handlerSchema = z
 /** The `handler` options as a user writes them. */
 export type HandlerConfig = z.input<typeof handlerSchema>;
 type Settings = z.output<typeof handlerSchema>;
+type Results = readonly Message[];
 type Context = MiddlewareContext<OutputCapabilities>;
 
 const HANDLER = sessionKey<Handler | BatchHandler>("handler");
 const QUEUE = sessionKey<HandlerQueue>("handler queue");
-const INTERRUPTED = sessionKey<Map<string, Message>>("interrupted results");
+const INTERRUPTED = sessionKey<Map<string, Results>>("interrupted results");
+const ATTEMPTS = sessionKey<Attempts>("handler attempts");
 
 export const handler = defineMiddleware<Settings>({
   description:
@@ -118,7 +127,13 @@ async function createCaller(settings: Settings, context: Context): Promise<Handl
   const { key, concurrency } = settings;
   return new HandlerCaller({
     handler: await load(settings, context),
+    timeoutMs: settings.timeout_ms ?? undefined,
     route: context.route,
+    path: context.path,
+    positions: context.positions,
+    replyOnly: context.below.replyOnly,
+    clock: context.clock,
+    log: context.log,
     originKeys: context.routeInput?.originKeys,
     queue: concurrency || key ? context.session.ensure(QUEUE, () => new HandlerQueue(concurrency ?? 1)) : undefined,
   });
@@ -126,7 +141,7 @@ async function createCaller(settings: Settings, context: Context): Promise<Handl
 
 /** By index. A message that is in neither map was skipped. */
 interface Handled {
-  readonly results: Map<number, Message | null>;
+  readonly results: Map<number, Results>;
   readonly failures: Map<number, unknown>;
 }
 
@@ -142,9 +157,10 @@ class HandlerStage implements Stage {
   private readonly key: Template | undefined;
   private readonly step: SlowStep;
   private readonly resultKeys: MessageKeys;
-  private readonly withheld = new WeakMap<Message, Message | null>();
-  private readonly interrupted = new Map<string, Message>();
-  private readonly inherited: Map<string, Message>;
+  private readonly withheld = new WeakMap<Message, Results>();
+  private readonly interrupted = new Map<string, Results>();
+  private readonly inherited: Map<string, Results>;
+  private readonly attempts: Attempts;
 
   constructor(
     caller: HandlerCaller,
@@ -160,6 +176,11 @@ class HandlerStage implements Stage {
     this.resultKeys = resultKeys;
     this.inherited = context.session.get(INTERRUPTED) ?? new Map();
     context.session.set(INTERRUPTED, this.interrupted);
+    this.attempts = context.session.ensure(ATTEMPTS, () => new Attempts(context));
+  }
+
+  close(): void {
+    if (!this.context.willReconnect()) this.caller.cancelTimeouts();
   }
 
   async process(batch: MessageBatch, { signal }: StageCall): Promise<StageResult> {
@@ -181,24 +202,35 @@ class HandlerStage implements Stage {
         skipped ??= failed(commonErrors.NOT_ATTEMPTED({ target: this.context.path }));
         unfinished.set(index, skipped);
         if (result !== undefined) this.withheld.set(batch.at(index), result);
-      } else if (result) {
-        messages.push(result);
-        origins.push(index);
-        if (this.key) this.resultKeys.set(result, this.key.resolve(batch, index));
+      } else {
+        for (const message of this.withKey(result, batch, index)) {
+          messages.push(message);
+          origins.push(index);
+        }
       }
     }
 
     const onSent: StageResult["onSent"] = (sent) => {
       for (const [index, result] of this.context.retries ? results : []) {
-        if (result && endsConnection(sent?.[index])) this.interrupted.set(redeliveryKey(batch.at(index)), result);
+        if (result.length > 0 && endsConnection(sent?.[index]))
+          this.interrupted.set(redeliveryKey(batch.at(index)), result);
       }
       return sent?.map((outcome, index) => unfinished.get(index) ?? outcome);
     };
     return { batch: batchOf(messages), origins: Uint32Array.from(origins), rejected, onSent };
   }
 
+  /** Records the key of a message for each of its results. */
+  private withKey(results: Results, batch: MessageBatch, index: number): Results {
+    if (!this.key) return results;
+
+    const key = this.key.resolve(batch, index);
+    for (const result of results) this.resultKeys.set(result, key);
+    return results;
+  }
+
   /** Removes and returns the result of an earlier call for this message. */
-  private takeResult(message: Message): Message | null | undefined {
+  private takeResult(message: Message): Results | undefined {
     const withheld = this.withheld.get(message);
     if (this.withheld.delete(message) || this.inherited.size === 0) return withheld;
 
@@ -227,6 +259,9 @@ class HandlerStage implements Stage {
       indices: indices.filter((index) => !handled.results.has(index)),
       keys: key && indices.map((index) => key.resolve(batch, index)),
       messageAt: (index) => new ExactMessage(batch.payload(index), batch.metadata(index), batch.id(index)),
+      attemptOf: (index) => this.attempts.next(batch, index),
+      signal,
+      wrappers: context.handlerWrappers,
       start(index) {
         // At a stop, the results after a skipped message could not be sent.
         const closesGap = index < lastStarted && slice.stopping?.aborted;
@@ -235,7 +270,10 @@ class HandlerStage implements Stage {
         lastStarted = Math.max(lastStarted, index);
         return true;
       },
-      onResult: (index, result) => void handled.results.set(index, result),
+      onResult: (index, results) => {
+        this.attempts.succeeded(batch, index);
+        handled.results.set(index, results);
+      },
       onError: (index, cause) => {
         // An unclassified error is named after the module; one with a kind keeps it.
         const isUnclassified = kindOf(cause, "retryable") === "retryable";
@@ -243,9 +281,10 @@ class HandlerStage implements Stage {
           ? errors.HANDLER_FAILED({ file: this.file, id: batch.id(index) }, { cause })
           : cause;
         handled.failures.set(index, error);
+        if (!isInvalid(error)) this.attempts.failed(batch, index);
 
         const halts = isInvalid(error) ? context.stopsAtFailure : context.keepsOrder;
-        if (halts) haltAt = Math.min(haltAt, index);
+        if (halts || kindOf(error, "retryable") === "config") haltAt = Math.min(haltAt, index);
         return !isInvalid(error);
       },
     });
@@ -285,7 +324,11 @@ async function load({ file: name, export: key, batch }: Settings, { baseDir, ses
       hint: "a relative path starts at the working directory",
     });
   });
-  const exported = exports[key ?? "default"];
+  let exported = exports[key ?? "default"];
+  if (isBatchHandler(exported)) {
+    if (!batch) throw invalidConfig("handler", `${name} exports a batch handler`, { hint: "set batch: true" });
+    exported = exported.batch.bind(exported);
+  }
   if (typeof exported !== "function")
     throw invalidConfig("handler", `the export "${key ?? "default"}" of ${name} is not a function`, {
       hint: "write export default function (message) { … }, or select another export with export",
@@ -295,6 +338,10 @@ async function load({ file: name, export: key, batch }: Settings, { baseDir, ses
     : command(exported as (message: Message) => CommandResult);
   session.set(HANDLER, handle);
   return handle;
+}
+
+function isBatchHandler(value: unknown): value is BatchHandler {
+  return typeof value === "object" && value !== null && "batch" in value && typeof value.batch === "function";
 }
 
 async function importFile(path: string): Promise<Record<string, unknown>> {

@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { compileFields, FieldKind, isJsonArray, isJsonObject, type JsonPath, parseJson, parsePath } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import {
@@ -8,13 +7,12 @@ import {
   Diagnostics,
   eachMessage,
   field,
-  idFromBytes,
   integer,
   Message,
   type Stage,
 } from "@mqb/sdk";
 import { CHANGE_METADATA, withComputedFields } from "@mqb/sdk/tables";
-import { SOURCE_PART } from "@mqb/sdk/unstable";
+import { PartIdentity, SOURCE_PART } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
 import { rejected } from "./errors.ts";
@@ -42,8 +40,6 @@ const splitSchema = z
 export type SplitConfig = z.input<typeof splitSchema>;
 type Settings = z.output<typeof splitSchema>;
 
-/** Metadata by which sinks deduplicate. Each part gets its index as a suffix. */
-const IDENTITY_KEYS = ["mqb.id", CHANGE_METADATA.position, "Nats-Msg-Id"];
 /** Limits the copies that `keep_parent` creates of one payload. */
 const MAX_EXPANDED_BYTES = 256 * 1024 * 1024;
 const NULL = Buffer.from("null");
@@ -207,25 +203,16 @@ function createSplitter({ path, keep_parent: keepParent, max_parts: maxParts, ro
     const payloads = rowsOnly ? rowsOf(message.payload, stack) : payloadsOf(message);
     if (!payloads) return [message];
     if (payloads.length > maxParts) throw reject(`it has more than ${maxParts} items (max_parts)`);
-    const id = partIdPrefix(message.id, path);
+    const identity = new PartIdentity(message, path);
     return payloads.map((payload, index) => {
-      const metadata = new Map(message.metadata)
+      const metadata = identity
+        .metadata(index, message.metadata)
         .set("mqb.split.index", String(index))
         .set("mqb.split.count", String(payloads.length))
         .set("mqb.split.parent_id", message.id);
-      for (const key of IDENTITY_KEYS) if (metadata.has(key)) metadata.set(key, `${metadata.get(key)}#${index}`);
       // The old row has the fields that a part omits.
       metadata.delete(CHANGE_METADATA.oldRow);
-      id.writeUInt32BE(index, 12);
-      return new Message(payload, metadata, idFromBytes(id));
+      return new Message(payload, metadata, identity.id(index));
     });
   };
-}
-
-/** A version 8 UUID whose last four bytes are left for the index. */
-function partIdPrefix(parent: string, path: string): Buffer {
-  const id = createHash("sha256").update(`${parent} ${path}`).digest().subarray(0, 16);
-  id[6] = (id[6]! & 0x0f) | 0x80;
-  id[8] = (id[8]! & 0x3f) | 0x80;
-  return id;
 }

@@ -21,6 +21,7 @@ const capabilities = (config: WebSocketSettings): Partial<InputCapabilities> => 
   orderedCommit: false,
   order: "kept",
   replies: true,
+  orderedReplies: true,
   listener: !isClientSource(config),
   untrusted: !isClientSource(config) && !config.trust_metadata,
 });

@@ -79,6 +79,7 @@ export function standaloneScope(own: Pick<OpenScope, "bridge" | "route" | "signa
   return {
     ...own,
     accounting: new Accounting(),
+    handlerWrappers: new Map(),
     draining: false,
     allowFaultInjection: false,
     willReconnect: () => false,

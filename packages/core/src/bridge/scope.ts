@@ -46,6 +46,7 @@ export interface OpenScope
     | "requiredDelivery"
     | "failsToRoute"
     | "keepsOrder"
+    | "handlerWrappers"
     | "ownership"
     | "retries"
     | "deadLetters"

@@ -27,6 +27,8 @@ export interface RoutePlan {
   readonly deadLetter: ResolvedEndpoint | undefined;
   readonly guarantee: InferredGuarantee;
   readonly order: RouteOrder;
+  /** The route answers requests: its input supports replies, and one of its sinks is `replyOnly`. */
+  readonly responds: boolean;
   /** The input must add its `mqb.src.*` metadata. See `OpenContext.positions`. */
   readonly positions: boolean;
   /** Set if a sink stores source positions. */
@@ -137,6 +139,7 @@ function planOf(
   const load = checkLoad({ input, output }, sinks, draining, problems);
   const onError = options.onError ?? (output.output!.appliesChanges || load ? "fail" : "drop");
   const positions = output.output!.requiresPositions !== undefined || endpoints.some(referencesSourceMetadata);
+  const hasResponse = output.output!.replies && sinks.some(({ endpoint }) => endpoint.output!.replyOnly);
   return {
     name,
     options: { ...options, batchSize },
@@ -145,6 +148,7 @@ function planOf(
     deadLetter,
     guarantee,
     order: inferOrder(input, output, code.handlerKey !== undefined),
+    responds: input.input!.replies && hasResponse,
     positions,
     storedPositions,
     load,

@@ -18,7 +18,7 @@ export interface RouteOptions extends Readonly<Record<keyof typeof NUMBERS, numb
 }
 
 export const DEFAULT_MAX_ATTEMPTS = 10;
-const MAX_TIMER = 2 ** 31 - 1;
+export const MAX_TIMER = 2 ** 31 - 1;
 const GUARANTEES: readonly Guarantee[] = ["at_most_once", "at_least_once", "effectively_once"];
 const DRAIN_ENDS = ["empty", "backlog"] as const;
 const POLICIES: readonly OnError[] = ["drop", "fail"];

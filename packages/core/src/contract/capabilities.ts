@@ -58,6 +58,8 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
   readonly volatile?: readonly MessagePart[] | undefined;
   /** A `reply` disposition reaches the sender of the message. Default: `false`. */
   readonly replies: boolean;
+  /** A sender can match replies to its requests only by their order, as on a WebSocket. Default: `false`. */
+  readonly orderedReplies?: boolean;
   /**
    * The source detects its own end: in a drain, `receive` rejects with `endOfInput()` once everything has been read.
    * Default: `false`, in which case the runtime treats an idle timeout as the end.
@@ -113,6 +115,8 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
   readonly readOnly?: boolean;
   /** `send` can return `replied` outcomes. Default: `false`. */
   readonly replies: boolean;
+  /** The sink delivers messages nowhere and exists to answer them, like `response`. Default: `false`. */
+  readonly replyOnly?: boolean;
   /** The sink applies change events (see `changeMode` in `@mqb/sdk/tables`), so the route's policy defaults to `fail`. */
   readonly appliesChanges?: boolean;
   /**

@@ -8,6 +8,7 @@ import type { MessageEffects } from "./effects.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { DeadLetters, Retries } from "./failures.ts";
+import type { HandlerWrapper } from "./handler.ts";
 import type { LoadLink } from "./load.ts";
 import type { Logger } from "./log.ts";
 import type { Ownership } from "./ownership.ts";
@@ -48,6 +49,11 @@ export interface OpenContext {
    * @param concurrency How many messages it works on at a time.
    */
   slowStep(concurrency: number): SlowStep;
+  /**
+   * The wrappers around each call of the route's handler and of its `handler` middlewares, outermost first. A middleware sets an
+   * entry while it opens. Several instances of it use one name, so that a call is wrapped once.
+   */
+  readonly handlerWrappers: Map<string, HandlerWrapper>;
   /** For the source of a route. */
   readonly ownership?: Ownership | undefined;
   /** For an input middleware: the policy for transient failures, if the route retries messages itself. */

@@ -21,7 +21,7 @@ export interface Delivery {
    * Each call repeats the entries of the earlier ones, and so does the `commit` that follows. Calls for one delivery do not
    * overlap, but they do not wait for earlier deliveries: a cumulative position must not pass an unsettled message. The source
    * may leave any entry to `commit`. A wrapper with its own `commit` wraps this member too, or omits it.
-   * @param dispositions One per message, by index; `undefined` if it is not finished. None is a nack.
+   * @param dispositions One per message, by index; `undefined` if it is not finished. Only a `listener` gets nacks.
    * @throws Like `commit`.
    */
   commitPart?: ((dispositions: readonly (Disposition | undefined)[]) => Promise<void>) | undefined;

@@ -121,9 +121,17 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `${p.count} messages in a row became dead letters, so the route writes at most one a minute`,
     "fix the handler or the target; the first success ends the limit",
   ),
-  HANDLER_RESULT: permanent<{ route: string; what: string }>(
+  HANDLER_RESULT: config<{ route: string; what: string }>(
     (p) => `the handler of route "${p.route}" returned ${p.what}`,
-    "a handler returns nothing (acknowledge), a Message (publish it), or a promise of one of these",
+    "return nothing, a Message or an array of them; to publish a JSON value, use command or jsonMessage from @mqb/handlers",
+  ),
+  SEVERAL_REPLIES: config<{ route: string; count: number }>(
+    (p) => `the handler of route "${p.route}" returned ${p.count} messages, but a request has one reply`,
+    "return one message whose payload is a list, or send the others to another output with switch",
+  ),
+  HANDLER_TIMEOUT: retryable<{ ms: number }>(
+    (p) => `the handler timed out after ${p.ms} ms`,
+    "if it needs more time, raise handlerTimeoutMs, or timeout_ms of the handler middleware",
   ),
   NOT_BYTES: permanent<{ what: string }>((p) => `a message payload must be bytes or a string, not ${p.what}`),
   OUTCOME_COUNT: connection<{ endpoint: string; sent: number; got: number }>(

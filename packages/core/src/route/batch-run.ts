@@ -2,18 +2,21 @@ import type { RoutePlan } from "../config/check-route.ts";
 import type { Clock } from "../contract/clock.ts";
 import { ACCEPTED, DEDUPLICATED, failed, type Outcome } from "../contract/disposition.ts";
 import type { DeadLetters } from "../contract/failures.ts";
+import type { HandlerWrapper } from "../contract/handler.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, isExhausted, isNotAttempted, kindOf, outageOf, rootCause } from "../errors/mqb-error.ts";
 import { batchOf, inheritPositions, type MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
+import { partPosition } from "../message/parts.ts";
 import type { Assignment } from "./assignment.ts";
 import type { Dispatcher, Turn } from "./dispatcher.ts";
 import { type FailurePolicy, stopError } from "./failure-policy.ts";
 import { type FinishedWork, recordOf, nackKey } from "./finished-work.ts";
 import { handlerFailure, isHandlerFailure, keysOf, type RouteHandler } from "./handler.ts";
+import { repliesOvertake } from "./order.ts";
 import { type Pacer, SLICE_MS } from "./pacer.ts";
 import type { RetryPolicy } from "./retries.ts";
-import { inRotation, pauseForOutage, selectCalls, selectSends, Task } from "./worklist.ts";
+import { combinedOutcome, inRotation, pauseForOutage, selectCalls, selectSends, Task } from "./worklist.ts";
 
 /** On a route without an order, a failed write holds back later ones for this many attempts, which take about a second. */
 const BLOCKING_ATTEMPTS = 7;
@@ -23,6 +26,7 @@ export interface RunContext {
   readonly plan: RoutePlan;
   readonly clock: Clock;
   readonly handler: RouteHandler | undefined;
+  readonly handlerWrappers: ReadonlyMap<string, HandlerWrapper>;
   readonly policy: FailurePolicy;
   readonly retries: RetryPolicy;
   readonly deadLetters: DeadLetters | undefined;
@@ -51,6 +55,7 @@ export interface RunOwner {
  * message. A batch without a handler that succeeds in one send needs no tasks.
  *
  * One loop does all writes. The handler's calls run in the background, so that their results can be published every second.
+ * A responder publishes and reports each result at once, because a caller waits for it.
  *
  * Invariants:
  * - A message that has passed a step does not enter it again, unless it has overtaken a failed message of its key.
@@ -80,6 +85,9 @@ export class BatchRun {
   /** Ends the current calls early, because a failure has changed which messages may start. */
   private pausesCalls = false;
   private hasSent = false;
+  /** `unfinished` has a task that must be replaced by its parts. */
+  private hasSplit = false;
+  private scheduledWake: NodeJS.Immediate | undefined;
   private haltAt = Number.POSITIVE_INFINITY;
   /** The failure of the environment that ended the run. The unfinished messages get it too. */
   private fatal: Outcome | undefined;
@@ -131,6 +139,7 @@ export class BatchRun {
       return this.tasks.map(({ outcome }) => outcome!);
     } finally {
       this.haltAt = 0;
+      clearImmediate(this.scheduledWake);
       this.assignment.members.delete(this);
       dispatcher.slots.release();
     }
@@ -138,6 +147,26 @@ export class BatchRun {
 
   wake(): void {
     this.onWake?.();
+  }
+
+  /** The calls that end in one turn of the event loop are answered together. */
+  private onCallEnded(): void {
+    if (!this.context.plan.responds) return;
+    this.scheduledWake ??= setImmediate(() => {
+      this.scheduledWake = undefined;
+      this.wake();
+    });
+  }
+
+  /** Whether a message must still be handled at a stop, as soon as an earlier batch has finished its key. */
+  private get awaitsKey(): boolean {
+    const { assignment } = this;
+    if (!this.keys || assignment.interrupted.signal.aborted || !repliesOvertake(this.context.plan)) return false;
+
+    return this.unfinished.some(({ key }) => {
+      const owner = assignment.ownerOf(key);
+      return owner !== undefined && owner !== this && assignment.members.has(owner);
+    });
   }
 
   private get mayRetry(): boolean {
@@ -164,7 +193,7 @@ export class BatchRun {
   }
 
   private async finishTasks(): Promise<void> {
-    const { clock, pacer } = this.context;
+    const { clock, pacer, plan } = this.context;
     const { turn } = this.owner;
     void turn.pending?.then(() => this.wake());
 
@@ -178,11 +207,11 @@ export class BatchRun {
       const sends = isDeferred ? [] : this.nextSends();
       const hasNews = this.unreported.length > 0;
 
-      if (hasNews && now - this.reportedAt >= SLICE_MS / 2) await this.report();
+      if (hasNews && (plan.responds || now - this.reportedAt >= SLICE_MS / 2)) await this.report();
       else if (letters.length > 0) await this.writeLetters(letters);
       else if (sends.length > 0) this.recordSend(sends, await this.write(this.batchOf(sends)));
       else if (this.isCalling || this.startCalls() || turn.pending) await this.wait(SLICE_MS);
-      else if (!this.mayRetry) break;
+      else if (!this.mayRetry && !this.awaitsKey) break;
       else if (hasNews) await this.report();
       else await this.waitForRetry(now);
     }
@@ -190,6 +219,9 @@ export class BatchRun {
   }
 
   private removeFinished(now: number): void {
+    if (this.hasSplit) this.unfinished = this.unfinished.flatMap((task) => task.parts ?? task);
+    this.hasSplit = false;
+
     // A delayed nack would delay the acks of the other messages too.
     const holdsAcks = !this.owner.acksEarly && this.tasks.some(({ state }) => state === "finished");
 
@@ -251,7 +283,10 @@ export class BatchRun {
     const calls = handler.caller.run({
       indices: selected.map(({ index }) => index),
       keys: this.keys,
+      signal: this.assignment.aborted.signal,
+      wrappers: this.context.handlerWrappers,
       messageAt: (index) => this.batch.at(index),
+      attemptOf: (index) => this.attemptOf(this.tasks[index]!),
       start: (index) => {
         if (this.pausesCalls || !this.mayCall(this.tasks[index]!, startedAt)) return false;
         this.assignment.started(this.firstSequence + index);
@@ -259,12 +294,15 @@ export class BatchRun {
         if (measuresTail) lastStartedAt = clock.monotonic();
         return true;
       },
-      onResult: (index, result) => {
+      onResult: (index, results) => {
         retries.succeeded("handler");
-        this.recordResult(this.tasks[index]!, result);
+        this.onCallEnded();
+        this.recordResult(this.tasks[index]!, results);
       },
-      onError: (index, error) =>
-        this.recordError(this.tasks[index]!, handlerFailure(error, this.batch, index, plan.name)),
+      onError: (index, error, suspects) => {
+        this.onCallEnded();
+        return this.recordError(this.tasks[index]!, handlerFailure(error, this.batch, index, plan.name), suspects);
+      },
     });
 
     const onUnreadable = (cause: unknown): void => {
@@ -281,23 +319,34 @@ export class BatchRun {
     return true;
   }
 
-  private recordResult(task: Task, result: Message | null): void {
+  private attemptOf(task: Task): number {
+    if (this.usesRedrive) task.failure ??= this.context.retries.takeNackedByHandler(() => this.nackKey(task));
+    return (task.failure?.failures ?? 0) + 1;
+  }
+
+  private recordResult(task: Task, results: readonly Message[]): void {
     // An abort has returned the message while the call was running.
     if (task.outcome) return;
 
     task.failure?.settled();
     task.failure = undefined;
+    task.maxGroup = Number.POSITIVE_INFINITY;
     task.state = "ready";
-    if (result) task.result = result;
-    else this.finish(task, ACCEPTED);
+
+    if (results.length === 0) this.finish(task, ACCEPTED);
+    else if (results.length === 1) task.result = results[0];
+    else {
+      task.split(results);
+      this.hasSplit = true;
+    }
   }
 
   /** Returns whether the later messages of its key must wait. */
-  private recordError(task: Task, error: unknown): boolean {
+  private recordError(task: Task, error: unknown, suspects: number): boolean {
     if (task.outcome) return true;
 
     task.state = "new";
-    this.fail(task, error, 1, this.context.clock.monotonic());
+    this.fail(task, error, suspects, this.context.clock.monotonic());
     const isUnsettled = task.state === "new";
     if (isUnsettled && !this.keys && this.context.plan.order.scope === "all") this.pausesCalls = true;
     return isUnsettled;
@@ -318,7 +367,7 @@ export class BatchRun {
       isDue: (task) => this.isDue(task, now),
       isExpected: (task) => {
         // A call that hangs must not keep the results after it from being published at a stop.
-        if (task.failure || this.assignment.halted.signal.aborted) return false;
+        if (task.failure || this.assignment.halted.signal.aborted || repliesOvertake(plan)) return false;
         return task.state === "handling" || (task.state === "new" && this.mayCall(task, now));
       },
     });
@@ -328,7 +377,12 @@ export class BatchRun {
     const { batch } = this;
     const indices = new Uint32Array(tasks.map(({ index }) => index));
     if (!this.context.handler) return tasks.length === batch.length ? batch : batch.select(indices);
-    return inheritPositions(batchOf(tasks.map(({ result }) => result!)), batch, indices);
+
+    const results = inheritPositions(batchOf(tasks.map(({ result }) => result!)), batch, indices);
+    const { positions } = results;
+    if (positions && tasks.some(({ part }) => part > 0))
+      results.positions = (at) => partPosition(positions(at), "handler", tasks[at]!.part);
+    return results;
   }
 
   private async write(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
@@ -465,7 +519,7 @@ export class BatchRun {
 
   private nack(task: Task, now: number): void {
     if (task.dueAt <= now && (task.failure?.failures ?? 0) > 1) this.delayedNacks += 1;
-    if (task.failure) this.context.retries.rememberNacked(this.nackKey(task), task.failure);
+    if (task.failure) this.context.retries.rememberNacked(this.nackKey(task), task.failure, this.stepOf(task));
     this.finish(task, failed(task.error));
   }
 
@@ -513,17 +567,39 @@ export class BatchRun {
     task.state = "finished";
     task.outcome = outcome;
     task.failure?.settled();
-    if (task.result) this.context.finishedWork?.remember(this.batch, task.index, task.result);
+    task.isReturned = true;
+    if (task.parent) {
+      this.finishPart(task.parent);
+      return;
+    }
+
+    const results = (task.parts ?? [task]).flatMap(({ result }) => result ?? []);
+    if (results.length > 0) this.context.finishedWork?.remember(this.batch, task.index, results);
+  }
+
+  private finishPart(parent: Task): void {
+    const { parts = [] } = parent;
+    parent.unfinishedParts -= 1;
+    if (parent.unfinishedParts > 0) return;
+
+    const outcome = combinedOutcome(parts, this.context.policy);
+    if (parts.some(({ isReturned }) => isReturned)) this.returnToSource(parent, outcome);
+    else this.finish(parent, outcome);
   }
 
   private finish(task: Task, outcome: Outcome): void {
     task.state = "finished";
     task.outcome = outcome;
     task.failure?.settled();
+    if (task.parent) {
+      this.finishPart(task.parent);
+      return;
+    }
 
-    // A nack waits for the commit of the whole delivery.
-    const { policy } = this.context;
-    if (outcome.type !== "failed" || (policy.redelivers && !policy.isRedelivered(outcome.error)))
+    // A nack waits for the commit of the whole delivery, unless it is the answer to a listener's caller.
+    const { policy, plan } = this.context;
+    const isAnswer = plan.responds && plan.input.input!.listener;
+    if (outcome.type !== "failed" || isAnswer || (policy.redelivers && !policy.isRedelivered(outcome.error)))
       this.unreported.push(task);
 
     if (!this.keys) return;

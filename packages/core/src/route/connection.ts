@@ -29,7 +29,10 @@ const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoin
 
 /** Settings shared by all connections of a route. */
 export interface ConnectionSettings
-  extends Omit<PumpSettings, "recycleBuffers" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector"> {
+  extends Omit<
+    PumpSettings,
+    "recycleBuffers" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector" | "handlerWrappers"
+  > {
   readonly bridge: BridgeScope;
   /** See `RouteRunOptions.interactive`. */
   readonly interactive: boolean;
@@ -82,6 +85,7 @@ export class Connection {
     this.scope = {
       ownership: this.dispatcher,
       pacer: this.pacer,
+      handlerWrappers: new Map(),
       retries: settings.retries.isEnabled ? settings.retries : undefined,
       load: this.load,
       deferredAcks: defersAcks ? new AckGate(bridge.clock, { listener, draining }) : undefined,
@@ -141,7 +145,8 @@ export class Connection {
 
   /** The side that is stuck or reports itself as unhealthy. */
   unhealthyStep({ input, output }: Pick<RouteStatus, "input" | "output">): FailureLocation["step"] {
-    if (this.problem !== undefined || output?.healthy === false) return "output";
+    if (this.pump?.problem !== undefined) return this.pump.overdueStep;
+    if (output?.healthy === false) return "output";
     return input?.healthy === false ? "input" : undefined;
   }
 
@@ -230,9 +235,19 @@ export class Connection {
       end.children.length > 0 || end.middlewares.some(({ definition }) => !definition.unsafeBufferReuse);
     const recycleBuffers =
       bridge.reuseBuffers && plan.output.output!.unsafeBufferReuse === true && !ends.some(retainsBatches) && !handler;
-    const { accounting, deferredAcks: gate } = this.scope;
+    const { accounting, deferredAcks: gate, handlerWrappers } = this.scope;
     const { injector, dispatcher, pacer, deadLetters } = this;
-    const settings = { ...this.settings, accounting, recycleBuffers, gate, injector, dispatcher, pacer, deadLetters };
+    const settings = {
+      ...this.settings,
+      accounting,
+      recycleBuffers,
+      gate,
+      injector,
+      dispatcher,
+      pacer,
+      deadLetters,
+      handlerWrappers,
+    };
     this.pump = new Pump(this.load?.wrap(this.consumer!) ?? this.consumer!, this.publisher!, settings);
     if (this.lifetime.signal.aborted) this.pump.stop();
     const end = await this.pump.run();

@@ -3,6 +3,7 @@ import type { Clock } from "../contract/clock.ts";
 import type { Ownership } from "../contract/ownership.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { Assignment } from "./assignment.ts";
+import { repliesOvertake } from "./order.ts";
 import { countsMessages } from "./pacer.ts";
 import { Semaphore } from "./semaphore.ts";
 import { Sequencer } from "./sequencer.ts";
@@ -19,7 +20,9 @@ export const FINISH_MS = 4000;
 export class Dispatcher implements Ownership {
   /** The assignment of the batches that are received now. */
   assignment: Assignment;
-  readonly slots: Semaphore;
+  /** The number of `slots`. */
+  concurrency: number;
+  slots: Semaphore;
   readonly parked = { batches: 0, messages: 0 };
   private readonly plan: RoutePlan;
   private readonly clock: Clock;
@@ -31,8 +34,15 @@ export class Dispatcher implements Ownership {
   constructor(plan: RoutePlan, clock: Clock) {
     this.plan = plan;
     this.clock = clock;
-    this.slots = new Semaphore(plan.options.concurrency);
+    this.concurrency = plan.options.concurrency;
+    this.slots = new Semaphore(this.concurrency);
     this.assignment = this.createAssignment();
+  }
+
+  /** Call it before the first batch. */
+  raiseConcurrency(minimum: number): void {
+    this.concurrency = Math.max(this.concurrency, minimum);
+    this.slots = new Semaphore(this.concurrency);
   }
 
   /** Returns the sequence number of the first of `count` messages. */
@@ -44,7 +54,9 @@ export class Dispatcher implements Ownership {
   /** Call it in the order of receipt. */
   takeTurn(): Turn {
     const hasOrder = this.plan.output.output!.ordered || this.plan.order.scope !== "none";
-    return hasOrder ? new Turn(this.turns, this.next.turn++) : new Turn(new Sequencer(), 0);
+    return hasOrder && !repliesOvertake(this.plan)
+      ? new Turn(this.turns, this.next.turn++)
+      : new Turn(new Sequencer(), 0);
   }
 
   /** @param messages The unfinished messages of the batch. */

@@ -7,8 +7,8 @@ import type { Message } from "../message/message.ts";
 const EXPIRY_MS = 60_000;
 const ENTRY_BYTES = 256;
 
-/** The handler's unpublished result, or `settled` if the message needs nothing but its ack. */
-type Work = Message | "settled";
+/** The handler's unpublished results, or `settled` if the message needs nothing but its ack. */
+type Work = readonly Message[] | "settled";
 
 /**
  * Remembers the work on messages that go back to the source, as at a reconnect or a rebalance, so that it is not repeated if
@@ -63,7 +63,8 @@ export class FinishedWork {
 }
 
 function sizeOf(work: Work): number {
-  return ENTRY_BYTES + (work === "settled" ? 0 : work.payload.length);
+  if (work === "settled") return ENTRY_BYTES;
+  return work.reduce((bytes, { payload }) => bytes + ENTRY_BYTES + payload.length, 0);
 }
 
 function fingerprint(batch: MessageBatch, index: number): string {

@@ -1,19 +1,23 @@
 import { bisect } from "../contract/bisect.ts";
-import type { BatchHandler, Handler } from "../contract/handler.ts";
+import type { Clock } from "../contract/clock.ts";
+import type { BatchHandler, Handler, HandlerContext, HandlerWrapper } from "../contract/handler.ts";
+import type { Logger } from "../contract/log.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { asError, isMqbError, kindOf } from "../errors/mqb-error.ts";
-import { Message } from "../message/message.ts";
-import { inheritOrigin } from "../message/origin.ts";
+import { asError, codeOf, describeError, isMqbError, kindOf } from "../errors/mqb-error.ts";
+import type { Message } from "../message/message.ts";
+import { callWrapped, HandlerCall } from "./handler-call.ts";
 import type { HandlerQueue } from "./handler-queue.ts";
+import { type ResultOptions, toResults } from "./handler-results.ts";
 import { Yielder } from "./yielder.ts";
 
-export interface HandlerCallerOptions {
+export interface HandlerCallerOptions extends ResultOptions {
   readonly handler: Handler | BatchHandler;
-  readonly route: string;
-  /** See `InputCapabilities.originKeys`. */
-  readonly originKeys: readonly string[] | undefined;
   /** Without a queue, the messages of a batch are handled sequentially. */
   readonly queue: HandlerQueue | undefined;
+  /** The deadline of each call, in milliseconds. It excludes the time in the queue. */
+  readonly timeoutMs: number | undefined;
+  readonly clock: Clock;
+  readonly log: Logger;
 }
 
 /** Messages to pass to the handler, each named by its index in a batch. One that is skipped gets neither callback. */
@@ -22,13 +26,22 @@ export interface HandlerCalls {
   readonly indices: readonly number[];
   /** By index. Requires a `queue`. `undefined` is a key like any other. */
   readonly keys: readonly (string | undefined)[] | undefined;
+  /** The parent of each `HandlerContext.signal`. */
+  readonly signal: AbortSignal;
+  /** See `OpenContext.handlerWrappers`. */
+  readonly wrappers: ReadonlyMap<string, HandlerWrapper>;
   messageAt(index: number): Message;
+  /** See `HandlerContext.attempt`. */
+  attemptOf(index: number): number;
   /** Called just before the handler. `false` skips the message, and the later ones of its key. */
   start(index: number): boolean;
-  /** @param result `null` if there is nothing to publish. */
-  onResult(index: number, result: Message | null): void;
-  /** @returns `true` if the message is not settled by this failure, which skips the later ones of its key. */
-  onError(index: number, error: unknown): boolean;
+  /** @param results Empty if there is nothing to publish. */
+  onResult(index: number, results: readonly Message[]): void;
+  /**
+   * @param suspects The number of messages of which any one may have caused the error. It exceeds 1 if a batch timed out.
+   * @returns `true` if the message is not settled by this failure, which skips the later ones of its key.
+   */
+  onError(index: number, error: unknown, suspects: number): boolean;
 }
 
 /** The keys of the messages that were skipped, or have failed and are not settled. */
@@ -38,6 +51,8 @@ type BlockedKeys = Set<string | undefined>;
 export class HandlerCaller {
   private readonly options: HandlerCallerOptions;
   private readonly yielder = new Yielder();
+  /** Cancels the timeout of each running call. */
+  private readonly timers = new Set<() => void>();
 
   constructor(options: HandlerCallerOptions) {
     this.options = options;
@@ -56,17 +71,25 @@ export class HandlerCaller {
     return queue ? queue.run(keysOf(calls, calls.indices), call) : call();
   }
 
+  /** Call it when the route ends, so that the timeout of an abandoned call does not keep the process alive. */
+  cancelTimeouts(): void {
+    for (const cancel of this.timers) cancel();
+  }
+
   /** A synchronous handler needs no promise per message. */
   private async callEach(calls: HandlerCalls, indices: readonly number[], handler: Handler, blocked: BlockedKeys) {
     for (const index of indices) {
       if (!start(calls, index, blocked)) continue;
 
+      const call = new HandlerCall(calls.signal, calls.attemptOf(index), this.options.log);
       try {
         const message = calls.messageAt(index);
-        const returned = handler(message);
-        calls.onResult(index, this.toResult(isThenable(returned) ? await returned : returned, message));
+        const returned = this.invoke(calls, call, [message], (context) => handler(message, context));
+        calls.onResult(index, toResults(isThenable(returned) ? await returned : returned, message, this.options));
       } catch (error) {
         fail(calls, index, error, blocked);
+      } finally {
+        call.end();
       }
 
       const pause = this.yielder.yieldIfDue();
@@ -113,7 +136,10 @@ export class HandlerCaller {
       } catch (error) {
         const mayBeOneMessage = kindOf(error, "permanent") === "permanent";
         if (mayBeOneMessage) return { error };
-        for (const index of indices) fail(calls, index, error, blocked);
+
+        // Halving at once would take one timeout per message during an outage, so the route does it between its retries.
+        const suspects = codeOf(error) === coreErrors.HANDLER_TIMEOUT.code ? indices.length : 1;
+        for (const index of indices) fail(calls, index, error, blocked, suspects);
       }
       return undefined;
     };
@@ -128,8 +154,17 @@ export class HandlerCaller {
 
   private async callOnce(calls: HandlerCalls, indices: readonly number[], handler: BatchHandler, blocked: BlockedKeys) {
     const messages = indices.map((index) => calls.messageAt(index));
-    const returned = (await handler.batch(messages)) as readonly unknown[] | undefined;
-    if (returned !== undefined && !(Array.isArray(returned) && returned.length === indices.length)) {
+    const attempt = indices.reduce((highest, index) => Math.max(highest, calls.attemptOf(index)), 1);
+    const call = new HandlerCall(calls.signal, attempt, this.options.log);
+    let returned: unknown;
+    try {
+      returned = await this.invoke(calls, call, messages, (context) => handler.batch(messages, context));
+    } finally {
+      call.end();
+    }
+
+    returned ??= messages.map(() => null);
+    if (!(Array.isArray(returned) && returned.length === indices.length)) {
       const what = Array.isArray(returned) ? `${returned.length} results` : typeof returned;
       throw coreErrors.BATCH_RESULT({ route: this.options.route, what, count: indices.length });
     }
@@ -139,23 +174,51 @@ export class HandlerCaller {
       // It must take effect after the failed message of its key, so it is passed to the handler again.
       if (calls.keys && failedKeys.has(calls.keys[index])) continue;
 
-      const result = this.toBatchResult(returned?.[at], messages[at]!);
+      const result = this.toBatchResult(returned[at], messages[at]!);
       if (isError(result)) fail(calls, index, result, failedKeys);
       else calls.onResult(index, result);
     }
     for (const key of failedKeys) blocked.add(key);
   }
 
-  private toResult(returned: unknown, original: Message): Message | null {
-    if (returned === undefined || returned === null) return null;
-    if (!isMessage(returned)) throw coreErrors.HANDLER_RESULT({ route: this.options.route, what: typeof returned });
-    return inheritOrigin(returned, original, this.options.originKeys);
+  /** The wrappers are outside the timeout, so that they see it as the error of the call. */
+  private invoke(
+    { wrappers }: HandlerCalls,
+    call: HandlerCall,
+    messages: readonly Message[],
+    handle: (context: HandlerContext) => unknown,
+  ): unknown {
+    const timed = () => this.withTimeout(call, handle(call.context));
+    return wrappers.size === 0 ? timed() : callWrapped(wrappers.values(), timed, messages, call.context);
   }
 
-  /** An invalid entry fails only its message, because the call has taken effect. */
-  private toBatchResult(returned: unknown, original: Message): Message | Error | null {
+  /** A call that times out frees its slot and its key, although it may still be running. Its late result or error is discarded. */
+  private withTimeout(call: HandlerCall, returned: unknown): unknown {
+    const { timeoutMs, clock } = this.options;
+    if (timeoutMs === undefined || !isThenable(returned)) return returned;
+
+    return new Promise((resolve, reject) => {
+      const cancel = clock.timer(timeoutMs, () => {
+        const error = coreErrors.HANDLER_TIMEOUT({ ms: timeoutMs });
+        this.timers.delete(cancel);
+        reject(error);
+        call.abort(error);
+      });
+      this.timers.add(cancel);
+
+      void Promise.resolve(returned)
+        .then(resolve, reject)
+        .then(() => {
+          cancel();
+          this.timers.delete(cancel);
+        });
+    });
+  }
+
+  /** The error of an invalid entry belongs to its message, because the call has taken effect for the others. */
+  private toBatchResult(returned: unknown, original: Message): readonly Message[] | Error {
     try {
-      return isError(returned) ? returned : this.toResult(returned, original);
+      return isError(returned) ? returned : toResults(returned, original, this.options);
     } catch (error) {
       return asError(error);
     }
@@ -175,8 +238,10 @@ function start(calls: HandlerCalls, index: number, blocked: BlockedKeys): boolea
   return false;
 }
 
-function fail(calls: HandlerCalls, index: number, error: unknown, blocked: BlockedKeys): void {
-  const isUnsettled = calls.onError(index, error);
+function fail(calls: HandlerCalls, index: number, error: unknown, blocked: BlockedKeys, suspects = 1): void {
+  // `new Message({ … })` is a bug in the handler like any other TypeError, and no reason to drop the message.
+  const isBug = codeOf(error) === coreErrors.NOT_BYTES.code;
+  const isUnsettled = calls.onError(index, isBug ? new TypeError(describeError(error)) : error, suspects);
   if (isUnsettled && calls.keys) blocked.add(calls.keys[index]);
 }
 
@@ -186,11 +251,4 @@ function isError(value: unknown): value is Error {
 
 function isThenable(value: unknown): value is Promise<unknown> {
   return typeof (value as { then?: unknown } | null | undefined)?.then === "function";
-}
-
-/** Also true for a message of another copy of core. */
-function isMessage(value: object): value is Message {
-  if (value instanceof Message) return true;
-  const { payload, id, metadata } = value as Partial<Message>;
-  return payload instanceof Uint8Array && typeof id === "string" && metadata instanceof Map;
 }

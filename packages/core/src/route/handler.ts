@@ -1,18 +1,20 @@
 import type { RoutePlan } from "../config/check-route.ts";
+import { MAX_TIMER } from "../config/route-options.ts";
 import type { BatchHandler, Handler } from "../contract/handler.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { asError, findMqbError, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
-import { HandlerCaller } from "./handler-caller.ts";
+import { HandlerCaller, type HandlerCallerOptions } from "./handler-caller.ts";
 import { HandlerQueue } from "./handler-queue.ts";
+import { repliesOvertake } from "./order.ts";
 
 /** The options of `Bridge.route` that concern its handler. */
 export interface HandlerOptions {
   readonly handler?: Handler | BatchHandler;
   /**
    * The maximum number of calls at a time, over all batches in flight. A positive integer. The messages of a batch are then
-   * handled concurrently, and their results keep the order of the input. Default: one call per batch in flight.
+   * handled concurrently. Their results keep the order of the input, but a reply leaves when its call ends. Default: one call per batch in flight.
    */
   readonly handlerConcurrency?: number;
   /**
@@ -20,6 +22,11 @@ export interface HandlerOptions {
    * the later ones of its key wait. Messages for which the function returns nothing or throws share one key.
    */
   readonly handlerKey?: (message: Message) => string | number | bigint | null | undefined;
+  /**
+   * The deadline of each call, in milliseconds. It then aborts `context.signal` and fails the message with the retryable error
+   * `MQB_CORE_HANDLER_TIMEOUT`. A late result is discarded, but the call may still be running during the retry. Default: none.
+   */
+  readonly handlerTimeoutMs?: number;
 }
 
 /** A route's handler with the state that outlives its connections. */
@@ -31,7 +38,7 @@ export interface RouteHandler extends HandlerOptions {
 
 /** @throws A `TypeError` or `RangeError` if the options are invalid. */
 export function checkHandlerOptions(route: string, options: HandlerOptions): void {
-  const { handler, handlerConcurrency: limit, handlerKey } = options;
+  const { handler, handlerConcurrency: limit, handlerKey, handlerTimeoutMs: timeoutMs } = options;
   const invalid = (option: string, requirement: string): string => `${option} of route "${route}" ${requirement}`;
   if ("onHandlerError" in options)
     throw new TypeError(invalid("onHandlerError", "is not an option: set dead_letter and max_attempts on the route"));
@@ -41,16 +48,39 @@ export function checkHandlerOptions(route: string, options: HandlerOptions): voi
     throw new RangeError(invalid("handlerConcurrency", `must be an integer from 1, not ${limit}`));
   if (handlerKey !== undefined && typeof handlerKey !== "function")
     throw new TypeError(invalid("handlerKey", "must be a function of the message"));
-  if (!handler && (limit !== undefined || handlerKey))
-    throw new TypeError(invalid(handlerKey ? "handlerKey" : "handlerConcurrency", "requires a handler"));
+  if (timeoutMs !== undefined && !(Number.isInteger(timeoutMs) && timeoutMs >= 1 && timeoutMs <= MAX_TIMER))
+    throw new RangeError(invalid("handlerTimeoutMs", `must be an integer from 1 to ${MAX_TIMER}, not ${timeoutMs}`));
+
+  for (const option of ["handlerKey", "handlerConcurrency", "handlerTimeoutMs"] as const) {
+    if (!handler && options[option] !== undefined) throw new TypeError(invalid(option, "requires a handler"));
+  }
 }
 
-export function toRouteHandler(options: HandlerOptions, plan: RoutePlan): RouteHandler | undefined {
+export function toRouteHandler(
+  options: HandlerOptions,
+  plan: RoutePlan,
+  { clock, log }: Pick<HandlerCallerOptions, "clock" | "log">,
+): RouteHandler | undefined {
   const { handler, handlerConcurrency: limit, handlerKey } = options;
   if (!handler) return undefined;
 
-  const queue = limit !== undefined || handlerKey ? new HandlerQueue(limit ?? plan.options.concurrency) : undefined;
-  const caller = new HandlerCaller({ handler, route: plan.name, originKeys: plan.input.input!.originKeys, queue });
+  // Two requests must not wait for each other only because they share a batch.
+  const { concurrency } = plan.options;
+  const needsQueue = limit !== undefined || handlerKey !== undefined || (concurrency > 1 && repliesOvertake(plan));
+  const queue = needsQueue ? new HandlerQueue(limit ?? concurrency) : undefined;
+
+  const caller = new HandlerCaller({
+    handler,
+    queue,
+    timeoutMs: options.handlerTimeoutMs,
+    route: plan.name,
+    path: "handler",
+    originKeys: plan.input.input!.originKeys,
+    positions: plan.positions,
+    replyOnly: plan.output.output!.replyOnly,
+    clock,
+    log: log.module?.("handler") ?? log,
+  });
   return { ...options, handler, queue, caller };
 }
 

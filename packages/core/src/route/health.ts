@@ -1,8 +1,7 @@
 import type { Clock } from "../contract/clock.ts";
-import { coreErrors } from "../errors/errors.ts";
-import { codeOf } from "../errors/mqb-error.ts";
 import type { Accounting } from "./accounting.ts";
 import { FailureLog } from "./failure-log.ts";
+import { isHandlerFailure } from "./handler.ts";
 import type { FailureLocation, RouteStatus } from "./status.ts";
 
 /** How long a reopened connection must last to count as recovered; multiplied by the number of consecutive failures. */
@@ -69,7 +68,7 @@ export class HealthMonitor {
 
   /** Messages could not be sent or committed. Cleared when a batch passes through the whole route. */
   deliveryFailed(error: unknown): void {
-    this.record(error, { step: codeOf(error) === coreErrors.HANDLER_FAILED.code ? "handler" : "output" });
+    this.record(error, { step: isHandlerFailure(error) ? "handler" : "output" });
     this.deliveryFailure = { error, since: this.clock.monotonic() };
   }
 

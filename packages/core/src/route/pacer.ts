@@ -6,6 +6,7 @@ import type { Clock } from "../contract/clock.ts";
 import type { Slice, SlowStep } from "../contract/slow-step.ts";
 import { SOURCE_PART } from "../message/origin.ts";
 import type { RouteHandler } from "./handler.ts";
+import { repliesOvertake } from "./order.ts";
 
 /** The time after which finished work is published and acknowledged. */
 export const SLICE_MS = 1000;
@@ -46,6 +47,12 @@ export class Pacer {
   private readonly finishesAtStop: boolean;
   /** The output components above which nothing is harmed by receiving a message twice. */
   private readonly interruptible: ReadonlySet<string>;
+  private readonly plan: RoutePlan;
+  /** The paths of the output middlewares that call application code. */
+  private readonly handlerPaths: ReadonlySet<string>;
+  /** The highest concurrency of the route's handler and those middlewares. */
+  private handlerConcurrency: number;
+  private openHandlerSlices = 0;
   /** Innermost first, which is the order in which they open. */
   private readonly steps: RegisteredStep[] = [];
   private concurrency: number;
@@ -64,6 +71,18 @@ export class Pacer {
     this.concurrency = handler?.queue?.limit ?? 1;
     this.keepsBatches = hasBatchHandler || plan.load !== undefined || endpoints.some(keepsBatches);
     this.interruptible = interruptiblePaths(plan.output);
+    this.plan = plan;
+    this.handlerPaths = handlerPaths(plan.output);
+    this.handlerConcurrency = this.concurrency;
+  }
+
+  /** The number of batches that must be in flight to keep a responder's handler busy, because each may have one request. */
+  get concurrentRequests(): number {
+    return repliesOvertake(this.plan) ? this.handlerConcurrency : 1;
+  }
+
+  get isInHandlerMiddleware(): boolean {
+    return this.openHandlerSlices > 0;
   }
 
   /** A sink writes each message separately, so the failure of one says nothing about the next. */
@@ -77,6 +96,7 @@ export class Pacer {
    */
   readSize(received: number): number {
     if (this.keepsBatches) return Number.POSITIVE_INFINITY;
+    if (this.readsSingleRequests) return 1;
 
     const startsSlowly = this.finishesAtStop && (this.hasHandler || this.steps.length > 0);
     const size = startsSlowly ? Math.min(this.messagesPerSlice, FIRST_READ + received) : this.measuredSize;
@@ -100,6 +120,7 @@ export class Pacer {
     // An endpoint with a templated destination opens one sink per destination.
     if (!this.hasStep(step.path)) this.steps.push(step);
     this.concurrency = Math.max(this.concurrency, concurrency);
+    if (this.handlerPaths.has(step.path)) this.handlerConcurrency = Math.max(this.handlerConcurrency, concurrency);
     return {
       begin: () => this.beginSlice(step, concurrency > 1 ? concurrency * ROUNDS.slice : 1),
       hasSlowSink: this.writesEachMessage,
@@ -122,6 +143,16 @@ export class Pacer {
     this.sliceMs = Math.min(TAIL.maxSliceMs, Math.max(SLICE_MS, ms * TAIL.factor, this.sliceMs * TAIL.decay));
   }
 
+  /**
+   * A `handler` middleware returns the replies of a batch together. A sequential route that also writes to a sink keeps its
+   * batches, because it would otherwise make one write after another.
+   */
+  private get readsSingleRequests(): boolean {
+    const { plan } = this;
+    if (this.handlerPaths.size === 0 || !repliesOvertake(plan)) return false;
+    return plan.output.output!.replyOnly === true || Math.max(plan.options.concurrency, this.handlerConcurrency) > 1;
+  }
+
   private get messagesPerSlice(): number {
     return Math.ceil(this.sliceMs / (this.msPerMessage.handler + this.msPerMessage.output));
   }
@@ -135,7 +166,9 @@ export class Pacer {
     const elapsedMs = (): number => this.clock.monotonic() - startedAt;
     const endsSlices = this.endsSlices(step);
     const stopping = endsSlices ? this.stopping() : undefined;
+    const isHandler = this.handlerPaths.has(step.path);
     let lastStartMs: number | undefined;
+    if (isHandler) this.openHandlerSlices += 1;
 
     return {
       stopping,
@@ -148,6 +181,7 @@ export class Pacer {
       end: (reservedMs = 0) => {
         const ms = elapsedMs();
         this.busyMs += ms;
+        if (isHandler) this.openHandlerSlices -= 1;
         // A step that ends its own slices does not depend on their predicted size.
         if (!endsSlices) this.reservedMs += reservedMs;
         if (minimum > 1 && lastStartMs !== undefined) this.measuredTail(ms - lastStartMs);
@@ -173,6 +207,11 @@ function keepsBatches({ middlewares, output }: ResolvedEndpoint): boolean {
   const key = output?.idempotent ? output.idempotent.key : undefined;
   const isKeyedByPosition = key?.includes("position") && !output?.storesPositions;
   return isKeyedByPosition || middlewares.some(({ effects }) => effects?.keepsBatches);
+}
+
+function handlerPaths(output: ResolvedEndpoint): Set<string> {
+  const middlewares = withDescendants(output).flatMap((endpoint) => endpoint.middlewares);
+  return new Set(middlewares.filter(({ definition }) => definition.loadsCode).map(({ path }) => formatPath(path)));
 }
 
 function interruptiblePaths(output: ResolvedEndpoint): Set<string> {

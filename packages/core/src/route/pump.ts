@@ -97,7 +97,10 @@ const FAILURE_GRACE_MS = 5000;
 /** Grace period for `send` to settle after its signal aborts. */
 const SEND_GRACE_MS = 250;
 const OVERDUE_MS = 60_000;
-const OVERDUE = `send pending for more than ${OVERDUE_MS / 1000} s`;
+const OVERDUE = {
+  handler: `the handler has not returned for more than ${OVERDUE_MS / 1000} s; give it a timeout`,
+  output: `send pending for more than ${OVERDUE_MS / 1000} s`,
+};
 
 /**
  * Moves batches from an open consumer to an open publisher: reads while there is capacity, gives each batch to a
@@ -116,6 +119,7 @@ export class Pump {
   private readonly timers = new Set<() => void>();
   /** `publishing` counts the batches in the handler or the sink, and `held` those that are not durable. The others commit. */
   private readonly inFlight = { batches: 0, messages: 0, bytes: 0, publishing: 0, held: 0, overdue: 0 };
+  private pendingSends = 0;
   private nextSequence = 0;
   private state: PumpState = { phase: "running" };
   private sinkFailure: { readonly error: unknown } | undefined;
@@ -140,6 +144,7 @@ export class Pump {
     const { accounting, dispatcher, handler, pacer } = settings;
     const send: RunContext["send"] = (batch, signal) => this.send(batch, signal);
     this.runContext = { ...settings, clock: this.clock, policy: accounting.policy, send };
+    dispatcher.raiseConcurrency(pacer.concurrentRequests);
     // The results of a handler are finished work, which a stop still publishes.
     pacer.stopping = () => (handler ? dispatcher.assignment.halted : dispatcher.assignment.interrupted).signal;
   }
@@ -155,7 +160,13 @@ export class Pump {
 
   /** Set while a batch has been in the handler or the sink for too long. */
   get problem(): string | undefined {
-    return this.inFlight.overdue > 0 ? OVERDUE : undefined;
+    return this.inFlight.overdue > 0 ? OVERDUE[this.overdueStep] : undefined;
+  }
+
+  /** The step for which an overdue batch waits. */
+  get overdueStep(): keyof typeof OVERDUE {
+    const { handler, pacer } = this.settings;
+    return pacer.isInHandlerMiddleware || (handler && this.pendingSends === 0) ? "handler" : "output";
   }
 
   /** Runs until the pump is done. Never rejects. */
@@ -426,6 +437,7 @@ export class Pump {
   }
 
   private async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    this.pendingSends += 1;
     try {
       signal.throwIfAborted();
       if (this.sinkFailure) throw this.sinkFailure.error;
@@ -438,6 +450,8 @@ export class Pump {
       throw coreErrors.OUTCOME_COUNT({ endpoint, sent: batch.length, got: outcomes.length });
     } catch (error) {
       return new Array<Outcome>(batch.length).fill(failed(error));
+    } finally {
+      this.pendingSends -= 1;
     }
   }
 
@@ -464,7 +478,7 @@ export class Pump {
       const mayAckEarly = isStored && !result?.nacked && delivery.commitPart !== undefined;
       // That batch is not parked during an attempt.
       const isBehindRetry = this.settings.dispatcher.parked.batches > 0;
-      if (mayAckEarly && (isBehindRetry || !(await within(this.clock, SLICE_MS, queued))))
+      if (mayAckEarly && (isBehindRetry || plan.responds || !(await within(this.clock, SLICE_MS, queued))))
         await this.commitPart(delivery, result?.dispositions ?? new Array<Disposition>(length).fill(ACK));
       await queued;
     }
@@ -565,8 +579,8 @@ export class Pump {
 
   private hasCapacity(): boolean {
     const { batches, publishing, held, bytes, messages } = this.inFlight;
-    const { concurrency, commitConcurrencyLimit, maxInFlightBytes } = this.options;
-    const { parked } = this.settings.dispatcher;
+    const { commitConcurrencyLimit, maxInFlightBytes } = this.options;
+    const { parked, concurrency } = this.settings.dispatcher;
     if (parked.batches > 0 && (parked.messages >= RETRY_WINDOW.waiting || messages >= RETRY_WINDOW.unsettled))
       return false;
     return (
@@ -603,7 +617,7 @@ export class Pump {
     let overdue = false;
     const cancel = this.startTimer(OVERDUE_MS, () => {
       overdue = true;
-      if (this.inFlight.overdue++ === 0) bridge.log.warn(`route ${plan.name}: ${OVERDUE}`);
+      if (this.inFlight.overdue++ === 0) bridge.log.warn(`route ${plan.name}: ${OVERDUE[this.overdueStep]}`);
     });
     return () => {
       cancel();

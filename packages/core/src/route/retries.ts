@@ -70,7 +70,8 @@ export class RetryPolicy implements Retries {
   pausedUntil = Number.NEGATIVE_INFINITY;
   private readonly settings: RetrySettings;
   private readonly held = new Set<Failure>();
-  private readonly nacked = new Map<string, { readonly failure: FailingMessage; readonly at: number }>();
+  private readonly nacked = new Map<string, { failure: FailingMessage; step: RouteStep; at: number }>();
+  private handlerNackedAt = Number.NEGATIVE_INFINITY;
   private readonly successes = { input: 0, handler: 0, output: 0 };
   private readonly letterRuns = new Map<RouteStep, LetterRun>();
   private loggedAt = Number.NEGATIVE_INFINITY;
@@ -118,8 +119,10 @@ export class RetryPolicy implements Retries {
   }
 
   /** Keeps the counts of a message that goes back to its broker, so that its backoff continues to grow. */
-  rememberNacked(identity: string, failure: FailingMessage): void {
-    this.nacked.set(identity, { failure, at: this.settings.clock.monotonic() });
+  rememberNacked(identity: string, failure: FailingMessage, step: RouteStep): void {
+    const at = this.settings.clock.monotonic();
+    if (step === "handler") this.handlerNackedAt = at;
+    this.nacked.set(identity, { failure, step, at });
     const [oldest = identity] = this.nacked.keys();
     if (this.nacked.size > MAX_NACKED) this.nacked.delete(oldest);
   }
@@ -128,6 +131,14 @@ export class RetryPolicy implements Retries {
     const entry = this.nacked.get(identity);
     this.nacked.delete(identity);
     return entry && this.settings.clock.monotonic() - entry.at < REDELIVERY_TIMEOUT_MS ? entry.failure : undefined;
+  }
+
+  /** Like `takeNacked`, but only if the handler had failed. The identity is expensive, so it is computed on demand. */
+  takeNackedByHandler(identify: () => string): FailingMessage | undefined {
+    if (this.settings.clock.monotonic() - this.handlerNackedAt >= REDELIVERY_TIMEOUT_MS) return undefined;
+
+    const identity = identify();
+    return this.nacked.get(identity)?.step === "handler" ? this.takeNacked(identity) : undefined;
   }
 
   /** The connection has closed, so the route holds no message. */

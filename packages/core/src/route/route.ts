@@ -135,7 +135,7 @@ export class RouteRun {
       fieldChecks: run.requireFields ? { checks: new Set(), onlyTypos: run.requireFields === "typos" } : undefined,
       requireColumns: run.requireColumns ?? false,
       interactive: run.interactive ?? false,
-      handler: toRouteHandler(run, plan),
+      handler: toRouteHandler(run, plan, bridge),
       health,
       lag,
       remaining,
@@ -432,6 +432,7 @@ export class RouteRun {
     this.current = outcome;
     this.lastError = outcome === "failed" ? error : undefined;
     this.cancelGrace?.();
+    this.settings.handler?.caller.cancelTimeouts();
     const { accounting, drops } = this.status();
     const abandoned = this.abandoned > 0 && { abandoned: this.abandoned };
     this.resolveDone({ outcome, ...(error === undefined ? {} : { error }), ...abandoned, accounting, drops });

@@ -1,7 +1,9 @@
 import type { Outcome } from "../contract/disposition.ts";
 import type { FailingMessage } from "../contract/failures.ts";
-import { outageOf } from "../errors/mqb-error.ts";
+import { coreErrors } from "../errors/errors.ts";
+import { codeOf, isExhausted, kindOf, outageOf } from "../errors/mqb-error.ts";
 import type { Message } from "../message/message.ts";
+import type { FailurePolicy } from "./failure-policy.ts";
 import type { RouteOrder } from "./order.ts";
 
 /**
@@ -10,12 +12,15 @@ import type { RouteOrder } from "./order.ts";
  * new → handling → ready → finished. Without a handler it starts as `ready`. After a transient failure it is `new` or `ready`
  * again, with a `dueAt`. It leaves that cycle through `letter`, in which it waits to be dead-lettered, or through `nack`, in
  * which it waits for its backoff before it goes back to the broker.
+ *
+ * If the handler returns several messages, the task is `split`. Each result is then a task of its own that starts as `ready`,
+ * so that it is retried or dead-lettered without the others. The split task is finished together with its last part.
  */
 export class Task {
   /** In the received batch. */
   readonly index: number;
   readonly key: string | undefined;
-  state: "new" | "handling" | "ready" | "letter" | "nack" | "finished";
+  state: "new" | "handling" | "ready" | "split" | "letter" | "nack" | "finished";
   /** What the handler returned. It is kept until it is published, so that a retry of the output does not call it again. */
   result: Message | undefined;
   /** Set in the state `finished`. */
@@ -25,18 +30,66 @@ export class Task {
   error: unknown;
   /** The monotonic time before which nothing is done with it. */
   dueAt = 0;
-  /** It is sent with at most this many messages, to find the one that fails a whole write. */
+  /** It is handled or sent with at most this many messages, to find the one that fails a whole call or write. */
   maxGroup = Number.POSITIVE_INFINITY;
   /** Later messages wait for it although the route keeps no order, because the sink probably fails for all of them. */
   blocksOutput = false;
   /** The sink skipped it in its latest send, because the messages before it had met an outage. */
   missedTurn = false;
+  /** It goes back to the source unfinished, so its key is never released. */
+  isReturned = false;
+  /** Set from the state `split` on. */
+  parts: readonly Task[] | undefined;
+  unfinishedParts = 0;
+  /** Set for one of several results. */
+  parent: Task | undefined;
+  /** Its index among the results. */
+  part = 0;
 
   constructor(index: number, key: string | undefined, state: "new" | "ready") {
     this.index = index;
     this.key = key;
     this.state = state;
   }
+
+  split(results: readonly Message[]): void {
+    this.state = "split";
+    this.unfinishedParts = results.length;
+    this.parts = results.map((result, part) =>
+      Object.assign(new Task(this.index, this.key, "ready"), { result, part, parent: this }),
+    );
+  }
+}
+
+/** An invalid part gets its message acked unless it stops the route, so a part that still has to be sent outranks it. */
+const PRECEDENCE = [
+  "filtered",
+  "deduplicated",
+  "accepted",
+  "replied",
+  "dead_lettered",
+  "invalid",
+  "returned",
+  "transient",
+  "fatal",
+  "stop",
+] as const;
+
+/** Returns the outcome of a message whose parts are all finished. The first part wins a tie. */
+export function combinedOutcome(parts: readonly Task[], policy: FailurePolicy): Outcome {
+  const rank = (outcome: Outcome): number =>
+    PRECEDENCE.indexOf(outcome.type === "failed" ? severityOf(outcome.error, policy) : outcome.type);
+
+  return parts
+    .flatMap(({ outcome }) => outcome ?? [])
+    .reduce((worst, next) => (rank(next) > rank(worst) ? next : worst));
+}
+
+function severityOf(error: unknown, policy: FailurePolicy): (typeof PRECEDENCE)[number] {
+  const kind = kindOf(error, "retryable");
+  if (codeOf(error) === coreErrors.RETURNED.code) return "returned";
+  if (kind === "permanent" && !isExhausted(error)) return policy.actionFor(error) === "stop" ? "stop" : "invalid";
+  return kind === "permanent" || kind === "retryable" ? "transient" : "fatal";
 }
 
 /** The rules for choosing the next messages of a batch. */
@@ -53,7 +106,7 @@ export function selectCalls(tasks: readonly Task[], { scope, limit, isDue }: Sel
   const blockedKeys = new Set<string | undefined>();
 
   for (const task of tasks) {
-    if (selected.length >= limit || task.blocksOutput) break;
+    if (selected.length >= Math.min(limit, selected[0]?.maxGroup ?? limit) || task.blocksOutput) break;
     if (scope === "all" && selected[0]?.failure && !task.failure) break;
     if (scope === "key" && blockedKeys.has(task.key)) continue;
 

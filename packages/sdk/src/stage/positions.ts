@@ -1,4 +1,4 @@
-import { inheritPositions, type MessageBatch, type SourcePosition } from "@mqb/core/plugin";
+import { inheritPositions, type MessageBatch, partPosition } from "@mqb/core/plugin";
 import type { StageResult } from "./types.ts";
 
 /** The last message that a portion returned: its index in the received batch, and its number among that message's parts. */
@@ -30,15 +30,8 @@ export function withPositions(
     origin = next;
     return index;
   });
-  if (batch.length > 0) batch.positions = (at) => partOf(positions(origins[at]!), path, parts[at]!);
+  if (batch.length > 0) batch.positions = (at) => partPosition(positions(origins[at]!), path, parts[at]!);
   if (!rest) return result;
   const next = (max: number): StageResult => withPositions(rest.next(max), received, path, { origin, index });
   return { ...result, rest: { from: rest.from, next } };
-}
-
-/** The first part keeps the position, because a stage may not know yet whether others follow. */
-function partOf(position: SourcePosition | undefined, path: string, index: number): SourcePosition | undefined {
-  if (!position || index === 0) return position;
-  const outer = position.part ? `${position.part.split}#${position.part.index} ` : "";
-  return { ...position, part: { split: outer + path, index } };
 }

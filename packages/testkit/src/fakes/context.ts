@@ -77,6 +77,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     willReconnect: () => false,
     reachedEnd: () => false,
     standby: () => () => {},
+    handlerWrappers: new Map(),
     slowStep: () => UNPACED,
     describeInput: async () => [],
     local: (key, create) => scope.local(key, create),

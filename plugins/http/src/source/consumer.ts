@@ -171,7 +171,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
     if (entries.length === 0) return undefined;
     this.accepted = Math.max(0, this.accepted - entries.length);
     this.acceptQueued();
-    const delivery = new HttpDelivery(entries, this.settled);
+    const delivery = new HttpDelivery(entries, this.delivered);
     this.delivered.add(delivery);
     return delivery;
   }
@@ -190,43 +190,59 @@ export class HttpConsumer implements Consumer, EntryQueue {
     while (this.accepted < bufferSize && this.accepted < this.queue.length) this.queue[this.accepted++]!.accepted();
   }
 
-  private readonly settled = (delivery: HttpDelivery): boolean => this.delivered.delete(delivery);
-
   private readonly wake = (): void => {
     this.gathering = undefined;
     this.changed.notify();
   };
 }
 
-/** A batch of requests. Committing it sends their responses. */
+/** A batch of requests. Committing it, or a part of it, sends their responses. */
 export class HttpDelivery implements Delivery {
   readonly batch: MessageBatch;
-  readonly entries: readonly Entry[];
-  private readonly settled: (delivery: HttpDelivery) => boolean;
+  /** By index. A request is removed when it gets its response. */
+  private readonly unanswered: (Entry | undefined)[];
+  private readonly delivered: Set<HttpDelivery>;
 
-  /** `settled` returns `false` if the source has already closed. */
-  constructor(entries: readonly Entry[], settled: (delivery: HttpDelivery) => boolean) {
-    this.entries = entries;
+  /** @param delivered The uncommitted deliveries. The source empties it when it closes. */
+  constructor(entries: readonly Entry[], delivered: Set<HttpDelivery>) {
+    this.unanswered = [...entries];
     this.batch = batchOf(entries.map((entry) => entry.message));
-    this.settled = settled;
+    this.delivered = delivered;
+  }
+
+  /** The requests that have no response yet. */
+  get entries(): readonly Entry[] {
+    return this.unanswered.filter((entry) => entry !== undefined);
   }
 
   commit(dispositions?: readonly Disposition[]): Promise<void> {
-    const { entries } = this;
-    if (dispositions && dispositions.length !== entries.length) {
-      return Promise.reject(new TypeError(`${dispositions.length} dispositions for a batch of ${entries.length}`));
+    const { length } = this.batch;
+    if (dispositions && dispositions.length !== length) {
+      return Promise.reject(new TypeError(`${dispositions.length} dispositions for a batch of ${length}`));
     }
-    if (!this.settled(this))
-      return Promise.reject(
-        errors.CLOSED({ target: "the listener", reason: "the requests of this batch were already rejected" }),
-      );
-    let writing: Promise<void>[] | undefined;
-    for (let i = 0; i < entries.length; i++) {
-      const pending = settle(entries[i]!, dispositions?.[i]);
-      if (pending) (writing ??= []).push(pending);
-    }
-    return writing ? Promise.all(writing).then(() => undefined) : DONE;
+    return this.delivered.delete(this) ? this.respond(dispositions) : rejectClosed();
   }
+
+  commitPart(dispositions: readonly (Disposition | undefined)[]): Promise<void> {
+    return this.delivered.has(this) ? this.respond(dispositions) : rejectClosed();
+  }
+
+  private respond(dispositions: readonly (Disposition | undefined)[] | undefined): Promise<void> {
+    const writing: Promise<void>[] = [];
+    for (const [index, entry] of this.unanswered.entries()) {
+      if (!entry || (dispositions && !dispositions[index])) continue;
+
+      this.unanswered[index] = undefined;
+      const pending = settle(entry, dispositions?.[index]);
+      if (pending) writing.push(pending);
+    }
+    return writing.length > 0 ? Promise.all(writing).then(() => undefined) : DONE;
+  }
+}
+
+function rejectClosed(): Promise<never> {
+  const reason = "the requests of this batch were already rejected";
+  return Promise.reject(errors.CLOSED({ target: "the listener", reason }));
 }
 
 /** A response that cannot be written must not prevent the others. */
