@@ -17,7 +17,7 @@ export const COPY_SOURCES = [
   ["SQL table with a cursor", "postgres://host/db?table=orders&cursor_column=id"],
   ["SQL table with a cursor", "postgres://host/db?table=orders&cursor_column=id", { resume: true }],
   ["SQL queue", "postgres://host/db?table=jobs&delete_after_read=true"],
-  ["SQL rows to move", "postgres://host/db?table=orders&where=year < 2020&delete_after_read=true"],
+  ["SQL outbox", "postgres://host/db?table=outbox&outbox_order=id"],
   ["PostgreSQL changes", "postgres-cdc://app@host/db?tables=orders&slot_name=orders&checkpoint_store=orders.json"],
   ["PostgreSQL snapshot", "postgres-cdc://app@host/db?tables=orders&consume=snapshot"],
   ["MySQL changes", "mysql-cdc://app@host/db?tables=orders&cursor_id=orders&checkpoint_store=orders.json"],

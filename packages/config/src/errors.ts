@@ -120,6 +120,11 @@ export const configErrors = defineErrors("MQB_CONFIG", {
     kind: "config",
     message: (p) => `the step "${p.name}" cannot run here: ${p.reason}`,
   }),
+  OMITTED_FIELDS: errorRow<Record<string, never>>({
+    kind: "config",
+    message: () => "the target's list of columns omits all other fields, which are then deleted from the source",
+    hint: "use --fields or the step edit with keep instead, which checks that no field is lost",
+  }),
   LOAD_MODE: errorRow<Record<string, never>>({
     kind: "config",
     message: () => "--load-mode requires a target that is a SQL table or a collection",

@@ -22,7 +22,6 @@ export {
   toLetterRecord,
 } from "./commands/dead-letter.ts";
 export type { EndpointCommands, MiddlewareCommands, StepRequest, StoreCommands } from "./commands/definition.ts";
-export { rejectColumnSelection } from "./commands/move.ts";
 export type { ReadableColumn, ReadableTable, TableReader } from "./commands/table-reader.ts";
 export { type EndpointTraits, type StepTraits, tableTraits } from "./commands/traits.ts";
 export type { ConnectorCommands } from "./connector/define.ts";

@@ -14,7 +14,7 @@ import { CONVERSION_OPTIONS } from "./sink/unstorable.ts";
 import { insertedColumns, plainColumns, tailOf } from "./statement/insert.ts";
 import { checkLookup } from "./statement/lookup.ts";
 import { parseStatement, type Statement } from "./statement/parse.ts";
-import { checkedQuery, checkSelect, codeOf, isQueue } from "./statement/select.ts";
+import { checkedQuery, checkSelect, codeOf, isOutbox, isQueue } from "./statement/select.ts";
 import { parseTableName } from "./table-name.ts";
 import { TablePatterns } from "./table-pattern.ts";
 import { valueOptionsOf } from "./value-format.ts";
@@ -38,6 +38,7 @@ const TABLE_OPTIONS = [
   "last",
   "select_query",
   "delete_after_read",
+  "outbox_order",
   "cursor_column",
   ...CURSOR_OPTIONS,
 ] as const;
@@ -313,6 +314,16 @@ function checkTables(tables: string, driver: SqlDriver | undefined, report: Repo
 
 function checkTableInput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report): void {
   for (const option of report.enabled(["slot_name", "create_publication"])) report.needs(option, "publication");
+  if (isOutbox(config)) {
+    checkOutbox(config, report);
+    return;
+  }
+
+  if (config.where != null && config.delete_after_read) {
+    const hint =
+      "copy the rows with where, and then DELETE them in SQL; to relay and delete all rows, set outbox_order=COLUMN instead";
+    report.error("where", invalidConfig("where cannot be combined with delete_after_read", { hint }));
+  }
   report.attempt("select_query", () => checkSelect(config, driver));
   report.attempt("query", () => checkedQuery(config));
   for (const option of report.enabled(["where", "select_columns"]))
@@ -334,6 +345,15 @@ function checkTableInput(config: SqlxConfig, driver: SqlDriver | undefined, repo
     for (const option of report.enabled([...CURSOR_OPTIONS, "source_metadata"])) report.needs(option, "cursor_column");
 }
 
+function checkOutbox(config: SqlxConfig, report: Report): void {
+  for (const option of report.enabled(["query", "select_query", "where", "select_columns", "last"]))
+    report.conflict(option, "outbox_order", "an outbox delivers all rows and columns of its table");
+  for (const option of report.enabled(["cursor_column", ...CURSOR_OPTIONS, "source_metadata"]))
+    report.conflict(option, "outbox_order", "an outbox has no position, because it deletes the delivered rows");
+  if (config.delete_after_read === false)
+    report.conflict("delete_after_read", "outbox_order", "set peek to keep the rows", "delete_after_read: false");
+}
+
 function checkLast(config: SqlxConfig, report: Report): void {
   if ((config.cursor_nulls ?? "skip") !== "skip")
     report.conflict("last", "cursor_nulls", "a row without a cursor value is not among the last ones");
@@ -345,7 +365,11 @@ function checkLast(config: SqlxConfig, report: Report): void {
 function checkCursor(config: SqlxConfig, report: Report): void {
   const { cursor_id: id, cursor_safety: safety, cursor_lag_ms: lag } = config;
   if (config.delete_after_read)
-    report.conflict("delete_after_read", "cursor_column", "a cursor never writes to the table");
+    report.conflict(
+      "delete_after_read",
+      "cursor_column",
+      "a cursor never writes to the table; outbox_order=COLUMN reads rows in order and deletes them",
+    );
   if (config.checkpoint_store != null && id == null)
     report.needs("checkpoint_store", "cursor_id, the name of the position");
   report.attempt("checkpoint_store", () => checkpointLocation(config));

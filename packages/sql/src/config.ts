@@ -188,13 +188,19 @@ export const sqlxSchema = z
       ...input,
       default: false,
       description:
-        "Queue mode: delete a row when its message is acked. Otherwise it is redelivered when its 60 s lease expires. With `where`: move the matching rows of any table with a primary key.",
+        "Queue mode: delete a row when its message is acked. Otherwise it is redelivered when its 60 s lease expires.",
+    }),
+    outbox_order: text.meta({
+      ...input,
+      description:
+        "Relay the table as a transactional outbox: deliver its committed rows in the order of this column, and delete each one when it is acked. The column `payload` is the payload, and the others are metadata. One process relays at a time.",
+      examples: ["id"],
     }),
     peek: flag.meta({
       ...input,
       default: false,
       description:
-        "Queue mode: read each row once, without leasing or deleting it. `mqb copy` sets it unless `delete_after_read` is set.",
+        "Queue mode: read each row once, without leasing or deleting it. `mqb copy` sets it unless `delete_after_read` or `outbox_order` is set.",
     }),
     last: z
       .int()
@@ -328,7 +334,7 @@ export const sqlxSchema = z
         "max_connections min_connections acquire_timeout_ms response_timeout_ms idle_timeout_ms max_lifetime_ms test_before_acquire",
       "source with a cursor":
         "cursor_nulls cursor_safety cursor_lag_ms cursor_wait_ms cursor_id checkpoint_store restart_if_empty polling_interval_ms max_polling_interval_ms",
-      "source as a queue": "delete_after_read peek select_query",
+      "source as a queue": "delete_after_read outbox_order peek select_query",
       "source of changes (CDC)": "publication slot_name create_publication",
       "target of changes (CDC)": "apply_changes exactly_once",
       lookup: "lookup_query",
@@ -343,7 +349,8 @@ export const sqlxSchema = z
         "rows are appended by default; for an upsert name the key, as in key=id; to keep existing rows write on_conflict=skip; to replace all rows write load_mode=replace",
       "server_timezone use_unicode allow_public_key_retrieval auto_reconnect rewrite_batched_statements parse_time pgbouncer connection_limit":
         "it is a setting of another driver; remove it",
-      "order order_by sort": "sort in a query: query=select * from TABLE order by COLUMN",
+      "order order_by sort":
+        "sort in a query: query=select * from TABLE order by COLUMN; an outbox takes outbox_order=COLUMN",
     },
     "x-mqb-target": ["url", "table"],
     "x-mqb-source": {

@@ -5,7 +5,6 @@ import {
   type CopySource,
   type EndpointTraits,
   type RawConfig,
-  rejectColumnSelection,
   restartDefault,
   tableTraits,
 } from "@mqb/sdk/commands";
@@ -13,10 +12,11 @@ import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { cursorTable } from "@mqb/sdk/unstable";
 import { DEFAULT_SLOT, slotEffect } from "./change-capture.ts";
 import { invalidConfig } from "./errors.ts";
-import { SKIPPED_ROWS } from "./move-guard.ts";
 
 const TABLE_TOKEN = `\${metadata:${CHANGE_METADATA.table}}`;
 const FILE_PER_TABLE = `'export/?extension=csv' or 's3://bucket/\${metadata:table}/?extension=csv'`;
+const OMITTED_COLUMNS =
+  "if the outbox has a payload column, the target gets none of its other columns; add one with '|edit?set.NAME=${metadata:NAME}', or save all in file:NAME.jsonl";
 const FOLLOW_REMEDY = "set cursor_column to a column whose values increase, such as id or updated_at";
 
 export function traits(written: RawConfig, side: Side): EndpointTraits {
@@ -29,7 +29,6 @@ export function traits(written: RawConfig, side: Side): EndpointTraits {
       // A statement of the user may store the whole payload.
       content: written["insert_query"] == null ? "records" : "bytes",
       manyTables: table == null,
-      omits: written["on_conflict"] === "skip" ? "duplicates" : undefined,
     };
 
   if (written["publication"] != null) return { ...common, content: "changes", name: undefined };
@@ -42,9 +41,9 @@ export const copy: CopyDefinition = {
   source(written, request) {
     if (written["publication"] != null) return changes(written);
     if (written["table"] == null && written["query"] == null) return severalTables(written, request);
-    if (written["delete_after_read"] === true) rejectColumnSelection(request);
+    if (written["outbox_order"] != null) return outbox(written, request);
     const isQueue = written["delete_after_read"] === true || written["select_query"] != null;
-    if (isQueue && written["cursor_column"] == null) return (written["where"] == null ? queue : move)(written, request);
+    if (isQueue && written["cursor_column"] == null) return queue(written, request);
     const config = { ...written, ...(request.last !== undefined && { last: request.last }) };
     return written["cursor_column"] == null ? scan(config, request) : cursor(config, request);
   },
@@ -154,19 +153,21 @@ function cursor(config: RawConfig, request: CopyRequest): CopySource {
   };
 }
 
-function move(written: RawConfig, { peek, peer }: CopyRequest): CopySource {
-  if (!peek && peer.omits === "duplicates") throw invalidConfig(SKIPPED_ROWS.reason, { hint: SKIPPED_ROWS.hint });
-  return {
-    config: peek ? { ...written, peek } : written,
-    starts: "the first matching row",
-    ends: "the last row that matched at the start",
+function outbox(written: RawConfig, { peek, peer, steps }: CopyRequest): CopySource {
+  const config = peek ? { ...written, peek } : written;
+  const source: CopySource = {
+    config,
+    starts: "the first row in the order of outbox_order",
+    ends: "the last row that existed at the start",
     endsByDefault: true,
-    isStored: true,
     effect: `deletes the rows that it copies from the table ${written["table"]}`,
     deletes: true,
-    movesRecords: !peek && written["peek"] !== true,
-    cannotFollow: "repeat the copy, or run it on a schedule",
   };
+  if (config["peek"] === true) return { ...source, cannotFollow: "set cursor_column instead of outbox_order" };
+
+  const storesOnlyPayloads = peer.storage !== undefined && peer.content !== "envelopes" && !steps.storesMetadata;
+  if (!storesOnlyPayloads) return { ...source, movesRecords: true };
+  return { ...source, movesRecords: true, notice: OMITTED_COLUMNS };
 }
 
 function queue(written: RawConfig, { peek }: CopyRequest): CopySource {

@@ -18,7 +18,7 @@ import { ROUTE_SOURCE } from "./route-source.ts";
 import { replayCapabilities } from "./sink/idempotence.ts";
 import { changeModeOf, isLoad, isMirror, isTemplated, storedPositionsOf } from "./sink/mode.ts";
 import { STATE_TABLE } from "./state/state-store.ts";
-import { isMove, isQueue } from "./statement/select.ts";
+import { isOutbox, isQueue } from "./statement/select.ts";
 import { outputDefaults } from "./uri.ts";
 
 /** The endpoint for all SQL databases. The URL's scheme selects the driver. */
@@ -39,6 +39,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     hints(config) {
       if (config.publication != null) return { scaling: "standby" };
       if (config.cursor_column != null) return config.cursor_id == null ? {} : { scaling: "standby" };
+      if (isOutbox(config)) return config.peek ? {} : { scaling: "standby" };
       return config.delete_after_read && isQueue(config) && !config.peek ? { scaling: "shared" } : {};
     },
     async open(config, context) {
@@ -114,6 +115,7 @@ function deadLetterStore(config: SqlxConfig, suffix: string): RetainedLog | stri
 
 function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Partial<InputCapabilities> {
   if (config.publication != null) return changeCapabilities({ hasSnapshot: false });
+  if (isOutbox(config)) return outboxCapabilities(config);
   const isCursor = config.cursor_column != null;
   return {
     redelivery: "durable",
@@ -127,13 +129,25 @@ function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Part
     metadataKeys: [JSON_NULLS, ...(config.tables == null ? [] : [CHANGE_METADATA.operation, CHANGE_METADATA.table])],
     changes: config.tables != null,
     bounded: true,
-    advances: isCursor ? config.cursor_id != null : isMove(config) || (isQueue(config) && !config.peek),
+    advances: isCursor ? config.cursor_id != null : isQueue(config) && !config.peek,
     rereadsRows: isCursor && (config.cursor_id != null || !draining),
   };
 }
 
+function outboxCapabilities({ peek }: SqlxConfig): Partial<InputCapabilities> {
+  return {
+    redelivery: "durable",
+    orderedCommit: true,
+    keepsOrder: "is an outbox",
+    // Only a relay stores the salt of the ids.
+    stableIds: !peek,
+    metadataKeys: ["*"],
+    bounded: true,
+    advances: !peek,
+  };
+}
+
 function inputOrder(config: SqlxConfig): InputCapabilities["order"] {
-  if (isMove(config)) return "single-reader";
   if (config.peek) return "kept";
   // Only the statement knows which leases belong to its rows, and how long they last.
   if (config.select_query != null) return /\blocked_until\b/i.test(config.select_query) ? "none" : "single-reader";

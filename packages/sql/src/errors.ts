@@ -143,15 +143,6 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `cannot mirror ${p.source} into ${p.target}: ${p.reason}`,
     hint: (p) => p.hint,
   }),
-  NOT_MOVED: errorRow<DatabaseFailure>({
-    kind: "permanent",
-    message: (p) => `rows of ${p.target} were copied but not deleted: ${p.reason}`,
-    hint: "remove the cause and repeat the copy; set key=COLUMN on a target table, so that its earlier copies of these rows are replaced",
-  }),
-  UNSAFE_MOVE: errorRow<DatabaseFailure>({
-    kind: "config",
-    message: (p) => `cannot move rows to ${p.target}: ${p.reason}`,
-  }),
   SCHEMA_CHANGED: errorRow<{ target: string }>({
     kind: "retryable",
     message: (p) => `the definition of ${p.target} changed during a write`,

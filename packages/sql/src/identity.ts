@@ -72,7 +72,7 @@ export function identity(config: SqlxConfig, { baseDir }: { readonly baseDir: st
 
 export function restartWarning(written: RawConfig): string | undefined {
   const hasPosition = (written["cursor_column"] ?? written["publication"]) != null;
-  const isQueue = written["delete_after_read"] === true || written["select_query"] != null;
+  const isQueue = written["delete_after_read"] === true || (written["select_query"] ?? written["outbox_order"]) != null;
   if (hasPosition || isQueue) return undefined;
 
   const table = written["table"] == null ? "name one table or view, and " : "";

@@ -9,14 +9,13 @@ import { driverFor, settingsOf } from "./database.ts";
 import { errors, invalidConfig } from "./errors.ts";
 import { tableCursorSource } from "./source/cursor.ts";
 import { cursorColumns } from "./source/keyset.ts";
-import { openMove } from "./source/move.ts";
 import { hasNulls } from "./source/null-rows.ts";
 import { scanOrder } from "./source/order.ts";
-import { queueSource } from "./source/queue.ts";
+import { outboxSource, queueSource } from "./source/queue.ts";
 import { pipedScanReader, scanReader } from "./source/scan.ts";
 import { checkWhere, selectedColumns } from "./source/selection.ts";
 import { tablesReader } from "./source/tables.ts";
-import { checkedQuery, isMove, isQueue, isQueueTable } from "./statement/select.ts";
+import { checkedQuery, isOutbox, isQueue, isQueueTable } from "./statement/select.ts";
 import { parseTableName } from "./table-name.ts";
 import { valueOptionsOf } from "./value-format.ts";
 
@@ -39,12 +38,7 @@ export async function openInput(config: SqlxConfig, context: OpenContext): Promi
   const driver = driverFor(config.url, context.service);
   const target = `${driver.target(config.url)} ${config.table ?? "query"}`;
   const isScan = config.cursor_column == null ? !isQueue(config) : mayScanCursor(config, context);
-  const open = () => openScan(context, () => prepareScan(config, context, driver, target));
-  if (isMove(config) && !context.readOnly) {
-    const database = await driver.connect({ ...settingsOf(config, "input"), minConnections: 0 }, context);
-    return await openMove(config, context, database, async () => (await open())!);
-  }
-  const scan = isScan && (await open());
+  const scan = isScan && (await openScan(context, () => prepareScan(config, context, driver, target)));
   if (scan) return scan;
   if (config.select_columns != null)
     throw invalidConfig("select_columns cannot be combined with a cursor that stores its position or keeps polling", {
@@ -64,6 +58,7 @@ export async function openInput(config: SqlxConfig, context: OpenContext): Promi
       config,
       context,
     );
+  if (isOutbox(config)) return outboxSource.open(config, context, connect);
   return (config.cursor_column == null ? queueSource : tableCursorSource).open(config, context, connect);
 }
 

@@ -1,9 +1,10 @@
 import type { Side } from "@mqb/core/plugin";
 import { failedProbe, type ProbeContext, type ProbeResult } from "@mqb/sdk/commands";
 import type { SqlxConfig } from "./config.ts";
-import type { SqlDatabase } from "./contract.ts";
+import type { SqlDatabase, TableInfo } from "./contract.ts";
 import { driverFor, settingsOf } from "./database.ts";
 import { isTemplated } from "./sink/mode.ts";
+import { outboxLayout } from "./source/outbox-table.ts";
 import { parseTableName } from "./table-name.ts";
 
 /** Connects and checks that the table exists. */
@@ -29,6 +30,7 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
       if (info || willCreate)
         results.push({ check: "exists", ok: true, detail: `table ${config.table} ${found}`, identity });
       else results.push(missing(`there is no table ${config.table}`));
+      if (info && config.outbox_order != null) results.push(...probeOutbox(config, info, `${target} ${config.table}`));
       if (info && context.side === "input") results.push(...(await probeCursor(config, database, context.signal)));
     } finally {
       await database.close();
@@ -50,6 +52,15 @@ function missingFile(problem: string, config: SqlxConfig, side: Side): ProbeResu
 
 function missing(detail: string): ProbeResult {
   return { check: "exists", ok: false, detail, hint: "create it first" };
+}
+
+function probeOutbox(config: SqlxConfig, table: TableInfo, target: string): ProbeResult[] {
+  try {
+    outboxLayout(config, table, target);
+    return [];
+  } catch (error) {
+    return [failedProbe("outbox", error)];
+  }
 }
 
 /** Reports why a cursor with the default `cursor_safety` could still miss a late commit. */

@@ -5,7 +5,6 @@ import {
   type CopySource,
   type EndpointTraits,
   type RawConfig,
-  rejectColumnSelection,
   restartDefault,
   tableTraits,
 } from "@mqb/sdk/commands";
@@ -23,7 +22,6 @@ export function traits(written: RawConfig): EndpointTraits {
     content: WRAPPING_FORMAT.test(String(format)) ? "bytes" : "records",
     hasColumns: false,
     replies: written["request_reply"] === true,
-    omits: written["on_conflict"] === "skip" ? "duplicates" : undefined,
   };
 }
 
@@ -32,7 +30,6 @@ export const copy: CopyDefinition = {
   source(written, request) {
     requireCollection(written);
     const chosen = { ...written, ...consumeFor(written, request) };
-    if (modeOf(chosen) === "delete") rejectColumnSelection(request);
     const restart = modeOf(chosen) === "capture_all" && restartDefault(written, request);
     const config = { json_mode: jsonModeFor(request), ...restart, ...chosen };
     if (request.last !== undefined) Object.assign(config, { last: request.last });

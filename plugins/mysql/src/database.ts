@@ -18,6 +18,7 @@ import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
 import { execute } from "./sink/statement.ts";
 import { traitsOf } from "./sink/traits.ts";
+import { openOutbox } from "./source/outbox.ts";
 import { preparePages } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 import { prepareScan } from "./source/scan.ts";
@@ -58,6 +59,7 @@ export function mysqlDatabase(pool: Connections): SqlDatabase {
       );
     },
     startLoad,
+    outbox: async (source) => openOutbox(pool, source),
     prepareScan: (source) => prepareScan(pool, source),
     queue: async (table) => openQueue(pool, await existing(table)),
     execute: (sql, values, signal) =>

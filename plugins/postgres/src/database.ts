@@ -20,6 +20,7 @@ import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
 import { traitsOf } from "./sink/traits.ts";
+import { openOutbox } from "./source/outbox.ts";
 import { preparePages, prepareScan } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 import { openSelectedQueue } from "./source/selected-queue.ts";
@@ -101,6 +102,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       );
     },
     startLoad,
+    outbox: async (source) => openOutbox(pool, source),
     prepareScan: (source) => prepareScan(pool, source),
     async queue(table, select) {
       const info = await existing(table);

@@ -23,6 +23,7 @@ import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
 import { MARK_COMMENT, traitsOf } from "./sink/traits.ts";
+import { openOutbox } from "./source/outbox.ts";
 import { preparePages, prepareScan } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 
@@ -75,6 +76,7 @@ export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"])
         async () => preparePages(session, source, await existing(source.table)),
       ),
     startLoad,
+    outbox: (source) => openOutbox(session, source),
     prepareScan: (source) => prepareScan(session, source),
     queue: async (table) => openQueue(session, await existing(table)),
     execute: (sql, values) => session.write(() => run(sql, values)),

@@ -15,8 +15,8 @@ async function setUp() {
   return { ...shell, source, target, fail };
 }
 
-describe("a move that selects fields", () => {
-  const MOVE = "mqb copy 'sqlite:s.db?table=t&delete_after_read=true&where=id>0'";
+describe("a copy that selects fields and deletes its source", () => {
+  const MOVE = "mqb copy 'sqlite:s.db?table=t&outbox_order=id'";
 
   it("keeps the rows until the omitted columns are removed explicitly", async () => {
     const { source, fail, succeed } = await setUp();

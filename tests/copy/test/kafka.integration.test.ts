@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
 import { openPayloadCodec } from "@mqb/codecs";
 import { GrowingBuffer } from "@mqb/core/unstable";
 import { eventually } from "@mqb/testkit";
@@ -7,7 +8,7 @@ import { MongoClient } from "mongodb";
 import { createConnection } from "mysql2/promise";
 import { afterAll, expect, it, onTestFinished, vi } from "vitest";
 import { postgresDatabase, uniqueName } from "./databases.ts";
-import { createShell, recipe, serverUrl } from "./shell.ts";
+import { createShell, ROOT, recipe, serverUrl } from "./shell.ts";
 
 const { Kafka, logLevel, CompressionCodecs, CompressionTypes, ConfigResourceTypes } = kafkajs;
 // kafkajs supports only gzip by itself.
@@ -21,6 +22,7 @@ CompressionCodecs[CompressionTypes.LZ4] = () => ({
 });
 
 const command = recipe("kafka");
+const outboxCommand = recipe("outbox");
 const NOW = Date.now();
 
 async function connect(url: string) {
@@ -268,4 +270,26 @@ it("knows the key, the position and the headers of a record by their short names
   const filter = "meta.partition = 1 AND headers.trace-id = 'tk4'";
   const { lines } = await succeed(`mqb copy "$KAFKA/orders" '-|edit?${set}' --drain --filter "${filter}"`);
   expect(lines).toEqual(['{"n":4,"amount":100,"key":"k4","at":"1","trace":"tk4"}']);
+});
+
+it("relays an outbox with its key, topic and headers", async () => {
+  const { shell, name, succeed } = await setUp({ MQB__METRICS_ADDR: "127.0.0.1:0" });
+  const page = readFileSync(`${ROOT}/docs/recipes/outbox.md`, "utf8");
+  const [sql = "", yaml = ""] = page.match(/(?<=^```(?:sql|yaml)\n).*?(?=^```)/gms) ?? [];
+  const placeOrder = () =>
+    postgres.run(sql.replaceAll(" orders ", ` ${uniqueName()} `).replace("'orders'", `'${name("orders")}'`));
+  writeFileSync(shell.dir.file("mqb.yaml"), yaml);
+
+  await placeOrder();
+  expect((await succeed(outboxCommand("--peek"))).lines).toEqual(['{"total":40}']);
+  await succeed(outboxCommand("events.jsonl"));
+  expect(JSON.parse(await shell.dir.read("events.jsonl"))).toMatchObject({ metadata: { order_id: "o-1" } });
+
+  await postgres.run("DROP TABLE outbox");
+  await placeOrder();
+  shell.start("mqb --config mqb.yaml --no-ui");
+  await expect.poll(() => postgres.run("SELECT id FROM outbox"), { timeout: 60_000 }).toEqual([]);
+  expect(await first.read(name("orders"))).toMatchObject([
+    { key: Buffer.from("o-1"), value: Buffer.from('{"total":40}'), headers: { kind: Buffer.from("order_placed") } },
+  ]);
 });

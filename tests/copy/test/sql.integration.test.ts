@@ -1,5 +1,4 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import {
@@ -15,8 +14,6 @@ import {
 import { createShell, recipe } from "./shell.ts";
 
 const [pg, my] = await Promise.all([postgresDatabase(), mysqlDatabase()]);
-/** The default of `mqb copy`. */
-const STARTUP_TIMEOUT_MS = 15_000;
 const load = recipe("load-csv-into-a-database");
 const exporting = recipe("export-a-table");
 const between = recipe("copy-a-table-between-databases");
@@ -172,128 +169,6 @@ it("leaves no table of its own in the target of a one-time copy", async () => {
   expect(await pg.run("SELECT tablename FROM pg_tables WHERE schemaname = 'public'")).toEqual(["log"]);
   expect(await my.run("SHOW TABLES")).toEqual(["log"]);
   expect(await sqlite("back.db").run("SELECT name FROM sqlite_master WHERE type = 'table'")).toEqual(["log"]);
-});
-
-describe("a move", () => {
-  it("archives the old rows", async () => {
-    const { succeed } = await setUp();
-    const rows = values(range(1, 1500), (id) => `${id}, now() - interval ${id % 3 ? 7 : 5} month, ${id / 7}`);
-    await my.run(
-      `CREATE TABLE log (id bigint PRIMARY KEY, created datetime, load1 float); INSERT INTO log VALUES ${rows}`,
-    );
-    await succeed(between("log_archive"));
-    expect(await my.run("SELECT count(*), max(id % 3) FROM log")).toEqual(["500,0"]);
-    expect(await my.run("SELECT count(*), min(id % 3) FROM log_archive")).toEqual(["1000,1"]);
-  });
-
-  it("repeats a deletion that lost a deadlock, without copying its rows again", async () => {
-    const { succeed, linesOf } = await setUp();
-    await pg.run(`CREATE TABLE log (id int PRIMARY KEY); INSERT INTO log VALUES (1); CREATE SEQUENCE attempts;
-      CREATE FUNCTION collide() RETURNS trigger LANGUAGE plpgsql
-      AS $$BEGIN IF nextval('attempts') = 1 THEN RAISE deadlock_detected; END IF; RETURN OLD; END$$;
-      CREATE TRIGGER collide BEFORE DELETE ON log FOR EACH ROW EXECUTE FUNCTION collide()`);
-    await succeed('mqb copy "$PG?table=log&where=true&delete_after_read=true" old.jsonl');
-    expect(linesOf("old.jsonl")).toEqual(['{"id":1}']);
-    expect(await pg.run("SELECT (SELECT count(*) FROM log), last_value FROM attempts")).toEqual(["0,2"]);
-  });
-
-  it("waits longer than the startup timeout for a table that it searches for cascades", async () => {
-    const { start, linesOf } = await setUp();
-    await pg.run(`CREATE TABLE log (id int PRIMARY KEY); INSERT INTO log VALUES (1), (2);
-      CREATE TABLE item (id int REFERENCES log ON DELETE CASCADE)`);
-    await pg.run("BEGIN; LOCK TABLE item");
-    const move = start('mqb copy "$PG?table=log&where=id = 1&delete_after_read=true" old.jsonl');
-    try {
-      const waiting = "SELECT count(*) FROM pg_locks WHERE relation = 'item'::regclass AND NOT granted";
-      await expect.poll(() => pg.run(waiting)).toEqual(["1"]);
-      await setTimeout(STARTUP_TIMEOUT_MS + 500);
-    } finally {
-      await pg.run("ROLLBACK");
-    }
-    expect((await move.ended).code, move.stderr).toBe(0);
-    expect([linesOf("old.jsonl"), await pg.run("SELECT id FROM log")]).toEqual([['{"id":1}'], ["2"]]);
-  });
-
-  it.each([
-    ["PostgreSQL", "$PG", "bytea", "'\\x00ff'", "'o''\\é?'"],
-    ["MySQL", "$MY", "varbinary(4)", "X'00ff'", "'o''\\\\é?'"],
-    ["SQLite", "app.db", "blob", "X'00ff'", "'o''\\é?'"],
-  ])("deletes by a composite key in %s", async (_, url, binary, bytes, text) => {
-    const { succeed, sqlite, linesOf } = await setUp();
-    const database = { $PG: pg, $MY: my }[url] ?? sqlite(url);
-    const rows = ["9007199254740992", "9007199254740993"].map(
-      (n, i) => `(${text}, ${bytes}, ${n}, '2024-01-02', ${i})`,
-    );
-    await database.run(`CREATE TABLE log (s varchar(9), b ${binary}, n bigint, d date, old int, PRIMARY KEY (s, b, n, d));
-      INSERT INTO log VALUES ${rows}`);
-    await succeed(`mqb copy "${url}?table=log&where=old = 1&delete_after_read=true" old.jsonl`);
-    expect(fieldOf(linesOf("old.jsonl"), "old")).toEqual([1]);
-    expect(await database.run("SELECT old FROM log")).toEqual(["0"]);
-  });
-
-  it.each(["$PG", "$MY", "app.db"])("deletes no row that the target would not hold, in %s", async (url) => {
-    const { run, succeed, sqlite } = await setUp();
-    const database = { $PG: pg, $MY: my }[url] ?? sqlite(url);
-    await database.run(`CREATE TABLE log (id int PRIMARY KEY, up int, FOREIGN KEY (up) REFERENCES log (id) ON DELETE CASCADE);
-      CREATE TABLE item (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES log (id) ON DELETE CASCADE);
-      INSERT INTO log VALUES (1, NULL), (2, 1), (3, NULL), (4, NULL); INSERT INTO item VALUES (3)`);
-    const move = (where: string, target: string) =>
-      `mqb copy "${url}?table=log&where=${where}&delete_after_read=true" "${target}" --consume`;
-    await succeed("ln -s app.db link.db");
-    const alias = url === "app.db" ? "link.db" : `\${${url.slice(1)}/127.0.0.1/127.1}`;
-    for (const [where, target, message] of [
-      ["id = 4", `${alias}?table=log&key=id`, "this same table"],
-      ["id = 4", "other.db?table=log&on_conflict=skip", "has not stored"],
-      ["id = 1", "-", "ON DELETE CASCADE"],
-      ["id = 3", "-", "ON DELETE CASCADE"],
-    ] as const)
-      expect(await run(move(where, target))).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
-    await succeed(move("id < 3", `${url}?table=archive&key=id`));
-    expect(await database.run("SELECT id FROM log ORDER BY id")).toEqual(["3", "4"]);
-    expect(await database.run("SELECT id FROM archive ORDER BY id")).toEqual(["1", "2"]);
-  });
-
-  it("loses nothing to a cascade that arises meanwhile, to inheritance or to a partition", async () => {
-    const { run } = await setUp();
-    await pg.run(`CREATE TABLE log (id int PRIMARY KEY); INSERT INTO log VALUES (1); CREATE TABLE archive (LIKE log);
-      CREATE TABLE note (id int REFERENCES log ON DELETE CASCADE);
-      CREATE FUNCTION annotate() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO note VALUES (1); RETURN NULL; END';
-      CREATE TRIGGER annotate AFTER INSERT ON archive EXECUTE FUNCTION annotate();
-      CREATE TABLE base (id int PRIMARY KEY); CREATE TABLE heir (more text) INHERITS (base);
-      CREATE TABLE whole (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE part PARTITION OF whole DEFAULT;
-      INSERT INTO whole VALUES (1)`);
-    const move = async (table: string, target: string) =>
-      (await run(`mqb copy "$PG?table=${table}&where=true&delete_after_read=true" "$PG?table=${target}"`)).stderr;
-    expect(await move("log", "archive")).toContain("ON DELETE CASCADE");
-    expect(await move("base", "archive")).toContain("other columns would be lost");
-    expect(await move("part", "whole&key=id")).toContain("this same table");
-    expect(await pg.run("SELECT id FROM note UNION ALL SELECT id FROM whole")).toEqual(["1", "1"]);
-  });
-
-  it("keeps the rows that the target rejects, that change meanwhile, or that it cannot identify", async () => {
-    const { run, sqlite } = await setUp();
-    const database = sqlite("app.db");
-    await database.run(`CREATE TABLE log (id integer PRIMARY KEY, n int); INSERT INTO log VALUES (1, 0), (2, 0), (3, 0);
-      CREATE TABLE archive (id integer PRIMARY KEY CHECK (id <> 2), n int); CREATE TABLE keyless (n int)`);
-    const move = (table: string, target: string) =>
-      run(`mqb copy 'app.db?table=${table}&where=true&delete_after_read=true' ${target}`);
-    await move("log", "'app.db?table=archive' --on-error drop");
-    expect([await database.run("SELECT id FROM log"), await database.run("SELECT id FROM archive")]).toEqual([
-      ["2"],
-      ["1", "3"],
-    ]);
-    expect((await move("keyless", "- --consume")).stderr).toContain("has no primary key");
-    expect((await move("log", "'./app.db?table=main.LOG&key=id'")).stderr).toContain("name another table");
-
-    await pg.run(`CREATE TABLE log (id int PRIMARY KEY, n int); INSERT INTO log VALUES (1, 0), (2, 0);
-      CREATE TABLE archive (LIKE log); CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql
-      AS 'BEGIN UPDATE log SET n = 1 WHERE id = 2; RETURN NULL; END';
-      CREATE TRIGGER touch AFTER INSERT ON archive EXECUTE FUNCTION touch()`);
-    const changed = await run('mqb copy "$PG?table=log&where=true&delete_after_read=true" "$PG?table=archive"');
-    expect(changed).toMatchObject({ code: 1, stderr: expect.stringContaining("copied but not deleted") });
-    expect(await pg.run("SELECT id, n FROM log")).toEqual(["2,1"]);
-    expect(await pg.run("SELECT count(*) FROM archive")).toEqual(["2"]);
-  });
 });
 
 describe("an incremental load", () => {

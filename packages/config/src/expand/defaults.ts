@@ -5,6 +5,7 @@
 
 import type { InputCapabilities } from "@mqb/core/plugin";
 import type { CopyRequest, CopySource, CopyTarget } from "@mqb/sdk/commands";
+import { configErrors } from "../errors.ts";
 import { exactJson } from "../exact.ts";
 import { replacesPayload } from "./declarations.ts";
 import type { Flags } from "./flags.ts";
@@ -37,7 +38,11 @@ export interface SourceDefaults {
 export function sourceDefaults(tree: RouteTree, flags: Flags, scope: Scope): SourceDefaults {
   const request = { ...flags, steps: stepTraitsOf(stepDefaults(tree, undefined, flags, scope), scope) };
   const { endpoint, results } = configure(tree.source, tree.target, request, scope);
-  return { source: endpoint, described: results[0] as CopySource | undefined };
+  const described = results[0] as CopySource | undefined;
+
+  if (described?.movesRecords && !flags.peek && traitsOf(tree.target).omits === "fields")
+    throw configErrors.OMITTED_FIELDS({});
+  return { source: endpoint, described };
 }
 
 /** Configures the target for a source that has its defaults. */

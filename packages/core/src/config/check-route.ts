@@ -137,7 +137,8 @@ function planOf(
   }
   const batchSize = (raw["batch_size"] ?? output.hints.defaultBatchSize ?? options.batchSize) as number;
   const load = checkLoad({ input, output }, sinks, draining, problems);
-  const onError = options.onError ?? (output.output!.appliesChanges || load ? "fail" : "drop");
+  const needsEveryMessage = output.output!.appliesChanges || load || input.input!.keepsOrder;
+  const onError = options.onError ?? (needsEveryMessage ? "fail" : "drop");
   const positions = output.output!.requiresPositions !== undefined || endpoints.some(referencesSourceMetadata);
   const hasResponse = output.output!.replies && sinks.some(({ endpoint }) => endpoint.output!.replyOnly);
   return {

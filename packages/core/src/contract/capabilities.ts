@@ -30,6 +30,11 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
    */
   readonly order?: "kept" | "single-reader" | "none" | undefined;
   /**
+   * Set if no message may overtake one that has failed, whatever the output is. The route's policy then defaults to `fail`.
+   * The value is a clause for `mqb explain` that follows the name of the input, such as `is an outbox`.
+   */
+  readonly keepsOrder?: string | undefined;
+  /**
    * Whether the source can add its position (`mqb.src.*` metadata) to each message.
    * - `none` (default): it cannot.
    * - `transient`: it can, but a message may have a different position when it is read again.

@@ -37,7 +37,8 @@ export function readerCondition({ type, input }: ResolvedEndpoint): string | und
 export function inferOrder(input: ResolvedEndpoint, output: ResolvedEndpoint, hasHandlerKey: boolean): RouteOrder {
   const order = sourceOrder(input.input!);
   const condition = readerCondition(input);
-  const requirement = requirementOf(output);
+  const { keepsOrder } = input.input!;
+  const requirement = keepsOrder ? `the input "${input.type}" ${keepsOrder}` : requirementOf(output);
 
   let obstacle: string | undefined;
   if (order === "none") obstacle = `the input "${input.type}" has no order`;

@@ -223,7 +223,8 @@ function ordering(plan: RoutePlan): string[] {
     `${batches} processed at a time, each with at most ${batchSize} messages.`,
   ];
   if (output.output!.ordered) result.push(`The output "${output.type}" writes batches in the order of receipt.`);
-  else if (concurrency > 1) result.push("A batch may reach the output before an older one.");
+  else if (concurrency > 1 && plan.order.scope !== "all")
+    result.push("A batch may reach the output before an older one.");
   if (input.input!.orderedCommit) result.push(`The input "${input.type}" is acknowledged in the order of receipt.`);
   return result;
 }

@@ -33,11 +33,8 @@ export interface EndpointTraits {
   readonly needsAddress?: boolean | undefined;
   /** The senders of a source wait for a reply. For a target, the reply is the purpose of a request. */
   readonly replies?: boolean | undefined;
-  /**
-   * A target accepts a message without storing all of it, so a source must not delete its own record: the target omits some
-   * `fields`, or the `duplicates` of a key that it already has.
-   */
-  readonly omits?: "fields" | "duplicates" | undefined;
+  /** A target stores only some fields of a message, so a source that `movesRecords` would lose the others. */
+  readonly omits?: "fields" | undefined;
   /** The local file that a source reads or a target appends to, or a folder if it ends with `/`. `--overwrite` empties the file. */
   readonly localPath?: string | undefined;
 }

@@ -11,9 +11,8 @@ import { parseTypedPosition } from "@mqb/sdk/tables";
 import { creationLog, cursorTable } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import { driverFor } from "../database.ts";
-import { databaseLocation, plainTable } from "../identity.ts";
-import { parsePlainTableName } from "../table-name.ts";
+import { databaseIdentity, databaseLocation, plainTable } from "../identity.ts";
+import { parsePlainTableName, parseTableName } from "../table-name.ts";
 import { CheckpointTable } from "./checkpoint-table.ts";
 
 /**
@@ -55,18 +54,36 @@ export function cursorCheckpoint(
       async open() {
         if ("url" in location)
           return stateStorage(await context.openStore(location.url, { purpose: "checkpoint", namespace: table }));
-        const database = await connect();
-        const target = driverFor(config.url, context.service).target(config.url);
-        const onCreate = (): void =>
-          creationLog(context.log).info(
-            `created the table ${target} ${location.table} for the cursor's position; checkpoint_store selects another location`,
-          );
-        return (
-          database.stateTables?.positions(location.table, onCreate) ??
-          new CheckpointTable(database, location.table, onCreate)
-        );
+        const purpose = "the cursor's position; checkpoint_store selects another location";
+        return tableStorage(await connect(), location.table, context, purpose);
       },
     },
     () => context.clock.now(),
   );
+}
+
+/**
+ * Returns the record that holds the lease of an outbox and the salt of its message ids. Its name depends only on the table,
+ * so that other routes and copies compete for the same lease.
+ */
+export function outboxCheckpoint(config: SqlxConfig, context: CheckpointContext, database: SqlDatabase): Checkpoint {
+  const { schema, table } = parseTableName(config.table, "table");
+  const identity = databaseIdentity(config.url, context.baseDir);
+  const defaultSchema = { postgres: identity["schema"] ?? "public", mysql: identity["database"], sqlite: "main" };
+  const isDefault = schema === undefined || schema === defaultSchema[database.dialect];
+  const name = (isDefault ? table : `${schema}.${table}`).toLowerCase();
+
+  return storedCheckpoint(
+    {
+      key: `outbox of ${name}`,
+      source: `sqlx:${name}`,
+      open: async () => tableStorage(database, cursorTable(name), context, "the lease of the outbox"),
+    },
+    () => context.clock.now(),
+  );
+}
+
+function tableStorage(database: SqlDatabase, table: string, { log }: CheckpointContext, purpose: string) {
+  const onCreate = (): void => creationLog(log).info(`created the table ${database.target} ${table} for ${purpose}`);
+  return database.stateTables?.positions(table, onCreate) ?? new CheckpointTable(database, table, onCreate);
 }

@@ -12,7 +12,6 @@ import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
 import { changeMetadata } from "../copy-pipe.ts";
 import { errors, invalidConfig } from "../errors.ts";
-import { moveGuard } from "../move-guard.ts";
 import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
 import { writingVerb } from "../statement/lookup.ts";
 import { parseStatement } from "../statement/parse.ts";
@@ -95,7 +94,6 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
       return isDuplicateWithoutKey(sink, cause) ? suggestKey(cause as MqbError) : cause;
     },
     release,
-    guard: moveGuard(config, context, database, table),
     screen: mode === "reject" ? (batch, index) => changeToApply(changeMetadata(batch, index), mode) : undefined,
     stopsAtFailure: context.stopsAtFailure,
     schema: {

@@ -26,8 +26,6 @@ export interface PublisherSetup {
   readonly schema?: SchemaHooks;
   /** Throws a permanent error for a message that must neither be written nor define the table. */
   readonly screen?: ((batch: MessageBatch, index: number) => void) | undefined;
-  /** Precedes each write. Its error fails the batch, and is not reclassified. */
-  readonly guard?: () => Promise<void>;
   /** See `OpenContext.stopsAtFailure`. */
   readonly stopsAtFailure?: boolean | undefined;
 }
@@ -59,7 +57,6 @@ export class SqlPublisher implements Publisher {
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (this.closing) throw commonErrors.CLOSED({ target: this.setup.target });
     if (batch.length === 0) return undefined;
-    await this.setup.guard?.();
     const outcomes = await this.writeScreened(batch, signal).catch((error: unknown) =>
       new Array<Outcome>(batch.length).fill(failed(this.setup.reclassify(error, batch))),
     );

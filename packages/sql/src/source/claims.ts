@@ -4,6 +4,7 @@ import { errors } from "../errors.ts";
 
 const MAX_ATTEMPTS = 5;
 const RETRY_DELAY_MS = 50;
+const OUTBOX_HINT = "to relay and delete the rows of an outbox, set outbox_order to the column that orders them";
 
 interface Transactional<Connection> {
   transaction<T>(work: (connection: Connection) => Promise<T>, signal?: AbortSignal): Promise<T>;
@@ -29,12 +30,15 @@ export function queueTypes(
     const column = columns.find(({ name }) => (ignoresCase ? name.toLowerCase() : name) === wanted);
     if (column) return column.type;
     const names = columns.map(({ name }) => name);
-    const hint = `it has ${names.join(", ")}; to move whole rows, set where=CONDITION, or where=true for all`;
+    const hint = `it has ${names.join(", ")}; ${OUTBOX_HINT}`;
     throw errors.NO_COLUMN({ field: "a queue", column: wanted, target, columns: names }, { hint });
   };
   const id = typeOf("id");
   if (!isInteger(id))
-    throw errors.STATEMENT({ field: "table", reason: `a queue needs an integer id, but the id of ${target} is ${id}` });
+    throw errors.STATEMENT(
+      { field: "table", reason: `a queue needs an integer id, but the id of ${target} is ${id}` },
+      { hint: OUTBOX_HINT },
+    );
   return { payload: typeOf("payload"), lockedUntil: typeOf("locked_until") };
 }
 

@@ -4,11 +4,13 @@ import type { SqlxConfig } from "../config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
 import { driverFor } from "../database.ts";
 import { parseTableName, type TableName } from "../table-name.ts";
+import { openOutbox, type OutboxEntry } from "./outbox.ts";
 
 const LEASE_MS = 60_000;
 const RENEW_EVERY_MS = 20_000;
 /** A later `locked_until` is no lease: an application has delayed the row. The column may round to seconds. */
 const MAX_LEASE_MS = LEASE_MS + 1000;
+const QUEUE_COLUMNS = ["id", "payload", "locked_until", "created_at"];
 const MIN_PREVIEW_ROWS = 16;
 /** Claims that a broken connection could not release. The next one does, so that they need not wait for expiry. */
 const UNRELEASED = sessionKey<Set<Claim>>("unreleased claims");
@@ -29,10 +31,18 @@ export const queueSource = pollSource<SqlxConfig, SqlDatabase, Row>({
   open: openQueue,
 });
 
+/** Reads a table as an outbox. Rows are deleted in order, so that a restart never repeats a row without its successors. */
+export const outboxSource = pollSource<SqlxConfig, SqlDatabase, OutboxEntry>({
+  capabilities: () => ({ redelivery: "durable", orderedCommit: true, bounded: true }),
+  toMessage: ({ message }) => message,
+  open: openOutbox,
+});
+
 async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Promise<Poller<Row>> {
   const { config, client, session } = context;
   const table = parseTableName(config.table, "table");
   let queue = await client.queue(table, config.select_query ?? undefined);
+  if (config.delete_after_read && !config.peek && config.select_query == null) await reportLostColumns(context, table);
 
   // A claim skips locked rows, so the last row of the backlog can arrive before earlier ones. The drain therefore ignores
   // newer rows, and ends when no other row is pending.
@@ -101,6 +111,19 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
       await releasePending(queue, unreleased);
     },
   };
+}
+
+/** mq-bridge accepts such a table, and its other columns may be mere bookkeeping, so this is not an error. */
+async function reportLostColumns(
+  { client, log, target }: ConnectorContext<SqlxConfig, SqlDatabase>,
+  table: TableName,
+): Promise<void> {
+  const columns = (await client.describe(table))?.columns ?? [];
+  const lost = columns.map(({ name }) => name).filter((name) => !QUEUE_COLUMNS.includes(name.toLowerCase()));
+  if (lost.length === 0) return;
+
+  const remedy = "set outbox_order=id to deliver them as metadata";
+  log.warn(`the queue ${target} delivers only payload, and deletes the values of ${lost.join(", ")}; ${remedy}`);
 }
 
 function locate({ id }: Row): string {

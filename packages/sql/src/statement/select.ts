@@ -29,12 +29,12 @@ export function checkSelect(
 
 /** Whether the configuration alone selects queue mode. Otherwise `isQueueTable` decides. */
 export function isQueue(config: SqlxConfig): boolean {
-  return (config.delete_after_read === true && config.where == null) || config.select_query != null;
+  return config.delete_after_read === true || config.select_query != null || isOutbox(config);
 }
 
-/** Whether a scan deletes the rows that it has delivered. */
-export function isMove(config: SqlxConfig): boolean {
-  return config.delete_after_read === true && config.where != null && !config.peek;
+/** Whether the queue is an outbox, which has one reader and no `locked_until`. */
+export function isOutbox(config: SqlxConfig): boolean {
+  return config.outbox_order != null;
 }
 
 /** Whether a table has the columns of a queue and no others, which reading only its payloads would lose. */

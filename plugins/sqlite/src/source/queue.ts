@@ -78,7 +78,7 @@ export function openQueue(session: Access, table: TableInfo, lastId?: bigint): S
   };
 }
 
-function bytesOf(value: unknown): Uint8Array {
+export function bytesOf(value: unknown): Uint8Array {
   if (value instanceof Uint8Array) return value;
   return Buffer.from(value === null || value === undefined ? "" : String(value));
 }

@@ -1,0 +1,100 @@
+import { setTimeout } from "node:timers/promises";
+import { createBridge } from "@mqb/core";
+import { errors } from "@mqb/sdk";
+import { FakeClock, recordingLogger } from "@mqb/testkit";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { createDatabase, registry } from "./databases.ts";
+import { insert, OUTBOX, open, receive, relay, remaining, testOutbox } from "./outbox-suite.ts";
+
+describe.each(["postgres", "mariadb", "sqlite"] as const)("an outbox on %s", testOutbox);
+
+it("stops at a rejected message and keeps its row", async () => {
+  const db = await createDatabase("sqlite", OUTBOX, insert(1, 2, 3));
+  const { route, sink } = relay(db, { exit_on_empty: true });
+  sink.failWhen((message) => (message.text() === "2" ? errors.REJECTED({ target: "sink", reason: "no" }) : undefined));
+  await route.start();
+
+  expect((await route.done).outcome).toBe("failed");
+  expect(await remaining(db)).toEqual(["2", "3"]);
+});
+
+it("deletes finished rows while a slow handler works on the rest of their batch", async () => {
+  const db = await createDatabase("sqlite", OUTBOX, insert(1, 2, 3));
+  const { route } = relay(
+    db,
+    { exit_on_empty: true },
+    {
+      async handler(message) {
+        while (message.text() === "3" && (await remaining(db)).length > 1) await setTimeout(20);
+        return message;
+      },
+    },
+  );
+  await route.start();
+
+  expect((await route.done).outcome).toBe("completed");
+  expect(await remaining(db)).toEqual([]);
+});
+
+it("ends a drain at its backlog while the application keeps writing", async () => {
+  const db = await createDatabase("sqlite", OUTBOX, insert(1, 2));
+  const { route, texts } = relay(
+    db,
+    { exit_on_empty: true, drain_end: "backlog", batch_size: 1 },
+    {
+      async handler(message) {
+        await db.query("INSERT INTO outbox (payload) VALUES ('later')");
+        return message;
+      },
+    },
+  );
+  await route.start();
+  await route.done;
+
+  expect([texts(), await remaining(db)]).toEqual([
+    ["1", "2"],
+    ["3", "4"],
+  ]);
+});
+
+it("neither reads nor deletes after it has lost its lease", async () => {
+  const db = await createDatabase("sqlite", OUTBOX, insert(1));
+  const clock = new FakeClock();
+  const input = { sqlx: { url: db.url, table: "outbox", outbox_order: "id" } };
+  const former = await createBridge({ registry, clock }).openConsumer(input);
+  onTestFinished(() => former.close());
+  const stale = await receive(former);
+
+  await db.query("UPDATE mqb_cursors_outbox SET last_value = json_set(last_value, '$.lease.id', 'successor')");
+  await clock.advance(7000);
+
+  await expect(stale.commit()).rejects.toThrow("lease");
+  await expect(receive(former)).rejects.toThrow("lease");
+  expect(await remaining(db)).toEqual(["1"]);
+});
+
+it("fails instead of repeating a row that it cannot delete", async () => {
+  const keep = "CREATE TRIGGER keep BEFORE DELETE ON outbox BEGIN SELECT RAISE(IGNORE); END";
+  const consumer = await open(await createDatabase("sqlite", OUTBOX, keep, insert(1)));
+  await (await receive(consumer)).commit();
+
+  await expect(receive(consumer)).rejects.toThrow("DELETE left the row with the key 1");
+});
+
+it("leads from the plain queue mode to the outbox", async () => {
+  const db = await createDatabase(
+    "sqlite",
+    OUTBOX,
+    "CREATE TABLE jobs (id integer, payload text, locked_until datetime, kind text)",
+  );
+  const queue = { outbox_order: null, delete_after_read: true };
+  const log = recordingLogger();
+
+  await expect(open(db, queue)).rejects.toMatchObject({ hint: expect.stringContaining("outbox_order") });
+  await expect(open(db, { ...queue, where: "true" })).rejects.toThrow(
+    "where cannot be combined with delete_after_read",
+  );
+  await expect(open(db, { table: "jobs" })).rejects.toThrow("has no primary key");
+  await open(db, { ...queue, table: "jobs" }, log);
+  expect(JSON.stringify(log.entries)).toContain("deletes the values of kind");
+});
