@@ -1,4 +1,4 @@
-import { createBridge } from "@mqb/core";
+import { createBridge, type HandlerWrapper } from "@mqb/core";
 import {
   type CodeRegistry,
   command,
@@ -9,16 +9,29 @@ import {
   jsonMessage,
   openReceiver,
   openSender,
+  wrapHandler,
 } from "@mqb/handlers";
 import standard from "@mqb/standard";
 import * as z from "zod";
 
 const orderSchema = z.object({ id: z.string(), amount: z.number().positive() });
 
+/** Publishes one message per item of a basket. */
+const shipItems = command(z.object({ items: z.array(z.string()) }), ({ items }) =>
+  items.map((sku) => jsonMessage({ sku }, { kind: "shipment" })),
+);
+
+/** Logs each call. Use it as `wrapHandler(handler, logged)`. */
+const logged: HandlerWrapper = (next, messages, { log, attempt }) => {
+  log.info("handling", { ids: messages.map(({ id }) => id), attempt });
+  return next();
+};
+
 /** Dispatches on the metadata `kind`. */
 const handler = handlerByKind({
   // A command publishes its result: here, the amount with tax.
   order: command(orderSchema, ({ id, amount }) => ({ id, gross: amount * 1.19 })),
+  basket: wrapHandler(shipItems, logged),
   // An event publishes nothing.
   ping: event((message) => console.log(`ping: ${message.text()}`)),
 });

@@ -143,7 +143,7 @@ describe("a custom endpoint", () => {
     ["a string instead of a list", () => ({ receiveBatch: () => "abc" }), "MQB_HANDLERS_NO_LIST"],
     ["bytes instead of a list", () => ({ receiveBatch: () => Buffer.from("abc") }), "MQB_HANDLERS_NO_LIST"],
     ["a number instead of a list", () => ({ receiveBatch: () => 3 }), "MQB_HANDLERS_NO_LIST"],
-    ["a value that is not a message", () => ({ receiveBatch: () => [() => {}] }), "MQB_HANDLERS_NO_MESSAGE"],
+    ["a value that is not a message", () => ({ receiveBatch: () => [() => {}] }), "MQB_HANDLERS_WRONG_TYPE"],
   ])("is rejected for %s", async (_, factory, code) => {
     const { registry, bridge } = open();
     registry.registerEndpoint("shelf", factory as never);

@@ -2,6 +2,7 @@ import { codeOf, describeError, kindOf, Message } from "@mqb/core/plugin";
 import { describe, expect, expectTypeOf, it } from "vitest";
 import * as z from "zod";
 import { command, event, handlerByKind, jsonMessage } from "../src/index.ts";
+import { context } from "./setup.ts";
 
 const order = z.strictObject({ id: z.number(), items: z.array(z.string()) });
 const received = new Message(
@@ -28,7 +29,7 @@ describe("a command", () => {
     ["a number", 7, "7"],
     ["false", false, "false"],
   ])("publishes %s with the input's id and metadata", async (_, returned, payload) => {
-    const published = (await command(() => returned)(received)) as Message;
+    const published = (await command(() => returned)(received, context)) as Message;
     expect(published.text()).toBe(payload);
     expect(published.id).toBe(received.id);
     expect([...published.metadata]).toEqual([["trace", "t"]]);
@@ -36,42 +37,43 @@ describe("a command", () => {
 
   it("publishes a message as it is, and nothing when it returns nothing", async () => {
     const reply = new Message("x");
-    expect(await command(() => reply)(received)).toBe(reply);
-    for (const nothing of [undefined, null]) expect(await command(() => nothing)(received)).toBeUndefined();
-    expect(await command(async () => {})(received)).toBeUndefined();
+    expect(await command(() => reply)(received, context)).toBe(reply);
+    for (const nothing of [undefined, null]) expect(await command(() => nothing)(received, context)).toBeUndefined();
+    expect(await command(async () => {})(received, context)).toBeUndefined();
   });
 
   it("stays synchronous for a synchronous function", () => {
-    expect(command(() => "x")(received)).toBeInstanceOf(Message);
-    expect(command(order, () => undefined)(received)).toBeUndefined();
-    expect(command(async () => "x")(received)).toBeInstanceOf(Promise);
+    expect(command(() => "x")(received, context)).toBeInstanceOf(Message);
+    expect(command(order, () => undefined)(received, context)).toBeUndefined();
+    expect(command(async () => "x")(received, context)).toBeInstanceOf(Promise);
   });
 
-  it("fails permanently if its result cannot be converted to a message", async () => {
+  it("blames the program if its result cannot be converted to a message", async () => {
     const circular: Record<string, unknown> = {};
     circular["self"] = circular;
-    for (const invalid of [() => {}, circular]) {
-      const error = await failure(() => command(() => invalid)(received));
-      expect(codeOf(error)).toBe("MQB_HANDLERS_NO_MESSAGE");
-      expect(kindOf(error, "retryable")).toBe("permanent");
+    const opaque = [new Map([[1, 2]]), { tags: new Set([1]) }, [Promise.resolve(1)], new Error("x"), [1].values()];
+    for (const invalid of [() => {}, circular, [received, { a: 1 }], { event: received }, ...opaque]) {
+      const error = await failure(() => command(() => invalid)(received, context));
+      expect(codeOf(error)).toBe("MQB_HANDLERS_WRONG_TYPE");
+      expect(kindOf(error, "retryable")).toBe("config");
     }
   });
 
   it("propagates errors", async () => {
     const cause = Object.assign(new Error("no"), { retryable: false });
-    expect(await failure(() => command(() => Promise.reject(cause))(received))).toBe(cause);
-    expect(await failure(() => event(() => Promise.reject(cause))(received))).toBe(cause);
+    expect(await failure(() => command(() => Promise.reject(cause))(received, context))).toBe(cause);
+    expect(await failure(() => event(() => Promise.reject(cause))(received, context))).toBe(cause);
   });
 });
 
 describe("an event handler", () => {
   it("publishes nothing and awaits the function", async () => {
     const seen: string[] = [];
-    expect(event((message) => seen.push(message.text()))(received)).toBeUndefined();
+    expect(event((message) => seen.push(message.text()))(received, context)).toBeUndefined();
     const late = event(async (message) => {
       await Promise.resolve();
       seen.push(message.id);
-    })(received);
+    })(received, context);
     expect(seen).toHaveLength(1);
     expect(await late).toBeUndefined();
     expect(seen).toEqual([received.text(), received.id]);
@@ -85,7 +87,7 @@ describe("a handler with a schema", () => {
       expectTypeOf(message).toEqualTypeOf<Message>();
       return `${value.id} ${value.items[0]} ${message.metadata.get("trace")}`;
     });
-    expect(((await handle(received)) as Message).text()).toBe("1 a t");
+    expect(((await handle(received, context)) as Message).text()).toBe("1 a t");
   });
 
   it("supports transforming and asynchronous schemas", async () => {
@@ -94,7 +96,7 @@ describe("a handler with a schema", () => {
     await event(later, (doubled) => {
       expectTypeOf(doubled).toEqualTypeOf<number>();
       seen.push(doubled);
-    })(received);
+    })(received, context);
     expect(seen).toEqual([2]);
   });
 
@@ -104,7 +106,7 @@ describe("a handler with a schema", () => {
     ['{"id":1,"items":[],"more":1}', "MQB_HANDLERS_INVALID", /more/],
   ])("rejects %s permanently with the reason", async (payload, code, reason) => {
     const message = new Message(payload);
-    const error = await failure(() => command(order, () => expect.unreachable())(message));
+    const error = await failure(() => command(order, () => expect.unreachable())(message, context));
     expect(codeOf(error)).toBe(code);
     expect(kindOf(error, "retryable")).toBe("permanent");
     expect(describeError(error)).toMatch(reason);
@@ -114,7 +116,7 @@ describe("a handler with a schema", () => {
   it("uses a custom parser", async () => {
     const parse = (message: Message) => ({ id: Number(message.text()), items: [] });
     const handle = command(order, ({ id }) => `${id}`, { parse });
-    expect(((await handle(new Message("12"))) as Message).text()).toBe("12");
+    expect(((await handle(new Message("12"), context)) as Message).text()).toBe("12");
   });
 
   it("works with handlerByKind", async () => {
@@ -122,11 +124,13 @@ describe("a handler with a schema", () => {
       order: command(order, ({ id }) => jsonMessage({ done: id }, { kind: "done" })),
       ping: event(() => {}),
     });
-    const published = (await handle(jsonMessage({ id: 4, items: [] }, { kind: "order" }))) as Message;
+    const published = (await handle(jsonMessage({ id: 4, items: [] }, { kind: "order" }), context)) as Message;
     expect(published.text()).toBe('{"done":4}');
     expect(published.metadata.get("kind")).toBe("done");
-    expect(await handle(jsonMessage({}, { kind: "ping" }))).toBeUndefined();
-    expect(codeOf(await failure(() => handle(jsonMessage({}, { kind: "other" }))))).toBe("MQB_HANDLERS_UNKNOWN_KIND");
+    expect(await handle(jsonMessage({}, { kind: "ping" }), context)).toBeUndefined();
+    expect(codeOf(await failure(() => handle(jsonMessage({}, { kind: "other" }), context)))).toBe(
+      "MQB_HANDLERS_UNKNOWN_KIND",
+    );
   });
 
   it("validates its arguments at compile time and at runtime", () => {

@@ -2,7 +2,7 @@ import { Message } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
 import * as z from "zod";
 import { command, event, handlerByKind, jsonMessage } from "../src/index.ts";
-import { contents, through } from "./setup.ts";
+import { contents, context, through } from "./setup.ts";
 
 it("a command publishes, an event acknowledges, and invalid messages are dropped and counted", async () => {
   const seen: number[] = [];
@@ -46,8 +46,8 @@ it("dead-letters the original of an invalid message and of one whose handler kee
 
 it("passes large integers through a typed command unchanged", async () => {
   const payload = '{"id":-9007199254740993,"s":"\\"9007199254740993","n":[100000000000000000000,0.1234567890123456]}';
-  const result = await command(z.unknown(), (value) => value as object)(new Message(payload));
-  expect(result?.text()).toBe(payload);
+  const result = await command(z.unknown(), (value) => value as object)(new Message(payload), context);
+  expect((result as Message).text()).toBe(payload);
 });
 
 it.each([
@@ -56,7 +56,14 @@ it.each([
   ["NaN written as null", z.unknown(), "1", Number.NaN],
 ])("fails the message instead of producing %s", (_, schema, payload, n) => {
   const handler = command<unknown>(schema, () => ({ n }));
-  expect(() => handler(new Message(Buffer.from(payload, "latin1")))).toThrow(
+  expect(() => handler(new Message(Buffer.from(payload, "latin1")), context)).toThrow(
     expect.objectContaining({ kind: "permanent" }),
   );
+});
+
+it("counts the attempts of a message that its broker redelivers", async () => {
+  const handler = command((_, { attempt }) => (attempt < 3 ? Promise.reject(new Error("busy")) : attempt));
+  const input = { memory: { topic: "in", enable_nack: true } };
+  const { result, out } = await through({ handler }, [jsonMessage(1)], { input });
+  expect([out.map((message) => message.text()), result.accounting.nacked]).toEqual([["3"], 2]);
 });

@@ -1,9 +1,11 @@
 import { type Bridge, createBridge, type Registry, type RouteRunOptions } from "@mqb/core";
-import { batchOf, type EndpointConfig, type Message } from "@mqb/core/plugin";
+import { batchOf, type EndpointConfig, type HandlerContext, type Message, silentLogger } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
 import { createCodeRegistry } from "../src/index.ts";
 
 export const NEVER = new AbortController().signal;
+
+export const context: HandlerContext = { signal: NEVER, attempt: 1, log: silentLogger };
 
 export function bridgeOf(registry: Registry = createCodeRegistry([standard])): Bridge {
   return createBridge({ registry });

@@ -1,4 +1,4 @@
-import { typeName } from "../config/value-type.ts";
+import { isMap, typeName } from "../config/value-type.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { Message } from "../message/message.ts";
 import { inheritOrigin, SOURCE_PART } from "../message/origin.ts";
@@ -27,17 +27,21 @@ export function toResults(returned: unknown, original: Message, options: ResultO
   const { route, replyOnly } = options;
   if (returned === undefined || returned === null) return NO_RESULTS;
   if (isMessage(returned)) return [inherit(returned, original, options)];
-  if (!Array.isArray(returned)) throw coreErrors.HANDLER_RESULT({ route, what: typeName(returned) });
+  if (!Array.isArray(returned)) throw coreErrors.HANDLER_RESULT({ route, what: describe(returned) });
 
   const results = Array.from(returned, (entry: unknown) => {
     if (isMessage(entry)) return inherit(entry, original, options);
-    throw coreErrors.HANDLER_RESULT({ route, what: `an array that contains ${typeName(entry)}` });
+    throw coreErrors.HANDLER_RESULT({ route, what: `an array that contains ${describe(entry)}` });
   });
 
   // A request has one reply, so here an empty array can only be a query that found nothing.
   if (replyOnly && results.length === 0) return [original.with({ payload: "[]" })];
   if (replyOnly && results.length > 1) throw coreErrors.SEVERAL_REPLIES({ route, count: results.length });
   return results.length > 1 ? toParts(results, original, options) : results;
+}
+
+function describe(value: unknown): string {
+  return isMap(value) ? "an object that is not a Message" : typeName(value);
 }
 
 function inherit(returned: Message, original: Message, { originKeys }: ResultOptions): Message {

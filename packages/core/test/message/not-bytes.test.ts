@@ -44,14 +44,14 @@ describe("a payload that is neither bytes nor a string", () => {
     expect(consumer.acked).toEqual(["a"]);
   });
 
-  it("drops only that message if a handler creates it", async () => {
+  it("does not cost the message if a handler creates it", async () => {
     const consumer = new FakeConsumer([["a", "b", "c"]]);
     const handler = (message: Message): Message => (message.text() === "b" ? createMessage(3) : message);
     const { route, clock, publisher } = harness({ consumer, run: { handler } });
     await route.start();
-    await until(() => consumer.commits.length === 1);
-    expect(publisher.texts).toEqual(["a", "c"]);
-    expect(route.status().drops).toMatchObject([{ code: "MQB_CORE_NOT_BYTES", count: 1 }]);
-    await clock.run(route.stop());
+    await until(() => publisher.texts.length === 2);
+    const { accounting } = await clock.run(route.stop());
+    expect(consumer.acked).toEqual(["a", "c"]);
+    expect(accounting).toMatchObject({ nacked: 1, dropped: 0 });
   });
 });

@@ -11,9 +11,9 @@ const withDeadLetter = { dead_letter: { dead: {} }, max_attempts: 3 };
 async function run(texts: string[], batch: BatchHandler["batch"], options: RouteRunOptions = {}, route = {}) {
   const calls: string[] = [];
   const dead = new FakePublisher();
-  const recording: BatchHandler["batch"] = (messages) => {
+  const recording: BatchHandler["batch"] = (messages, context) => {
     calls.push(messages.map((message) => message.text()).join(" "));
-    return batch(messages);
+    return batch(messages, context);
   };
   const h = harness({
     consumer: new FakeConsumer([texts], { ends: true }),

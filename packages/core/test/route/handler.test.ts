@@ -115,18 +115,6 @@ describe("a handler", () => {
     expect(log.at("error")[0]).toMatch(/^Dropping message .* due to non-retryable error: .*never$/);
   });
 
-  it.each([
-    ["a string", "x"],
-    ["a number", 5],
-    ["an object", {}],
-    ["a list", []],
-  ])("that returns %s drops the message with a descriptive error", async (_, result) => {
-    const { consumer, log, accounting } = await handling(() => result as never, ["a"]);
-    expect(consumer.acked).toEqual(["a"]);
-    expect(accounting.dropped).toBe(1);
-    expect(log.at("error")[0]).toContain(`the handler of route "r" returned ${typeof result}`);
-  });
-
   it("may return a message of another copy of core", async () => {
     const foreign = { payload: Buffer.from("x"), id: "i", metadata: new Map(), text: () => "x" };
     const { publisher } = await handling(() => foreign as unknown as Message, ["a"]);

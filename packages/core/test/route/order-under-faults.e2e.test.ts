@@ -21,17 +21,22 @@ it.each(Array.from({ length: 150 }, (_, seed) => seed))(
     const [isKeyedSink, ordered, isSlowSink, hasDeadLetter] = [1, 2, 3, 4].map(() => pick(true, false));
     const disruption = pick(undefined, "release" as const, "lose" as const, "connection" as const);
     const poison = hasDeadLetter ? 17 : undefined;
+    // The results for offset 7 are 7, 7.25 and 7.5.
+    const fractions = mode === "no handler" ? [0] : pick([0], [0, 0.25, 0.5]);
+    const resultsOf = (offset: number) => fractions.map((fraction) => offset + fraction);
 
     const partition = new FakePartition(LENGTH);
     const dead = new FakePublisher();
     const handled: number[] = [];
     const written: number[] = [];
 
-    async function handle(messages: readonly Message[]): Promise<readonly Message[]> {
+    async function handle(messages: readonly Message[]): Promise<readonly Message[][]> {
       await sleep(h.clock, pick(1, 30, 400));
       if (random() < 0.1) throw new Error("busy");
       handled.push(...messages.map(offsetOf));
-      return messages;
+      return messages.map((message) =>
+        resultsOf(offsetOf(message)).map((value) => message.with({ payload: `${value}` })),
+      );
     }
     const publisher: FakePublisher = new FakePublisher(async (batch, _, signal) => {
       await sleep(h.clock, pick(1, 50), signal);
@@ -71,7 +76,9 @@ it.each(Array.from({ length: 150 }, (_, seed) => seed))(
     for (let round = 0; round < 1000 && partition.committed < LENGTH; round++) {
       await h.clock.advance(700);
       const isSettled = (offset: number) => written.includes(offset) || dead.texts.includes(String(offset));
-      expect(Array.from({ length: partition.committed }, (_, offset) => isSettled(offset))).not.toContain(false);
+      expect(
+        Array.from({ length: partition.committed }, (_, offset) => resultsOf(offset).every(isSettled)),
+      ).not.toContain(false);
       if (round > 3 || (disruption !== "release" && disruption !== "lose")) continue;
 
       partition.revoke(disruption);
@@ -89,9 +96,9 @@ it.each(Array.from({ length: 150 }, (_, seed) => seed))(
     if (isKeyedSink || mode.startsWith("keyed")) {
       const lastWrites = written.filter((offset, at) => written.lastIndexOf(offset) === at);
       for (let key = 0; key < KEYS; key++) {
-        const versions = lastWrites.filter((offset) => offset % KEYS === key);
+        const versions = lastWrites.filter((offset) => Math.floor(offset) % KEYS === key);
         expect(versions).toEqual(versions.toSorted((a, b) => a - b));
       }
-    } else expect(written).toHaveLength(new Set(written).size);
+    } else if (fractions.length === 1 || !disruption) expect(written).toHaveLength(new Set(written).size);
   },
 );

@@ -1,4 +1,5 @@
 import {
+  ACK,
   batchOf,
   type Consumer,
   type Delivery,
@@ -109,6 +110,8 @@ interface OpenDelivery<Item> {
   readonly entries: readonly Entry<Item>[];
   /** The indexes that `commitPart` has settled. */
   settled: Set<number> | undefined;
+  /** The indexes whose reply was sent ahead of their ack. */
+  replied?: Set<number>;
 }
 
 /** In a drain, the wait for new messages after which unsettled ones are assumed to block the prefetch window. */
@@ -448,21 +451,20 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
 
     const { entries, settled } = delivery;
     this.unsettled.delete(delivery);
-    await this.settle(without(entries, settled), dispositions && without(dispositions, settled));
+    await this.settle(without(entries, settled), dispositions && without(unsent(delivery, dispositions), settled));
   }
 
-  private async commitPart(
-    delivery: OpenDelivery<Item>,
-    dispositions: readonly (Disposition | undefined)[],
-  ): Promise<void> {
+  private async commitPart(delivery: OpenDelivery<Item>, given: readonly (Disposition | undefined)[]): Promise<void> {
+    const isOrdered = this.capabilities.orderedCommit ?? true;
+    if (isOrdered && this.handlers.reply) await this.replyAhead(delivery, given);
     while (this.renewal) await this.renewal;
     this.assertOpen(delivery);
 
     // An ordered ack may be cumulative, so only the finished start of the oldest delivery is safe.
-    const isOrdered = this.capabilities.orderedCommit ?? true;
     const [oldest] = this.unsettled;
     if (isOrdered && (delivery !== oldest || this.commitsInFlight > 0)) return;
 
+    const dispositions = unsent(delivery, given);
     const settled = (delivery.settled ??= new Set());
     const finished: Entry<Item>[] = [];
     const results: Disposition[] = [];
@@ -475,6 +477,26 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       results.push(disposition);
     }
     if (finished.length > 0) await this.settle(finished, results);
+  }
+
+  /** An ordered ack waits for the slow requests before it, but its reply need not. */
+  private async replyAhead(delivery: OpenDelivery<Item>, given: readonly (Disposition | undefined)[]): Promise<void> {
+    this.assertOpen(delivery);
+    const dispositions = unsent(delivery, given);
+    if (!dispositions.some((disposition) => disposition?.type === "reply")) return;
+
+    const send = async ({ item }: Entry<Item>, index: number): Promise<void> => {
+      const disposition = dispositions[index];
+      if (disposition?.type !== "reply") return;
+      await this.handlers.reply?.(item, disposition.message);
+      (delivery.replied ??= new Set()).add(index);
+    };
+    try {
+      await Promise.all(delivery.entries.map(send));
+    } catch (error) {
+      this.fail(error);
+      throw this.connection.classify(error);
+    }
   }
 
   /** Passes entries that have just left `unsettled` to their handlers. */
@@ -567,6 +589,14 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
 export function leaseLost(target: string): MqbError {
   const reason = "the lease of unacknowledged messages has expired, so another reader may have them";
   return errors.UNAVAILABLE({ target, reason });
+}
+
+/** Replaces the replies that were already sent by plain acks. */
+function unsent<Given extends Disposition | undefined>(
+  { replied }: OpenDelivery<unknown>,
+  dispositions: readonly Given[],
+): readonly (Given | Disposition)[] {
+  return replied ? dispositions.map((disposition, index) => (replied.has(index) ? ACK : disposition)) : dispositions;
 }
 
 function without<T>(values: readonly T[], indexes: ReadonlySet<number> | undefined): readonly T[] {

@@ -263,7 +263,10 @@ export class StagedDelivery {
     this.forwardAt = this.context.clock.monotonic() + this.intervalMs;
     const forward = async (): Promise<void> => {
       if (this.progress === "source committed") return;
-      const finished = this.finished().map((disposition) => (disposition?.type === "nack" ? undefined : disposition));
+
+      // A listener's caller waits for its error. But a stage with state must see the nack, in `onCommit`, before the caller retries.
+      const passesNacks = this.context.routeInput?.listener && !this.onCommitPart;
+      const finished = this.finished().map((given) => (given?.type === "nack" && !passesNacks ? undefined : given));
       const dispositions = this.onCommitPart ? await this.onCommitPart(finished) : finished;
       if (dispositions.some(Boolean)) await this.delivery.commitPart?.(dispositions);
     };
