@@ -69,6 +69,12 @@ catalogs:
     '@opentelemetry/api':
       specifier: 1.9.0
       version: 1.9.0
+    '@opentelemetry/context-async-hooks':
+      specifier: 2.12.1
+      version: 2.12.1
+    '@opentelemetry/core':
+      specifier: 2.12.1
+      version: 2.12.1
     '@opentelemetry/exporter-trace-otlp-proto':
       specifier: 0.223.2
       version: 0.223.2
@@ -1946,6 +1952,12 @@ importers:
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.9.0
+      '@opentelemetry/context-async-hooks':
+        specifier: 'catalog:'
+        version: 2.12.1(@opentelemetry/api@1.9.0)
+      '@opentelemetry/core':
+        specifier: 'catalog:'
+        version: 2.12.1(@opentelemetry/api@1.9.0)
       '@opentelemetry/exporter-trace-otlp-proto':
         specifier: 'catalog:'
         version: 0.223.2(@opentelemetry/api@1.9.0)
@@ -2425,12 +2437,21 @@ importers:
       '@mqb/compression':
         specifier: workspace:*
         version: link:../../plugins/compression
+      '@mqb/config':
+        specifier: workspace:*
+        version: link:../../packages/config
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@mqb/dir-spool':
+        specifier: workspace:*
+        version: link:../../plugins/dir-spool
       '@mqb/grpc':
         specifier: workspace:*
         version: link:../../plugins/grpc
+      '@mqb/handlers':
+        specifier: workspace:*
+        version: link:../../packages/handlers
       '@mqb/http':
         specifier: workspace:*
         version: link:../../plugins/http
@@ -2443,9 +2464,18 @@ importers:
       '@mqb/nats':
         specifier: workspace:*
         version: link:../../plugins/nats
+      '@mqb/otel':
+        specifier: workspace:*
+        version: link:../../plugins/otel
       '@mqb/redis':
         specifier: workspace:*
         version: link:../../plugins/redis
+      '@mqb/sled':
+        specifier: workspace:*
+        version: link:../../plugins/sled
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -2458,6 +2488,12 @@ importers:
       '@mqb/zeromq':
         specifier: workspace:*
         version: link:../../plugins/zeromq
+      '@opentelemetry/api':
+        specifier: 'catalog:'
+        version: 1.9.0
+      '@opentelemetry/sdk-trace-base':
+        specifier: 'catalog:'
+        version: 2.12.1(@opentelemetry/api@1.9.0)
       ioredis:
         specifier: 'catalog:'
         version: 6.2.0
@@ -4364,6 +4400,12 @@ packages:
   '@opentelemetry/api@1.9.0':
     resolution: {integrity: sha512-3giAOQvZiH5F9bMlMiv8+GSPMeqg0dbaeo58/0SlA9sxSqZhnUtxzX9/2FzyhS9sWQf5S0GJE0AKBrFqjpeYcg==}
     engines: {node: '>=8.0.0'}
+
+  '@opentelemetry/context-async-hooks@2.12.1':
+    resolution: {integrity: sha512-1+zgZyD7QvBr0/K6+FVx5UAzdGo0shnQf8pbWUFFbj43qZPIKTtfK4xX4J3bS7AmkifiZzAEMdk8dztiEfkgmg==}
+    engines: {node: ^18.19.0 || >=20.6.0}
+    peerDependencies:
+      '@opentelemetry/api': '>=1.0.0 <1.10.0'
 
   '@opentelemetry/core@2.12.1':
     resolution: {integrity: sha512-3hr6Pj0/G0oVgIGb97IVcw9BjZ6eudonKjrmQxw7JquyU/XmVbJelkmyoU0sT/OvHGkv+r1tcrwv8MbSX7aKHw==}
@@ -9369,11 +9411,15 @@ snapshots:
 
   '@opentelemetry/api-logs@0.223.2':
     dependencies:
-      '@opentelemetry/api': 1.9.0
+      '@opentelemetry/api': 1.10.0
 
   '@opentelemetry/api@1.10.0': {}
 
   '@opentelemetry/api@1.9.0': {}
+
+  '@opentelemetry/context-async-hooks@2.12.1(@opentelemetry/api@1.9.0)':
+    dependencies:
+      '@opentelemetry/api': 1.9.0
 
   '@opentelemetry/core@2.12.1(@opentelemetry/api@1.9.0)':
     dependencies:

@@ -44,6 +44,8 @@ catalog:
   "@microsoft/api-extractor": 7.61.0
   "@noble/ciphers": 2.4.0
   "@opentelemetry/api": 1.9.0 # the newest minor that the 2.x SDK accepts; the 3.x SDK needs Node 22
+  "@opentelemetry/context-async-hooks": 2.12.1
+  "@opentelemetry/core": 2.12.1
   "@opentelemetry/exporter-trace-otlp-proto": 0.223.2
   "@opentelemetry/resources": 2.12.1
   "@opentelemetry/sdk-trace-base": 2.12.1

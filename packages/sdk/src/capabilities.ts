@@ -36,6 +36,17 @@ export interface SdkOutputCapabilities {
 
 /** The members of `EndpointHints` that only plugins read. */
 export interface SdkEndpointHints {
+  /** The names for the messaging attributes of OpenTelemetry spans. They are exported, so they must not contain secrets. */
+  readonly messaging?:
+    | {
+        /** The value of `messaging.system`, such as `rabbitmq`. Default: the endpoint type. */
+        readonly system?: string | undefined;
+        /** The topic, queue or table. On an output, it may be a template. */
+        readonly destination?: string | null | undefined;
+        /** The consumer group. It is ignored on an output. */
+        readonly group?: string | null | undefined;
+      }
+    | undefined;
   /** Output: one request produces the replies for a whole batch, so callers need not send messages individually. */
   readonly batchedReplies?: boolean | undefined;
   /** Input: the active setting that makes the source retain nothing between runs, which defeats `pin`. */

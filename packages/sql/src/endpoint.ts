@@ -36,12 +36,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   input: {
     capabilities: inputCapabilities,
     readOnly: true,
-    hints(config) {
-      if (config.publication != null) return { scaling: "standby" };
-      if (config.cursor_column != null) return config.cursor_id == null ? {} : { scaling: "standby" };
-      if (isOutbox(config)) return config.peek ? {} : { scaling: "standby" };
-      return config.delete_after_read && isQueue(config) && !config.peek ? { scaling: "shared" } : {};
-    },
+    hints: (config) => ({ ...scalingOf(config), messaging: { destination: config.table } }),
     async open(config, context) {
       const changes = changesOf(config, context.service);
       return changes ? changes.capture.open(changes.settings, context) : openInput(config, context);
@@ -50,6 +45,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   output: {
     capabilities: outputCapabilities,
     hints: (config) => ({
+      messaging: { destination: config.table },
       batchedReplies: config.lookup_query != null,
       // Each batch is one transaction.
       ...((config.columns === "detect" || isMirror(config)) && { defaultBatchSize: 8192 }),
@@ -187,4 +183,11 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
 
 function isUpsert({ columns, key, on_conflict }: SqlxConfig): boolean {
   return columns != null && (keyNames(key).length > 0 || on_conflict === "update");
+}
+
+function scalingOf(config: SqlxConfig): { readonly scaling?: "standby" | "shared" } {
+  if (config.publication != null) return { scaling: "standby" };
+  if (config.cursor_column != null) return config.cursor_id == null ? {} : { scaling: "standby" };
+  if (isOutbox(config)) return config.peek ? {} : { scaling: "standby" };
+  return config.delete_after_read && isQueue(config) && !config.peek ? { scaling: "shared" } : {};
 }

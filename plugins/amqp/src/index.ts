@@ -84,6 +84,10 @@ const plugin: Plugin = definePlugin({
     description: "RabbitMQ queues and exchanges (AMQP 0-9-1).",
     schema,
     nameField: "queue",
+    messaging({ exchange, routing_key, queue }, { side }) {
+      const parts = side === "input" ? [queue] : [exchange, routing_key ?? queue];
+      return { system: "rabbitmq", destination: parts.filter(Boolean).join(":") };
+    },
     check,
     uri: {
       schemes: ["amqp", "amqps", "rabbitmq", "rabbitmqs"],

@@ -76,6 +76,10 @@ const plugin: Plugin = definePlugin({
     name: "aws",
     description: "Amazon SQS queues and Amazon SNS topics",
     schema,
+    messaging: ({ queue_url, topic_arn }) =>
+      queue_url
+        ? { system: "aws_sqs", destination: addressOf(queue_url).path.split("/").at(-1) }
+        : { system: "aws.sns", destination: topic_arn?.split(":").at(-1) },
     check,
     commands: {
       identity: ({ queue_url, topic_arn }) => ({ ...addressOf(queue_url ?? "", 80, 443), topic_arn }),

@@ -69,6 +69,7 @@ const plugin: Plugin = definePlugin({
     aliases: ["spool", "dirspool"],
     description: "A crash-safe queue in a directory, with one file per message",
     schema,
+    messaging: ({ path }) => ({ destination: path }),
     check,
     uri: { schemes: ["spool", "dir-spool", "dirspool"], localPath: "path" },
     target: (config) => `spool ${config.path}`,

@@ -117,6 +117,7 @@ const { endpoints, schemes } = defineConnector<Config, Client>({
   description: "gRPC: the Bridge service as a client or server, or any method described by Protobuf descriptors",
   schema,
   check,
+  messaging: ({ method_name, topic }) => ({ destination: method_name ?? topic }),
   uri: { schemes: ["grpc", "grpcs"], path: "topic" },
   commands: {
     identity: ({ url, topic, service_name, method_name }) => ({

@@ -51,6 +51,7 @@ export const http = defineEndpoint<HttpConfig>({
     }),
     hints: (config) => ({
       scaling: "shared",
+      messaging: { destination: httpAddressOf(config.url).server },
       ...(config.fire_and_forget && { durableSetting: "fire_and_forget: false" }),
     }),
     open: openSource,
@@ -64,6 +65,8 @@ export const http = defineEndpoint<HttpConfig>({
       idempotent: false,
       ...(!config.allow_override && { guardedKeys: GUARDED_KEYS }),
     }),
+    // The path and the query of a URL can contain secrets.
+    hints: ({ url }) => ({ messaging: { destination: httpAddressOf(url).server } }),
     open: openSink,
   },
 });

@@ -27,6 +27,7 @@ export function createPlugin(startHelper: StartHelper): Plugin {
     name: "ibmmq",
     description: "Queues and topics of an IBM MQ queue manager (not verified against a server)",
     schema,
+    messaging: ({ topic, queue }) => ({ destination: topic ?? queue }),
     check,
     uri: {
       schemes: ["ibmmq", "ibm-mq"],

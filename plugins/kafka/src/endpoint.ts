@@ -66,10 +66,11 @@ export const kafka = defineEndpoint<KafkaConfig>({
       advances: commits(config),
       ...(config.key_field != null && { changes: true, forwardsChanges: true }),
     }),
-    hints: (config) =>
-      commits(config)
-        ? { scaling: "shared" }
-        : { durableSetting: config.group_id == null ? "group_id" : "peek: false" },
+    hints(config) {
+      const messaging = messagingOf(config);
+      if (commits(config)) return { messaging, scaling: "shared" };
+      return { messaging, durableSetting: config.group_id == null ? "group_id" : "peek: false" };
+    },
     readOnly: true,
     open: reopening(openConsumer),
   },
@@ -85,9 +86,14 @@ export const kafka = defineEndpoint<KafkaConfig>({
       ...(config.transactional_id == null ? {} : { requiresPositions: "transactional_id" }),
       unsafeBufferReuse: config.delayed_ack !== true,
     }),
+    hints: (config) => ({ messaging: messagingOf(config) }),
     open: reopening(openPublisher),
   },
 });
+
+function messagingOf({ topic, group_id }: KafkaConfig) {
+  return { destination: [topic].flat().join(","), group: group_id };
+}
 
 function commits(config: KafkaConfig): boolean {
   return config.group_id != null && !config.peek;

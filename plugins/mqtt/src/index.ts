@@ -91,6 +91,7 @@ const { endpoints, schemes } = defineConnector<Config, Client>({
     resume,
   },
   nameField: "topic",
+  messaging: ({ topic }) => ({ destination: topic }),
   uri: { schemes: ["mqtt", "mqtts"], path: "topic" },
   target,
   client: {

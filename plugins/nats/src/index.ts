@@ -82,6 +82,7 @@ export default definePlugin({
     description: "NATS JetStream streams and core NATS subjects, with request/reply",
     schema: natsSchema,
     nameField: "subject",
+    messaging: ({ subject, durable }) => ({ destination: subject, group: durable }),
     uri: { schemes: ["nats"], path: "subject" },
     target({ url, subject, stream }) {
       const name = subject === ALL_SUBJECTS && stream != null ? `stream ${stream}` : `subject ${subject}`;

@@ -1,5 +1,6 @@
 import { API_VERSION, defineMiddleware, definePlugin, field, type Plugin } from "@mqb/sdk";
 import * as z from "zod";
+import { traceApplication } from "./application.ts";
 import { tracedConsumer, tracedPublisher } from "./middleware.ts";
 import { openTracing } from "./provider.ts";
 
@@ -24,14 +25,21 @@ const otel = defineMiddleware({
   schema: otelSchema,
   readOnly: true,
   preservesPayload: true,
+  commands: { role: "trace" },
   effects: () => ({ writes: { "metadata:traceparent": ["generated"], "metadata:tracestate": ["generated"] } }),
   async input(inner, { spans }, context) {
     const tracing = !context.readOnly && (await openTracing(context));
-    return tracing ? tracedConsumer(inner, tracing, spans) : inner;
+    if (!tracing) return inner;
+
+    traceApplication(tracing, context);
+    return tracedConsumer(inner, tracing, spans);
   },
   async output(inner, { spans }, context) {
     const tracing = !context.readOnly && (await openTracing(context));
-    return tracing ? tracedPublisher(inner, tracing, spans) : inner;
+    if (!tracing) return inner;
+
+    traceApplication(tracing, context);
+    return tracedPublisher(inner, tracing, spans);
   },
 });
 

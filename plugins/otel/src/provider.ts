@@ -1,5 +1,6 @@
-import { errors, type OpenContext, sessionKey } from "@mqb/sdk";
+import { errors, type MiddlewareContext, type OpenContext, sessionKey } from "@mqb/sdk";
 import type { ProxyTracerProvider, TracerProvider } from "@opentelemetry/api";
+import { describeEndpoint } from "./endpoint.ts";
 import type { Api, Tracing } from "./tracing.ts";
 
 const TRACER_NAME = "@mqb/otel";
@@ -10,13 +11,28 @@ const PROVIDER = sessionKey<{ readonly value: TracerProvider } & AsyncDisposable
  * there is neither.
  * @throws A `config` error if the `OTEL_*` variables select an exporter that is not supported.
  */
-export async function openTracing(context: OpenContext): Promise<Tracing | undefined> {
-  const { route, path, log } = context;
+export async function openTracing(context: MiddlewareContext<unknown>): Promise<Tracing | undefined> {
+  const { route, path, log, redact = (text) => text } = context;
   const api = await import("@opentelemetry/api");
   const provider = globalProvider(api) ?? (isExportEnabled() ? await exportingProvider(context) : undefined);
-  if (provider) return { api, tracer: provider.getTracer(TRACER_NAME), route };
-  log.info(`${path}: tracing is off; set OTEL_EXPORTER_OTLP_ENDPOINT or register a tracer provider`);
-  return undefined;
+  if (!provider) {
+    log.info(`${path}: tracing is off; set OTEL_EXPORTER_OTLP_ENDPOINT or register a tracer provider`);
+    return undefined;
+  }
+
+  await ensureContextManager(api);
+  const { suppressTracing } = await import("@opentelemetry/core");
+  const tracer = provider.getTracer(TRACER_NAME);
+  return { api, tracer, route, endpoint: describeEndpoint(context), redact, suppressTracing };
+}
+
+/** Without a context manager, no span is ever active. The API has only a global one, and it holds no resources. */
+async function ensureContextManager({ context, createContextKey, ROOT_CONTEXT }: Api): Promise<void> {
+  const { AsyncLocalStorageContextManager } = await import("@opentelemetry/context-async-hooks");
+
+  const probe = ROOT_CONTEXT.setValue(createContextKey("mqb probe"), true);
+  const isRegistered = context.with(probe, () => context.active() === probe);
+  if (!isRegistered) context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
 }
 
 function globalProvider(api: Api): TracerProvider | undefined {

@@ -1,6 +1,8 @@
-import type { MessageBatch, Metadata } from "@mqb/sdk";
+import type { MessageBatch } from "@mqb/sdk";
 import { withMetadata } from "@mqb/sdk/unstable";
 import type * as otel from "@opentelemetry/api";
+import type { TracedEndpoint } from "./endpoint.ts";
+import { readContext, withContext } from "./trace-context.ts";
 
 /** The OpenTelemetry API, which is imported when a route opens. */
 export type Api = typeof otel;
@@ -11,37 +13,68 @@ export interface Tracing {
   readonly api: Api;
   readonly tracer: otel.Tracer;
   readonly route: string;
+  readonly endpoint: TracedEndpoint;
+  /** Masks the secrets that the host knows. */
+  readonly redact: (text: string) => string;
+  /** Returns a context in which instrumented libraries create no spans and add no headers. */
+  readonly suppressTracing: (context: otel.Context) => otel.Context;
 }
+
+type Operation = "receive" | "process" | "send";
 
 /** The SDK's default limit of links per span. */
 const MAX_LINKS = 128;
 
 /** Starts one span per message, or a single one for the batch. */
-export function startSpans(
-  { api, tracer, route }: Tracing,
-  operation: "receive" | "send",
-  mode: SpanMode,
+export function startSpans(tracing: Tracing, operation: Operation, mode: SpanMode, batch: MessageBatch): otel.Span[] {
+  if (mode === "batch") return [startBatchSpan(tracing, operation, batch)];
+  return Array.from({ length: batch.length }, (_, index) => startMessageSpan(tracing, operation, batch, index));
+}
+
+export function startMessageSpan(
+  tracing: Tracing,
+  operation: Operation,
   batch: MessageBatch,
-): otel.Span[] {
-  const kind = operation === "receive" ? api.SpanKind.CONSUMER : api.SpanKind.PRODUCER;
-  const start = (parent: otel.SpanContext | undefined, { attributes, links = [] }: otel.SpanOptions = {}): otel.Span =>
-    tracer.startSpan(
-      `${route} ${operation}`,
-      { kind, attributes: { "mqb.route": route, ...attributes }, links },
-      parent ? api.trace.setSpanContext(api.ROOT_CONTEXT, parent) : api.ROOT_CONTEXT,
-    );
-  if (mode === "batch") {
-    const parents = distinctParents(api, batch);
-    const attributes = { "messaging.batch.message_count": batch.length };
-    if (parents.length === 1) return [start(parents[0], { attributes })];
-    return [start(undefined, { attributes, links: parents.map((context) => ({ context })) })];
+  index: number,
+): otel.Span {
+  const span = startSpan(tracing, operation, readContext(batch.metadata(index), tracing.api.createTraceState));
+
+  // Ids are generated lazily, so request one only for a sampled span.
+  if (span.isRecording()) {
+    span.setAttribute("messaging.message.id", batch.id(index));
+    const destination = tracing.endpoint.destinationOf?.(batch, index);
+    if (destination) span.setAttribute("messaging.destination.name", tracing.redact(destination));
   }
-  return Array.from({ length: batch.length }, (_, index) => {
-    const span = start(readContext(batch.metadata(index), api.createTraceState));
-    // Ids are generated lazily, so request one only for a sampled span.
-    if (span.isRecording()) span.setAttribute("messaging.message.id", batch.id(index));
-    return span;
-  });
+  return span;
+}
+
+/** A span has one parent, so it continues a trace only if no message belongs to another. It links to the messages. */
+export function startBatchSpan(tracing: Tracing, operation: Operation, batch: MessageBatch): otel.Span {
+  const parents = distinctParents(tracing.api, batch);
+  const [first] = parents;
+  const sharesTrace = parents.every(({ traceId }) => traceId === first?.traceId);
+  const links = parents.length > 1 ? parents.map((context) => ({ context })) : [];
+
+  const span = startSpan(tracing, operation, sharesTrace ? first : undefined, links);
+  return span.setAttribute("messaging.batch.message_count", batch.length);
+}
+
+/** Ignores the active context, which belongs to whichever message or timer caused this batch to be read or written. */
+function startSpan(
+  { api, tracer, route, endpoint }: Tracing,
+  operation: Operation,
+  parent: otel.SpanContext | undefined,
+  links: otel.Link[] = [],
+): otel.Span {
+  const kind = operation === "send" ? api.SpanKind.PRODUCER : api.SpanKind.CONSUMER;
+  const attributes = {
+    ...endpoint.attributes,
+    "mqb.route": route,
+    "messaging.operation.name": operation,
+    "messaging.operation.type": operation,
+  };
+  const context = parent ? api.trace.setSpanContext(api.ROOT_CONTEXT, parent) : api.ROOT_CONTEXT;
+  return tracer.startSpan(`${route} ${operation}`, { kind, attributes, links }, context);
 }
 
 function distinctParents(api: Api, batch: MessageBatch): otel.SpanContext[] {
@@ -58,55 +91,4 @@ export function injectSpans(batch: MessageBatch, spans: readonly otel.Span[]): M
   return withMetadata(batch, (index) =>
     withContext(batch.metadata(index), spans[spans.length === 1 ? 0 : index]!.spanContext()),
   );
-}
-
-/** Ends a span, with an error status if `error` is given. */
-export function endSpan({ api }: Tracing, span: otel.Span, error?: string): void {
-  if (error !== undefined) span.setStatus({ code: api.SpanStatusCode.ERROR, message: error });
-  span.end();
-}
-
-/** The metadata keys of the W3C Trace Context. */
-const TRACEPARENT = "traceparent";
-const TRACESTATE = "tracestate";
-
-/** Version 00 ends after the flags; later versions may append fields. */
-const PARENT = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
-const NO_TRACE = "0".repeat(32);
-const NO_SPAN = "0".repeat(16);
-const MAX_STATE_LENGTH = 8192;
-
-/** Extracts the parent span of a message. Returns `undefined` if `traceparent` is missing or invalid. */
-export function readContext(
-  metadata: Metadata,
-  parseState: (text: string) => otel.TraceState,
-): otel.SpanContext | undefined {
-  const text = metadata.get(TRACEPARENT);
-  const parts = text === undefined ? null : PARENT.exec(text.trim());
-  if (!parts) return undefined;
-  const [, version, traceId, spanId, flags, more] = parts as unknown as readonly string[];
-  if (version === "ff" || (version === "00" && more !== undefined)) return undefined;
-  if (traceId === NO_TRACE || spanId === NO_SPAN) return undefined;
-  const state = metadata.get(TRACESTATE);
-  return {
-    traceId: traceId!,
-    spanId: spanId!,
-    traceFlags: Number.parseInt(flags!, 16),
-    isRemote: true,
-    ...(state !== undefined && state.length <= MAX_STATE_LENGTH ? { traceState: parseState(state) } : {}),
-  };
-}
-
-/** Returns a copy of the metadata with the given span as the parent. */
-export function withContext(
-  metadata: Metadata,
-  { traceId, spanId, traceFlags, traceState }: otel.SpanContext,
-): Metadata {
-  const changed = new Map(metadata);
-  const flags = (traceFlags & 0xff).toString(16).padStart(2, "0");
-  changed.set(TRACEPARENT, `00-${traceId}-${spanId}-${flags}`);
-  const state = traceState?.serialize();
-  if (state) changed.set(TRACESTATE, state);
-  else changed.delete(TRACESTATE);
-  return changed;
 }

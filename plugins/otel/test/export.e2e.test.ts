@@ -56,6 +56,7 @@ async function startReceiver(status = 200) {
 
 afterEach(() => {
   api.trace.disable();
+  api.context.disable();
   vi.unstubAllEnvs();
 });
 

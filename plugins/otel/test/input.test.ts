@@ -5,6 +5,12 @@ import { describe, expect, it } from "vitest";
 import { tracedConsumer } from "../src/middleware.ts";
 import { never, parentOf, SPAN, SpanRecorder, summarize, TRACE, traceparentOf } from "./support.ts";
 
+const ATTRIBUTES = {
+  "mqb.route": "orders",
+  "messaging.operation.name": "receive",
+  "messaging.operation.type": "receive",
+};
+
 const traced = (text: string) =>
   new Message(
     text,
@@ -32,7 +38,7 @@ describe("a span for each received message", () => {
       name: "orders receive",
       kind: "CONSUMER",
       error: undefined,
-      attributes: { "mqb.route": "orders", "messaging.message.id": delivery.batch.id(0) },
+      attributes: { ...ATTRIBUTES, "messaging.message.id": delivery.batch.id(0) },
       parent: `${TRACE}-${SPAN}`,
       links: [],
     });
@@ -84,6 +90,27 @@ describe("a span for each received message", () => {
     ]);
   });
 
+  it("ends when its own message is settled", async () => {
+    await using recorded = new SpanRecorder();
+    const settle = async () => {};
+    const batch = slabOf([new Message("slow"), new Message("fast")]);
+    const source = { receive: async () => ({ batch, commit: settle, commitPart: settle }), close: settle };
+    const delivery = await tracedConsumer(source, recorded.tracing, "message").receive(2, never);
+
+    await delivery.commitPart?.([undefined, ACK]);
+    expect(recorded.spans.map(traceparentOf)).toEqual([parentOf(delivery.batch.at(1))]);
+
+    await delivery.commit([{ type: "reject" }, ACK]);
+    expect(recorded.spans.map((span) => summarize(span).error)).toEqual([undefined, "rejected"]);
+  });
+
+  it("continues and replaces a capitalized header", async () => {
+    await using recorded = new SpanRecorder();
+    const message = new Message("a", new Map([["Traceparent", `00-${TRACE}-${SPAN}-01`]]));
+    const { delivery } = await received(recorded, "message", message);
+    expect([...delivery.batch.metadata(0)]).toEqual([["traceparent", expect.stringContaining(TRACE)]]);
+  });
+
   it("propagates the decision not to sample", async () => {
     await using recorded = new SpanRecorder(new AlwaysOffSampler());
     const { delivery } = await received(recorded, "message", traced("a"));
@@ -105,7 +132,7 @@ describe("a span for each received batch", () => {
       name: "orders receive",
       kind: "CONSUMER",
       error: undefined,
-      attributes: { "mqb.route": "orders", "messaging.batch.message_count": 4 },
+      attributes: { ...ATTRIBUTES, "messaging.batch.message_count": 4 },
       parent: undefined,
       links: [`${TRACE}-${SPAN}`, `${"1".repeat(32)}-${"2".repeat(16)}`],
     });

@@ -1,6 +1,7 @@
 import { batchOf, Message, type Publisher } from "@mqb/core/plugin";
 import { CollectingPublisher, lineBatch } from "@mqb/testkit";
 import * as api from "@opentelemetry/api";
+import { isTracingSuppressed } from "@opentelemetry/core";
 import { describe, expect, it } from "vitest";
 import { tracedPublisher } from "../src/middleware.ts";
 import {
@@ -13,6 +14,8 @@ import {
   TRACE,
   traceparentOf,
 } from "./support.ts";
+
+const ATTRIBUTES = { "mqb.route": "orders", "messaging.operation.name": "send", "messaging.operation.type": "send" };
 
 const message = (text: string) => new Message(text, new Map([["traceparent", `00-${TRACE}-${SPAN}-01`]]));
 
@@ -29,7 +32,7 @@ describe("a span for each sent message", () => {
         name: "orders send",
         kind: "PRODUCER",
         error: undefined,
-        attributes: { "mqb.route": "orders", "messaging.message.id": batch.id(0) },
+        attributes: { ...ATTRIBUTES, "messaging.message.id": batch.id(0) },
         parent: `${TRACE}-${SPAN}`,
         links: [],
       },
@@ -48,6 +51,22 @@ describe("a span for each sent message", () => {
     const sending = tracedPublisher(sink, recorded.tracing, "message").send(lineBatch(2), never);
     await expect(sending).rejects.toThrow("gone");
     expect(recorded.spans.map((span) => summarize(span).error)).toEqual(["gone", "gone"]);
+  });
+
+  it.each([
+    ["kafka", 1, false],
+    ["kafka", 2, true],
+    ["http", 1, true],
+  ])("suppresses an instrumented %s client for %i message(s): %s", async (system, count, expected) => {
+    await using recorded = new SpanRecorder();
+    using _ = installContextManager();
+    let isSuppressed: boolean | undefined;
+    const sink = new CollectingPublisher();
+    sink.failWhen(() => void (isSuppressed = isTracingSuppressed(api.context.active())));
+
+    const tracing = { ...recorded.tracing, endpoint: { attributes: { "messaging.system": system } } };
+    await tracedPublisher(sink, tracing, "message").send(lineBatch(count), never);
+    expect(isSuppressed).toBe(expected);
   });
 
   it("is active during the send of a single message", async () => {
@@ -88,7 +107,7 @@ describe("a span for each sent batch", () => {
       name: "orders send",
       kind: "PRODUCER",
       error: "2 messages failed: refused",
-      attributes: { "mqb.route": "orders", "messaging.batch.message_count": 3 },
+      attributes: { ...ATTRIBUTES, "messaging.batch.message_count": 3, "error.type": "Error" },
       parent: undefined,
       links: [`${TRACE}-${SPAN}`, `${"1".repeat(32)}-${"2".repeat(16)}`],
     });

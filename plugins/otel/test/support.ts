@@ -1,6 +1,7 @@
-import { AsyncLocalStorage } from "node:async_hooks";
 import type { Message } from "@mqb/core/plugin";
 import * as api from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { suppressTracing } from "@opentelemetry/core";
 import {
   BasicTracerProvider,
   InMemorySpanExporter,
@@ -24,7 +25,14 @@ export class SpanRecorder implements AsyncDisposable {
   constructor(sampler?: Sampler) {
     const spanProcessors = [new SimpleSpanProcessor(this.exporter)];
     this.provider = new BasicTracerProvider({ spanProcessors, ...(sampler ? { sampler } : {}) });
-    this.tracing = { api, tracer: this.provider.getTracer("test"), route: "orders" };
+    this.tracing = {
+      api,
+      tracer: this.provider.getTracer("test"),
+      route: "orders",
+      endpoint: { attributes: {} },
+      redact: (text) => text,
+      suppressTracing,
+    };
   }
 
   /** The finished spans, in order of completion. */
@@ -59,14 +67,6 @@ export function traceparentOf(span: ReadableSpan): string {
 
 /** Propagates the active span across async calls until it is disposed. */
 export function installContextManager(): Disposable {
-  const storage = new AsyncLocalStorage<api.Context>();
-  const manager: api.ContextManager = {
-    active: () => storage.getStore() ?? api.ROOT_CONTEXT,
-    with: (context, fn, self, ...args) => storage.run(context, () => fn.call(self, ...args)),
-    bind: (_, target) => target,
-    enable: () => manager,
-    disable: () => manager,
-  };
-  api.context.setGlobalContextManager(manager);
+  api.context.setGlobalContextManager(new AsyncLocalStorageContextManager());
   return { [Symbol.dispose]: () => api.context.disable() };
 }

@@ -1,6 +1,6 @@
 import { createTraceState } from "@opentelemetry/api";
 import { describe, expect, it } from "vitest";
-import { readContext, withContext } from "../src/tracing.ts";
+import { readContext, withContext } from "../src/trace-context.ts";
 import { SPAN, TRACE } from "./support.ts";
 
 const read = (traceparent: string, tracestate?: string) =>

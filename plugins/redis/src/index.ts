@@ -13,7 +13,17 @@ import {
 import type { Redis } from "ioredis";
 import { channelSink, channelSource } from "./channel.ts";
 import { close, connect } from "./client.ts";
-import { type Config, check, type Kind, kindOf, type RedisStreamsConfig, schema, streamOf } from "./config.ts";
+import {
+  type Config,
+  check,
+  groupOf,
+  joinsGroup,
+  type Kind,
+  kindOf,
+  type RedisStreamsConfig,
+  schema,
+  streamOf,
+} from "./config.ts";
 import { copy, examples } from "./copy.ts";
 import { classify } from "./errors.ts";
 import { identity, restartWarning } from "./identity.ts";
@@ -74,6 +84,11 @@ const plugin: Plugin = definePlugin({
     description: "Redis Streams with consumer groups, lists, Pub/Sub channels and keys",
     schema,
     nameField: "stream",
+    messaging(config, context) {
+      if (kindOf(config) !== "stream") return { system: "redis", destination: config.list ?? config.channel };
+      const group = joinsGroup(config) ? groupOf(config, context) : undefined;
+      return { system: "redis", destination: config.stream, group };
+    },
     check,
     uri: {
       schemes: ["redis", "rediss", "redis_streams", "redis+unix", "valkey", "valkeys", "valkey+unix"],

@@ -68,6 +68,7 @@ const plugin: Plugin = definePlugin({
     description: "An embedded durable queue or log, stored in SQLite",
     schema,
     uri: { schemes: ["sled"], localPath: "path" },
+    messaging: ({ tree }) => ({ destination: tree }),
     target: (config) => `tree "${config.tree}" in ${config.path}`,
     // The client is only the directory, because `doctor` must not create or lock the database.
     client: { connect: async (config, { baseDir }) => resolve(baseDir, config.path), close: () => {} },

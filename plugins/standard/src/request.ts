@@ -187,7 +187,8 @@ class RequestPublisher implements Publisher {
     const messages: Message[] = [];
     for (const [index, outcome] of requested.entries()) {
       if (outcome.type === "replied" || (outcome.type === "failed" && this.forwardsOriginal(outcome.error, signal))) {
-        messages.push(outcome.type === "replied" ? outcome.message : batch.at(index));
+        const original = batch.at(index);
+        messages.push(outcome.type === "replied" ? inTraceOf(original, outcome.message) : original);
         positions.push(index);
       } else if (this.setup.keepsOrder && isUnfinished(outcome)) {
         outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: "forward_to" })), index + 1);
@@ -257,6 +258,13 @@ class RequestPublisher implements Publisher {
     log[this.failing ? "debug" : "warn"](text);
     this.failing = true;
   }
+}
+
+/** Most servers do not return the trace context, so the trace of a request would end at its reply. */
+function inTraceOf({ metadata }: Message, reply: Message): Message {
+  const traceparent = metadata.get("traceparent");
+  if (traceparent === undefined || reply.metadata.has("traceparent")) return reply;
+  return reply.with({ metadata: { traceparent, tracestate: metadata.get("tracestate") } });
 }
 
 /** A message that was forwarded after a failed request must not be returned as a reply. */

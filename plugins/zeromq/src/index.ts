@@ -21,6 +21,7 @@ const plugin: Plugin = definePlugin({
     name: "zeromq",
     description: "ZeroMQ sockets",
     schema,
+    messaging: ({ topic }) => ({ destination: topic }),
     check,
     uri: {
       schemes: ["zeromq", "zmq"],

@@ -3,7 +3,8 @@
  * cut wrap the source, and the others wrap the target. Every cut keeps the written order, so the only question is whether one
  * exists that gives each step a side on which it can run.
  *
- * The steps that handle a failed write are not part of that list, because only one nesting of them works.
+ * The steps that handle a failed write are not part of that list, because only one nesting of them works. Neither is a
+ * tracing step of the route, which runs on both sides.
  * @module
  */
 
@@ -21,7 +22,8 @@ const TWO_ROUTES = "change the order, or use two routes with a queue between the
  */
 export function placeSteps(tree: RouteTree, hasHandler: boolean, scope: Scope): RouteTree {
   const wrappers = stepsOf(tree).filter(wrapsWrite);
-  const ordered = stepsOf(tree).filter((step) => !wrapsWrite(step));
+  const tracers = tree.steps.filter((step) => roleOf(step) === "trace");
+  const ordered = stepsOf(tree).filter((step) => !wrapsWrite(step) && !tracers.includes(step));
   const sides = ordered.map((step) => requiredSide(step, tree));
 
   const earliest = sides.lastIndexOf("input") + 1;
@@ -52,9 +54,16 @@ export function placeSteps(tree: RouteTree, hasHandler: boolean, scope: Scope): 
   }
 
   const cut = Math.min(Math.max(preferred, earliest), latest);
-  const source = { ...tree.source, steps: ordered.slice(0, cut) };
-  const target = { ...tree.target, steps: [...ordered.slice(cut), ...wrappers] };
+  const onSource = withTracers(ordered.slice(0, cut), tracers);
+  const source = { ...tree.source, steps: stepsOf(tree).filter((step) => onSource.includes(step)) };
+  const target = { ...tree.target, steps: [...withTracers(ordered.slice(cut), tracers), ...wrappers] };
   return mapTree({ ...tree, source, steps: [], target }, { endpoint: nestWrappers });
+}
+
+/** Adds the route's tracing steps to one side, unless that side has its own. */
+function withTracers(steps: readonly Step[], tracers: readonly Step[]): Step[] {
+  const missing = tracers.filter((tracer) => !steps.some(({ name }) => name === tracer.name));
+  return [...missing, ...steps];
 }
 
 /** mq-bridge runs the `|` parts of a URI from right to left. Returns a notice for each URI where that gives another result. */

@@ -266,10 +266,14 @@ async function openDirectPublisher(
   bridge: BridgeScope,
   opening: (scope: OpenScope) => Promise<Publisher>,
 ): Promise<Publisher> {
-  const { end, close } = await openDirect(bridge, opening);
+  const beforeSend: OpenScope["beforeSend"] = new Map();
+  const { end, close } = await openDirect(bridge, (scope) => opening({ ...scope, beforeSend }));
   return {
     async send(batch, signal) {
-      const outcomes = await end.send(batch, signal);
+      let prepared = batch;
+      for (const prepare of beforeSend.values()) prepared = prepare(prepared);
+
+      const outcomes = await end.send(prepared, signal);
       assertOutcomes(outcomes, batch.length);
       return outcomes;
     },

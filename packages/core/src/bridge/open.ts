@@ -237,7 +237,7 @@ type OpenLayer<Layer, Capabilities> = (
 /** Opens the middlewares of an endpoint from the inside out. If one fails to open, closes the layers below it. */
 async function openMiddlewares<Layer extends Closable, Capabilities>(
   innermost: Layer,
-  { type, config, side, middlewares }: ResolvedEndpoint,
+  { type, config, hints, side, middlewares }: ResolvedEndpoint,
   scope: OpenScope,
   openLayer: OpenLayer<Layer, Capabilities>,
 ): Promise<Layer> {
@@ -252,7 +252,7 @@ async function openMiddlewares<Layer extends Closable, Capabilities>(
     try {
       const context = {
         ...contextFor(middleware, side, scope),
-        endpoint: { type, config, middlewares: innermostFirst.slice(0, index) },
+        endpoint: { type, config, hints, middlewares: innermostFirst.slice(0, index) },
         below: below as Capabilities,
         children: middleware.children,
       };

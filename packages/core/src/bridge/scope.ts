@@ -51,6 +51,7 @@ export interface OpenScope
     | "retries"
     | "deadLetters"
     | "receivesAll"
+    | "beforeSend"
     | "storesDeadLetters"
   > {
   readonly bridge: BridgeScope;

@@ -1,4 +1,5 @@
 import type { Path } from "../config/path.ts";
+import type { MessageBatch } from "../message/batch.ts";
 import type { Accounting } from "../route/accounting.ts";
 import type { EndpointHints, Guarantee, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
@@ -64,6 +65,11 @@ export interface OpenContext {
   readonly receivesAll?: boolean | undefined;
   /** For a sink: it stores the dead letters of another sink. Create local files with `fileModes` of the SDK. */
   readonly storesDeadLetters?: boolean | undefined;
+  /**
+   * Set for an output that the application sends to, at any depth. A middleware adds an entry while it opens. Each entry maps
+   * a batch to one of the same length in the async context of the caller, which a `buffer` or a queue would otherwise lose.
+   */
+  readonly beforeSend?: Map<string, (batch: MessageBatch) => MessageBatch> | undefined;
   /** Aborted when opening times out or is canceled, and after the route has closed its endpoints. */
   readonly signal: AbortSignal;
   /** Adds the field `route` to each entry. */
@@ -195,6 +201,7 @@ export interface MiddlewareContext<Capabilities> extends OpenContext {
 export interface WrappedEndpoint {
   readonly type: string;
   readonly config: unknown;
+  readonly hints?: EndpointHints;
   readonly middlewares: readonly {
     readonly name: string;
     readonly config: unknown;

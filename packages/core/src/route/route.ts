@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { disposeSessions } from "../bridge/close.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope } from "../bridge/scope.ts";
@@ -72,6 +73,12 @@ const MAX_DRAIN_RECONNECTS = 10;
 /** Bounds for the retry interval during startup. */
 const START_BACKOFF_MS = { min: 10, max: 250 };
 const DEFAULT_GRACE_MS = 5000;
+
+/**
+ * A route outlives the call that starts it. In that call's async context, every handler would see its active span or its
+ * request, so routes run in the context in which this module was loaded.
+ */
+const runDetached = AsyncLocalStorage.snapshot();
 
 type StartOutcome = "running" | "standby" | "connecting" | { readonly error: unknown };
 
@@ -175,7 +182,8 @@ export class RouteRun {
     this.current = "connecting";
     this.startedAt = this.bridge.clock.now();
     const outcome = await new Promise<StartOutcome>((resolve) => {
-      this.runLoop(resolve).catch((error: unknown) => this.finish({ reason: "failed", error }, resolve));
+      const running = runDetached(() => this.runLoop(resolve));
+      running.catch((error: unknown) => this.finish({ reason: "failed", error }, resolve));
     });
     if (typeof outcome === "string") return outcome;
     await this.done;

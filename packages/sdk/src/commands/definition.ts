@@ -120,8 +120,9 @@ export interface MiddlewareCommands {
    * - `split`: the same for the several messages that a payload contains.
    * - `retry`: it repeats a failed write, and wraps the write wherever it is written.
    * - `attempt`: it wraps each attempt to write, as a timeout does.
+   * - `trace`: as one of a route's `steps`, it runs on both the source and the target.
    */
-  readonly role?: "codec" | "unwrap" | "split" | "retry" | "attempt";
+  readonly role?: "codec" | "unwrap" | "split" | "retry" | "attempt" | "trace";
   /** Whether these options mask or remove values. As one of a route's `steps`, it then runs before a `dlq` sees the message. */
   conceals?(written: unknown): boolean;
   /**

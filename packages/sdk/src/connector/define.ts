@@ -1,7 +1,9 @@
 import { type BacklogDefinition, backlogProbe } from "./backlog.ts";
 import {
+  type CheckContext,
   defineEndpoint,
   type EndpointDefinition,
+  type EndpointHints,
   type EndpointSide,
   type OpenContext,
   orAborted,
@@ -41,6 +43,8 @@ export interface ConnectorOptions<Config, Client>
     readonly option: keyof Config & string;
     validate(name: string, template: string): string | undefined;
   };
+  /** Names the system and the destination in traces. See `EndpointHints.messaging`. */
+  readonly messaging?: (config: Config, context: CheckContext) => EndpointHints["messaging"];
   /** Hooks for commands such as `mqb copy` and `mqb doctor`. A route needs none of them. */
   readonly commands?: ConnectorCommands<Config, Client>;
 }
@@ -73,13 +77,13 @@ export function defineConnector<Config, Client>(options: ConnectorOptions<Config
   rejectMisplacedHooks(options);
 
   const { name, uri, source, sink, target: _target, client: _client, classify: _classify, ...rest } = options;
-  const { destination, backlog, ...passthrough } = rest;
+  const { destination, backlog, messaging, ...passthrough } = rest;
   const side = <Capabilities, End>(
     role: Role<Config, Client, Capabilities, End>,
   ): EndpointSide<Config, Capabilities, End> => ({
     capabilities: (config, context) => role.capabilities(config, context),
     readOnly: role.readOnly,
-    hints: (config, context) => role.hints?.(config, context) ?? {},
+    hints: (config, context) => ({ messaging: messaging?.(config, context), ...role.hints?.(config, context) }),
     open: (config, context) => role.open(config, context, () => acquireClient(options, config, context)),
   });
   const endpoint = defineEndpoint<Config>({

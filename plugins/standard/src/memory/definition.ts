@@ -95,8 +95,10 @@ export const memory = defineEndpoint({
       positions: "none",
       bounded: false,
     }),
-    hints: (config) =>
-      redelivers(config) || config.subscribe_mode || config.ipc ? {} : { durableSetting: "enable_nack: true" },
+    hints: (config) => ({
+      messaging: { destination: config.topic },
+      durableSetting: redelivers(config) || config.subscribe_mode || config.ipc ? undefined : "enable_nack: true",
+    }),
     open(config, context) {
       const { ipc, capacity } = config;
       const enableNack = redelivers(config);
@@ -116,6 +118,7 @@ export const memory = defineEndpoint({
       idempotent: false,
       unsafeBufferReuse: config.ipc !== undefined,
     }),
+    hints: ({ topic }) => ({ messaging: { destination: topic } }),
     open(config, context) {
       if (config.ipc) return IpcPublisher.connect(config.ipc, context);
       const { topic: template } = config;
