@@ -23,6 +23,14 @@ allowBuilds:
   protobufjs: false
   zeromq: false
   "@photostructure/sqlite": false
+  "@nestjs/core": false
+  "@parcel/watcher": false
+  "@swc/core": false
+  unrs-resolver: false
+catalogs:
+  # The compiler of a new NestJS project. ts-jest needs its JavaScript API.
+  nest:
+    typescript: 5.9.3
 catalog:
   "@arethetypeswrong/cli": 0.18.5
   "@aws-sdk/client-s3": 3.1169.0
@@ -42,6 +50,8 @@ catalog:
   "@grpc/grpc-js": 1.14.7
   "@hono/node-server": 2.1.13
   "@microsoft/api-extractor": 7.61.0
+  "@nestjs/common": 11.2.14 # the last major that is CommonJS
+  "@nestjs/core": 11.2.14
   "@noble/ciphers": 2.4.0
   "@opentelemetry/api": 1.9.0 # the newest minor that the 2.x SDK accepts; the 3.x SDK needs Node 22
   "@opentelemetry/context-async-hooks": 2.12.1
@@ -51,6 +61,8 @@ catalog:
   "@opentelemetry/sdk-trace-base": 2.12.1
   "@modelcontextprotocol/sdk": 1.32.2
   "@photostructure/sqlite": 1.2.1
+  "@swc/core": 1.16.32
+  "@swc/jest": 0.2.39
   "@types/aws4": 1.11.6
   "@types/pg": 8.23.1
   "@types/proper-lockfile": 4.1.4
@@ -72,6 +84,7 @@ catalog:
   axe-core: 4.14.1
   dependency-cruiser: 17.3.9
   eventsource-parser: 3.0.6
+  fastify: 5.12.10
   fs-native-extensions: 1.5.0 # 1.6.0 crashes on Node 20
   github-slugger: 2.0.0
   fzstd: 0.1.1
@@ -84,6 +97,7 @@ catalog:
   hyparquet-compressors: 1.1.2
   hyparquet-writer: 0.17.0
   ioredis: 6.2.0
+  jest: 30.5.2
   jiti: 2.7.0
   kafkajs: 2.2.4
   knip: 6.44.2
@@ -91,6 +105,7 @@ catalog:
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2008
   picomatch: 4.0.7
+  pino: 10.4.0
   playwright-core: 1.66.1
   prom-client: 15.1.3
   proper-lockfile: 4.1.2
@@ -107,8 +122,11 @@ catalog:
   re2js: 2.10.0
   react: 19.3.1
   react-dom: 19.3.1
+  reflect-metadata: 0.2.2
+  rxjs: 7.8.2
   snappy: 7.4.3
   sodium-native: 5.1.0
+  ts-jest: 29.4.15
   tsx: 4.23.15
   turbo: 2.11.11
   typescript: 7.0.2
@@ -120,6 +138,7 @@ catalog:
   "@vitest/coverage-v8": 4.1.12
   vue: 3.5.48
   vscode-languageserver-textdocument: 1.0.16
+  winston: 3.19.0
   ws: 8.23.0
   xxhash-wasm: 1.1.0
   yaml: 2.9.1

@@ -3,6 +3,7 @@ import { type AppSettings, parseFilter, renderProblem } from "@mqb/config";
 import type { Bridge, Route, RoutePlan } from "@mqb/core";
 import { describeError, type Logger, within } from "@mqb/core/plugin";
 import { renewCertificates } from "@mqb/net";
+import type { Measurements } from "@mqb/prometheus/unstable";
 import { Mutex, Notifier, withTimeout } from "@mqb/sdk";
 import { METRICS, MetricsRegistry } from "@mqb/sdk/unstable";
 import { fingerprint } from "../configuration/fingerprint.ts";
@@ -16,7 +17,6 @@ import {
 import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
 import { announceRoutes } from "../instances/announce.ts";
-import type { Measurements } from "../metrics/exposition.ts";
 import { probe, startMetricsServer } from "../metrics/server.ts";
 import { PendingCounts } from "../operations/dlq/pending.ts";
 import { versionOf, type WatchedFile, watchFiles } from "./file-watcher.ts";
