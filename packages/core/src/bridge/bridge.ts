@@ -3,6 +3,7 @@ import type { Problem } from "../config/problem.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { checkEitherForm } from "../config/short-form.ts";
 import { endpointWarnings } from "../config/warnings.ts";
+import { AbortScope } from "../contract/abort.ts";
 import type { BacklogProbe, SourceBacklog } from "../contract/backlog.ts";
 import { type Clock, systemClock } from "../contract/clock.ts";
 import type { RouteArgument } from "../contract/config-types.ts";
@@ -18,6 +19,7 @@ import type { Registry } from "../plugin/registry.ts";
 import { checkHandlerOptions } from "../route/handler.ts";
 import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "../route/route.ts";
 import type { RouteResult, RouteStatus } from "../route/status.ts";
+import { adaptLogger } from "./adapt-logger.ts";
 import { type Closable, disposeSessions } from "./close.ts";
 import { openStore, standaloneScope } from "./context.ts";
 import { getOrCreate } from "./get-or-create.ts";
@@ -27,7 +29,10 @@ import { SharedResources } from "./shared.ts";
 
 export interface BridgeOptions {
   readonly registry: Registry;
-  /** Default: `stderrLogger`. Pass `silentLogger` to disable logging. */
+  /**
+   * A logger of pino (such as Fastify's `app.log`) or winston, `console`, or your own `Logger`. Default: `stderrLogger`.
+   * Pass `silentLogger` to disable logging.
+   */
   readonly log?: Logger;
   readonly clock?: Clock;
   /** The base directory for relative paths in configurations. Default: the working directory. */
@@ -52,7 +57,10 @@ export interface BridgeOptions {
   readonly readOnly?: boolean;
   /** Called with the absolute path of each local file that a component is about to write. Throw to forbid it. */
   readonly assertWritable?: ((path: string) => void) | undefined;
-  /** Masks secrets in the error text of dead letters. Default: well-known tokens and webhook URLs. */
+  /**
+   * Masks secrets in the error text of dead letters, and in the entries for pino, winston or `console`. Default: well-known
+   * tokens and webhook URLs.
+   */
   readonly redact?: (text: string) => string;
 }
 
@@ -79,9 +87,13 @@ export interface Bridge {
   endpoint(name: string, config: unknown, options?: { readonly replace?: boolean }): void;
   /**
    * Opens a sink or a source directly, without a route. The caller closes it.
-   * @param options With `storesDeadLetters`, local files are created readable only by their owner.
+   * @param options With `storesDeadLetters`, local files are created readable only by their owner. `signal` aborts opening.
+   * @returns The sink. If it is `ordered`, it writes concurrent sends one at a time, in the order of the calls.
    */
-  openPublisher(config: unknown, options?: { readonly storesDeadLetters?: boolean }): Promise<Publisher>;
+  openPublisher(
+    config: unknown,
+    options?: { readonly storesDeadLetters?: boolean; readonly signal?: AbortSignal },
+  ): Promise<Publisher & { readonly ordered?: boolean }>;
   /**
    * @param options With `draining`, `receive` rejects with `endOfInput()` when the source is empty. `signal` aborts opening.
    * With `storesDeadLetters`, even a read-only bridge passes acks on, so there `config` must be the input of a `RetainedLog`.
@@ -126,12 +138,12 @@ function referencesTo(endpoints: ReadonlyMap<string, unknown>): References {
 export function createBridge(options: BridgeOptions): Bridge {
   const endpoints = new Map(Object.entries(options.endpoints ?? {}));
   const references = referencesTo(endpoints);
-  const { clock = systemClock } = options;
+  const { clock = systemClock, redact = maskTokens } = options;
   const locals = new Map<string, unknown>();
   const scope: BridgeScope = {
     registry: options.registry,
     references,
-    log: options.log ?? stderrLogger,
+    log: adaptLogger(options.log ?? stderrLogger, redact),
     clock,
     baseDir: options.baseDir ?? process.cwd(),
     shared: new SharedResources(clock),
@@ -141,7 +153,7 @@ export function createBridge(options: BridgeOptions): Bridge {
     drainWaitsUntil: options.drainWaitsUntil,
     readOnly: options.readOnly,
     assertWritable: options.assertWritable,
-    redact: options.redact ?? maskTokens,
+    redact,
     local: <T>(key: string, create: () => T): T => getOrCreate(locals, key, create) as T,
   };
   const routes = new Map<string, Route>();
@@ -194,10 +206,15 @@ export function createBridge(options: BridgeOptions): Bridge {
         throw coreErrors.DUPLICATE_NAME({ what: "endpoint name", name, first: "an earlier call", second: "this one" });
       endpoints.set(name, config);
     },
-    openPublisher: (config, { storesDeadLetters } = {}) =>
-      openDirectPublisher(scope, (own) =>
-        openPublisher(resolveDirect(config, "output", own), { ...own, storesDeadLetters }),
-      ),
+    async openPublisher(config, { storesDeadLetters, signal } = {}) {
+      let ordered = false;
+      const publisher = await openDirectPublisher(scope, (own) => {
+        const resolved = resolveDirect(config, "output", own);
+        ordered = resolved.output?.ordered === true;
+        return openPublisher(resolved, { ...own, storesDeadLetters, signal: signal ?? own.signal });
+      });
+      return { ...publisher, ordered };
+    },
     openPlanned: (route, output) =>
       openDirectPublisher(scopeOf(route), (own) => openPublisher(output, { ...own, route })),
     async openConsumer(config, { draining = false, storesDeadLetters, signal } = {}) {
@@ -285,7 +302,7 @@ async function openDirectPublisher(
 
 /** Opens an endpoint outside a route. Its session is disposed when it closes. */
 async function openDirect<E extends Closable>(bridge: BridgeScope, opening: (scope: OpenScope) => Promise<E>) {
-  const scope = standaloneScope({ bridge, route: "direct", signal: new AbortController().signal, sessions: new Map() });
+  const scope = standaloneScope({ bridge, route: "direct", signal: new AbortScope().signal, sessions: new Map() });
   try {
     const end = await opening(scope);
     // oxlint-disable-next-line typescript/no-misused-promises -- `finally` waits for what its callback returns

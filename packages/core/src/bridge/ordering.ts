@@ -1,3 +1,4 @@
+import { orAborted } from "../contract/abort.ts";
 import { failed, type Outcome } from "../contract/disposition.ts";
 import type { Publisher } from "../contract/endpoint.ts";
 import { isExhausted, kindOf, MqbError } from "../errors/mqb-error.ts";
@@ -5,11 +6,25 @@ import { Semaphore } from "../route/semaphore.ts";
 
 /**
  * Lets several callers share a sink that declares `ordered`. A send that need not wait starts synchronously, so that a `flush`
- * right after it covers its messages.
+ * right after it covers its messages. A send that is aborted while it waits never starts.
  */
 export function serialized(inner: Publisher): Publisher {
   const mutex = new Semaphore(1);
-  return withSend(inner, (batch, signal) => mutex.run(() => inner.send(batch, signal)));
+  return withSend(inner, async (batch, signal) => {
+    const queued = mutex.acquire();
+    try {
+      if (queued) await orAborted(queued, signal);
+    } catch (error) {
+      void queued?.then(() => mutex.release());
+      throw error;
+    }
+
+    try {
+      return await inner.send(batch, signal);
+    } finally {
+      mutex.release();
+    }
+  });
 }
 
 /**

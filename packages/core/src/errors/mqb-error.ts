@@ -1,3 +1,5 @@
+import { isNativeError } from "node:util/types";
+
 /**
  * Determines how the route reacts to an error.
  * - `retryable`: a transient failure. The route, or a `retry` middleware, tries the message again.
@@ -51,6 +53,11 @@ export class MqbError extends Error {
   }
 }
 
+/** Like `instanceof Error`, but also true for an error of another realm. Under Jest, all errors of Node.js itself are such. */
+export function isError(value: unknown): value is Error {
+  return value instanceof Error || isNativeError(value);
+}
+
 export function isMqbError(value: unknown): value is MqbError {
   return typeof value === "object" && value !== null && (value as { [BRAND]?: unknown })[BRAND] === true;
 }
@@ -100,7 +107,7 @@ export function outageOf(error: unknown): MqbError["outage"] {
   if (link) return link.outage ?? "overloaded";
 
   const cause = rootCause(error);
-  const isUnreachable = cause instanceof Error && "code" in cause && UNREACHABLE.has(cause.code);
+  const isUnreachable = isError(cause) && "code" in cause && UNREACHABLE.has(cause.code);
   return isUnreachable && kindOf(error, "retryable") === "retryable" ? "unreachable" : undefined;
 }
 
@@ -131,12 +138,12 @@ function textOf(link: object | string): string {
   if (typeof message === "string" && message !== "") return message;
   // Node reports a failed connection to a multi-address host as an AggregateError without a message.
   if (Array.isArray(errors) && errors.length > 0) return errors.map(describeError).join(", ");
-  return link instanceof Error ? (name ?? "Error") : inspect(link);
+  return isError(link) ? (name ?? "Error") : inspect(link);
 }
 
 /** Converts any thrown value to an `Error`. */
 export function asError(thrown: unknown): Error {
-  return thrown instanceof Error || isMqbError(thrown) ? thrown : new Error(`thrown value: ${inspect(thrown)}`);
+  return isError(thrown) || isMqbError(thrown) ? thrown : new Error(`thrown value: ${inspect(thrown)}`);
 }
 
 function* chain(error: unknown): Generator<object | string> {

@@ -6,7 +6,7 @@ import type { DeadLetters, FailedMessage, RouteStep } from "../contract/failures
 import { maskTokens } from "../contract/secrets.ts";
 import { sessionKey } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { describeError, findMqbError, isMqbError } from "../errors/mqb-error.ts";
+import { codeOf, describeError, findMqbError, isError, isMqbError } from "../errors/mqb-error.ts";
 import { batchOf } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { isHandlerFailure } from "./handler.ts";
@@ -151,6 +151,8 @@ export class DeadLetterWriter implements DeadLetters {
 
     const fields: Record<string, string> = { step };
     const stack = step === "handler" || isHandlerFailure(first.error) ? applicationStack(first.error) : undefined;
+    const code = codeOf(first.error);
+    if (code) fields["code"] = code;
     if (first.location) fields["record"] = this.redact(first.location);
     if (stack) fields["stack"] = this.redact(stack);
     const cause = this.redact(describeError(first.error));
@@ -162,5 +164,5 @@ export class DeadLetterWriter implements DeadLetters {
 function applicationStack(error: unknown): string | undefined {
   const innermost = isMqbError(error) ? findMqbError(error, ({ cause }) => !isMqbError(cause)) : undefined;
   const thrown = innermost?.cause ?? innermost ?? error;
-  return thrown instanceof Error ? thrown.stack : undefined;
+  return isError(thrown) ? thrown.stack : undefined;
 }

@@ -378,7 +378,7 @@ export class RouteRun {
     // Before the first connection, the cause is often the configuration.
     const hint = this.wasConnected ? undefined : findMqbError(error, (link) => link.hint !== undefined)?.hint;
     const text = `route ${this.name}: ${describeError(error)}; retrying in ${Math.round(delayMs)} ms`;
-    log.warn(text, hint === undefined ? undefined : { hint });
+    log.warn(text, hint === undefined ? { error } : { hint, error });
     await sleep(clock, delayMs, this.stopping.signal);
   }
 
@@ -386,7 +386,7 @@ export class RouteRun {
     const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
     this.bridge.log.error(
       `route ${this.name} failed: ${describeError(error)}`,
-      hint === undefined ? undefined : { hint },
+      hint === undefined ? { error } : { hint, error },
     );
   }
 
