@@ -34,6 +34,17 @@ export const errors = defineErrors("MQB_HANDLERS", {
     kind: "connection",
     message: (p) => `this ${p.what} is closed`,
   }),
+  ABANDONED: errorRow<{ ms: number }>({
+    kind: "connection",
+    message: (p) =>
+      `the sender was closed, and this call did not finish within ${p.ms} ms; its messages may or may not have arrived`,
+    hint: "check that the target can be reached, or pass a larger graceMs to close()",
+  }),
+  CLOSE_TIMEOUT: errorRow<{ step: string }>({
+    kind: "connection",
+    message: (p) => `the target of a sender did not ${p.step} in time, so the last messages may not be durable`,
+    hint: "check that the target can be reached, or pass a larger graceMs to close()",
+  }),
   NO_METHOD: errorRow<{ endpoint: string; side: string; method: string }>({
     kind: "config",
     message: (p) =>

@@ -31,5 +31,5 @@ export {
 } from "./registry/endpoint.ts";
 export type { FactoryContext } from "./registry/factory.ts";
 export type { CodeMiddleware, MiddlewareFactory, MiddlewareOptions } from "./registry/middleware.ts";
-export { openSender, type Sender, type SendOptions } from "./sender.ts";
+export { openSender, type Sender, type SenderOptions, type SendOptions } from "./sender.ts";
 export { wrapHandler } from "./wrap.ts";

@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import type { Bridge } from "@mqb/core";
 import {
   batchOf,
@@ -7,11 +8,26 @@ import {
   kindOf,
   type Message,
   type Outcome,
-  type Publisher,
+  systemClock,
   type UriConfig,
+  within,
 } from "@mqb/core/plugin";
 import { type Body, toMessage } from "./body.ts";
 import { errors } from "./errors.ts";
+import { type OpenSink, SenderConnection } from "./sender-connection.ts";
+
+const DEFAULT_GRACE_MS = 5000;
+const MAX_TIMER_MS = 2 ** 31 - 1;
+/** How long `unreachable: "keep"` waits for the first connection. */
+const STARTUP_WAIT_MS = 5000;
+
+export interface SenderOptions {
+  /**
+   * If the target is unreachable, `fail` (default) makes `openSender` reject. With `keep` it resolves within 5 seconds, and each
+   * send tries to connect. Configuration errors always reject.
+   */
+  readonly unreachable?: "fail" | "keep";
+}
 
 export interface SendOptions {
   /** Aborts the send; messages that are not accepted by then fail. */
@@ -25,21 +41,36 @@ export interface SendOptions {
 export async function openSender(
   bridge: Pick<Bridge, "openPublisher">,
   endpoint: EndpointConfig<"output"> | UriConfig,
+  { unreachable = "fail" }: SenderOptions = {},
 ): Promise<Sender> {
-  const sender = new Sender(() => bridge.openPublisher(endpoint));
-  await sender.open();
+  const sender = new Sender((signal) => bridge.openPublisher(endpoint, { signal }));
+  if (unreachable !== "keep") {
+    await sender.open();
+    return sender;
+  }
+
+  try {
+    await within(systemClock, STARTUP_WAIT_MS, sender.open());
+  } catch (error) {
+    const kind = kindOf(error, "connection");
+    if (kind !== "connection" && kind !== "retryable") throw error;
+  }
   return sender;
 }
 
-/** An open sink. After a connection error, the next call reconnects. */
+/** An open sink. Calls may overlap. After a connection error, the next call reconnects. */
 export class Sender {
-  private readonly connect: () => Promise<Publisher>;
-  private current: Promise<Publisher> | undefined;
-  private closed = false;
+  private readonly openSink: OpenSink;
+  private current: SenderConnection | undefined;
+  /** The connections that take no new sends, each with a promise that resolves when it has closed. */
+  private readonly retired = new Map<SenderConnection, Promise<void>>();
+  /** Why a retired connection could not be flushed. The next `flush` or `close` reports it. */
+  private unreported: { readonly error: unknown } | undefined;
+  private closing: Promise<void> | undefined;
 
   /** Use `openSender`. */
-  constructor(connect: () => Promise<Publisher>) {
-    this.connect = connect;
+  constructor(openSink: OpenSink) {
+    this.openSink = openSink;
   }
 
   /** Sends one message. Rejects if the sink does not accept it. */
@@ -49,18 +80,22 @@ export class Sender {
   }
 
   /** Sends a batch and returns one outcome per message. Rejects only if the sink cannot be opened. */
-  async sendBatch(bodies: readonly Body[], { signal = NEVER }: SendOptions = {}): Promise<readonly Outcome[]> {
+  async sendBatch(bodies: readonly Body[], { signal }: SendOptions = {}): Promise<readonly Outcome[]> {
     const batch = batchOf(bodies.map((body) => toMessage(body, "the caller")));
     if (batch.length === 0) return [];
-    const connection = this.open();
-    const publisher = await connection;
+
+    // Applications pass one signal to many concurrent calls. Each call removes its listener, so that is not a leak.
+    if (signal) setMaxListeners(0, signal);
+
+    const connection = this.connection();
     try {
-      const outcomes = await publisher.send(batch, signal);
+      const outcomes = await connection.send(batch, signal);
       if (outcomes?.some((outcome) => outcome.type === "failed" && isConnectionError(outcome.error)))
-        this.disconnect(connection, publisher);
+        this.retire(connection);
       return outcomes ?? bodies.map(() => ({ type: "accepted" }));
     } catch (error) {
-      if (isConnectionError(error)) this.disconnect(connection, publisher);
+      if (!connection.sink) throw error;
+      if (isConnectionError(error)) this.retire(connection);
       return bodies.map(() => failed(error));
     }
   }
@@ -75,50 +110,82 @@ export class Sender {
 
   /** Resolves when all accepted messages are as durable as the endpoint supports. */
   async flush(): Promise<void> {
-    await (await this.current)?.flush?.();
+    await this.current?.flush();
+    await this.awaitRetired();
   }
 
   /** The sink's status; undefined if it is not open or reports none. */
   async status(): Promise<EndpointStatus | undefined> {
-    return (await this.current?.catch(() => undefined))?.status?.();
+    return this.current?.sink?.status?.();
   }
 
-  /** Flushes buffered messages and closes the sink. Idempotent. */
-  async close(): Promise<void> {
-    if (this.closed) return;
-    this.closed = true;
-    const publisher = await this.current?.catch(() => undefined);
-    try {
-      await publisher?.flush?.();
-    } finally {
-      await publisher?.close();
-    }
+  /**
+   * Rejects new calls, waits for the pending sends and requests, then flushes and closes the sink. Calling it again returns
+   * the same promise.
+   * @param options Calls that are still pending after `graceMs` milliseconds (default: 5000) fail with
+   * `MQB_HANDLERS_ABANDONED`. Flushing and closing then get 2 more seconds each.
+   * @throws If messages that the sink has accepted may not be durable.
+   */
+  close(options: { readonly graceMs?: number } = {}): Promise<void> {
+    this.closing ??= this.shutDown(Math.min(options.graceMs ?? DEFAULT_GRACE_MS, MAX_TIMER_MS));
+    return this.closing;
   }
 
   /** Opens the sink unless it is open. */
-  open(): Promise<Publisher> {
-    if (this.closed) return Promise.reject(errors.CLOSED({ what: "sender" }));
-    if (this.current) return this.current;
-    const opening = this.connect();
-    this.current = opening;
-    opening.catch(() => {
-      if (this.current === opening) this.current = undefined;
-    });
-    return opening;
+  async open(): Promise<void> {
+    await this.connection().opened;
   }
 
-  private disconnect(connection: Promise<Publisher>, publisher: Publisher): void {
+  private connection(): SenderConnection {
+    if (this.closing) throw errors.CLOSED({ what: "sender" });
+    if (this.current) return this.current;
+
+    const connection = new SenderConnection(async (signal) => {
+      // New sends must not overtake those that are still queued for an ordered sink.
+      for (const [{ sink }, closed] of this.retired) if (sink?.ordered) await closed;
+      signal.throwIfAborted();
+      return await this.openSink(signal);
+    });
+    connection.opened.catch(() => this.retire(connection));
+    this.current = connection;
+    return connection;
+  }
+
+  /** Closes a connection in the background, after each of its other sends has got its own outcome. */
+  private retire(connection: SenderConnection, graceMs = DEFAULT_GRACE_MS): void {
     if (this.current !== connection) return;
     this.current = undefined;
-    publisher.close().catch(() => {});
+
+    const closed = connection
+      .close(graceMs)
+      .catch((error: unknown) => {
+        this.unreported ??= { error };
+      })
+      .finally(() => this.retired.delete(connection));
+    this.retired.set(connection, closed);
+  }
+
+  private async shutDown(graceMs: number): Promise<void> {
+    if (this.current) this.retire(this.current, graceMs);
+
+    const cancelGrace = systemClock.timer(graceMs, () => {
+      for (const connection of this.retired.keys()) connection.abandon(errors.ABANDONED({ ms: graceMs }));
+    });
+    await this.awaitRetired().finally(cancelGrace);
+  }
+
+  private async awaitRetired(): Promise<void> {
+    await Promise.all(this.retired.values());
+
+    const { unreported } = this;
+    if (!this.closing) this.unreported = undefined;
+    if (unreported) throw unreported.error;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }
 }
-
-const NEVER = new AbortController().signal;
 
 function isConnectionError(error: unknown): boolean {
   return kindOf(error, "retryable") === "connection";

@@ -141,3 +141,78 @@ it.each([
   await Promise.all(sends);
   expect([publisher.maxInFlight, publisher.messages.map((message) => message.text())]).toEqual([peak, ["a", "b", "c"]]);
 });
+
+/** A sink whose first connection fails "fails" and holds "slow" until `finishSlow`. It ignores signals. */
+function withSlowSend(ordered: boolean) {
+  const events: string[] = [];
+  let finishSlow = (): void => {};
+  const slow = new Promise<void>((resolve) => {
+    finishSlow = resolve;
+  });
+  const publisher = {
+    ordered,
+    async send([message]: MessageBatch) {
+      if (message!.text() === "fails") throw connectionLost;
+      if (message!.text() === "slow") await slow;
+      events.push(message!.text());
+      return undefined;
+    },
+    close: async () => void events.push("close"),
+  };
+  return { bridge: { openPublisher: async () => publisher }, events, finishSlow };
+}
+
+it.each([
+  [false, ["next", "close", "slow", "close"]],
+  [true, ["slow", "close", "next", "close"]],
+])("every close waits for the sends of a replaced connection (ordered: %s)", async (ordered, expected) => {
+  const { bridge, events, finishSlow } = withSlowSend(ordered);
+  const sender = await openSender(bridge, TOPIC);
+  const slow = sender.send("slow");
+  await expect(sender.send("fails")).rejects.toBe(connectionLost);
+  const next = sender.send("next");
+
+  void sender.close({ graceMs: Infinity });
+  setImmediate(finishSlow);
+  await sender.close();
+  expect(events).toEqual(expected);
+  await Promise.all([slow, next]);
+});
+
+it.each(["sending", "connecting"])("close abandons a call that hangs while %s", async (phase) => {
+  const { bridge } = withSlowSend(false);
+  const sender = await openSender(bridge, TOPIC);
+  await expect(sender.send("fails")).rejects.toBe(connectionLost);
+  if (phase === "connecting") bridge.openPublisher = () => new Promise(() => {});
+
+  const failure = sender.request("slow").catch((error: unknown) => error);
+  await sender.close({ graceMs: 1 });
+  expect(await failure).toMatchObject({ code: "MQB_HANDLERS_ABANDONED" });
+});
+
+it("close reports accepted messages that a replaced connection could not flush", async () => {
+  const { bridge } = withSlowSend(false);
+  const publisher = { ...(await bridge.openPublisher()), flush: () => Promise.reject(bad) };
+  const sender = await openSender({ openPublisher: async () => publisher }, TOPIC);
+  await sender.send("accepted");
+  await expect(sender.send("fails")).rejects.toBe(connectionLost);
+  await expect(sender.close()).rejects.toBe(bad);
+});
+
+it("a send that is aborted in the queue of an ordered sink rejects at once, and is not written", async () => {
+  const publisher = new CollectingPublisher();
+  const registry = createRegistry([fakePlugin({ sink: { publisher, output: { ordered: true } } })]);
+  await using sender = await openSender(createBridge({ registry }), { custom: { name: "sink", config: {} } });
+
+  publisher.stall();
+  const first = sender.send("a");
+  await expect(sender.send("b", { signal: AbortSignal.timeout(1) })).rejects.toMatchObject({ name: "TimeoutError" });
+  publisher.release();
+  await Promise.all([first, sender.send("c")]);
+  expect(publisher.messages.map((message) => message.text())).toEqual(["a", "c"]);
+});
+
+it("unreachable: keep does not hide an invalid configuration", async () => {
+  const opening = openSender(bridgeOf(), { memroy: {} } as never, { unreachable: "keep" });
+  await expect(opening).rejects.toMatchObject({ kind: "config" });
+});

@@ -1,4 +1,5 @@
 import {
+  AbortScope,
   Backoff,
   describeError,
   type InputCapabilities,
@@ -30,7 +31,7 @@ export const output = outputStage(async (config: Config, context) => {
 async function openConverter(config: Config, context: OpenContext) {
   const client = await openClient(config, context);
   // Batches share the requests for schemas, so only closing aborts those.
-  const closing = new AbortController();
+  const closing = new AbortScope();
   const encodes = modeOf(config, context.side) === "encode";
   const schemas = new Schemas(client, config, { clock: context.clock, signal: closing.signal }, encodes);
   const convert = encodes ? encoder(schemas, config, context, client.target) : decoder(schemas, config, client.target);

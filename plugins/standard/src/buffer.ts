@@ -1,4 +1,5 @@
 import {
+  AbortScope,
   type Clock,
   type Consumer,
   type Delivery,
@@ -209,7 +210,7 @@ export class BufferedPublisher implements Publisher {
   }
 
   private async sendBatch(calls: readonly PendingSend[]): Promise<void> {
-    const controller = new AbortController();
+    const controller = new AbortScope();
     for (const call of calls) call.joined = { calls, controller };
     try {
       const outcomes = await this.inner.send(joinBatches(calls.map(({ batch }) => batch)), controller.signal);

@@ -1,4 +1,5 @@
 import {
+  AbortScope,
   ACCEPTED,
   type Clock,
   type Consumer,
@@ -134,7 +135,7 @@ type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" |
  * input is not delayed.
  */
 function limitedConsumer(inner: Consumer, rateLimiter: RateLimiter, { clock, draining, below }: Context): Consumer {
-  const closing = new AbortController();
+  const closing = new AbortScope();
   const redelivers = below.redelivery !== "none";
   /** A delivery whose wait was interrupted. */
   let pending: { readonly delivery: Delivery; readonly dueAt: number } | undefined;
@@ -187,7 +188,7 @@ function limitedPublisher(
   const keepsBatches = context.endpoint.middlewares.some(({ effects }) => effects?.keepsBatches);
   const portionSize = keepsBatches ? Infinity : rateLimiter.maxBatchSize;
   const step = context.slowStep(rateLimiter.maxBatchSize);
-  const closing = new AbortController();
+  const closing = new AbortScope();
   /** Only the first send waits for the clock; the others wait to become the first. */
   const queue: object[] = [];
   const advanced = new Notifier(clock);

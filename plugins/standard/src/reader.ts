@@ -1,4 +1,5 @@
 import {
+  AbortScope,
   Backoff,
   type Clock,
   type Consumer,
@@ -73,7 +74,7 @@ interface ReaderSetup {
 /** Replies to each message with the next message of a source, ignoring the request's content. */
 class ReaderPublisher implements Publisher {
   private readonly setup: ReaderSetup;
-  private readonly closing = new AbortController();
+  private readonly closing = new AbortScope();
   /** Serializes reads of the source. */
   private readonly mutex = new Mutex();
   /** Messages that were read but not returned yet: a surplus, or the result of an aborted send. */

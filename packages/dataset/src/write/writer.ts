@@ -2,6 +2,7 @@ import { tmpdir } from "node:os";
 import { requireCodec } from "@mqb/codecs";
 import { isJsonLinesPath, nameHash, openEncryption, openPacker, type Packing, partExtension } from "@mqb/formats";
 import {
+  AbortScope,
   ACCEPTED,
   DEDUPLICATED,
   describeError,
@@ -54,7 +55,7 @@ export interface WriterSetup {
  */
 export async function openWriter(setup: WriterSetup, context: OpenContext): Promise<Publisher> {
   const { bucket, prefix, isLocal, target, mode, options, hasDates = false } = setup;
-  const closing = new AbortController();
+  const closing = new AbortScope();
   const losses = new Losses(target, context);
   const packing: Packing = {
     compression: options.format === "parquet" || options.compression === "none" ? undefined : options.compression,

@@ -1,5 +1,5 @@
 import { type Address, formatAddress, type TlsConfig } from "@mqb/net";
-import { type Clock, errors, kindOf, sleep } from "@mqb/sdk";
+import { AbortScope, type Clock, errors, kindOf, sleep } from "@mqb/sdk";
 import { authorizationError, CODE, errorName, isNetworkFailure } from "../classify.ts";
 import type { Driver } from "../driver/driver.ts";
 import { BrokerConnection } from "./broker.ts";
@@ -51,7 +51,7 @@ export class KafkaClient {
   readonly settings: ConnectionSettings;
   readonly clock: Clock;
   private readonly options: ClientOptions;
-  private readonly closing = new AbortController();
+  private readonly closing = new AbortScope();
   private readonly connections = new Map<string, Promise<BrokerConnection>>();
   private brokers = new Map<number, Address>();
   private controllerId = -1;

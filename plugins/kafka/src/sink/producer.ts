@@ -1,4 +1,4 @@
-import { type Clock, errors, type MqbError, sleep } from "@mqb/sdk";
+import { AbortScope, type Clock, errors, type MqbError, sleep } from "@mqb/sdk";
 import { groupBy } from "@mqb/sdk/unstable";
 import {
   authorizationError,
@@ -87,7 +87,7 @@ export class Producer {
   private readonly codecs = new Codecs();
   private readonly topics = new Map<string, { readonly info: TopicInfo; readonly at: number }>();
   private readonly queues = new Map<string, WriteQueue>();
-  private readonly closing = new AbortController();
+  private readonly closing = new AbortScope();
   private identity: Promise<Identity> | undefined;
   /** The cause of the current retries, if any. */
   retryCause: string | undefined;
