@@ -45,6 +45,7 @@ const results = {
 const runs = `--runs=${flags.runs}`;
 results.jobs = section(["postgres"], "jobs.mjs", runs, `--rows=${flags.rows}`);
 results.mirror = section(["postgres"], "mirror.mjs", runs);
+results.outbox = section(["postgres"], "outbox.mjs", runs);
 results.handler = section(["kafka"], "handler.mjs", runs);
 results.http = section([], "http.mjs", runs);
 results.latency = section(["kafka", "nats", "postgres"], "latency.mjs", runs);

@@ -6,6 +6,8 @@ import { field, integer, milliseconds, trustMetadataField } from "@mqb/sdk";
 import * as z from "zod";
 import { signatureSchema } from "./webhook.ts";
 
+export const DEFAULT_BATCH_CONCURRENCY = 20;
+
 const methodName = z.string().regex(/^[A-Za-z][A-Za-z-]*$/, { error: "expected an HTTP method" });
 const input = { "x-mqb-side": "input" } as const;
 const output = { "x-mqb-side": "output" } as const;
@@ -141,11 +143,14 @@ const options = z.strictObject({
       'Reject a message whose 2xx response reports a failure, as Slack does with `"ok":false` and GraphQL with `errors`. On in a copy, unless the responses are used.',
     ...output,
   }),
-  batch_concurrency: field(integer(1), 20, {
-    description:
-      "Concurrent requests per batch. With 1, the route keeps the order of its messages, also across retries.",
-    ...output,
-  }),
+  batch_concurrency: integer(1)
+    .nullish()
+    .meta({
+      default: DEFAULT_BATCH_CONCURRENCY,
+      description:
+        "Concurrent requests per batch. With 1, the default for an outbox, the route keeps the order of its messages, also across retries.",
+      ...output,
+    }),
   tcp_keepalive_ms: field(milliseconds(), 60_000, {
     description: "TCP keep-alive delay; 0 disables it.",
     ...output,

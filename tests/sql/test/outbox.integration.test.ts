@@ -1,7 +1,9 @@
 import { setTimeout } from "node:timers/promises";
-import { createBridge } from "@mqb/core";
+import { createBridge, createRegistry } from "@mqb/core";
+import http from "@mqb/http";
 import { errors } from "@mqb/sdk";
-import { FakeClock, recordingLogger } from "@mqb/testkit";
+import sqlite from "@mqb/sqlite";
+import { FakeClock, httpStub, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { createDatabase, registry } from "./databases.ts";
 import { insert, OUTBOX, open, receive, relay, remaining, testOutbox } from "./outbox-suite.ts";
@@ -16,6 +18,33 @@ it("stops at a rejected message and keeps its row", async () => {
 
   expect((await route.done).outcome).toBe("failed");
   expect(await remaining(db)).toEqual(["2", "3"]);
+});
+
+it("writes the rest of a batch again after the retry of one message", async () => {
+  const db = await createDatabase("sqlite", OUTBOX, insert(1, 2, 3));
+  const { route, sink, texts } = relay(db, { exit_on_empty: true });
+  const failures = [errors.THROTTLED({ target: "sink", reason: "busy" })];
+  sink.failWhen((message) => (message.text() === "2" ? failures.pop() : undefined));
+  await route.start();
+  await route.done;
+
+  expect(texts().slice(-2)).toEqual(["2", "3"]);
+});
+
+it("sends one HTTP request at a time", async () => {
+  const db = await createDatabase("sqlite", OUTBOX, insert(1, 2, 3, 4));
+  const received: string[] = [];
+  await using api = await httpStub(({ text }) => ({ status: received.push(text) === 2 ? 503 : 200, json: {} }));
+  const route = createBridge({ registry: createRegistry([sqlite, http]) }).route("relay", {
+    input: { sqlx: { url: db.url, table: "outbox", outbox_order: "id" } },
+    output: { http: { url: api.url } },
+    exit_on_empty: true,
+    startup_timeout_ms: 60_000,
+  });
+  await route.start();
+  await route.done;
+
+  expect(received).toEqual(["1", "2", "2", "3", "4"]);
 });
 
 it("deletes finished rows while a slow handler works on the rest of their batch", async () => {

@@ -57,7 +57,7 @@ export interface OpenScope
   readonly bridge: BridgeScope;
   readonly deferredAcks?: AckGate | undefined;
   readonly pacer?: Pacer | undefined;
-  /** The messages are change events or have the key of a handler, so a sink must keep their order even if it does not need it itself. */
+  /** The messages need their order because of their source or the key of a handler, so a sink must keep it even if it does not need it itself. */
   readonly hasKeyOrder?: boolean | undefined;
   /** Absent outside a route. */
   readonly guarded?: GuardedKeys;

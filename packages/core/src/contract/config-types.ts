@@ -98,7 +98,7 @@ export interface RouteConfig {
   readonly schedule?: string | ScheduleConfig;
   /** Fails startup if the inferred delivery guarantee is weaker. */
   readonly required_delivery?: Guarantee;
-  /** The failure policy. Default: `fail` if the output applies change events, otherwise `drop`. */
+  /** The failure policy. Default: `fail` for an outbox or if the output applies change events, otherwise `drop`. */
   readonly on_error?: OnError;
   /** Receives each message that fails in an input middleware, the handler or the output, unless a `dlq` takes it. */
   readonly dead_letter?: EndpointConfig<"output">;

@@ -110,7 +110,10 @@ export class Connection {
       failsToRoute: !plan.deadLetter,
       // The route itself keeps the order of each key, but it cannot see a failure that a middleware retries or merges.
       keepsOrder: plan.order.scope === "all" || (plan.order.scope === "key" && hasLayers(plan.output)),
-      hasKeyOrder: settings.handler?.handlerKey !== undefined || plan.input.input!.changes === true,
+      hasKeyOrder:
+        settings.handler?.handlerKey !== undefined ||
+        plan.input.input!.changes ||
+        plan.input.input!.keepsOrder !== undefined,
       receivesAll: !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAll),
       sessions,
       willReconnect: () => this.willReconnect(),

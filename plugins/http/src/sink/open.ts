@@ -10,7 +10,7 @@ import {
   type Target,
 } from "@mqb/net/http-client";
 import { errors, HeaderEncoder, type OpenContext, type Publisher } from "@mqb/sdk";
-import type { HttpConfig } from "../config.ts";
+import { DEFAULT_BATCH_CONCURRENCY, type HttpConfig } from "../config.ts";
 import { httpErrors } from "../errors.ts";
 import { signer } from "../webhook.ts";
 import { forwardedHeaders } from "../wire/forwarded.ts";
@@ -50,6 +50,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
   );
   const to = config.stream_response_to;
   const ms = config.request_timeout_ms;
+  const concurrency = config.batch_concurrency ?? (context.routeInput?.keepsOrder ? 1 : DEFAULT_BATCH_CONCURRENCY);
   const settings: Omit<SinkSettings, "client" | "stream"> = {
     clock: context.clock,
     target,
@@ -61,8 +62,8 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     dropped,
     overrides: new OverridePolicy(config, target, context.log),
     deadline: { ms, error: (isConnected) => timeoutError(target, ms, isConnected) },
-    concurrency: config.batch_concurrency,
-    step: context.slowStep(config.batch_concurrency * (bodies?.batchSize ?? 1)),
+    concurrency,
+    step: context.slowStep(concurrency * (bodies?.batchSize ?? 1)),
     keepsOrder: context.keepsOrder ?? false,
     stopsAtOutage: context.retries !== undefined,
     stopsAtFailure: context.stopsAtFailure ?? false,
