@@ -139,6 +139,42 @@ describe("a source that follows its file", () => {
     expect((await source.take()).at(-1)).toBe("v 1");
   });
 
+  it.each([
+    { where: "at its former end", rest: "", state: "running" },
+    { where: "in the middle", rest: lines(0, 300), state: "running" },
+    { where: "in the middle", rest: lines(0, 300), state: "reconnecting" },
+    { where: "in the middle", rest: lines(0, 300), state: "resumed" },
+  ])("rereads a longer file that differs $where, when $state", async ({ rest, state }) => {
+    await using workspace = await Workspace.create();
+    const config = { ...raw, mode: "group_subscribe", group_id: "g" } as const;
+    const path = await workspace.dir.write("in.txt", `${lines(0, 300)}open\n${rest}`);
+    const context = workspace.context();
+    let source = await workspace.source(config, context);
+    expect(await source.take(1000)).toContain("open");
+
+    if (state !== "running") await source.close();
+    if (state === "resumed") source = await workspace.source(config, workspace.context());
+    writeFileSync(path, `${lines(0, 300)}paid\n${rest}new\n`, { flag: "r+" });
+    if (state === "reconnecting") source = await workspace.source(config, context);
+
+    expect(await source.take(1000)).toContain("paid");
+  });
+
+  it("finds a change in the middle of a large file at a later check", async () => {
+    await using workspace = await Workspace.create();
+    const padding = `${"x".repeat(100_000)}\n`;
+    const path = await workspace.dir.write("in.txt", `${padding}v 0\n${padding}`);
+    const source = await workspace.source(raw, workspace.context());
+    await source.take();
+    await workspace.append("in.txt", "a\n");
+    expect(await source.take()).toEqual(["a"]);
+
+    writeFileSync(path, `${padding}v 1\n${padding}a\n`, { flag: "r+" });
+    await utimes(path, 1, 1);
+
+    expect((await source.take())[1]).toBe("v 1");
+  });
+
   it("loses nothing if the file is rewritten during a read", async () => {
     await using workspace = await Workspace.create();
     const content = (word: string): string =>

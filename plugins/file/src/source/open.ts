@@ -190,6 +190,10 @@ class FileSource {
       kernelBuffers: this.state.kernelBuffers,
     });
     try {
+      const earlier = this.state.acked?.generation;
+      const continues = regular.position > 0 && earlier?.identity.ino === regular.ino;
+      await regular.rememberPrefix(continues ? earlier.readBytes : undefined);
+
       const header = await this.headerAt(file.fd, file.offset);
       await this.storeStart(regular, file.offset);
       if (deletes(this.config)) await this.joinCompactor(regular, file.offset);

@@ -2,8 +2,8 @@ import { createReadStream } from "node:fs";
 import { crc32 } from "node:zlib";
 import { statIfExists } from "../fs-calls.ts";
 
-/** Bounds the time that a restart spends on a large log. */
-const MAX_BYTES = 256 * 1024 * 1024;
+/** Bounds the time that a comparison spends on a large log. */
+export const MAX_PREFIX_BYTES = 256 * 1024 * 1024;
 
 /**
  * A checksum of the bytes that were read from a file. An export that is written over its predecessor keeps the inode and often
@@ -16,6 +16,10 @@ export interface PrefixChecksum {
 
 export const EMPTY_PREFIX: PrefixChecksum = { length: 0, crc32: 0 };
 
+export function extended(checksum: PrefixChecksum, bytes: Buffer): PrefixChecksum {
+  return { length: checksum.length + bytes.length, crc32: crc32(bytes, checksum.crc32) };
+}
+
 /**
  * Extends a checksum to `offset`, or to the end of a shorter file.
  * @returns `undefined` if the path no longer leads to the file with this inode, as after a rotation.
@@ -26,13 +30,13 @@ export async function extendChecksum(
   path: string,
   inode: string,
 ): Promise<PrefixChecksum | undefined> {
-  const end = Math.min(offset, MAX_BYTES);
+  const end = Math.min(offset, MAX_PREFIX_BYTES);
   if (end <= known.length) return known;
 
   let checksum = known;
   try {
     for await (const chunk of createReadStream(path, { start: known.length, end: end - 1 }))
-      checksum = { length: checksum.length + chunk.length, crc32: crc32(chunk, checksum.crc32) };
+      checksum = extended(checksum, chunk);
     // Compared last, because the file may be rotated at any time before it is opened.
     return String((await statIfExists(path))?.ino) === inode ? checksum : undefined;
   } catch {

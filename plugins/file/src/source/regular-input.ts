@@ -7,6 +7,7 @@ import { close, fstat, open, read, readAt, statIfExists } from "../fs-calls.ts";
 import { ChangeWatcher, POLL_MS } from "./change-watcher.ts";
 import { compareIdentity, type FileIdentity, HEAD_BYTES, identityOf } from "./identity.ts";
 import { type ByteInput, CHUNK_BYTES, type Chunk } from "./input.ts";
+import { ReadBytes } from "./read-bytes.ts";
 import { sameInode, warnAboutSkippedFiles } from "./siblings.ts";
 
 /** The contents of a file until it is truncated or replaced. */
@@ -14,6 +15,8 @@ export interface Generation {
   identity: FileIdentity;
   /** Bytes removed from the front; file position = offset - shift. */
   shift: number;
+  /** Absent in a drain, which does not wait for the file to change. */
+  readBytes?: ReadBytes | undefined;
 }
 
 /** The result of `follow`. */
@@ -91,7 +94,7 @@ export class RegularInput implements ByteInput {
   /** Whether the file reports size 0 despite having contents, as in /proc. */
   private sizeless = false;
   private end: RewriteCheck | undefined;
-  /** The last bytes before `position` as they were read, to detect a rewrite that keeps the head and the length. */
+  /** The last bytes before `position` as they were read, to detect a rewrite that keeps the head. */
   private tail: Buffer = Buffer.alloc(0);
   private lastRead = 0;
   private hasWarned = false;
@@ -115,6 +118,16 @@ export class RegularInput implements ByteInput {
     this.kernelBuffers = options.kernelBuffers ?? { left: MAX_KERNEL_BUFFERS };
     this.watcher = new ChangeWatcher(options.path, options.clock, () => this.onRenamed());
     if (!options.draining) this.watcher.listen();
+  }
+
+  /**
+   * Notes the bytes before the position, to detect when they change. Call before the first read.
+   * @param known Those of an earlier connection to the same file.
+   */
+  async rememberPrefix(known?: ReadBytes): Promise<void> {
+    const length = Math.min(this.position, HEAD_BYTES);
+    this.tail = await readAt(this.fd, this.position - length, length);
+    if (!this.options.draining) this.generation.readBytes = known ?? (await ReadBytes.before(this.fd, this.position));
   }
 
   next(): Promise<Chunk | "end"> {
@@ -158,8 +171,8 @@ export class RegularInput implements ByteInput {
     this.generation.shift += shift;
     this.generation.identity = await identityOf(fd);
     this.end = undefined;
-    this.tail = Buffer.alloc(0);
     await close(previous);
+    await this.rememberPrefix();
     if (!this.options.draining) this.watcher.listen();
   }
 
@@ -210,7 +223,11 @@ export class RegularInput implements ByteInput {
     const { position } = this;
     try {
       if (await this.changedDuringPause()) return "end";
-      if (position >= this.size) this.size = Number((await fstat(this.fd)).size);
+      if (position >= this.size) {
+        const stats = await fstat(this.fd);
+        if (stats.size > position && (await this.isRewritten(stats))) return "end";
+        this.size = Number(stats.size);
+      }
       // Files of /proc have a size of 0 and contents.
       if (position >= this.size && this.size > 0) return "end";
       const { headroom } = this.options;
@@ -218,6 +235,15 @@ export class RegularInput implements ByteInput {
       const bytes = this.bufferOf(headroom + length);
       const count = await this.readInto(bytes, length, position);
       if (count === 0) return "end";
+
+      // Checked after the read, because the file may be rewritten at any time before it.
+      if (!this.sizeless && (await this.hasOtherTail())) {
+        this.addToPool(bytes);
+        this.end = undefined;
+        return "end";
+      }
+
+      this.generation.readBytes?.add(bytes.subarray(headroom, headroom + count), position);
       this.offset += count;
       const last = bytes.subarray(headroom + Math.max(0, count - HEAD_BYTES), headroom + count);
       this.tail = Buffer.concat([this.tail, last]).subarray(-HEAD_BYTES);
@@ -299,20 +325,26 @@ export class RegularInput implements ByteInput {
     return this.switchToSuccessor(stats);
   }
 
-  /** Whether the bytes already read have changed, judging by the first and last of them. */
+  /** Whether the bytes already read have changed. In the middle of a large file, a later call may be the first to notice. */
   private async isRewritten(stats: BigIntStats): Promise<boolean> {
     const { position, end } = this;
     const modified = stats.mtimeNs;
     if (end?.settled && end.position === position && end.modified === modified) return false;
     if ((await compareIdentity(this.generation.identity, this.fd)) !== "same") return true;
-    if (Number(stats.size) > position) return false;
-    const from = Math.max(0, position - HEAD_BYTES);
-    const last = await readAt(this.fd, from, position - from);
-    if (!last.subarray(Math.max(0, last.length - this.tail.length)).equals(this.tail)) return true;
-    this.tail = last;
-    const settled = BigInt(Date.now()) - modified / 1_000_000n > MTIME_GRANULARITY_MS;
+    if (await this.hasOtherTail()) return true;
+
+    const isOld = BigInt(Date.now()) - modified / 1_000_000n > MTIME_GRANULARITY_MS;
+    const comparison = await this.generation.readBytes?.compare(this.fd, this.options.clock.monotonic());
+    if (comparison === "changed") return true;
+
+    const settled = isOld && comparison !== "postponed";
     this.end = { position, modified, settled };
     return false;
+  }
+
+  private async hasOtherTail(): Promise<boolean> {
+    const { tail } = this;
+    return !tail.equals(await readAt(this.fd, this.position - tail.length, tail.length));
   }
 
   private async restart(size: number): Promise<FollowResult> {
@@ -369,7 +401,7 @@ export class RegularInput implements ByteInput {
   }
 
   private startWith(identity: FileIdentity, size: number): void {
-    this.generation = { identity, shift: 0 };
+    this.generation = { identity, shift: 0, readBytes: this.options.draining ? undefined : new ReadBytes() };
     this.offset = 0;
     this.size = size;
     this.end = undefined;
