@@ -80,8 +80,14 @@ function pathOf(key: string): string {
 }
 
 /** `mv` and `cp -p` preserve the modification time, so the time of the last change tells when a file arrived. */
-function infoOf(key: string, { size, ino, mtimeNs, ctimeMs }: BigIntStats): ObjectInfo {
-  return { key, size: Number(size), version: `${ino}-${mtimeNs}-${size}`, modifiedMs: Number(ctimeMs) };
+function infoOf(key: string, { size, ino, mtimeNs, ctimeMs, birthtimeMs }: BigIntStats): ObjectInfo {
+  return {
+    key,
+    size: Number(size),
+    version: `${ino}-${mtimeNs}-${size}`,
+    modifiedMs: Number(ctimeMs),
+    createdMs: Math.max(0, Number(birthtimeMs)),
+  };
 }
 
 /**

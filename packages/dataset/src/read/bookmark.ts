@@ -1,4 +1,3 @@
-import { hash } from "node:crypto";
 import type { ObjectInfo } from "../bucket.ts";
 
 /** How far a local file of lines has been read. */
@@ -14,32 +13,69 @@ export interface Bookmark {
   /** The last of them had no delimiter. */
   readonly isUnterminated: boolean;
   readonly hasGrown: boolean;
+  /** The file was seen to have more than was delivered, so its removal is a loss. */
+  readonly hasUnread: boolean;
 }
 
-const ID_LENGTH = 16;
+export const UNREAD: Bookmark = {
+  size: 0,
+  checksum: 0,
+  offset: 0,
+  first: 0,
+  done: 0,
+  isUnterminated: false,
+  hasGrown: false,
+  hasUnread: false,
+};
 
-/** Identifies a local file by its path and its inode, with which its version starts. */
-export function bookmarkId({ key, version }: ObjectInfo): string {
-  return hash("sha256", `${key}\0${version.split("-")[0]}`).slice(0, ID_LENGTH);
+/** Identifies a local file, also after it was renamed. */
+export interface FileIdentity {
+  /** The path under which it was listed, relative to that of the data set. */
+  readonly path: string;
+  readonly inode: string;
+  readonly createdMs: number;
 }
 
-/** The detail of a position allows few characters, so `x` separates the fields and a comma ends the entry. */
-export function formatBookmark(id: string, bookmark: Bookmark): string {
-  const { size, checksum, offset, first, done, isUnterminated, hasGrown } = bookmark;
-  return `${[id, size, checksum, offset, first, done, Number(isUnterminated), Number(hasGrown)].join("x")},`;
+/** An object that has an identity if its source follows appends. */
+export interface FollowedObject extends ObjectInfo {
+  readonly identity?: FileIdentity;
 }
 
-export function parseBookmark(entry: string): Bookmark {
-  const fields = entry.slice(ID_LENGTH + 1, -1).split("x");
-  const [size = 0, checksum = 0, offset = 0, first = 0, done = 0, unterminated, grown] = fields.map(Number);
-  return { size, checksum, offset, first, done, isUnterminated: unterminated === 1, hasGrown: grown === 1 };
+export interface TrackedFile {
+  readonly identity: FileIdentity;
+  readonly bookmark: Bookmark;
 }
 
-/** Returns the concatenated entries by id, without those of files that are gone. */
-export function bookmarksOf(files: readonly ObjectInfo[], text: string): Map<string, string> {
-  if (text === "") return new Map();
+/** The detail of a position allows few characters, so `p` starts an entry, `x` separates its fields and a comma ends it. */
+const ENTRY = /(p[\da-f]*x\d+)x[\dx]+,/g;
 
-  const ids = new Set(files.map(bookmarkId));
-  const entries = text.split(/(?<=,)/).map((entry) => [entry.slice(0, ID_LENGTH), entry] as const);
-  return new Map(entries.filter(([id]) => ids.has(id)));
+/** The version of a local file starts with its inode, which Node.js may report as a negative number. */
+export function inodeOf({ version }: ObjectInfo): string {
+  return /\d+/.exec(version)?.[0] ?? "0";
+}
+
+/** Empty for an object without an identity, which has no bookmark. */
+export function bookmarkId(identity: FileIdentity | undefined): string {
+  return identity ? `p${Buffer.from(identity.path).toString("hex")}x${identity.inode}` : "";
+}
+
+export function formatEntry({ identity, bookmark }: TrackedFile): string {
+  const { size, checksum, offset, first, done, isUnterminated, hasGrown, hasUnread } = bookmark;
+  const flags = [isUnterminated, hasGrown, hasUnread].map(Number);
+  return `${[bookmarkId(identity), identity.createdMs, size, checksum, offset, first, done, ...flags].join("x")},`;
+}
+
+export function parseEntry(entry: string): TrackedFile {
+  const [path = "", inode = "", ...fields] = entry.slice(1, -1).split("x");
+  const [createdMs = 0, size = 0, checksum = 0, offset = 0, first = 0, done = 0, ...flags] = fields.map(Number);
+  const [isUnterminated = false, hasGrown = false, hasUnread = false] = flags.map(Boolean);
+  return {
+    identity: { path: Buffer.from(path, "hex").toString(), inode, createdMs },
+    bookmark: { size, checksum, offset, first, done, isUnterminated, hasGrown, hasUnread },
+  };
+}
+
+/** Returns the concatenated entries by id. */
+export function entriesOf(text: string): Map<string, string> {
+  return new Map(Array.from(text.matchAll(ENTRY), ([entry, id = ""]) => [id, entry]));
 }

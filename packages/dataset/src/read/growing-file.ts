@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import type { OpenContext } from "@mqb/sdk";
-import type { Bookmark } from "./bookmark.ts";
+import { type Bookmark, UNREAD } from "./bookmark.ts";
 import type { DataFile } from "./listing.ts";
 import type { RecordSettings } from "./options.ts";
 
@@ -10,8 +10,6 @@ const RANGE_BYTES = 1024 * 1024;
 /** After this time without a change, a file is no longer taken to be in the middle of a write. */
 const QUIET_MS = 10_000;
 const CARRIAGE_RETURN = 13;
-
-const UNREAD: Bookmark = { size: 0, checksum: 0, offset: 0, first: 0, done: 0, isUnterminated: false, hasGrown: false };
 
 interface Input {
   readonly file: DataFile;
@@ -27,6 +25,7 @@ export class GrowingFile {
   /** Whether the last line must be judged again even if the file does not change. */
   isWaiting = false;
   private isAtLastLine = false;
+  private withholdsLine = false;
   private readonly input: Input;
 
   private constructor(input: Input, start: Bookmark) {
@@ -64,7 +63,7 @@ export class GrowingFile {
   /** Notes the final number of records, including a last one without a delimiter. */
   finish(count: number): void {
     const done = Math.max(count, this.start.done);
-    this.reached = { ...this.reached, done, isUnterminated: done > this.reached.first };
+    this.reached = { ...this.reached, done, isUnterminated: done > this.reached.first, hasUnread: this.withholdsLine };
   }
 
   /**
@@ -79,8 +78,10 @@ export class GrowingFile {
     const isQuiet = context.draining || context.clock.now() - file.modifiedMs >= QUIET_MS;
     const line = (await read(file.size - length, file.size)).toString().trimStart();
     const isObject = settings.format !== "csv" && line.startsWith("{");
-    if (isObject ? isJson(line) : isQuiet && !this.start.hasGrown) return true;
+    const mayContinue = this.start.hasGrown && !file.isRotated;
+    if (isObject ? isJson(line) : isQuiet && !mayContinue) return true;
 
+    this.withholdsLine = true;
     this.isWaiting = !isQuiet;
     if (isQuiet) context.log.warn(`${file.name}: the last line is withheld until its delimiter arrives`);
     return false;

@@ -1,8 +1,9 @@
 import { posix } from "node:path";
 import { errors } from "@mqb/sdk";
-import { type Bucket, compareKeys, type ObjectInfo } from "../bucket.ts";
+import { type Bucket, compareKeys } from "../bucket.ts";
 import { localKey } from "../local-bucket.ts";
 import { ignoring } from "../status.ts";
+import type { FollowedObject } from "./bookmark.ts";
 
 /** A file, a folder or a pattern in a bucket. */
 export interface Dataset {
@@ -18,11 +19,13 @@ export interface Dataset {
 }
 
 /** A file of a data set. */
-export interface DataFile extends ObjectInfo {
+export interface DataFile extends FollowedObject {
   /** The path or URL for messages and metadata. */
   readonly name: string;
   /** The folders of its path, starting with the configured ones. Empty for a file that was named exactly. */
   readonly folder: string;
+  /** The file was renamed, and `name` is its former path. */
+  readonly isRotated?: boolean;
   /** Yields the bytes of a file that cannot be read in ranges. Its `size` is unknown. Not for Parquet. */
   readonly stream?: () => AsyncIterable<Buffer>;
 }

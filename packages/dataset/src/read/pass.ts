@@ -1,11 +1,19 @@
 import { hash } from "node:crypto";
 import { checkpointErrors, joinPosition, splitPosition } from "@mqb/sdk/unstable";
 import { compareKeys, type ObjectInfo } from "../bucket.ts";
-import { type Bookmark, bookmarkId, bookmarksOf, formatBookmark, parseBookmark } from "./bookmark.ts";
+import {
+  type Bookmark,
+  bookmarkId,
+  entriesOf,
+  type FollowedObject,
+  formatEntry,
+  parseEntry,
+  UNREAD,
+} from "./bookmark.ts";
 
 const DIGEST_LENGTH = 16;
 /** `since:older:cutoff:after:partial:records:digests[:bookmarks]`. `cutoff` is empty between passes, and `after` is in hex. */
-const DETAIL = /^(\d+):(\d+):(\d*):([\da-f]*):([\da-f]*):(\d+):([\da-f]*)(?::([\da-fx,]+))?$/;
+const DETAIL = /^(\d+):(\d+):(\d*):([\da-f]*):([\da-f]*):(\d+):([\da-f]*)(?::([\da-fpx,]+))?$/;
 
 interface Position {
   /** The greatest key that was read. It is all that mq-bridge stores. */
@@ -22,7 +30,7 @@ interface Position {
   readonly records: number;
   /** The concatenated digests of the other objects that are done. */
   readonly digests: string;
-  /** The concatenated bookmarks of the files that may grow. */
+  /** The concatenated bookmarks of the followed files that may grow or are not read yet. */
   readonly bookmarks: string;
 }
 
@@ -88,7 +96,7 @@ export function windowStart(objects: readonly ObjectInfo[], now: number, windowM
  * key that the pass has reached, and a later one by the digest of its key and version. When the pass ends, the cutoff becomes
  * `since`. So a position grows only with the objects in the window, however many a pass reads.
  */
-export class Pass<Item extends ObjectInfo> {
+export class Pass<Item extends FollowedObject> {
   /** The objects to read. Call `complete` for each, in this order. */
   readonly pending: Item[] = [];
   /** The number of objects that appeared with a time before the window, at least. They are not read. */
@@ -102,7 +110,7 @@ export class Pass<Item extends ObjectInfo> {
   private completed = 0;
   /** The position and its bookmarks when the pass began. */
   readonly origin: string | undefined;
-  private readonly bookmarks: ReadonlyMap<string, string>;
+  private readonly bookmarks: Map<string, string>;
 
   /**
    * @param position A key without a detail, as from mq-bridge or `mqb checkpoint set`, covers all listed objects up to it.
@@ -132,9 +140,14 @@ export class Pass<Item extends ObjectInfo> {
     this.missed = Math.max(0, older - from.older);
     this.olderAtEnd = countBefore(cutoff);
     this.origin = position;
-    this.bookmarks = bookmarksOf(objects, from.bookmarks);
+    const stored = entriesOf(from.bookmarks);
+    const ids = new Set(objects.map(({ identity }) => bookmarkId(identity)));
+    this.bookmarks = new Map([...stored].filter(([id]) => ids.has(id)));
+    const hasDropped = this.bookmarks.size < stored.size;
+    for (const object of this.pending) this.markUnread(object);
     this.state = { ...from, older, cutoff, digests, bookmarks: [...this.bookmarks.values()].join("") };
-    this.isDirty = from.cutoff !== undefined || older !== from.older || (detail === undefined && value !== "");
+    this.isDirty =
+      hasDropped || from.cutoff !== undefined || older !== from.older || (detail === undefined && value !== "");
   }
 
   /** The number of objects that the position lists. */
@@ -161,23 +174,24 @@ export class Pass<Item extends ObjectInfo> {
     return this.state.partial === digestOf(object) ? this.state.records : 0;
   }
 
-  bookmarkOf(object: ObjectInfo): Bookmark | undefined {
-    const entry = this.bookmarks.get(bookmarkId(object));
-    return entry === undefined ? undefined : parseBookmark(entry);
+  bookmarkOf({ identity }: FollowedObject): Bookmark | undefined {
+    const entry = this.bookmarks.get(bookmarkId(identity));
+    return entry === undefined ? undefined : parseEntry(entry).bookmark;
   }
 
   /** Returns a function that gives the position after some records of the next object. */
-  within(object: ObjectInfo, start?: Bookmark): (records: number) => string {
+  within(object: FollowedObject, start?: Bookmark): (records: number) => string {
     const { state } = this;
     if (start)
-      return (done) => formatPosition({ ...state, bookmarks: this.withBookmark(state, object, { ...start, done }) });
+      return (done) =>
+        formatPosition({ ...state, bookmarks: this.withBookmark(state, object, { ...start, done, hasUnread: true }) });
 
     const partial = digestOf(object);
     return (records) => formatPosition({ ...state, partial, records });
   }
 
   /** A growing file that is waiting is pending in the next pass too. */
-  complete(object: ObjectInfo, growing?: { readonly reached: Bookmark; readonly isWaiting: boolean }): void {
+  complete(object: FollowedObject, growing?: { readonly reached: Bookmark; readonly isWaiting: boolean }): void {
     const { state } = this;
     const digest = object.modifiedMs >= state.cutoff && !growing?.isWaiting ? digestOf(object) : "";
     this.recent += digest;
@@ -187,19 +201,39 @@ export class Pass<Item extends ObjectInfo> {
       lastKey: laterKey(state.lastKey, object.key),
       after: laterKey(state.after, object.key),
       digests: state.digests + digest,
-      bookmarks: this.withBookmark(state, object, growing?.reached),
+      // An empty log may be written and rotated before the next pass.
+      bookmarks: this.withBookmark(state, object, object.size === 0 ? UNREAD : growing?.reached),
     };
   }
 
-  private withBookmark({ bookmarks }: Position, object: ObjectInfo, bookmark: Bookmark | undefined): string {
-    const id = bookmarkId(object);
-    const previous = this.bookmarks.get(id);
-    const entry = bookmark ? formatBookmark(id, bookmark) : "";
+  /** Puts a file into the position before its turn, so that it is missed if it disappears until then. */
+  private markUnread(object: FollowedObject): void {
+    const { identity, size } = object;
+    const bookmark = this.bookmarkOf(object) ?? UNREAD;
+    if (identity && size > bookmark.size)
+      this.bookmarks.set(bookmarkId(identity), formatEntry({ identity, bookmark: { ...bookmark, hasUnread: true } }));
+  }
+
+  private withBookmark({ bookmarks }: Position, { identity }: FollowedObject, bookmark: Bookmark | undefined): string {
+    if (!identity) return bookmarks;
+
+    const previous = this.bookmarks.get(bookmarkId(identity));
+    const entry = bookmark ? formatEntry({ identity, bookmark }) : "";
     return previous === undefined ? bookmarks + entry : bookmarks.replace(previous, entry);
   }
 }
 
+/** The bookmark entries of a position, by id. */
+export function bookmarksAt(position: string | undefined): Map<string, string> {
+  const { value, detail } = splitPosition(position ?? "");
+  return entriesOf(detail === undefined ? "" : parsePosition(value, detail).bookmarks);
+}
+
+export function unreadObjects<Item extends ObjectInfo>(objects: readonly Item[], position: string | undefined): Item[] {
+  return new Pass(position, objects, Number.MAX_SAFE_INTEGER).pending;
+}
+
 /** The size of the objects that are not read completely at a position. */
 export function unreadBytes(objects: readonly ObjectInfo[], position: string | undefined): number {
-  return new Pass(position, objects, Number.MAX_SAFE_INTEGER).pending.reduce((sum, { size }) => sum + size, 0);
+  return unreadObjects(objects, position).reduce((sum, { size }) => sum + size, 0);
 }

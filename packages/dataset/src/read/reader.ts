@@ -22,6 +22,7 @@ import { MergedDescription } from "./merge-descriptions.ts";
 import type { ReadOptions } from "./options.ts";
 import { type PartitionFields, Partitions } from "./partitions.ts";
 import { Pass, windowStart } from "./pass.ts";
+import { Rotations } from "./rotations.ts";
 
 /** The limits for joining files into one batch. */
 const FILL = { files: 32, bytes: 1024 * 1024 };
@@ -44,7 +45,7 @@ export type Selection =
       readonly windowMs: number;
       readonly intervalMs: number;
       readonly omits?: (file: DataFile) => boolean;
-      /** A file of lines that has grown yields only its new records. For local files and an unlimited window. */
+      /** A file of lines that has grown yields only its new records, also after a rotation. For local files and an unlimited window. */
       readonly followsAppends?: boolean;
     };
 
@@ -67,6 +68,7 @@ export class DatasetReader implements CursorReader {
   private readonly context: OpenContext;
   private readonly target: string;
   private readonly followsAppends: boolean;
+  private readonly rotations: Rotations | undefined;
   private readonly decoder: FileDecoder;
   private readonly losses: Losses;
   private readonly partitions: Partitions;
@@ -94,6 +96,7 @@ export class DatasetReader implements CursorReader {
     this.selection = selection;
     this.context = context;
     this.followsAppends = !("files" in selection) && selection.followsAppends === true;
+    this.rotations = this.followsAppends ? new Rotations(dataset, context) : undefined;
     this.target = dataset.root + dataset.path;
     this.decoder = new FileDecoder(dataset.bucket, options, context);
     this.losses = new Losses(this.target, context);
@@ -117,7 +120,7 @@ export class DatasetReader implements CursorReader {
 
     const reader = new DatasetReader(dataset, options, selection, context);
     const needsFiles = position === undefined && (context.draining || "files" in selection);
-    const files = await reader.list(context.signal).catch(needsFiles ? ignoring("ENOENT") : ignoring());
+    const files = await reader.list(position, context.signal).catch(needsFiles ? ignoring("ENOENT") : ignoring());
     if (!files || (needsFiles && files.length === 0)) throw datasetErrors.NO_FILES({ path: reader.target });
     if (files.length === 0 && position === undefined)
       context.log.warn(`${reader.target} has no files yet; waiting for them`);
@@ -135,7 +138,7 @@ export class DatasetReader implements CursorReader {
     this.signal = signal;
     let first = await this.nextPage();
     if (!first && this.context.clock.monotonic() >= this.nextListingAt) {
-      this.pages = this.readPass(this.plan(after, await this.list(signal)));
+      this.pages = this.readPass(this.plan(after, await this.list(after, signal)));
       first = await this.nextPage();
     }
     const page = first && (await this.fill(first, max));
@@ -179,7 +182,7 @@ export class DatasetReader implements CursorReader {
     await pages?.return(undefined);
   }
 
-  private async list(signal: AbortSignal): Promise<readonly DataFile[]> {
+  private async list(position: string | undefined, signal: AbortSignal): Promise<readonly DataFile[]> {
     const { selection, context } = this;
     this.listedAt = context.clock.now();
     const { files, listed } =
@@ -190,7 +193,10 @@ export class DatasetReader implements CursorReader {
     const pause = Math.max(responses, this.followsAppends ? 0.5 : 0) * this.intervalMs;
     // A drain reads what existed when it began, so that it ends while files arrive.
     this.nextListingAt = context.draining || "files" in selection ? Infinity : context.clock.monotonic() + pause;
-    return "files" in selection ? files : files.filter((file) => !selection.omits?.(file));
+    if ("files" in selection) return files;
+
+    const selected = files.filter((file) => !selection.omits?.(file));
+    return (await this.rotations?.complete(selected, position)) ?? selected;
   }
 
   private plan(position: string | undefined, files: readonly DataFile[]): Pass<DataFile> {
@@ -210,6 +216,7 @@ export class DatasetReader implements CursorReader {
     // Empty files need no known format.
     const unread = pass.pending.filter(({ size }) => size > 0);
     for (const file of unread) this.decoder.optionsOf(file);
+    this.rotations?.remember(files);
     this.undescribed = [...this.undescribed.slice(-MAX_UNDESCRIBED), ...unread];
     if (this.options.hive_partitioning !== false) this.addPartitions(files);
     const sizeOf = (some: readonly DataFile[]): number => some.reduce((sum, { size }) => sum + size, 0);
@@ -237,6 +244,7 @@ export class DatasetReader implements CursorReader {
 
   /** A local file may have been written in place since it was listed. */
   private async refresh(file: DataFile): Promise<DataFile> {
+    if (this.rotations) return await this.rotations.refresh(file);
     return this.dataset.baseDir === undefined ? file : { ...file, ...(await this.dataset.bucket.stat(file.key)) };
   }
 
@@ -280,11 +288,17 @@ export class DatasetReader implements CursorReader {
   }
 
   private async openGrowing(file: DataFile, pass: Pass<DataFile>): Promise<GrowingFile | undefined> {
+    const bookmark = pass.bookmarkOf(file);
+    if (file.size === 0 && bookmark && (bookmark.size > 0 || bookmark.hasUnread))
+      this.context.log.warn(
+        `${file.name} was truncated; anything after its first ${bookmark.done} record(s) is not read`,
+      );
+
     const settings = this.followsAppends && file.size > 0 && this.decoder.lineSettings(file);
     if (!settings) return undefined;
 
     const read = (start: number, end: number) => download(this.dataset.bucket, file, start, end, this.signal);
-    return await GrowingFile.open({ file, settings, context: this.context, read }, pass.bookmarkOf(file));
+    return await GrowingFile.open({ file, settings, context: this.context, read }, bookmark);
   }
 
   /**

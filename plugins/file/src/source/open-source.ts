@@ -32,12 +32,7 @@ const followedFiles = cursorSource<FileConfig, void>({
   capabilities: () => ({}),
   checkpoint: checkpointInStore,
   open(context, position) {
-    const { config, baseDir, log } = context;
-    if (!context.draining)
-      log.warn(
-        `${config.path}: appended lines are read once, but a file that is renamed or otherwise changed is read again; give a log that is rotated a route of its own`,
-      );
-
+    const { config, baseDir } = context;
     const outputs = outputPatterns(config, context);
     const omits = ({ name }: DataFile): boolean => outputs.some((output) => output.test(resolve(baseDir, name)));
     return DatasetReader.open(datasetOf(config, baseDir), config, { ...EVERY_NEW_FILE, omits }, context, position);

@@ -1,0 +1,112 @@
+import { mkdir, rename, rm } from "node:fs/promises";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { Workspace } from "./support.ts";
+
+async function setUp(path = "in/*.{log,csv}") {
+  const workspace = await Workspace.create();
+  onTestFinished(() => workspace[Symbol.asyncDispose]());
+  const pathOf = (name: string) => workspace.dir.file(`in/${name}`);
+  await mkdir(pathOf("old"), { recursive: true });
+
+  const config = { path, infer_format: true, group_id: "g", checkpoint_store: "memory:positions" };
+  const { openStore, log } = workspace.context();
+  const newContext = (draining = true) => workspace.context({ draining, openStore, log });
+  const open = (context = newContext()) => workspace.source(config, context);
+
+  return {
+    newContext,
+    open,
+    append: (name: string, text: string) => workspace.append(`in/${name}`, text),
+    move: (from: string, to: string) => rename(pathOf(from), pathOf(to)),
+    remove: (name: string) => rm(pathOf(name)),
+    logged: (level: string) => log.entries.filter((entry) => entry.level === level).map(({ message }) => message),
+    async run(context = newContext()) {
+      const source = await open(context);
+      const records = await source.drain();
+      await source.close();
+      return records;
+    },
+  };
+}
+
+it.each([
+  ["in/*.csv", "a.csv.1"],
+  ["in/*.csv", "old/yesterday"],
+  ["in/", "a.csv.1"],
+])("reads the rest of a file of %s that became %s, before its successor", async (path, rotated) => {
+  const { append, move, run, logged } = await setUp(path);
+  await append("a.csv", "n\n1\n");
+  await run();
+
+  await append("a.csv", "2\n");
+  await move("a.csv", rotated);
+  await append("a.csv", "n\n3\n");
+  expect(await run()).toEqual(['{"n":"2"}', '{"n":"3"}']);
+
+  await append(rotated, "4");
+  await move(rotated, "a.csv.2");
+  expect(await run()).toEqual(['{"n":"4"}']);
+  expect(await run()).toEqual([]);
+  expect(logged("error")).toEqual([]);
+});
+
+it("follows files that are rotated while it runs, also an empty one and one that awaits its turn", async () => {
+  const { append, move, open, newContext } = await setUp();
+  await append("a.log", "");
+  await append("b.log", "b1\n");
+  const source = await open(newContext(false));
+
+  await move("b.log", "b.log.1");
+  await append("b.log", "b2\n");
+  expect(await source.take()).toEqual(["b1"]);
+
+  await move("a.log", "a.log.1");
+  await append("a.log.1", "a1\n");
+  expect(await source.take()).toEqual(["a1", "b2"]);
+});
+
+it.each(["restart", "reconnect"])("finds unread files after a %s, and reports a deleted one once", async (event) => {
+  const { append, move, remove, open, run, newContext, logged } = await setUp();
+  for (const name of ["a", "b", "c"]) await append(`${name}.log`, `${name}\n`);
+  const context = newContext();
+  const source = await open(context);
+  if (event === "restart") await source.take(1);
+  await source.close();
+
+  await move("b.log", "b.log.1");
+  await remove("c.log");
+  if (event === "restart") expect(await run()).toEqual(["b"]);
+  else expect(await run(context)).toEqual(["a", "b"]);
+
+  await remove("a.log");
+  await run();
+  expect(logged("error")).toEqual([expect.stringMatching(/^in\/c\.log .* NOT read/)]);
+});
+
+it("names a file that was created and rotated between two runs", async () => {
+  const { append, move, run, logged } = await setUp();
+  await append("a.log", "1\n");
+  await run();
+
+  await move("a.log", "a.log.2");
+  await append("a.log.1", "2\n");
+  await run();
+
+  expect(logged("warn")).toContainEqual(expect.stringContaining("a.log.1 is NOT read"));
+});
+
+it("stops tracking a file outside the pattern once it is read and idle", async () => {
+  const { append, move, run, newContext } = await setUp();
+  const tomorrow = newContext();
+  vi.spyOn(tomorrow.clock, "now").mockReturnValue(Date.now() + 86_400_000);
+  await append("a.log", "1\n");
+  await run();
+
+  await append("a.log", "2\n");
+  await move("a.log", "a.log.1");
+  expect(await run(tomorrow)).toEqual(["2"]);
+  await run(tomorrow);
+
+  await append("a.log.1", "3\n");
+  expect(await run()).toEqual([]);
+});
