@@ -43,6 +43,7 @@ export const copy: CopyDefinition = {
     if (!isAddressed && peer.content === "envelopes") defaults["keep_routing_key"] = true;
     return { config: { ...defaults, ...written } };
   },
+  deadLetter: (written) => ({ config: written["subscribe_mode"] ? { require_subscriber: true, ...written } : written }),
 };
 
 function queue(written: RawConfig, { peek, last, filtered, route }: CopyRequest): CopySource {

@@ -46,12 +46,19 @@ export const copy: CopyDefinition = {
     const defaults = {
       ...(isGet && { body: "" }),
       ...(format && !/^\s*[^{[\s]/.test(String(written["body"] ?? "")) && { body_format: format }),
-      ...(!hasCaller && !isResponseUsed && written["pass_through_status"] !== true && { check_response: true }),
+      ...(!hasCaller && !isResponseUsed && responseCheck(written)),
     };
     const notice = isGet && !isResponseUsed ? DISCARDS_RESPONSES : batchSizeNotice(written);
     return { config: { ...defaults, ...written }, ...(notice && { notice }) };
   },
+  deadLetter: (written, { nesting }) => ({
+    config: nesting === "part" ? written : { ...responseCheck(written), ...written },
+  }),
 };
+
+function responseCheck(written: RawConfig): RawConfig {
+  return written["pass_through_status"] === true ? {} : { check_response: true };
+}
 
 function batchSizeNotice({ url, batch_size: batchSize }: RawConfig): string | undefined {
   if (batchSize != null || !/[?&]batch_size=/.test(String(url))) return undefined;

@@ -27,10 +27,16 @@ export const copy: CopyDefinition = {
   },
   target(written, request) {
     const config = written["subject"] == null ? { ...written, subject: defaultSubject(written, request) } : written;
-    if (config["no_jetstream"] === true || config["request_reply"] === true) return { config };
-    return { config: { strict_stream: true, ...newStream(config), ...config } };
+    return { config: withStorage(config) };
   },
+  deadLetter: (written) => ({ config: written["subject"] == null ? written : withStorage(written) }),
 };
+
+/** Adds the defaults with which a stream keeps every message that it acknowledges. */
+function withStorage(config: RawConfig): RawConfig {
+  if (config["no_jetstream"] === true || config["request_reply"] === true) return config;
+  return { strict_stream: true, ...newStream(config), ...config };
+}
 
 export const examples: readonly Example[] = [
   { description: "Print a stream without changing it", command: 'mqb copy "$NATS?stream=orders" - --drain' },

@@ -59,6 +59,9 @@ export const copy: CopyDefinition = {
       throw invalid("keep_entry_ids needs a Redis stream as the source", "remove it");
     return { config: { format: "auto", ...written } };
   },
+  deadLetter: (written, { drain }) => ({
+    config: drain && written["channel"] != null ? { require_subscriber: true, ...written } : written,
+  }),
 };
 
 export const examples: readonly Example[] = [

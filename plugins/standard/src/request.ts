@@ -19,6 +19,7 @@ import {
   type OutputCapabilities,
   type Publisher,
 } from "@mqb/sdk";
+import type { CopyRequest, CopyTarget, RawConfig } from "@mqb/sdk/commands";
 import { isMap, isNotAttempted, ReconnectingPublisher } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import {
@@ -78,16 +79,19 @@ export const request = defineEndpoint({
   commands: {
     traits: () => ({ replies: true }),
     probe: probeComposite,
-    copy: {
-      // A `switch` tells the replies from the original messages, and a nested request that discards both is a mirror.
-      target(written, { nesting }) {
-        const next = written["forward_to"];
-        const isHandled = (isMap(next) && "switch" in next) || (nesting !== undefined && isNull(next));
-        return { config: isHandled ? written : { on_failure: "fail", ...written } };
-      },
-    },
+    copy: { target: copyDefaults, deadLetter: copyDefaults },
   },
 });
+
+function copyDefaults(written: RawConfig, { nesting }: CopyRequest): CopyTarget {
+  const next = written["forward_to"];
+  // A `switch` tells the replies from the original messages, and a nested request that discards both is a mirror.
+  const isHandled = (isMap(next) && "switch" in next) || (nesting !== undefined && isNull(next));
+  return {
+    config: isHandled ? written : { on_failure: "fail", ...written },
+    usesRepliesOf: isNull(next) ? undefined : "to",
+  };
+}
 
 /** Uses the capabilities of `forward_to`, which determines the outcome even if the request failed. */
 function capabilities(_: RequestSettings, { children }: CheckContext): OutputCapabilities {

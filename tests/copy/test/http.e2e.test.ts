@@ -153,6 +153,25 @@ describe("the requests to a target", () => {
     },
   );
 
+  it("are rejected by such a response if they carry a dead letter or a forwarded reply", async () => {
+    await using api = await httpStub(({ path }) => ({ json: { ok: path === "/ok", error: `failure of ${path}` } }));
+    const shell = await createShell({ API: api.url, MQB__METRICS_ADDR: "127.0.0.1:0" });
+    const routes = {
+      letter: { to: "${API}/first", dead_letter: "${API}/letter" },
+      dlq: { to: "${API}/first", steps: [{ dlq: { endpoint: ["${API}/dlq"] } }] },
+      forward: { to: { request: { to: "${API}/ok", forward_to: "${API}/forward" } } },
+      discard: { to: { request: { to: "${API}/discard", forward_to: null } } },
+    };
+    const complete = Object.entries(routes).map(([name, route]) => [name, { from: "orders.jsonl", ...route }]);
+    await shell.dir.write("orders.jsonl", '{"id":1}\n');
+    await shell.dir.write("mqb.yaml", JSON.stringify({ routes: Object.fromEntries(complete) }));
+
+    const { code, stdout, stderr } = await shell.run("mqb run --drain");
+
+    const unreported = Object.keys(routes).filter((name) => !(stdout + stderr).includes(`failure of /${name}`));
+    expect({ code, unreported }).toEqual({ code: 1, unreported: [] });
+  });
+
   it("fail the copy instead of being saved as responses, unless on_failure is forward", async () => {
     await using api = await httpStub(({ text }) => ({ status: text === '{"id":2}' ? 400 : 200, json: { n: 1 } }));
     const shell = await createShell({ API: api.url });

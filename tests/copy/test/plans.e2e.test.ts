@@ -22,6 +22,17 @@ it("plans each source, target and mode as recorded", async () => {
   if (IS_NIGHTLY) await expect(report(plans)).toMatchFileSnapshot("plans/recorded.txt");
 });
 
+it.each([
+  ["amqp://host?exchange=failed&subscribe_mode=true", "require_subscriber"],
+  ["redis://host?channel=failed", "require_subscriber"],
+  ["nats://host/failed", "strict_stream"],
+])("does not let %s discard a dead letter", async (uri, option) => {
+  const plan = await createPlanner();
+  const lines = await plan(SOURCES["csv"]!, `out.jsonl|dlq?endpoint=${encodeURIComponent(uri)}`, MODES["plain"]);
+
+  expect(lines.join()).toContain(`"${option}":true`);
+});
+
 /** SQLite as a third party would provide it: the endpoint `acme`, for URIs such as `acme://a.db`. */
 function acme(overrides: object = {}) {
   const scheme = sqlite.schemes!["sqlite"] as SchemeDefinition;

@@ -4,7 +4,7 @@
  */
 
 import type { InputCapabilities } from "@mqb/core/plugin";
-import type { CopyRequest, CopySource, CopyTarget } from "@mqb/sdk/commands";
+import type { CopyDefinition, CopyRequest, CopySource, CopyTarget } from "@mqb/sdk/commands";
 import { configErrors } from "../errors.ts";
 import { exactJson } from "../exact.ts";
 import { replacesPayload } from "./declarations.ts";
@@ -37,7 +37,7 @@ export interface SourceDefaults {
 /** Configures the source for the target as it is written. */
 export function sourceDefaults(tree: RouteTree, flags: Flags, scope: Scope): SourceDefaults {
   const request = { ...flags, steps: stepTraitsOf(stepDefaults(tree, undefined, flags, scope), scope) };
-  const { endpoint, results } = configure(tree.source, tree.target, request, scope);
+  const { endpoint, results } = configure("source", tree.source, tree.target, request, scope);
   const described = results[0] as CopySource | undefined;
 
   if (described?.movesRecords && !flags.peek && traitsOf(tree.target).omits === "fields")
@@ -45,7 +45,7 @@ export function sourceDefaults(tree: RouteTree, flags: Flags, scope: Scope): Sou
   return { source: endpoint, described };
 }
 
-/** Configures the target for a source that has its defaults. */
+/** Configures the target and the endpoints of dead letters for a source that has its defaults. */
 export function targetDefaults(tree: RouteTree, described: CopySource | undefined, flags: Flags, scope: Scope) {
   const request = {
     ...flags,
@@ -53,26 +53,38 @@ export function targetDefaults(tree: RouteTree, described: CopySource | undefine
     steps: stepTraitsOf(stepDefaults(tree, undefined, flags, scope), scope),
     isSourceStored: described?.isStored === true,
   };
-  const { endpoint, results } = configure(tree.target, tree.source, request, scope);
-  return { target: endpoint, notices: results.flatMap((result) => result?.notice ?? []) };
+  const { endpoint, results } = configure("target", tree.target, tree.source, request, scope);
+
+  const forLetters = (written: Endpoint) => configure("deadLetter", written, tree.source, request, scope).endpoint;
+  const withLetters = (step: Step): Step => {
+    if (!step.definition?.deadLetters) return step;
+    return { ...step, children: step.children.map((child) => ({ ...child, endpoint: forLetters(child.endpoint) })) };
+  };
+  const deadLetter = tree.deadLetter && forLetters(tree.deadLetter);
+
+  return {
+    tree: mapTree({ ...tree, target: endpoint, deadLetter }, { step: withLetters }),
+    notices: results.flatMap((result) => result?.notice ?? []),
+  };
 }
 
 /**
- * Calls the hook of an endpoint and of those nested in it, such as the targets of `fanout`. The endpoints of steps, such as
- * that of `dlq`, are not peers of the other end, and get no defaults.
+ * Calls the hook of an endpoint and of those nested in it, such as the targets of `fanout`, but not those of its steps.
  * @returns `results` starts with that of the endpoint itself.
  */
-function configure(written: Endpoint, other: Endpoint, request: Request, scope: Scope) {
+function configure(role: keyof CopyDefinition, written: Endpoint, other: Endpoint, request: Request, scope: Scope) {
   const { side, uri, definition, configPath } = written;
-  const hook = definition?.commands?.copy?.[side === "input" ? "source" : "target"];
+  const hook = definition?.commands?.copy?.[role];
   const options = optionsOf(written);
   const result = located(configPath, () => hook?.(options, { ...request, ...viewOf(other, written), uri }));
   const results: (CopyTarget | undefined)[] = [result];
 
-  const nesting = definition?.preservesPayload && request.nesting !== "part" ? "branch" : "part";
   const children = written.children.map((child) => {
     if (child.endpoint.side !== side) return child;
-    const nested = configure(child.endpoint, other, { ...request, nesting }, scope);
+
+    const isReplyUsed = result?.usesRepliesOf !== undefined && result.usesRepliesOf === child.at[0];
+    const nesting = isReplyUsed ? "part" : (request.nesting ?? "branch");
+    const nested = configure(role, child.endpoint, other, { ...request, nesting }, scope);
     results.push(...nested.results);
     return { ...child, endpoint: nested.endpoint };
   });

@@ -129,8 +129,8 @@ function runStages(
     described = configured.described;
     tree = { ...tree, source: configured.source };
 
-    const { target, notices: ofTarget } = targetDefaults(tree, described, flags, scope);
-    tree = stepDefaults({ ...tree, target }, described, flags, scope);
+    const { tree: withTargets, notices: ofTarget } = targetDefaults(tree, described, flags, scope);
+    tree = stepDefaults(withTargets, described, flags, scope);
     notices.push(...ofTarget, ...orderNotices(tree, scope), ...replayNotices(tree, flags, scope));
     tree = placeSteps(tree, hasHandler, scope);
   }

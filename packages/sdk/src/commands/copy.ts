@@ -14,8 +14,8 @@ export interface CopyRequest {
   readonly sameType?: RawConfig | undefined;
   readonly steps: StepTraits;
   /**
-   * Set if the endpoint is inside a structural one. A `branch`, as of `fanout` or `switch`, is a target like any other. A `part`, as
-   * of `request`, is inside an endpoint that may use its replies.
+   * Set if the endpoint is inside a structural one. A `branch`, as of `fanout` or `switch`, is a target like any other. The replies
+   * of a `part` are data for the endpoint around it: see `CopyTarget.usesRepliesOf`.
    */
   readonly nesting?: "branch" | "part";
   /** For a target: the source declares `CopySource.isStored`. */
@@ -46,6 +46,8 @@ export interface CopyTarget {
   readonly endpoint?: string;
   /** What the user must know before the first message, such as `the messages become "redelivered"`. */
   readonly notice?: string;
+  /** For a structural endpoint: the option with the nested endpoint whose replies it uses, such as `to` of `request`. */
+  readonly usesRepliesOf?: string | undefined;
 }
 
 /** The source of a copy. Its phrases are in lower case, contain no secrets, and appear in the generated docs. */
@@ -87,7 +89,7 @@ export interface CopySource extends CopyTarget {
 
 /**
  * How `mqb copy` differs from a route for one endpoint type. A route is a service with mq-bridge's defaults. A copy reads
- * everything that exists and writes it in plain form. Neither method does I/O, and each must leave its own result unchanged.
+ * everything that exists and writes it in plain form. No method does I/O, and each must leave its own result unchanged.
  *
  * `--peek` and `--no-resume` are accepted only if the resulting source declares `advances: false`.
  *
@@ -106,6 +108,11 @@ export interface CopyDefinition {
   source?(written: RawConfig, request: CopyRequest): CopySource;
   /** @throws A `config` error if the request cannot be honored. */
   target?(written: RawConfig, request: CopyRequest): CopyTarget;
+  /**
+   * Called instead of `target` for the endpoint of `dead_letter` or `dlq`. Letters keep their own format, so it adds only the
+   * defaults without which a lost message would count as stored.
+   */
+  deadLetter?(written: RawConfig, request: CopyRequest): CopyTarget;
 }
 
 /** A command that `mqb describe` shows. */
