@@ -37,6 +37,7 @@ export * from "./contract/table.ts";
 export * from "./contract/uri.ts";
 export * from "./contract/util.ts";
 export * from "./errors/mqb-error.ts";
+export { ReplyError } from "./errors/reply-error.ts";
 export * from "./errors/table.ts";
 export { batchOf, EMPTY_BATCH, inheritPositions, type MessageBatch } from "./message/batch.ts";
 export * from "./message/id.ts";

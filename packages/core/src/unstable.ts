@@ -23,6 +23,17 @@ export { Problems } from "./config/problem.ts";
 export { expressionsOf, resolveEndpoint } from "./config/resolve.ts";
 export { isShortRoute } from "./config/short-form.ts";
 export { coreErrors } from "./errors/errors.ts";
+export {
+  decodeErrorReply,
+  ERROR_REPLIES,
+  ERROR_REPLY_KEY,
+  type ErrorReply,
+  encodeErrorReply,
+  findReceivedError,
+  isForRequester,
+  parseErrorReply,
+  receivedError,
+} from "./errors/reply-error.ts";
 export { createBackoff } from "./route/backoff.ts";
 export { type DeadLetterOptions, DeadLetterWriter } from "./route/dead-letters.ts";
 export { DEAD_LETTER, fromLetterRecord, redeliveryKey, toLetterRecord } from "./route/letter-format.ts";

@@ -2,6 +2,7 @@
  * APIs for application code: route handlers, standalone senders and receivers, and custom endpoints and middlewares.
  */
 
+export { ReplyError } from "@mqb/core/plugin";
 export { type BatchCommandResult, batchCommand, batchEvent } from "./batch-handler.ts";
 export { type Body, type JsonMessageOptions, jsonMessage } from "./body.ts";
 export { errors } from "./errors.ts";

@@ -12,6 +12,7 @@ import {
   type UriConfig,
   within,
 } from "@mqb/core/plugin";
+import { findReceivedError } from "@mqb/core/unstable";
 import { type Body, toMessage } from "./body.ts";
 import { errors } from "./errors.ts";
 import { type OpenSink, SenderConnection } from "./sender-connection.ts";
@@ -100,12 +101,17 @@ export class Sender {
     }
   }
 
-  /** Sends a message and returns its reply. Rejects if it fails or is accepted without a reply. */
+  /**
+   * Sends a message and returns its reply. Calls may overlap.
+   * @throws A `ReplyError` for an error reply, and another error if the message fails or is accepted without a reply.
+   */
   async request(body: Body, options?: SendOptions): Promise<Message> {
     const message = toMessage(body, "the caller");
     const [outcome] = await this.sendBatch([message], options);
     if (outcome!.type === "replied") return outcome!.message;
-    throw outcome!.type === "failed" ? outcome!.error : errors.NO_REPLY({ id: message.id });
+
+    const error = outcome && "error" in outcome ? outcome.error : undefined;
+    throw findReceivedError(error) ?? error ?? errors.NO_REPLY({ id: message.id });
   }
 
   /** Resolves when all accepted messages are as durable as the endpoint supports. */

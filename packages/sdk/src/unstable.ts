@@ -19,6 +19,18 @@ export {
 export { BatchBuilder } from "./batch-builder.ts";
 export type {} from "./stage/unsafe-members.ts";
 
+// Error replies, for transports that have an error form of their own.
+export {
+  decodeErrorReply,
+  ERROR_REPLIES,
+  ERROR_REPLY_KEY,
+  type ErrorReply,
+  encodeErrorReply,
+  isForRequester,
+  parseErrorReply,
+  receivedError,
+} from "@mqb/core/unstable";
+
 // Stored positions, checkpoints and leases.
 export {
   type BatchPositions,

@@ -5,6 +5,7 @@ import type {} from "@mqb/core/unstable";
 export function wrapConsumer(inner: Consumer, overrides: Pick<Consumer, "receive"> & Partial<Consumer>): Consumer {
   return {
     close: () => inner.close(),
+    ...(inner.isRequest ? { isRequest: inner.isRequest.bind(inner) } : {}),
     ...(inner.status ? { status: () => inner.status!() } : {}),
     ...overrides,
   };

@@ -104,12 +104,16 @@ function delayedAck(publisher: Publisher, { log, target }: Context): WriteMode {
 async function requestReply(publisher: Publisher, { client, config, clock, target }: Context): Promise<WriteMode> {
   const waiting = new Map<unknown, (reply: Message) => void>();
   const channel = await client.connection.createChannel();
-  // Requests then time out, and the route reconnects.
-  channel.on("error", () => {});
+  // Without its consumer, requests time out with a connection error, and the route reconnects.
+  let isConsuming = true;
+  channel.on("error", () => {}).on("close", () => (isConsuming = false));
   const { queue: replyTo } = await channel.assertQueue("", { durable: false, exclusive: true, autoDelete: true });
   await channel.consume(
     replyTo,
-    (reply) => reply && waiting.get(reply.properties.correlationId)?.(toMessage(reply, false)),
+    (reply) => {
+      if (reply) waiting.get(reply.properties.correlationId)?.(toMessage(reply, false));
+      else isConsuming = false;
+    },
     {
       noAck: true,
     },
@@ -134,7 +138,11 @@ async function requestReply(publisher: Publisher, { client, config, clock, targe
       return outcomes.map((outcome, i) => {
         if (replies[i]) return replied(replies[i]);
         if (outcome.type === "failed") return outcome;
-        return failed(errors.TIMEOUT({ target, reason: `no reply within ${config.request_timeout_ms} ms` }));
+        // Reconnecting because of one slow request would fail the others that are in flight.
+        const timeout = isConsuming && !closed && !signal.aborted ? errors.REQUEST_TIMEOUT : errors.TIMEOUT;
+        return failed(
+          timeout({ target, reason: `no reply within ${config.request_timeout_ms} ms` }, { outage: "overloaded" }),
+        );
       });
     } finally {
       for (const { options } of requests) waiting.delete(options.correlationId);

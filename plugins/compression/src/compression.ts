@@ -107,7 +107,7 @@ async function decompress(settings: Settings, { deadLetters, accounting }: OpenC
       maxRatio: settings.max_ratio ?? MAX_RATIO,
     },
     onError,
-    stopsAtInvalid: !deadLetters && accounting.policy.action(onError) === "stop",
+    stopsAtInvalid: !deadLetters && !accounting.requests?.responds && accounting.policy.action(onError) === "stop",
   };
   return { process: (batch, { max }) => decompressPortion({ batch, payloads: payloadsOf(batch), options }, 0, max) };
 }

@@ -147,7 +147,7 @@ export class Deduplicator implements Stage {
     if (this.closing.signal.aborted) throw closedError();
 
     const finished = given.map((disposition) => (replays && disposition?.type === "reply" ? undefined : disposition));
-    const isFinished = (index: number): boolean => finished[kept?.[index] ?? index] !== undefined;
+    const isFinished = (index: number): boolean => isProcessed(finished[kept?.[index] ?? index]);
     await keyStore.acceptEarly(reservation, isFinished, this.context.clock.now() + ttlMs);
     if (this.closing.signal.aborted) throw closedError();
 
@@ -240,10 +240,19 @@ function leadingIndices(count: number, length: number): Uint32Array {
   return positions;
 }
 
-/** Returns 1 for each nacked message, or undefined if there is none. */
+/** A source redelivers a nacked message, and a requester may repeat a request after its error reply. Neither is a duplicate. */
+function maySendAgain(disposition: Disposition): boolean {
+  return disposition.type === "nack" || (disposition.type === "reject" && disposition.failedRequest !== undefined);
+}
+
+export function isProcessed(disposition: Disposition | undefined): boolean {
+  return disposition !== undefined && !maySendAgain(disposition);
+}
+
+/** Returns 1 for each message that may be sent again, or undefined if there is none. */
 export function failedOf(keptDispositions: readonly Disposition[] | undefined): Uint8Array | undefined {
-  if (!keptDispositions?.some((item) => item.type === "nack")) return undefined;
-  return Uint8Array.from(keptDispositions, (item) => (item.type === "nack" ? 1 : 0));
+  if (!keptDispositions?.some(maySendAgain)) return undefined;
+  return Uint8Array.from(keptDispositions, (item) => (maySendAgain(item) ? 1 : 0));
 }
 
 function repliesOf(keptDispositions: readonly Disposition[] | undefined): ReadonlyMap<number, Message> | undefined {

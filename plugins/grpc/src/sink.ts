@@ -17,6 +17,7 @@ import {
 import { REJECTION_PREFIX } from "@mqb/sdk/unstable";
 import { callMetadata, type Channel, inParallel, MAX_PARALLEL_CALLS } from "./client.ts";
 import { type Config, DEFAULT_MAX_MESSAGE_BYTES, isDynamic, requestTimeoutMs, topicName } from "./config.ts";
+import { errorOutcome, fromNack, fromStatus } from "./error-reply.ts";
 import { grpcErrors, rejection, tooLarge } from "./errors.ts";
 import { loadMethod } from "./method.ts";
 import { ACKED, bridgePath, fromMessage, toMessage, wire } from "./protocol.ts";
@@ -67,7 +68,8 @@ function bridgeWriter(context: Context): Writer<Request> {
         outcomes.set(idFromText(result.value.id), replied(toMessage(result.value, config.trust_metadata)));
       if (result.case === "ack") {
         const { id, status, reason } = result.value;
-        outcomes.set(idFromText(id), status === ACKED ? ACCEPTED : notAccepted(reason || "it was nacked"));
+        const outcome = status === ACKED ? ACCEPTED : errorOutcome(fromNack(result.value));
+        outcomes.set(idFromText(id), outcome ?? notAccepted(reason || "it was nacked"));
       }
     }
     return records.map(({ id }) => outcomes.get(id) ?? (unanswered ??= notAccepted(NO_RESPONSE)));
@@ -157,7 +159,8 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
           toOutcomes([record], await client.unary(method.path, record.bytes, { metadata, signal, timeoutMs }))[0]!;
       } catch (error) {
         const permanent = blame(error, [record.bytes]);
-        outcomes[index] = permanent ? failed(permanent) : (transient = failed(error));
+        outcomes[index] =
+          errorOutcome(fromStatus(error)) ?? (permanent ? failed(permanent) : (transient = failed(error)));
       }
     }).finally(() => scope.release());
     slice?.end();

@@ -325,7 +325,8 @@ export class CollectionWriter implements Writer<Entry> {
       if (ids.length > 0) await replies.deleteMany({ _id: { $in: ids } } as Document);
     }
     const reason = `no reply arrived within ${config.request_timeout_ms} ms`;
-    for (const i of waiting.values()) outcomes[i] = failed(errors.TIMEOUT({ target, reason }));
+    for (const i of waiting.values())
+      outcomes[i] = failed(errors.REQUEST_TIMEOUT({ target, reason }, { outage: "overloaded" }));
     return outcomes;
   }
 }

@@ -153,11 +153,11 @@ function joinValues(values: readonly string[]): string | undefined {
   return toText(values.filter((value) => value !== "").join(",")) || undefined;
 }
 
-function toBytes(text: string): string {
+export function toBytes(text: string): string {
   return NON_ASCII.test(text) ? Buffer.from(text).toString("latin1") : text;
 }
 
-function toText(bytes: string): string {
+export function toText(bytes: string): string {
   return NON_ASCII.test(bytes) ? Buffer.from(bytes, "latin1").toString() : bytes;
 }
 

@@ -19,13 +19,14 @@ import {
   wrapPublisher,
   type Writer,
 } from "@mqb/sdk";
-import { messageEditor, PACKED_METADATA } from "@mqb/sdk/unstable";
+import { decodeErrorReply, messageEditor, PACKED_METADATA } from "@mqb/sdk/unstable";
 import type { ApiError, Msg } from "nats";
 import { type NatsClient, permissionDenied } from "./client.ts";
 import { DEFAULTS, type NatsConfig, required } from "./config.ts";
 import { DEDUP_HEADER, HeaderCodec, ID_HEADER, messageSize, originalSubject, quote, statusOf } from "./convert.ts";
 import { classifyPublishError, natsErrors } from "./errors.ts";
 import { MAX_IN_FLIGHT, type Outgoing, publish, Requests } from "./requests.ts";
+import { fromServiceError } from "./service-error.ts";
 import { Streams } from "./streams.ts";
 import { ALL_SUBJECTS, covers, hasWildcard, patternOf, untrustedSubjectProblem, withoutPrefix } from "./subjects.ts";
 
@@ -165,6 +166,11 @@ function withSubjectCheck(inner: Publisher, pattern: string, config: NatsConfig)
   });
 }
 
+function toReply(response: Msg, codec: HeaderCodec, id: MessageId): Message {
+  const reply = new Message(response.data, codec.decode(response), id);
+  return decodeErrorReply(reply) ? reply : (fromServiceError(response, reply) ?? reply);
+}
+
 function openTransport(context: Context, codec: HeaderCodec): Transport {
   const { config, target } = context;
   if (config.request_reply) {
@@ -182,7 +188,7 @@ function openTransport(context: Context, codec: HeaderCodec): Transport {
         toOutcome: (response, { subject, id }) =>
           statusOf(response) === 503
             ? failed(errors.REQUEST_FAILED({ target: subject, reason: "no responder is subscribed" }))
-            : replied(new Message(response.data, codec.decode(response), id)),
+            : replied(toReply(response, codec, id)),
       }),
     );
   }

@@ -1,6 +1,5 @@
 import {
   type CheckContext,
-  DEAD_LETTERED,
   defineMiddleware,
   describeError,
   type Diagnostic,
@@ -12,12 +11,13 @@ import {
   type Message,
   type MessageBatch,
   type MqbError,
+  type OpenContext,
   type Outcome,
   type Publisher,
   sessionKey,
 } from "@mqb/sdk";
 import { outputDigest } from "@mqb/sdk/commands";
-import { DeadLetterWriter, isExhausted } from "@mqb/sdk/unstable";
+import { DeadLetterWriter, isExhausted, outageOf } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { allFailed, endpointField, statusWith } from "./composite.ts";
 import { errors } from "./errors.ts";
@@ -148,6 +148,7 @@ export const dlq = defineMiddleware({
       step: /^(?:input|dead_letter)\./.test(context.path) ? "input" : "output",
       state: context.session.ensure(STATE, () => ({ budget: new Budget(limits) })),
       limits,
+      requests: context.accounting.requests,
       keepsOrder: context.keepsOrder === true && context.accounting.policy.redelivers,
     });
   },
@@ -194,6 +195,7 @@ interface DlqSetup {
   /** A message whose letter was not written must be redelivered together with the later ones. */
   readonly keepsOrder: boolean;
   readonly writer: DeadLetterWriter;
+  readonly requests: OpenContext["accounting"]["requests"];
   readonly step: "input" | "output";
 }
 
@@ -220,10 +222,10 @@ class DlqPublisher implements Publisher {
     try {
       outcomes = await inner.send(batch, signal);
     } catch (error) {
-      if (!isFinal(error)) throw error;
       outcomes = allFailed(batch, error);
+      if (!isFinal(error) && !this.needsLetters(batch, outcomes)) throw error;
     }
-    if (outcomes?.some(needsDeadLetter)) return this.capture(batch, outcomes, signal);
+    if (outcomes && this.needsLetters(batch, outcomes)) return this.capture(batch, outcomes, signal);
     state.budget.delivered(outcomes ? outcomes.filter(({ type }) => type !== "failed").length : batch.length);
     return outcomes;
   }
@@ -250,6 +252,21 @@ class DlqPublisher implements Publisher {
     const letters = this.setup.letters.status?.();
     const status = statusWith(this.setup.inner, { dead_lettered: this.count, ...(letters && { dlq: letters.target }) });
     return { ...status, healthy: status.healthy && (letters?.healthy ?? true) };
+  }
+
+  private needsLetters(batch: MessageBatch, outcomes: readonly Outcome[]): boolean {
+    return outcomes.some((outcome, index) => this.needsLetter(batch, index, outcome));
+  }
+
+  /** A responder does not retry a request, so its first transient failure is final too, unless the cause is an outage. */
+  private needsLetter(batch: MessageBatch, index: number, outcome: Outcome): outcome is Failed {
+    if (outcome.type !== "failed") return false;
+    const { error } = outcome;
+    if (isFinal(error)) return true;
+
+    const { requests, step } = this.setup;
+    if (!requests?.responds || step !== "output") return false;
+    return kindOf(error, "retryable") === "retryable" && !outageOf(error) && requests.isFinal(batch.id(index), error);
   }
 
   private async capture(
@@ -299,9 +316,9 @@ class DlqPublisher implements Publisher {
     for (; to < result.length && (state.stopped || !budget.exceeded()); to++) {
       const outcome = result[to]!;
       if (outcome.type !== "failed") budget.delivered(1);
-      if (!needsDeadLetter(outcome)) continue;
+      if (!this.needsLetter(batch, to, outcome)) continue;
       const message = batch.at(to);
-      if (this.setup.writer.has(message)) result[to] = DEAD_LETTERED;
+      if (this.setup.writer.has(message)) result[to] = { type: "dead_lettered", error: outcome.error };
       else if (state.stopped) result[to] = failed(state.stopped);
       else if (rejection) result[to] = rejection;
       else {

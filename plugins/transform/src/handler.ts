@@ -275,8 +275,10 @@ class HandlerStage implements Stage {
         handled.results.set(index, results);
       },
       onError: (index, cause) => {
-        // An unclassified error is named after the module; one with a kind keeps it.
-        const isUnclassified = kindOf(cause, "retryable") === "retryable";
+        // An unclassified error is named after the module; one with a kind keeps it. But a responder must not reconnect, and
+        // drop its other callers, because the module has lost a connection of its own.
+        const kind = kindOf(cause, "retryable");
+        const isUnclassified = kind === "retryable" || (kind === "connection" && context.accounting.requests?.responds);
         const error = isUnclassified
           ? errors.HANDLER_FAILED({ file: this.file, id: batch.id(index) }, { cause })
           : cause;

@@ -51,6 +51,7 @@ const clientSource = pushSource<WebSocketSettings, Peer, Received>({
         pause: () => peer.setPaused(true),
         resume: () => peer.setPaused(false),
       },
+      isRequest: () => true,
       reply(received, message) {
         if (!received.peer.reply(message)) undeliveredReplies += 1;
       },

@@ -8,11 +8,11 @@ import {
   type Message,
   type MessageBatch,
   type MqbError,
+  Notifier,
   OmittedMetadata,
   type Outcome,
   replied,
   sleep,
-  type SlowStep,
   withTimeout,
   type Writer,
 } from "@mqb/sdk";
@@ -32,6 +32,8 @@ const RETRY_MS = 2;
 const JOIN_MS = 300;
 /** Makes libzmq outlast the timeout of `flush`, so that an expired linger period is not mistaken for success. */
 const LINGER_MARGIN_MS = 1000;
+/** libzmq allows about a thousand sockets per process. */
+const MAX_REQUEST_SOCKETS = 64;
 
 interface Outgoing {
   readonly message: Message;
@@ -40,13 +42,62 @@ interface Outgoing {
 }
 
 export const sink = batchSink<Config, Client, Outgoing>({
-  capabilities: ({ socket_type }) => ({ confirms: socket_type === "req", replies: socket_type === "req" }),
+  capabilities: (config) => ({
+    confirms: config.socket_type === "req",
+    replies: config.socket_type === "req",
+    ordered: !hasSocketPool(config),
+  }),
   async open(context) {
     const writer = new SocketWriter(context);
     await writer.open();
-    return writer;
+    const slowStep = context.config.socket_type === "req" ? context.slowStep(1) : undefined;
+    return Object.assign(hasSocketPool(context.config) ? socketPool(writer, context) : writer, { slowStep });
   },
 });
+
+/** Only one socket can bind an address. */
+function hasSocketPool({ socket_type, bind }: Config): boolean {
+  return socket_type === "req" && !bind;
+}
+
+/** A REQ socket has one request in flight, so each concurrent request gets a socket of its own. */
+function socketPool(first: SocketWriter, context: Context): Writer<Outgoing> {
+  const writers = [first];
+  const idle = [first];
+  const released = new Notifier(context.clock);
+  let isClosed = false;
+  const isAvailable = (): boolean => isClosed || idle.length > 0 || writers.length < MAX_REQUEST_SOCKETS;
+
+  return {
+    capacity: first.capacity,
+    limits: first.limits,
+    toRecord: (batch, index) => first.toRecord(batch, index),
+    details: () => first.details(),
+
+    async write(records, signal) {
+      while (!isAvailable()) {
+        await released.until(isAvailable, signal);
+        signal.throwIfAborted();
+      }
+      if (isClosed) throw errors.CLOSED({ target: context.target });
+
+      const writer = idle.pop() ?? new SocketWriter(context);
+      if (!writers.includes(writer)) writers.push(writer);
+      try {
+        return await writer.write(records, signal);
+      } finally {
+        idle.push(writer);
+        released.notify();
+      }
+    },
+
+    async close() {
+      isClosed = true;
+      released.notify();
+      await Promise.all(writers.map((writer) => writer.close()));
+    },
+  };
+}
 
 /**
  * Writes to one socket at a time. `flush` and a failed request close the socket, and the next write opens another, after
@@ -55,7 +106,6 @@ export const sink = batchSink<Config, Client, Outgoing>({
 class SocketWriter implements Writer<Outgoing> {
   readonly capacity: number;
   readonly limits: Writer<Outgoing>["limits"];
-  readonly slowStep: SlowStep | undefined;
   private readonly context: Context;
   private readonly type: ReturnType<typeof socketTypeOf>;
   private readonly topic: Destination | undefined;
@@ -74,10 +124,7 @@ class SocketWriter implements Writer<Outgoing> {
     this.context = context;
     this.capacity = config.internal_buffer_size;
     this.type = socketTypeOf(config, "output");
-    if (this.type === "req") {
-      this.limits = { messages: 1 };
-      this.slowStep = context.slowStep(1);
-    }
+    if (this.type === "req") this.limits = { messages: 1 };
     this.omitted = new OmittedMetadata(context);
     if (this.type === "pub" && (config.topic || config.format === "raw_framed"))
       this.topic = new Destination(config.topic ?? "", context, () => undefined);
@@ -194,7 +241,11 @@ class SocketWriter implements Writer<Outgoing> {
       await this.send(socket, frames, signal, deadline);
       while (!response) {
         signal.throwIfAborted();
-        if (clock.monotonic() >= deadline) throw this.timeout("the request was not answered");
+        if (clock.monotonic() >= deadline) {
+          // A connection error would close the sockets of the other requests too.
+          const options = { hint: "start the peer, or raise request_timeout_ms", outage: "overloaded" } as const;
+          throw errors.REQUEST_TIMEOUT({ target, reason: "the request was not answered" }, options);
+        }
         response = await socket.receive().catch((error: unknown) => {
           if (!wouldBlock(error)) throw error;
           return undefined;

@@ -87,6 +87,7 @@ export const source = pollSource<Config, Client, Item>({
         return items;
       },
       ...(router && {
+        isRequest: () => true,
         reply: (item, message) => void (item.reply = message.detach()),
         async ack(items) {
           for (const { request } of items) if (--request!.unacked === 0) await respond(request!);

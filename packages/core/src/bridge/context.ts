@@ -30,6 +30,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     hasKeyOrder: _hasKeyOrder,
     reentries: _reentries,
     guarded: _guarded,
+    requests: _requests,
     onMiddlewareFailed: _onFailed,
     ...visible
   } = scope;
@@ -124,6 +125,7 @@ export function withoutLinks(scope: OpenScope): OpenScope {
     keepsOrder: false,
     ownership: undefined,
     pacer: undefined,
+    requests: undefined,
     retries: undefined,
     deadLetters: undefined,
   };

@@ -30,6 +30,7 @@ import {
   standaloneScope,
 } from "./context.ts";
 import { type Describe, describeAfter, describeNothing } from "./describe.ts";
+import { withErrorReplies } from "./error-replies.ts";
 import { serialized, withoutOvertaking } from "./ordering.ts";
 import { assertReadOnly, withoutCommits } from "./read-only.ts";
 import { shareForReplay } from "./reentry.ts";
@@ -40,13 +41,14 @@ import type { BridgeScope, OpenScope } from "./scope.ts";
  *
  * 1. The transport.
  * 2. Dry run: discards commits. It is next to the transport, so that no other layer can reach the real `commit`.
- * 3. Idle timeout: ends the drain of an unbounded source. It is below the middlewares, because a source whose messages
+ * 3. Requests: sends error replies. It is below the middlewares, because they can change a reply address.
+ * 4. Idle timeout: ends the drain of an unbounded source. It is below the middlewares, because a source whose messages
  *    they filter or buffer is not idle.
- * 4. Injection: adds the messages of `Route.inject`, which the layers above treat like received ones.
- * 5. Provenance: marks the sender's metadata, before a middleware can set the same keys from the configuration.
- * 6. Counting: counts the received messages, before a middleware can remove or split them.
- * 7. The middlewares, from the last entry of the list to the first.
- * 8. Controls: exposes the members of the transport that the layers in between do not pass on.
+ * 5. Injection: adds the messages of `Route.inject`, which the layers above treat like received ones.
+ * 6. Provenance: marks the sender's metadata, before a middleware can set the same keys from the configuration.
+ * 7. Counting: counts the received messages, before a middleware can remove or split them.
+ * 8. The middlewares, from the last entry of the list to the first.
+ * 9. Controls: exposes the members of the transport that the layers in between do not pass on.
  *
  * Rejects if `scope.signal` aborts.
  */
@@ -65,6 +67,9 @@ export async function openConsumer(
   if (scope.bridge.readOnly && !scope.storesDeadLetters) transport = withoutCommits(transport);
 
   let source = transport;
+  if (scope.requests && !readsNestedSources(resolved)) {
+    source = scope.requests.wrap(source, transportCapabilities(resolved));
+  }
   if (scope.draining && needsIdleTimeout(resolved)) {
     source = untilIdle(source, resolved.type, scope, context.drainWaitsUntil);
   }
@@ -163,7 +168,8 @@ function transportCapabilities({ middlewares, input }: ResolvedEndpoint): InputC
  *    through the middlewares above.
  * 3. Provenance: marks the metadata of replies, before a middleware can set the same keys from the configuration.
  * 4. Order: has the records that overtook a failed one written again, before a middleware can retry the failed one.
- * 5. The transport.
+ * 5. Error replies: reports them as failures, so that a middleware can retry or dead-letter the request.
+ * 6. The transport.
  *
  * Rejects if `outer.signal` aborts.
  */
@@ -178,6 +184,10 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   const transportContext = { ...contextFor(resolved, "output", scope), declared: capabilities };
   scope.guarded?.collect(resolved);
   let sink = await openUnlessAborted(scope, () => definition.output!.open(config, transportContext));
+
+  // The result of a query is data, even if it is a stored error reply.
+  if (ownCapabilities.replies && !ownCapabilities.readOnly && !definition.structural)
+    sink = withErrorReplies(sink, resolved.type);
 
   // A sink that makes concurrent requests would repeat those that were in flight, and gain no order by it.
   const followsKeyOrder = scope.hasKeyOrder && !scope.pacer?.hasStep(transportContext.path);

@@ -5,6 +5,7 @@ import type { Session } from "../contract/session.ts";
 import type { Registry } from "../plugin/registry.ts";
 import type { AckGate } from "../route/ack-gate.ts";
 import type { Pacer } from "../route/pacer.ts";
+import type { RouteRequests } from "../route/requests.ts";
 import type { GuardedKeys } from "./provenance.ts";
 import type { Reentry } from "./reentry.ts";
 import type { SharedResources } from "./shared.ts";
@@ -56,6 +57,7 @@ export interface OpenScope
   > {
   readonly bridge: BridgeScope;
   readonly deferredAcks?: AckGate | undefined;
+  readonly requests?: RouteRequests | undefined;
   readonly pacer?: Pacer | undefined;
   /** The messages need their order because of their source or the key of a handler, so a sink must keep it even if it does not need it itself. */
   readonly hasKeyOrder?: boolean | undefined;

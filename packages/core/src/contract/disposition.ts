@@ -7,8 +7,24 @@ import type { Message } from "../message/message.ts";
 export type Disposition =
   | { readonly type: "ack" }
   | { readonly type: "nack"; readonly error?: unknown }
-  | { readonly type: "reject"; readonly error?: unknown }
-  | { readonly type: "reply"; readonly message: Message };
+  | {
+      readonly type: "reject";
+      readonly error?: unknown;
+      /**
+       * Seen only by input middlewares: the message is a request that gets an error reply, so its sender may repeat it. The
+       * value becomes the `failure.type` of that reply.
+       */
+      readonly failedRequest?: "ack" | "nack" | "reject";
+    }
+  | {
+      readonly type: "reply";
+      readonly message: Message;
+      /**
+       * Set for an error reply: how the message would be settled without it. A source may ignore it, or use it to choose a
+       * status or to pass on a `reject`. The error is not meant for the requester.
+       */
+      readonly failure?: { readonly type: "ack" | "nack" | "reject"; readonly error: unknown };
+    };
 
 export const ACK: Disposition = { type: "ack" };
 export const NACK: Disposition = { type: "nack" };
@@ -43,6 +59,7 @@ export type OnError = "drop" | "fail";
 /**
  * The result of sending one message. `filtered` and `dead_lettered` mean that a middleware diverted it; the source is
  * acked. A `filtered` outcome with an `error` counts as rejected: the message failed, and `on_error: drop` removed it.
+ * The `error` of a dead letter selects the error reply, if the message is a request.
  * `deduplicated` means that the server reported a duplicate and stored nothing.
  */
 export type Outcome =
@@ -50,7 +67,7 @@ export type Outcome =
   | { readonly type: "replied"; readonly message: Message }
   | { readonly type: "filtered"; readonly error?: unknown }
   | { readonly type: "deduplicated" }
-  | { readonly type: "dead_lettered" }
+  | { readonly type: "dead_lettered"; readonly error?: unknown }
   | { readonly type: "failed"; readonly error: unknown };
 
 export const ACCEPTED: Outcome = { type: "accepted" };

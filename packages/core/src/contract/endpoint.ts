@@ -1,4 +1,5 @@
 import { EMPTY_BATCH, type MessageBatch } from "../message/batch.ts";
+import type { Metadata } from "../message/message.ts";
 import type { Disposition, Outcome } from "./disposition.ts";
 import type { TableDescription } from "./table.ts";
 
@@ -55,6 +56,11 @@ export interface Consumer {
    * `successor` resolves. `receive` returns the requests that have already arrived and then throws `endOfInput()`.
    */
   handOver?(successor: Promise<void>): void;
+  /**
+   * For a source that declares `replies`: whether a reply to the message with this metadata would reach its sender. A failure
+   * of such a message may be settled with an error reply. Default: it has `reply_to`. A listener's messages are all requests.
+   */
+  isRequest?: ((metadata: Metadata) => boolean) | undefined;
   /** Releases resources, unblocks a pending `receive` and requeues unacked messages. Idempotent. */
   close(): Promise<void>;
   status?(): EndpointStatus;

@@ -1,5 +1,5 @@
 import type { Message } from "../message/message.ts";
-import type { Outcome } from "./disposition.ts";
+import type { Disposition, Outcome } from "./disposition.ts";
 
 /** A part of a route in which a message can fail. `input` and `output` include their middlewares. */
 export type RouteStep = "input" | "handler" | "output";
@@ -18,7 +18,7 @@ export interface FailedMessage {
 export interface DeadLetters {
   /**
    * Writes one letter per message. Calls may overlap. Never rejects.
-   * @returns For each message `DEAD_LETTERED` once its letter is durable, or else a failure with a `connection` error.
+   * @returns For each message `dead_lettered` once its letter is durable, or else a failure with a `connection` error.
    */
   write(step: RouteStep, failures: readonly FailedMessage[], signal: AbortSignal): Promise<readonly Outcome[]>;
 }
@@ -51,4 +51,16 @@ export interface Retries {
   track(step: RouteStep, record: string): FailingMessage;
   /** Reports that messages have passed a step, which shows that the step itself works. */
   succeeded(step: RouteStep): void;
+}
+
+/** The requests that a route is working on: the received messages whose senders wait for a reply. */
+export interface Requests {
+  /** The output exists to reply, so the first failure of a request is final. An invalid request never stops such a route. */
+  readonly responds: boolean;
+  /** Whether this failure settles the message with an error reply, instead of a retry or the route's `on_error`. */
+  isFinal(id: string, error: unknown): boolean;
+  /** Returns the disposition of a message whose dead letter is written. */
+  deadLettered(id: string, error: unknown): Disposition;
+  /** Logs a final failure. `Accounting.reject` calls it. */
+  report(id: string, error: unknown): void;
 }

@@ -102,6 +102,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `the output of route "${p.route}" could not be flushed, so the last messages may not be durable`,
   ),
   CANNOT_RUN: config<{ route: string; reason: string }>((p) => `route "${p.route}" cannot be run now: ${p.reason}`),
+  ERROR_REPLY: retryable<{ target: string; code: string }>((p) => `${p.target} replied with the error ${p.code}`),
   HANDLER_FAILED: retryable<{ route: string; id: string }>(
     (p) => `the handler of route "${p.route}" failed for message ${p.id}`,
   ),

@@ -1,4 +1,5 @@
 import { isNativeError } from "node:util/types";
+import { chain } from "./chain.ts";
 
 /**
  * Determines how the route reacts to an error.
@@ -64,13 +65,14 @@ export function isMqbError(value: unknown): value is MqbError {
 
 /**
  * Returns the kind of the first classified error in the cause chain, or `fallback`. A foreign error with a boolean
- * `retryable` property counts as `retryable` or `permanent`.
+ * `retryable` property counts as `retryable` or `permanent`. One with only a `replyCode` is `permanent`, like a `ReplyError`.
  */
 export function kindOf(error: unknown, fallback: ErrorKind): ErrorKind {
   for (const link of chain(error)) {
     if (isMqbError(link)) return link.kind;
-    const retryable = (link as { retryable?: unknown }).retryable;
+    const { retryable, replyCode } = link as { retryable?: unknown; replyCode?: unknown };
     if (typeof retryable === "boolean") return retryable ? "retryable" : "permanent";
+    if (typeof replyCode === "string") return "permanent";
   }
   return fallback;
 }
@@ -144,17 +146,6 @@ function textOf(link: object | string): string {
 /** Converts any thrown value to an `Error`. */
 export function asError(thrown: unknown): Error {
   return isError(thrown) || isMqbError(thrown) ? thrown : new Error(`thrown value: ${inspect(thrown)}`);
-}
-
-function* chain(error: unknown): Generator<object | string> {
-  const seen = new Set<unknown>();
-  let link = error;
-  while (link !== undefined && link !== null && !seen.has(link)) {
-    seen.add(link);
-    if (typeof link !== "object" && typeof link !== "string") return;
-    yield link;
-    link = typeof link === "object" ? (link as { cause?: unknown }).cause : undefined;
-  }
 }
 
 function inspect(value: unknown): string {

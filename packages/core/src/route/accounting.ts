@@ -1,6 +1,8 @@
 import { type Disposition, nack, type OnError, reject } from "../contract/disposition.ts";
+import type { Requests } from "../contract/failures.ts";
+import { isInvalid } from "../errors/reply-error.ts";
 import type { DropOptions, Drops } from "./drops.ts";
-import { FailurePolicy, stopError } from "./failure-policy.ts";
+import { type FailureAction, FailurePolicy, stopError } from "./failure-policy.ts";
 
 const SETTLEMENTS = [
   "delivered",
@@ -59,6 +61,7 @@ export interface RejectOptions extends Omit<DropOptions, "tolerated"> {
 interface AccountingParts {
   readonly drops?: Drops | undefined;
   readonly policy?: FailurePolicy;
+  readonly requests?: Requests | undefined;
   /** Not inherited. */
   readonly source?: SourceActivity;
 }
@@ -78,15 +81,20 @@ export class Accounting {
   /** Records failure causes. `undefined` for an endpoint opened outside a route. */
   readonly drops: Drops | undefined;
   readonly policy: FailurePolicy;
+  /** Set if a failure on the route can lead to an error reply. */
+  readonly requests: Requests | undefined;
+  /** How many of the `rejected` messages are requests that got an error reply. */
+  failedRequests = 0;
   private closed = false;
   private closing = false;
   readonly source: SourceActivity;
 
   /** Counts are also added to `parent`. */
-  constructor(parent?: Accounting, { drops, policy, source }: AccountingParts = {}) {
+  constructor(parent?: Accounting, { drops, policy, requests, source }: AccountingParts = {}) {
     this.parent = parent;
     this.drops = drops ?? parent?.drops;
     this.policy = policy ?? parent?.policy ?? STANDALONE_POLICY;
+    this.requests = requests ?? parent?.requests;
     this.source = source ?? { reads: 0, acks: 0, rereads: 0, bytes: 0 };
   }
 
@@ -108,13 +116,15 @@ export class Accounting {
 
   /**
    * Applies the failure policy to invalid messages that an input or input middleware removes, and settles them. Unlike
-   * `filtered`, this is a failure: it appears in the route's status and can make a drain exit with 1.
+   * `filtered`, this is a failure: it appears in the route's status and can make a drain exit with 1. A request whose
+   * failure is final gets an error reply instead, whatever the policy.
    * @param id The id of the first of the messages.
    * @returns The disposition with which the caller must commit them.
    * @throws `MQB_CORE_MESSAGE_FAILED` (permanent) if the route must stop. Let it reject `receive`, and commit nothing.
    */
   reject(count: number, id: string, error: unknown, { onError, ...options }: RejectOptions = {}): Disposition {
     const action = this.policy.action(onError);
+    if (this.requests?.isFinal(id, error)) return this.failRequest(count, id, error, action);
     if (action === "stop") throw stopError(options.location ?? `message ${id}`, onError ? "component" : "input", error);
     const records = !this.closed && count > 0;
     if (action === "return") {
@@ -125,6 +135,24 @@ export class Accounting {
     if (records) this.drops?.add(id, error, count, { ...options, tolerated: action === "tolerate" });
     this.settle("rejected", count);
     return reject(error);
+  }
+
+  /** Settles a request for which `Requests.isFinal` holds. `action` is what the policy does with an invalid message. */
+  failRequest(count: number, id: string, error: unknown, action: FailureAction): Disposition {
+    if (!this.closed && count > 0) {
+      this.requests?.report(id, error);
+      this.drops?.add(id, error, count, { log: false, tolerated: action === "tolerate" });
+      this.countFailedRequests(count);
+    }
+    this.settle("rejected", count);
+
+    const isDropped = isInvalid(error) && (action === "drop" || action === "tolerate");
+    return { type: "reject", error, failedRequest: isDropped ? "reject" : "nack" };
+  }
+
+  private countFailedRequests(count: number): void {
+    this.failedRequests += count;
+    this.parent?.countFailedRequests(count);
   }
 
   /** Called by the route when it starts to stop or reconnect. */

@@ -1,7 +1,7 @@
 import type { RoutePlan } from "../config/check-route.ts";
 import type { Clock } from "../contract/clock.ts";
 import { ACCEPTED, DEDUPLICATED, failed, type Outcome } from "../contract/disposition.ts";
-import type { DeadLetters } from "../contract/failures.ts";
+import type { DeadLetters, Requests } from "../contract/failures.ts";
 import type { HandlerWrapper } from "../contract/handler.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, isExhausted, isNotAttempted, kindOf, outageOf, rootCause } from "../errors/mqb-error.ts";
@@ -15,6 +15,7 @@ import { type FinishedWork, recordOf, nackKey } from "./finished-work.ts";
 import { handlerFailure, isHandlerFailure, keysOf, type RouteHandler } from "./handler.ts";
 import { repliesOvertake } from "./order.ts";
 import { type Pacer, SLICE_MS } from "./pacer.ts";
+import { failedRequest, isFailedRequest } from "./publish.ts";
 import type { RetryPolicy } from "./retries.ts";
 import { combinedOutcome, inRotation, pauseForOutage, selectCalls, selectSends, Task } from "./worklist.ts";
 
@@ -29,6 +30,7 @@ export interface RunContext {
   readonly handlerWrappers: ReadonlyMap<string, HandlerWrapper>;
   readonly policy: FailurePolicy;
   readonly retries: RetryPolicy;
+  readonly requests: Requests | undefined;
   readonly deadLetters: DeadLetters | undefined;
   readonly finishedWork: FinishedWork | undefined;
   readonly dispatcher: Dispatcher;
@@ -456,6 +458,7 @@ export class BatchRun {
 
   /** Whether a failed message will be written later, by this run or after a redelivery. */
   private isRedone({ state, outcome }: Task): boolean {
+    if (outcome && isFailedRequest(outcome)) return false;
     return state === "ready" || (outcome?.type === "failed" && this.context.policy.isRedelivered(outcome.error));
   }
 
@@ -474,11 +477,31 @@ export class BatchRun {
     task.error = error;
 
     if (isInvalid && deadLetters) task.state = "letter";
+    else if (this.isFinal(task, error)) this.failRequest(task, error);
     else if (isInvalid && policy.actionFor(error) === "stop") this.halt(task, failed(error));
     else if (isInvalid) this.finish(task, failed(error));
     else if (kind !== "retryable" && kind !== "permanent") this.halt(task, (this.fatal = failed(error)));
     else if (!this.owner.mayRetry) this.finish(task, failed(error));
     else if (!this.assignment.aborted.signal.aborted) this.failTransiently(task, error, groupSize, now);
+  }
+
+  /** A request that a stop has aborted has not failed. It goes back to its source, where another process can answer it. */
+  private isFinal({ index }: Task, error: unknown): boolean {
+    return (
+      !this.assignment.aborted.signal.aborted && this.context.requests?.isFinal(this.batch.id(index), error) === true
+    );
+  }
+
+  private failRequest(task: Task, error: unknown): void {
+    const isConnectionError = kindOf(error, "retryable") === "connection";
+    const isOutage = isConnectionError || outageOf(error) !== undefined;
+
+    // Reopening the route's endpoints would not repair a connection that belongs to the handler.
+    if (isConnectionError && this.stepOf(task) === "output" && !isHandlerFailure(error)) {
+      this.fatal = failed(error);
+      this.halt(task, failedRequest(error, true));
+    } else if (this.context.deadLetters && !isOutage) task.state = "letter";
+    else this.finish(task, failedRequest(error, false));
   }
 
   private failTransiently(task: Task, error: unknown, groupSize: number, now: number): void {
@@ -596,9 +619,9 @@ export class BatchRun {
       return;
     }
 
-    // A nack waits for the commit of the whole delivery, unless it is the answer to a listener's caller.
-    const { policy, plan } = this.context;
-    const isAnswer = plan.responds && plan.input.input!.listener;
+    // A nack waits for the commit of the whole delivery, unless it is an error reply.
+    const { policy } = this.context;
+    const isAnswer = isFailedRequest(outcome);
     if (outcome.type !== "failed" || isAnswer || (policy.redelivers && !policy.isRedelivered(outcome.error)))
       this.unreported.push(task);
 

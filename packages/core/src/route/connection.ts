@@ -22,6 +22,7 @@ import { RouteLoad } from "./load.ts";
 import { idleTimer } from "./open-timeout.ts";
 import { Pacer } from "./pacer.ts";
 import { isFailure, Pump, type PumpEnd, type PumpSettings } from "./pump.ts";
+import { RouteRequests, sendsErrorReplies } from "./requests.ts";
 import type { FailureLocation, RouteStatus } from "./status.ts";
 
 export const NO_LOAD = { batches: 0, bytes: 0 };
@@ -68,8 +69,9 @@ export class Connection {
 
   constructor(settings: ConnectionSettings) {
     this.settings = settings;
+    const requests = sendsErrorReplies(settings.plan) ? new RouteRequests(settings.plan, settings.bridge) : undefined;
     // Separate counters, so that late updates from an aborted connection can be ignored.
-    const accounting = new Accounting(settings.accounting);
+    const accounting = new Accounting(settings.accounting, { requests });
     const { plan, bridge, sessions } = settings;
     const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = plan.options;
     const { signal } = this.lifetime;
@@ -85,6 +87,7 @@ export class Connection {
     this.scope = {
       ownership: this.dispatcher,
       pacer: this.pacer,
+      requests,
       handlerWrappers: new Map(),
       retries: settings.retries.isEnabled ? settings.retries : undefined,
       load: this.load,

@@ -1,6 +1,6 @@
 import { getOrCreate } from "../bridge/get-or-create.ts";
 import type { OpenContext } from "../contract/context.ts";
-import { assertOutcomes, DEAD_LETTERED, failed, type Outcome } from "../contract/disposition.ts";
+import { assertOutcomes, failed, type Outcome } from "../contract/disposition.ts";
 import type { Publisher } from "../contract/endpoint.ts";
 import type { DeadLetters, FailedMessage, RouteStep } from "../contract/failures.ts";
 import { maskTokens } from "../contract/secrets.ts";
@@ -75,7 +75,9 @@ export class DeadLetterWriter implements DeadLetters {
       const outcomes = fresh.length > 0 ? await this.send(step, fresh, signal) : undefined;
       const results = new Map(fresh.map((failure, index) => [failure, this.settle(failure, outcomes?.[index])]));
       this.report(step, fresh);
-      return failures.map((failure) => results.get(failure) ?? DEAD_LETTERED);
+      return failures.map(
+        (failure) => results.get(failure) ?? { type: "dead_lettered" as const, error: failure.error },
+      );
     });
     this.lastWrite = written;
     return written;
@@ -130,7 +132,7 @@ export class DeadLetterWriter implements DeadLetters {
 
     this.recent.add(redeliveryKey(message));
     if (this.recent.size > MAX_RECENT_LETTERS) this.recent.delete(this.recent.values().next().value!);
-    return DEAD_LETTERED;
+    return { type: "dead_lettered", error };
   }
 
   /** Reports a step's first failure immediately, and then the accumulated count at most once per interval. */
@@ -161,7 +163,7 @@ export class DeadLetterWriter implements DeadLetters {
 }
 
 /** The stack of the exception that a handler threw, inside the errors with which the route has wrapped it. */
-function applicationStack(error: unknown): string | undefined {
+export function applicationStack(error: unknown): string | undefined {
   const innermost = isMqbError(error) ? findMqbError(error, ({ cause }) => !isMqbError(cause)) : undefined;
   const thrown = innermost?.cause ?? innermost ?? error;
   return isError(thrown) ? thrown.stack : undefined;

@@ -11,7 +11,8 @@ const CHANGE_NOT_ENABLED = "MQB_CHANGE_NOT_ENABLED";
  * - `drop`: settle it as `reject` and continue. A drain then exits with 1.
  * - `tolerate`: the same, but the configuration asked for it, so the exit code is unaffected.
  * - `return`: nack it, so that a listener returns the error to the caller, and continue.
- * - `stop`: leave it at the source and fail the route.
+ * - `stop`: leave it at the source and fail the route. A request may get an error reply instead, so a stage must not skip
+ *   the messages after it if `Requests.responds` is set.
  */
 export type FailureAction = "drop" | "tolerate" | "return" | "stop";
 

@@ -102,7 +102,8 @@ export class HealthMonitor {
   batchSettled(): void {
     const { accounting, totals } = this;
     const written = accounting.get("delivered") + accounting.get("replied") + accounting.get("deadLettered");
-    const lost = accounting.get("dropped") + accounting.get("rejected");
+    // A caller has learned of a failed request, and must not be able to make the route unhealthy.
+    const lost = accounting.get("dropped") + accounting.get("rejected") - accounting.failedRequests;
     this.consecutiveDrops = written > totals.written ? 0 : this.consecutiveDrops + lost - totals.lost;
     if (lost > totals.lost) this.lastDropAt = this.clock.monotonic();
     this.totals = { written, lost };

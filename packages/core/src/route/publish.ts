@@ -35,6 +35,20 @@ export interface BatchResult {
   readonly fatal?: { readonly error: unknown; readonly kind: "connection" | "config" | "end" };
 }
 
+/** The outcome of a request that gets an error reply. */
+interface FailedRequest extends Extract<Outcome, { type: "failed" }> {
+  /** The output has lost its connection. */
+  readonly reconnects: boolean;
+}
+
+export function failedRequest(error: unknown, reconnects: boolean): FailedRequest {
+  return { type: "failed", error, reconnects };
+}
+
+export function isFailedRequest(outcome: Outcome): outcome is FailedRequest {
+  return "reconnects" in outcome;
+}
+
 /** The counter for each successful outcome. */
 export const SETTLEMENTS = {
   accepted: "delivered",
@@ -84,6 +98,11 @@ export function classifyOutcomes(
     return nack(error);
   }
 
+  function settleRequest(index: number, { error, reconnects }: FailedRequest): Disposition {
+    if (reconnects) fatal ??= { error, kind: "connection" };
+    return accounting.failRequest(1, batch.id(index), error, accounting.policy.actionFor(error));
+  }
+
   function settleFailed(index: number, error: unknown): Disposition {
     const kind = kindOf(error, "retryable");
     if (kind === "permanent" && !isExhausted(error)) return settleInvalid(index, error);
@@ -107,7 +126,8 @@ export function classifyOutcomes(
     counts.filtered += filtered;
     if (accepted + filtered > 0) continue;
     let disposition = ACK;
-    if (outcome.type === "failed") disposition = settleFailed(i, outcome.error);
+    if (isFailedRequest(outcome)) disposition = settleRequest(i, outcome);
+    else if (outcome.type === "failed") disposition = settleFailed(i, outcome.error);
     else if (outcome.type === "filtered" && outcome.error !== undefined) {
       disposition = accounting.reject(1, batch.id(i), outcome.error, { onError: "drop" });
     } else {
@@ -115,6 +135,8 @@ export function classifyOutcomes(
       if (!settlement) throw new TypeError(`an outcome of an unknown type: ${String(outcome.type)}`);
       counts[settlement] += 1;
       if (outcome.type === "replied") disposition = reply(outcome.message);
+      if (outcome.type === "dead_lettered")
+        disposition = accounting.requests?.deadLettered(batch.id(i), outcome.error) ?? ACK;
     }
     if (disposition !== ACK) (dispositions ??= new Array<Disposition>(batch.length).fill(ACK))[i] = disposition;
   }

@@ -40,7 +40,7 @@ type PumpState =
   | { readonly phase: "running" | "flushing"; readonly end?: undefined }
   | { readonly phase: "stopping" | "settling" | "done"; readonly end: PumpEnd };
 
-export interface PumpSettings extends Omit<RunContext, "clock" | "policy" | "send"> {
+export interface PumpSettings extends Omit<RunContext, "clock" | "policy" | "requests" | "send"> {
   readonly bridge: { readonly clock: Clock; readonly log: Logger };
   /** Whether the buffers of a fully acked batch may be recycled. */
   readonly recycleBuffers: boolean;
@@ -143,7 +143,13 @@ export class Pump {
 
     const { accounting, dispatcher, handler, pacer } = settings;
     const send: RunContext["send"] = (batch, signal) => this.send(batch, signal);
-    this.runContext = { ...settings, clock: this.clock, policy: accounting.policy, send };
+    this.runContext = {
+      ...settings,
+      clock: this.clock,
+      policy: accounting.policy,
+      requests: accounting.requests,
+      send,
+    };
     dispatcher.raiseConcurrency(pacer.concurrentRequests);
     // The results of a handler are finished work, which a stop still publishes.
     pacer.stopping = () => (handler ? dispatcher.assignment.halted : dispatcher.assignment.interrupted).signal;

@@ -5,15 +5,16 @@ import {
   type Delivery,
   type Disposition,
   EMPTY_DELIVERY,
-  type EndpointStatus,
   endOfInput,
+  type EndpointStatus,
   type InputCapabilities,
   type MaybePromise,
   type Message,
+  type Metadata,
   type MqbError,
   type OpenContext,
-  type SourcePosition,
   sessionKey,
+  type SourcePosition,
 } from "@mqb/core/plugin";
 import { bestEffort, Notifier, once } from "../async.ts";
 import { CLOSE_STEP_MS } from "../connector/connection.ts";
@@ -56,7 +57,9 @@ export interface AckHandlers<Item> extends StatusHandlers {
   positionOf?(item: Item): SourcePosition | undefined;
   /** When an item was produced or stored, in Unix milliseconds. Called for the first item of each delivery. */
   timeOf?(item: Item): number | undefined;
-  /** Sends a reply to the sender of an item. Called before `ack`. */
+  /** See `Consumer.isRequest`. Required with `reply`, unless requests have `reply_to` or the source is a listener. */
+  isRequest?(metadata: Metadata): boolean;
+  /** Sends a reply to the sender of an item, with its metadata, which marks an error reply. Called before `ack` or `reject`. */
   reply?(item: Item, message: Message): MaybePromise<unknown>;
   /**
    * Extends the visibility timeout or lock of all unsettled items periodically. `renew` resolves with `false` if a lease has
@@ -276,6 +279,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     let closed = false;
     return {
       receive: (max, signal) => this.receive(max, signal, () => closed),
+      isRequest: this.handlers.isRequest?.bind(this.handlers),
       ...(this.handlers.stopReceiving && { stopReceiving: () => this.unsubscribe() }),
       ...(this.handlers.handOver && { handOver: (successor: Promise<void>) => void this.handOver(successor) }),
       status: (): EndpointStatus => ({
@@ -555,7 +559,9 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       } else if (disposition?.type === "reject" && handlers.reject) {
         rejected.push(entry.item);
       } else {
-        acked.push(entry.item);
+        // A dead-letter exchange keeps a dropped request, although its sender gets an error reply.
+        const isDropped = disposition?.type === "reply" && disposition.failure?.type === "reject";
+        (isDropped && handlers.reject ? rejected : acked).push(entry.item);
         if (disposition?.type === "reply") replies.push([entry.item, disposition.message]);
       }
     }

@@ -12,7 +12,7 @@ import {
   within,
 } from "@mqb/core/plugin";
 import { once } from "../async.ts";
-import { needsRetry, RetryingBatch } from "./retrying-batch.ts";
+import { needsRetry, RetryingBatch, withFinalRequests } from "./retrying-batch.ts";
 import { StageRunner } from "./runner.ts";
 import { StagedDelivery } from "./staged-delivery.ts";
 import type { Stage, StageResult } from "./types.ts";
@@ -67,7 +67,9 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
     const delivery = await inner.receive(count, signal);
     if (delivery.batch.length === 0) return delivery;
     owned = context.ownership?.signals?.();
-    return after(runner.process(delivery.batch, max), (result) => begin(delivery, result));
+    return after(runner.process(delivery.batch, max), (result) =>
+      begin(delivery, withFinalRequests(delivery.batch, result, context)),
+    );
   }
 
   function begin(delivery: Delivery, result: StageResult): Delivery | undefined {

@@ -26,10 +26,23 @@ interface Entry {
   transient?: { readonly error: unknown; readonly isShared: boolean; readonly failedAt: number } | undefined;
 }
 
+/** Makes the transient failures of requests final, because their senders get an error reply instead of waiting for a retry. */
+export function withFinalRequests(received: MessageBatch, result: StageResult, { accounting }: OpenContext): Portion {
+  const { requests } = accounting;
+  if (!requests || !result.rejected?.length) return result;
+
+  const rejected = result.rejected.map((rejection) => {
+    const { index, error } = rejection;
+    const isFinal = kindOf(error, "retryable") === "retryable" && requests.isFinal(received.id(index), error);
+    return isFinal ? { ...rejection, attempts: 1 } : rejection;
+  });
+  return { ...result, rejected };
+}
+
 /** Whether single messages of a result failed transiently, and the stage keeps no state that ties them to their batch. */
-export function needsRetry({ rejected, rest, blocked, counted, onCommit }: StageResult): boolean {
+export function needsRetry({ rejected, rest, blocked, counted, onCommit }: Portion): boolean {
   if (!rejected || rest || blocked || counted || onCommit) return false;
-  const kinds = rejected.map(({ error }) => kindOf(error, "retryable"));
+  const kinds = rejected.map(({ error, attempts }) => (attempts ? "permanent" : kindOf(error, "retryable")));
   return kinds.includes("retryable") && kinds.every((kind) => kind === "retryable" || kind === "permanent");
 }
 
@@ -74,7 +87,8 @@ export class RetryingBatch {
   async retry(process: (batch: MessageBatch) => MaybePromise<StageResult>): Promise<void> {
     const failed = this.entries.flatMap(({ transient }, index) => (transient ? index : []));
     const group = failed.slice(0, this.groupSize);
-    const result = await process(this.received.select(Uint32Array.from(group)));
+    const selected = this.received.select(Uint32Array.from(group));
+    const result = withFinalRequests(selected, await process(selected), this.context);
     if (result.rest || result.blocked || result.counted || result.onCommit) {
       // Such a result cannot be merged with the earlier ones, so the route reconnects.
       throw this.entries[this.head]!.transient?.error;
@@ -164,7 +178,7 @@ export class RetryingBatch {
   }
 
   /** @param group The indices of the received messages that the stage has processed. */
-  private store(group: readonly number[], { batch, origins, rejected = [] }: StageResult): void {
+  private store(group: readonly number[], { batch, origins, rejected = [] }: Portion): void {
     for (const index of group) this.entries[index] = { batch, parts: [] };
     for (let part = 0; part < batch.length; part++) this.entries[group[origins?.[part] ?? part]!]!.parts.push(part);
 
@@ -176,7 +190,7 @@ export class RetryingBatch {
       const { error } = rejection;
       const index = group[rejection.index]!;
       const entry = this.entries[index]!;
-      if (kindOf(error, "retryable") !== "retryable") entry.rejection = { ...rejection, index };
+      if (rejection.attempts || kindOf(error, "retryable") !== "retryable") entry.rejection = { ...rejection, index };
       else entry.transient = { error, failedAt, isShared: occurrences.get(error) !== 1 || isNotAttempted(error) };
     }
   }

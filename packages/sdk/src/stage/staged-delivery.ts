@@ -8,6 +8,7 @@ import {
   NACK,
   nack,
   type OpenContext,
+  outageOf,
   type Outcome,
 } from "@mqb/core/plugin";
 import type {} from "./unsafe-members.ts";
@@ -19,7 +20,7 @@ const PROGRESS_INTERVAL_MS = 1000;
 
 /** The failure of a message that the stage does not get again. */
 export interface FinalRejection extends Rejection {
-  /** Set if it was retried. Only then may the error be transient. */
+  /** Set if it was retried, or is a request that gets an error reply instead. Only then may the error be transient. */
   readonly attempts?: number;
   /** It is nacked, and the route continues. */
   readonly requeues?: boolean;
@@ -102,7 +103,11 @@ export class StagedDelivery {
     const { deadLetters, signal } = this.context;
     const { batch } = this.delivery;
     const kept = rejected.filter(
-      ({ index, onError, requeues }) => !requeues && onError !== "drop" && index < (blocked?.index ?? batch.length),
+      ({ index, error, onError, requeues }) =>
+        !requeues &&
+        !this.isRequestInOutage(index, error) &&
+        onError !== "drop" &&
+        index < (blocked?.index ?? batch.length),
     );
     if (!deadLetters || kept.length === 0) return this.deliver(result);
 
@@ -116,6 +121,12 @@ export class StagedDelivery {
     return deadLetters
       .write("input", failures, signal)
       .then((outcomes) => this.deliver(result, new Map(kept.map(({ index }, at) => [index, outcomes[at]]))));
+  }
+
+  /** An outage is not the message's fault, so such a request gets its error reply without a dead letter. */
+  private isRequestInOutage(index: number, error: unknown): boolean {
+    const { requests } = this.context.accounting;
+    return outageOf(error) !== undefined && requests?.isFinal(this.delivery.batch.id(index), error) === true;
   }
 
   private deliver(result: Portion, letters?: Letters): Delivery {
@@ -191,7 +202,7 @@ export class StagedDelivery {
     if (!letter) return accounting.reject(1, batch.id(index), error, { onError, location });
     if (letter.type !== "failed") {
       accounting.settle("deadLettered", 1);
-      return ACK;
+      return accounting.requests?.deadLettered(batch.id(index), error) ?? ACK;
     }
 
     if (accounting.policy.redelivers) throw letter.error;

@@ -14,7 +14,7 @@ import {
 } from "@mqb/sdk";
 import { bestEffort } from "@mqb/sdk/unstable";
 import { closedError, errors, storeUnavailable } from "../errors.ts";
-import { type DeduplicationContext, failedOf, MAX_WAIT_MS, warnMissingKeys } from "../stage.ts";
+import { type DeduplicationContext, failedOf, isProcessed, MAX_WAIT_MS, warnMissingKeys } from "../stage.ts";
 import type { KeyEncoder } from "./claims.ts";
 import { CLAIM_MS, type Claim, type Claims } from "./claims.ts";
 
@@ -144,7 +144,7 @@ export class SharedDeduplicator implements Stage {
       origins,
       counted: true,
       onCommitPart: async (given) => {
-        await this.storeEarly(claim, (index) => given[kept[index]!] !== undefined);
+        await this.storeEarly(claim, (index) => isProcessed(given[kept[index]!]));
         const finished = given.slice();
         for (const duplicate of waiting) if (!isStoredEarly(duplicate)) finished[duplicate.at] = undefined;
         return finished;

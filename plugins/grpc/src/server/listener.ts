@@ -3,9 +3,10 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import * as grpc from "@grpc/grpc-js";
 import { formatAddress, MAX_WAITING_REQUESTS, messageLimits, releasePort } from "@mqb/net";
 import { type Clock, type ConnectContext, describeError, errors } from "@mqb/sdk";
-import { REJECTION_PREFIX } from "@mqb/sdk/unstable";
+import { ERROR_REPLIES, REJECTION_PREFIX } from "@mqb/sdk/unstable";
 import { transportOptions } from "../client.ts";
 import { type Config, DEFAULT_TOPIC, parseUrl, TOPIC_KEY, topicName } from "../config.ts";
+import { fromNack } from "../error-reply.ts";
 import type { Method } from "../method.ts";
 import {
   type Ack,
@@ -284,6 +285,14 @@ export class Listener {
   };
 }
 
+function statusFor(nack: Ack): grpc.status {
+  const error = fromNack(nack);
+  if (error?.code === ERROR_REPLIES.timeout.code) return grpc.status.DEADLINE_EXCEEDED;
+
+  const isPermanent = error ? !error.retryable : nack.reason?.startsWith(REJECTION_PREFIX);
+  return isPermanent ? grpc.status.INVALID_ARGUMENT : grpc.status.INTERNAL;
+}
+
 /** Serves the method of a server in dynamic mode. */
 function unaryHandler(topic: Topic, method: Method): grpc.handleUnaryCall<Buffer, Uint8Array> {
   return ({ request }, done) => {
@@ -296,9 +305,9 @@ function unaryHandler(topic: Topic, method: Method): grpc.handleUnaryCall<Buffer
     }
     topic.receive({ payload, id: "", metadata: [{ key: TOPIC_KEY, value: method.path }] }, ({ result }) => {
       if (result.case === "ack" && result.value.status === NACKED) {
-        const details = result.value.reason!;
-        const code = details.startsWith(REJECTION_PREFIX) ? grpc.status.INVALID_ARGUMENT : grpc.status.INTERNAL;
-        return done({ code, details });
+        const metadata = new grpc.Metadata();
+        for (const { key, value } of result.value.metadata ?? []) metadata.set(key, value);
+        return done({ code: statusFor(result.value), details: result.value.reason ?? "", metadata });
       }
       try {
         done(null, result.case === "reply" ? method.response.fromJson(result.value.payload) : Buffer.alloc(0));

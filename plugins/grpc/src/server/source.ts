@@ -1,7 +1,8 @@
 import { holdPort } from "@mqb/net";
 import { type ConnectorContext, type Inbox, type Message, sessionKey, type Subscription } from "@mqb/sdk";
-import { rejectionText } from "@mqb/sdk/unstable";
+import { decodeErrorReply, rejectionText } from "@mqb/sdk/unstable";
 import { type Config, isDynamic, topicName } from "../config.ts";
+import { toNack } from "../error-reply.ts";
 import { loadMethod } from "../method.ts";
 import { ACKED, fromMessage, toMessage } from "../protocol.ts";
 import { type Listener, nacked, type Respond, resumeAll, type Topic } from "./listener.ts";
@@ -63,7 +64,11 @@ export async function serve(
     flow: { pause: () => setPaused(true), resume: () => setPaused(false) },
     details: () => ({ mode: "server", bound_addr: listener.address }),
     backlog: async () => unanswered.size,
-    reply: ({ id, respond }, reply) => respond({ result: { case: "reply", value: { ...fromMessage(reply), id } } }),
+    reply({ id, respond }, reply) {
+      const error = decodeErrorReply(reply);
+      if (error) respond({ result: { case: "ack", value: toNack(id, error) } });
+      else respond({ result: { case: "reply", value: { ...fromMessage(reply), id } } });
+    },
     ack(items) {
       for (const { id, respond } of items) respond({ result: { case: "ack", value: { id, status: ACKED } } });
     },

@@ -29,7 +29,7 @@ import {
   type Slice,
   type SlowStep,
 } from "@mqb/sdk";
-import { outageOf } from "@mqb/sdk/unstable";
+import { ERROR_REPLY_KEY, outageOf, parseErrorReply, receivedError } from "@mqb/sdk/unstable";
 import { httpErrors, markBadGateway, reasonOf } from "../errors.ts";
 import type { Signer } from "../webhook.ts";
 import type { DroppedHeaders } from "../wire/headers.ts";
@@ -263,7 +263,7 @@ class BatchSend {
     const headers = settings.headers.of(batch, index, call.metadata, extra);
     let streamed: StreamedResponse | undefined;
     const consume = (head: ResponseHead) => {
-      if (!stream || !this.isSuccess(head)) return undefined;
+      if (!stream || !this.isSuccess(head) || this.errorCode(head)) return undefined;
       streamed = new StreamedResponse(head, { ...settings, batch, index, stream, signal });
       return streamed.push;
     };
@@ -309,6 +309,12 @@ class BatchSend {
 
   private toOutcome(call: Call, response: ExchangeResult, decoded: Uint8Array | undefined): Outcome {
     const body = decoded ?? response.body;
+    const errorCode = this.errorCode(response);
+    if (errorCode) {
+      // The status tells the route whether the server has an outage.
+      const cause = response.status >= 500 ? this.statusError(call, response, body) : undefined;
+      throw receivedError(parseErrorReply(errorCode, body), this.settings.target.display, cause);
+    }
     if (!this.isSuccess(response)) throw this.statusError(call, response, body);
     const { dropped, trustsMetadata, checksResponse, target } = this.settings;
     const failure = checksResponse && failureIn(body, call.payload);
@@ -319,6 +325,12 @@ class BatchSend {
       );
     const request = { batch: this.batch, index: call.index, dropped, trustsMetadata };
     return replied(new ReplySource(request, response.status, response.headers, body, decoded !== undefined).message());
+  }
+
+  /** The code of an error reply. With `pass_through_status`, a status that shows the failure is passed on like any other. */
+  private errorCode({ status, headers }: ResponseHead): string | undefined {
+    if (this.settings.passThroughStatus && status >= 300) return undefined;
+    return headers[ERROR_REPLY_KEY]?.toString();
   }
 
   private isSuccess({ status }: ResponseHead): boolean {

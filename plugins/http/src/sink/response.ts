@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { decodeValue } from "@mqb/net/http-client";
 import { acceptMetadata, Message, type MessageBatch, type MessageId, type Metadata } from "@mqb/sdk";
-import type { MessageSource } from "@mqb/sdk/unstable";
+import { ERROR_REPLY_KEY, type MessageSource } from "@mqb/sdk/unstable";
 import { type DroppedHeaders, OWN_KEYS, STATUS, VERSION } from "../wire/headers.ts";
 
 /** How the headers of a response become metadata. */
@@ -75,6 +75,8 @@ export function responseMetadata(
   }
   const metadata = acceptMetadata(received, trustsMetadata);
   for (const key of OWN_KEYS) metadata.delete(key);
+  // Only `pass_through_status` gets here with an error reply, which must then remain a response.
+  metadata.delete(ERROR_REPLY_KEY);
   metadata.set(VERSION, "HTTP/1.1");
   metadata.set(STATUS, String(status));
   return metadata;

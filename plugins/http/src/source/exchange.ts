@@ -117,6 +117,10 @@ export class Exchange implements Entry, MessageSource, OpenRequest {
     if (!this.claimResponse()) return undefined;
     const { request, response, message } = this;
     const { responder } = this.context;
+    if (disposition?.type === "reply" && disposition.failure) {
+      responder.errorReply(request, response, message, disposition.message, disposition.failure);
+      return undefined;
+    }
     if (disposition?.type === "reply") {
       this.replyBytes = disposition.message.payload.length;
       return responder.reply(request, response, message, disposition.message, this.codings.length > 0);

@@ -3,8 +3,8 @@ import type { CodecName } from "@mqb/codecs";
 import type { Codings } from "@mqb/codecs/content-encoding";
 import type { Request, Response } from "@mqb/net/http-listener";
 import { isDisconnected, respond } from "@mqb/net/http-listener";
-import { asBuffer, kindOf, type Message } from "@mqb/sdk";
-import { rejectionText } from "@mqb/sdk/unstable";
+import { asBuffer, type Disposition, kindOf, type Message } from "@mqb/sdk";
+import { decodeErrorReply, ERROR_REPLIES, ERROR_REPLY_KEY, isForRequester, rejectionText } from "@mqb/sdk/unstable";
 import { isBadGateway } from "../errors.ts";
 import { type HeadOptions, type ReplyHead, replyHead } from "./reply-head.ts";
 import type { SourceSettings } from "./settings.ts";
@@ -20,7 +20,11 @@ const SINGLE_WRITE_BYTES = 4096;
 export interface Failure {
   readonly status: number;
   readonly text: string;
+  /** Set for an error reply. */
+  readonly code?: string;
 }
+
+type RequestFailure = NonNullable<Extract<Disposition, { type: "reply" }>["failure"]>;
 
 /** Writes the responses of one source. */
 export class Responder {
@@ -63,6 +67,25 @@ export class Responder {
     const passesThrough = error !== undefined && (this.settings.passThroughStatus || isBadGateway(error));
     const isTransient = ["retryable", "connection"].includes(kindOf(error, "retryable"));
     return { status: passesThrough && isTransient ? 502 : 500, text: FAILED };
+  }
+
+  errorReply(request: Request, response: Response, received: Message, reply: Message, failure: RequestFailure): void {
+    const { status, text, code } = this.errorReplyOf(reply, failure);
+    const headers = { ...this.extraHeaders(request, received), [ERROR_REPLY_KEY]: code };
+
+    if (isForRequester(failure.error))
+      respond(response, status, reply.text(), { ...headers, "content-type": "application/json" });
+    else respond(response, status, text, headers);
+  }
+
+  /** Failures that mq-bridge has too keep its status and text, even 202 for a dropped message. The code marks all of them. */
+  errorReplyOf(reply: Message, { type, error }: RequestFailure): Required<Failure> {
+    const { code, message, retryable } = decodeErrorReply(reply) ?? ERROR_REPLIES.internal;
+    if (isForRequester(error)) {
+      const rejection = code === ERROR_REPLIES.invalid.code ? 400 : 422;
+      return { status: retryable ? 500 : rejection, text: message, code };
+    }
+    return type === "nack" ? { ...this.failureOf(error), code } : { status: 202, text: PROCESSED, code };
   }
 
   reject(request: Request, response: Response, status: number, text: string, headers: OutgoingHttpHeaders = {}): void {

@@ -29,7 +29,11 @@ export class StreamResponse {
 
   settle(index: number, received: Message, disposition: Disposition | undefined): void {
     let frame: Frame | null = null;
-    if (disposition?.type === "reply") frame = { received, reply: disposition.message };
+    if (disposition?.type === "reply" && disposition.failure) {
+      const failure = this.responder.errorReplyOf(disposition.message, disposition.failure);
+      // A dropped item must not change the status of the whole request.
+      if (failure.status >= 400) frame = failure;
+    } else if (disposition?.type === "reply") frame = { received, reply: disposition.message };
     else if (disposition?.type === "nack") frame = this.responder.failureOf(disposition.error);
     this.held.set(index, frame);
     for (let held = this.held.get(this.next); held !== undefined; held = this.held.get(this.next)) {
@@ -97,9 +101,12 @@ export class StreamResponse {
     return Buffer.from(`${head}${data.map((line) => `data: ${line}\n`).join("")}\n`);
   }
 
-  private errorFrame(index: number, { text }: Failure): Buffer {
+  private errorFrame(index: number, { text, code }: Failure): Buffer {
+    const oneLine = text.replace(/[\r\n]+/g, " ");
     const isLine = this.format === "ndjson";
-    return Buffer.from(isLine ? `${JSON.stringify({ error: text, index })}\n` : `event: error\ndata: ${text}\n\n`);
+    return Buffer.from(
+      isLine ? `${JSON.stringify({ error: text, code, index })}\n` : `event: error\ndata: ${oneLine}\n\n`,
+    );
   }
 }
 

@@ -26,6 +26,7 @@ import { type ConsumerSettings, Generations } from "./generations.ts";
 import { Membership } from "./membership.ts";
 import type { Partition, Segment } from "./partition.ts";
 import { TransactionInput, TransactionPositions } from "./positions.ts";
+import { hasReplyTopic } from "./replies.ts";
 import { Settler } from "./settler.ts";
 import { SourcePositions } from "./source-positions.ts";
 import { resetOffset } from "./start-offsets.ts";
@@ -44,6 +45,7 @@ const FLUSH_TIMEOUT_MS = 800;
  * and `closed` are final, and nothing is delivered after either. `Generations` describes the states of the group.
  */
 export class KafkaConsumer implements Consumer, FetchHost {
+  readonly isRequest = hasReplyTopic;
   readonly client: KafkaClient;
   readonly options: ConsumerOptions;
   readonly codecs = new Codecs();

@@ -1,6 +1,6 @@
 import { codecErrors } from "@mqb/codecs";
 import { codeOf, type Logger, type Message, type Metadata } from "@mqb/sdk";
-import { groupBy } from "@mqb/sdk/unstable";
+import { ERROR_REPLY_KEY, groupBy } from "@mqb/sdk/unstable";
 import { errorName } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { TOPIC } from "../config.ts";
@@ -18,6 +18,10 @@ export interface Reply {
 }
 
 const MAX_LOGGED_LENGTH = 100;
+
+export function hasReplyTopic(request: Metadata): boolean {
+  return TOPIC.test(request.get(REPLY_TO) ?? "");
+}
 
 /** Sends replies to the topics named by `reply_to`. */
 export class Replier {
@@ -96,7 +100,11 @@ export class Replier {
       const size = message.payload.length + OVERHEAD;
       if (writer.count >= maxBatchRecords || writer.length + size > maxBatchBytes) finishChunk();
       const id = message.metadata.get(CORRELATION_ID) ?? request.get(CORRELATION_ID);
-      writer.plain(null, message.payload, id === undefined ? [] : [[CORRELATION_ID, id]]);
+      const errorCode = message.metadata.get(ERROR_REPLY_KEY);
+      const headers: [string, string][] = [];
+      if (id !== undefined) headers.push([CORRELATION_ID, id]);
+      if (errorCode !== undefined) headers.push([ERROR_REPLY_KEY, errorCode]);
+      writer.plain(null, message.payload, headers);
       positions.push(position);
     }
     finishChunk();

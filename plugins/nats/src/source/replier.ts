@@ -1,7 +1,9 @@
 import type { Message, OpenContext } from "@mqb/sdk";
+import { decodeErrorReply } from "@mqb/sdk/unstable";
 import type { Denial, NatsClient } from "../client.ts";
 import { type HeaderCodec, messageSize, quote, REPLY_TO } from "../convert.ts";
 import { toRawHeaders } from "../raw-headers.ts";
+import { serviceErrorHeaders } from "../service-error.ts";
 import { untrustedSubjectProblem } from "../subjects.ts";
 
 const MAX_RECENT_SUBJECTS = 1024;
@@ -23,12 +25,15 @@ export class Replier {
     return { ...this.codec.details, ...(this.failures > 0 && { failedReplies: this.failures }) };
   }
 
-  async reply(request: Message, { payload, metadata }: Message): Promise<void> {
+  async reply(request: Message, reply: Message): Promise<void> {
+    const { payload, metadata } = reply;
     const { client } = this.context;
     const subject = request.metadata.get(REPLY_TO);
     if (subject === undefined) return;
     const headers = this.codec.encode(metadata, client.maxPayload - payload.length);
     delete headers[REPLY_TO];
+    const error = decodeErrorReply(reply);
+    if (error) Object.assign(headers, serviceErrorHeaders(error));
     const isTooLarge = messageSize(payload, headers) > client.maxPayload;
     const problem = isTooLarge ? `it exceeds ${client.maxPayload} bytes` : untrustedSubjectProblem(subject);
     if (problem) return this.report(subject, problem);

@@ -126,7 +126,7 @@ class MessageFilter implements Stage {
     const result = { batch: batch.select(matched), origins: matched, rejected };
     if (unmatched !== "reject") return result;
 
-    const omitted = reject(new Error("the message does not match the filter"));
+    const omitted = reject(Object.assign(new Error("the message does not match the filter"), { retryable: false }));
     const taken = new Set([...matched, ...failed.map(({ index }) => index)]);
     const settle = (given: Disposition, index: number) => (given === ACK && !taken.has(index) ? omitted : given);
     return {

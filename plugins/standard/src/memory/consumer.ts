@@ -7,6 +7,7 @@ import {
   errors,
   type Logger,
   type MessageBatch,
+  type Metadata,
   onAbort,
 } from "@mqb/sdk";
 import { range } from "../batch/join.ts";
@@ -97,6 +98,10 @@ export class MemoryConsumer implements Consumer, Waiter {
       capacity: this.topic.capacity,
       details: { mode: this.topic.mode, ...(this.lost > 0 ? { lost: this.lost } : {}) },
     };
+  }
+
+  isRequest(metadata: Metadata): boolean {
+    return this.topic.replies.requests.has(metadata);
   }
 
   /** @param isPart Whether the delivery stays open for the messages without a disposition. */

@@ -95,8 +95,7 @@ class Requests {
     });
     const sent: Message[] = [];
     for (let i = 0; i < batch.length; i++) {
-      const existingId = batch.metadata(i).get(CORRELATION_ID);
-      const id = existingId ?? randomUUID();
+      const id = batch.metadata(i).get(CORRELATION_ID) ?? randomUUID();
       const registered = topic.replies.wait(id, {
         replied: (message) => this.settle(i, replied(message)),
         acknowledged: () => this.settle(i, ACCEPTED),
@@ -111,8 +110,9 @@ class Requests {
         continue;
       }
       this.waiting.set(i, id);
-      const message = batch.at(i);
-      sent.push(existingId === undefined ? message.with({ metadata: { [CORRELATION_ID]: id } }) : message);
+      const request = batch.at(i).with({ metadata: { [CORRELATION_ID]: id } });
+      topic.replies.requests.add(request.metadata);
+      sent.push(request);
     }
     this.batch = batchOf(sent);
     if (sent.length === 0) this.end();

@@ -133,6 +133,8 @@ interface PendingReply {
 /** The pending requests of a topic, by `correlation_id`. */
 export class Replies {
   private readonly pending = new Map<string, PendingReply>();
+  /** The metadata of all requests, including those that have timed out. Other messages may have a `correlation_id` too. */
+  readonly requests = new WeakSet<Metadata>();
 
   get size(): number {
     return this.pending.size;
