@@ -9,7 +9,7 @@ export const replies: readonly ConnectorScenario[] = [
     skipReason: requires(sourceReplies),
     async run(lab) {
       const reader = lab.reader();
-      await reader.open();
+      const consumer = await reader.open();
       const requesting = sendRequests(lab, lab.messages(3));
       requesting.catch(() => {});
       const received = await reader.take(3);
@@ -19,6 +19,11 @@ export const replies: readonly ConnectorScenario[] = [
         responses.map((message) => message.text()),
         ["reply 0", "reply 1", "reply 2"],
       );
+
+      for (const { metadata } of received.messages) {
+        const isRequest = lab.subject.input?.listener || (consumer.isRequest?.(metadata) ?? metadata.has("reply_to"));
+        ok(isRequest, "a failed request would get no error reply: set the metadata reply_to, or implement isRequest");
+      }
     },
   },
   {
