@@ -2571,6 +2571,9 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@mqb/dedup':
+        specifier: workspace:*
+        version: link:../../plugins/dedup
       '@mqb/dir-spool':
         specifier: workspace:*
         version: link:../../plugins/dir-spool
@@ -2586,6 +2589,9 @@ importers:
       '@mqb/kafka':
         specifier: workspace:*
         version: link:../../plugins/kafka
+      '@mqb/lookup':
+        specifier: workspace:*
+        version: link:../../plugins/lookup
       '@mqb/mqtt':
         specifier: workspace:*
         version: link:../../plugins/mqtt
@@ -2634,6 +2640,9 @@ importers:
       nats:
         specifier: 'catalog:'
         version: 2.29.3
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   tests/chaos:
     dependencies:
