@@ -170,6 +170,6 @@ describe("request_reply", () => {
 
   it("does not drop a request that gets no reply", async () => {
     const { send } = await openOutput({ queue: await createQueue(), request_reply: true, request_timeout_ms: 20 });
-    expect(await send(new Message("a"))).toMatchObject([failure("connection", "no reply within 20 ms")]);
+    expect(await send(new Message("a"))).toMatchObject([failure("retryable", "no reply within 20 ms")]);
   });
 });

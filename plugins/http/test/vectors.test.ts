@@ -26,6 +26,7 @@ const names = (await readdir(vectors)).sort();
 /** Deliberate differences from mq-bridge; see docs/compatibility.md. */
 const DIFFERENT_WORDING = new Set(["306-http-in-file/resp-badgzip.bin"]);
 const OMITS_REQUEST_HEADERS = new Set(["322-http-in-lookup-input/resp-ok.bin"]);
+const MARKS_FAILURE = new Set(["322-http-in-lookup-input/resp-bad.bin"]);
 const NEEDS_OVERRIDE = new Set(["325-http-out-method-metadata"]);
 const PACKS_METADATA = new Set(["325-http-out-method-metadata/requests/00.bin"]);
 const LENGTH_OF_EMPTY_BODY = new Set(["325-http-out-method-metadata/requests/01.bin"]);
@@ -172,6 +173,8 @@ function compareResponses(label: string, received: Buffer, recorded: Buffer): vo
     expect(actual.body).toMatch(/^Failed to decompress request body: /);
     return;
   }
+  if (MARKS_FAILURE.has(label))
+    Object.assign(expected.headers, { "mqb.error": "MQB_REPLY_REJECTED", "content-type": "text/plain; charset=utf-8" });
   if (OMITS_REQUEST_HEADERS.has(label)) {
     for (const name of ["http_method", "http_path", "http_query", "http_version", "host"]) {
       expect(actual.headers, label).not.toHaveProperty(name);

@@ -407,7 +407,7 @@ describe("work queue", () => {
     const { start, send } = testBridge(standard);
     const request = new Message("a");
     const timedOut = await send(endpoint({ request_reply: true, request_timeout_ms: 1 }), request);
-    expect(timedOut).toEqual([expect.stringMatching(/^connection: .*no reply/)]);
+    expect(timedOut).toEqual([expect.stringMatching(/^retryable: .*no reply/)]);
     const replies = send(endpoint({ request_reply: true, format: "raw" }), request, '{"b":1}');
     await expect.poll(() => collection.countDocuments(), { timeout: WAIT_MS }).toBe(3);
     await start({ input: endpoint({ consume: "delete" }), output: { response: {} } });

@@ -1,4 +1,5 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { expect } from "vitest";
 
 /** Errors of each kind, for sinks that fail. */
 export const failures = defineErrors("MQB_TEST", {
@@ -11,3 +12,6 @@ export const failures = defineErrors("MQB_TEST", {
 export const busy = failures.BUSY({});
 export const rejected = failures.REJECTED({});
 export const connectionLost = failures.CONNECTION_LOST({});
+
+/** Matches the outcome of a dead letter, which carries the failure. */
+export const DEAD_LETTERED = { type: "dead_lettered", error: expect.any(Error) as unknown };

@@ -163,7 +163,7 @@ describe("req and rep", () => {
   it("times out without a reply", async () => {
     const { url } = await bound(new Router());
     const { send } = await openSink({ url, socket_type: "req", request_timeout_ms: 200 });
-    expect(await send(messages(1))).toMatchObject([{ type: "failed", error: { code: "MQB_TIMEOUT" } }]);
+    expect(await send(messages(1))).toMatchObject([{ type: "failed", error: { code: "MQB_REQUEST_TIMEOUT" } }]);
   });
 });
 

@@ -1,7 +1,7 @@
-import { ACCEPTED, DEAD_LETTERED, type Message } from "@mqb/core/plugin";
+import { ACCEPTED, type Message } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { busy, connectionLost, rejected } from "../failures.ts";
+import { busy, connectionLost, DEAD_LETTERED, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 

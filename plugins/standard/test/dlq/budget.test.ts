@@ -1,7 +1,7 @@
-import { DEAD_LETTERED, type Outcome } from "@mqb/core/plugin";
+import type { Outcome } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { rejected } from "../failures.ts";
+import { DEAD_LETTERED, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
@@ -13,10 +13,10 @@ it("stops after the configured number of dead letters, regardless of successes i
   sink.failWhen((message) => (message.text().endsWith("9") ? rejected : undefined));
   for (let from = 0; from < 20; from += 10) {
     const outcomes = await publisher.send(messageBatch(10, { from }), NEVER);
-    expect(outcomes![9]).toBe(DEAD_LETTERED);
+    expect(outcomes![9]).toEqual(DEAD_LETTERED);
   }
   // The letter that exceeds the budget is still stored; nothing is sent after it.
-  expect((await publisher.send(messageBatch(10, { from: 20 }), NEVER))![9]).toBe(DEAD_LETTERED);
+  expect((await publisher.send(messageBatch(10, { from: 20 }), NEVER))![9]).toEqual(DEAD_LETTERED);
   const stopped = await publisher.send(messageBatch(1, { from: 30 }), NEVER).catch((error: unknown) => error);
   expect(stopped).toMatchObject({ code: "MQB_STANDARD_DLQ_BUDGET", kind: "config" });
   expect(texts(letters.messages)).toEqual(["message 9", "message 19", "message 29"]);

@@ -1,8 +1,8 @@
-import { ACCEPTED, DEAD_LETTERED, failed, MqbError } from "@mqb/core/plugin";
+import { ACCEPTED, failed, MqbError } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { errors } from "../../src/errors.ts";
-import { busy, connectionLost, rejected } from "../failures.ts";
+import { busy, connectionLost, DEAD_LETTERED, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 

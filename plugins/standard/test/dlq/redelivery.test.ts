@@ -1,7 +1,7 @@
-import { batchOf, DEAD_LETTERED, failed, Message } from "@mqb/core/plugin";
+import { batchOf, failed, Message } from "@mqb/core/plugin";
 import { messageBatch, messages } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { busy, rejected } from "../failures.ts";
+import { busy, DEAD_LETTERED, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
@@ -16,7 +16,7 @@ it("dead-letters a message once, however often its batch is redelivered", async 
     expect([outcomes![2], outcomes![4]]).toEqual([DEAD_LETTERED, failed(busy)]);
   }
   sink.failWhen(byText({ "message 2": rejected }));
-  expect((await publisher.send(batch, NEVER))![2]).toBe(DEAD_LETTERED);
+  expect((await publisher.send(batch, NEVER))![2]).toEqual(DEAD_LETTERED);
   expect(letters.messages.map((message) => message.text())).toEqual(["message 2"]);
 });
 

@@ -5,6 +5,7 @@ import { DeadLetterWriter } from "@mqb/sdk/unstable";
 import { CollectingPublisher, fakeContext, fakePlugin, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import standard from "../../src/index.ts";
+import { DEAD_LETTERED } from "../failures.ts";
 
 const ROUTE = { input: { source: {} }, dead_letter: { letters: {} }, exit_on_empty: true, max_attempts: 2 };
 
@@ -61,7 +62,7 @@ it("unpack continues after a letter although the route has on_error: fail", asyn
 it("a redelivered message gets no second letter", async () => {
   const { letters, write } = setUp();
   await write();
-  expect(await write()).toEqual([{ type: "dead_lettered" }]);
+  expect(await write()).toEqual([DEAD_LETTERED]);
   expect(letters.messages).toHaveLength(1);
 });
 
@@ -74,7 +75,7 @@ it("a letter that the endpoint discards is not written", async () => {
 it("a letter whose id the endpoint has already is written as a record", async () => {
   const { letters, write } = setUp();
   vi.spyOn(letters, "send").mockResolvedValueOnce([DEDUPLICATED]);
-  expect(await write()).toEqual([{ type: "dead_lettered" }]);
+  expect(await write()).toEqual([DEAD_LETTERED]);
   expect(fromLetterRecord(letters.messages[0]!)?.text()).toBe("a");
 });
 

@@ -1,7 +1,7 @@
-import { ACCEPTED, DEAD_LETTERED, type Outcome } from "@mqb/core/plugin";
+import { ACCEPTED, type Outcome } from "@mqb/core/plugin";
 import { messageBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { rejected } from "../failures.ts";
+import { DEAD_LETTERED, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 

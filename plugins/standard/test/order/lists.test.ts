@@ -1,8 +1,8 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { batchOf, DEAD_LETTERED, failed, Message, type Outcome } from "@mqb/core/plugin";
+import { batchOf, failed, Message, type Outcome } from "@mqb/core/plugin";
 import { CollectingPublisher, fakePlugin, ScriptedConsumer, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { busy } from "../failures.ts";
+import { busy, DEAD_LETTERED } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 import { ROWS } from "./rows.ts";
 import { workspacePlugins } from "./workspace.ts";
