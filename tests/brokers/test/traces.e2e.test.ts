@@ -108,7 +108,10 @@ it("traces the handler middleware on both sides, and the reply", async () => {
   await writeFile(join(baseDir, "step.mjs"), "export default (message) => message;");
   const step = { handler: { file: "./step.mjs" } };
   await start({ steps: ["otel", step], to: { uri: "response:", steps: [step] } });
-  await using client = await openSender(bridge, "memory://in?request_reply=true|otel");
+  await using client = await openSender(bridge, {
+    memory: { topic: "in", request_reply: true },
+    middlewares: [{ otel: {} }],
+  });
 
   const replies: Message[] = [];
   const traceId = await inRequest(async () => replies.push(await client.request({})));

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { command, jsonMessage, openSender } from "@mqb/handlers";
 import { eventually, freePort } from "@mqb/testkit";
 import { context, ROOT_CONTEXT, trace } from "@opentelemetry/api";
+import { Kafka, logLevel } from "kafkajs";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { tracedBridge } from "./traces.ts";
 
@@ -34,13 +35,17 @@ it("exports one trace for a message that passes through each transport and a han
   const { bridge } = await tracedBridge();
 
   const name = `trace${hex(6)}`;
+  const admin = new Kafka({ brokers: [variable("KAFKA_URL")], logLevel: logLevel.NOTHING }).admin();
+  await admin.createTopics({ topics: [{ topic: name, numPartitions: 1 }], waitForLeaders: false });
+  await admin.disconnect();
+
   const httpPort = await freePort();
   const hops = [
     { system: "memory", uri: `memory://${name}` },
     { system: "kafka", uri: `kafka://${variable("KAFKA_URL")}/${name}`, options: { group_id: name } },
     { system: "nats", uri: `${variable("NATS_URL")}/${name}.a?stream=${name}`, destination: `${name}.a` },
     { system: "nats", uri: `${variable("NATS_URL")}/${name}?no_jetstream=true` },
-    { system: "rabbitmq", uri: `${variable("RABBITMQ_URL")}?queue=${name}` },
+    { system: "rabbitmq", uri: `${variable("RABBITMQ_URL")}?queue=${name}&no_declare_queue=false` },
     { system: "redis", uri: `${variable("REDIS_URL")}?stream=${name}` },
     {
       system: "http",
