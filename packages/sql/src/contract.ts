@@ -604,8 +604,16 @@ export interface OutboxSource extends OutboxLayout, ValueOptions {
 export interface SqlOutbox<Row extends OutboxRow = OutboxRow> {
   /** Whether rows have a `generation`. */
   readonly hasGenerations: boolean;
-  /** Returns the first committed rows in this direction of the order, from one snapshot. */
-  read(limit: number, direction: "ASC" | "DESC", signal: AbortSignal): Promise<readonly Row[]>;
+  /**
+   * Returns the first committed rows in this direction of the order, from one snapshot.
+   * @param known The keys of rows to omit. They count toward `limit`.
+   */
+  read(
+    limit: number,
+    direction: "ASC" | "DESC",
+    known: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<readonly Row[]>;
   /** Atomically deletes those of the rows that have not changed since they were read, and returns their number. */
   remove(rows: readonly Row[]): Promise<number>;
 }

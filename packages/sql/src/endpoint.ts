@@ -1,4 +1,4 @@
-import { identity, restartWarning } from "./identity.ts";
+import { identity, restartWarning, tableLocation } from "./identity.ts";
 import { openBacklog } from "./source/backlog.ts";
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
 import { withLogin } from "@mqb/net";
@@ -31,7 +31,9 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     side === "output" ? { ...outputDefaults(Object.keys(written)), ...written } : written,
   shared: true,
   reserve(config, context) {
-    ROUTE_SOURCE.of(context).url = config.url;
+    const source = ROUTE_SOURCE.of(context);
+    source.url = config.url;
+    if (isOutbox(config) && !config.peek) source.outbox = tableLocation(config, context.baseDir);
   },
   input: {
     capabilities: inputCapabilities,

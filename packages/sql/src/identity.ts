@@ -34,6 +34,11 @@ export function plainTable(table: string, url: string): string {
   return POSTGRES.test(url) && !url.includes("search_path") ? table.replace(/^public\./, "") : table;
 }
 
+/** Equal for two endpoints that name one table through the same address. */
+export function tableLocation({ url, table }: SqlxConfig, baseDir: string): string {
+  return `${databaseLocation(url, baseDir)} ${plainTable(table ?? "", url)}`;
+}
+
 /** Implements `EndpointCommands.identity` for a change stream. */
 export function captureIdentity(
   {

@@ -16,6 +16,8 @@ import type { SchemaDialect } from "./contract.ts";
 import { changeMetadata, offerCopyPipe } from "./copy-pipe.ts";
 import { driverFor, openDatabase } from "./database.ts";
 import { errors, invalidConfig, rejected } from "./errors.ts";
+import { tableLocation } from "./identity.ts";
+import { ROUTE_SOURCE } from "./route-source.ts";
 import { lacksRows } from "./sink/emptiness.ts";
 import { loadedTable, openLoad } from "./sink/load/load-publisher.ts";
 import { MirrorSink, passiveTarget } from "./sink/mirror/mirror-sink.ts";
@@ -32,13 +34,21 @@ import { mirrorTableName, parseTableName, type TableName, tryParseTableName } fr
 const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
 /** A message must not be able to address system catalogs or mqb's own tables. */
 const RESERVED =
-  /^(?:pg_|information_schema$|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|rebuilt|switchovers))/i;
+  /^(?:pg_|information_schema$|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|outbox_generations|rebuilt|switchovers))/i;
 
 type Routing = Pick<RoutingSetup, "resolve" | "expected" | "prepare" | "tableOf">;
 /** Returns why a message must not address a table. */
 type TableValidator = (name: TableName) => string | undefined;
 
+/** An upsert would leave each row as it is, and the relay would then delete its only copy. */
+function rejectOwnOutbox(config: SqlxConfig, context: OpenContext): void {
+  const { outbox } = ROUTE_SOURCE.of(context);
+  if (outbox !== undefined && writesColumns(config) && outbox === tableLocation(config, context.baseDir))
+    throw invalidConfig("the target is the outbox itself, whose rows are deleted", { hint: "name another table" });
+}
+
 export async function openOutput(config: SqlxConfig, context: OpenContext): Promise<Publisher> {
+  rejectOwnOutbox(config, context);
   const driver = driverFor(config.url, context.service);
   const { dialect } = driver;
   if (offersCopyPipe(config, context, dialect)) offerCopyPipe(context);

@@ -110,6 +110,13 @@ it("fails instead of repeating a row that it cannot delete", async () => {
   await expect(receive(consumer)).rejects.toThrow("DELETE left the row with the key 1");
 });
 
+it("rejects the outbox as its own target", async () => {
+  const db = await createDatabase("sqlite", "CREATE TABLE outbox (id integer PRIMARY KEY, note text)", insert(1));
+  const { route } = relay(db, { output: { sqlx: { url: db.url, table: "outbox", columns: "auto", key: "id" } } });
+
+  await expect(route.start()).rejects.toThrow("the outbox itself");
+});
+
 it("leads from the plain queue mode to the outbox", async () => {
   const db = await createDatabase(
     "sqlite",

@@ -1,6 +1,6 @@
 /** The layout of an outbox table, and the conversion of its rows to messages. */
-import { createHash } from "node:crypto";
-import { idFromBytes, SENDER_PREFIX } from "@mqb/core/plugin";
+import { hash } from "node:crypto";
+import { idFromHex, SENDER_PREFIX } from "@mqb/core/plugin";
 import { compileFields, FieldKind, readString } from "@mqb/json";
 import { type ConnectorContext, Message } from "@mqb/sdk";
 import { JSON_NULLS } from "@mqb/sdk/tables";
@@ -111,13 +111,8 @@ function messageConverter({ fields }: OutboxLayout, target: string): OutboxTable
     }
 
     // The key alone is not enough: a table can reuse it, and a deduplicating target would drop the later row.
-    const hash = createHash("sha256").update(JSON.stringify([salt, generation, ...metadata]));
-    const id = idFromBytes(
-      hash
-        .update(payload ?? "")
-        .digest()
-        .subarray(0, 16),
-    );
+    const identity = JSON.stringify([salt, generation, hash("sha256", payload ?? ""), ...metadata]);
+    const id = idFromHex(hash("sha256", identity).slice(0, 32));
 
     if (jsonNulls && !payload) metadata.set(JSON_NULLS, JSON.stringify(jsonNulls));
     return new Message(payload ?? json, metadata, id);

@@ -32,7 +32,7 @@ export async function openOutbox(context: Context): Promise<Poller<OutboxEntry>>
   let last: OutboxRow | undefined;
   try {
     await relay.start(readOnly);
-    if (context.endsAtBacklog) [last] = await table.rows.read(1, "DESC", context.signal);
+    if (context.endsAtBacklog) [last] = await table.rows.read(1, "DESC", new Set(), context.signal);
   } catch (error) {
     await relay.close();
     throw error;
@@ -107,10 +107,9 @@ class Relay {
 
       // The result includes the rows in flight. Asking for as many new ones keeps the total work linear.
       const limit = inFlight.size + Math.max(max, inFlight.size);
-      const found = await table.rows.read(limit, "ASC", signal);
-      this.isCaughtUp = found.length < limit;
+      const rows = await table.rows.read(limit, "ASC", inFlight, signal);
+      this.isCaughtUp = inFlight.size + rows.length < limit;
 
-      const rows = found.filter(({ key }) => !inFlight.has(key));
       if (rows.length > 0 && (await table.hasOtherColumns()))
         throw commonErrors.UNAVAILABLE({ target: this.context.target, reason: "its columns have changed" });
 

@@ -28,7 +28,7 @@ export function openOutbox(pool: Connections, source: OutboxSource): SqlOutbox<R
 
   return {
     hasGenerations: false,
-    async read(limit, direction, signal) {
+    async read(limit, direction, known, signal) {
       const orderBy = order.map(({ name }) => `${quoteName(name)} ${direction}`).join(", ");
       const sql = `${select} ORDER BY ${orderBy} LIMIT ${limit}`;
       const result = await pool.transaction((session) => session.query(sql), signal);
@@ -41,7 +41,8 @@ export function openOutbox(pool: Connections, source: OutboxSource): SqlOutbox<R
       }));
       const json = new JsonRows(current, source);
 
-      return result.rows.map((cells) => ({
+      const rows = result.rows.filter((cells) => !known.has(conditionOf(cells)));
+      return rows.map((cells) => ({
         key: conditionOf(cells),
         checksum: String(cells.at(-1)),
         json: json.addCells(cells.slice(0, fields.length)),

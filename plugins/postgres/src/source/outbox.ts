@@ -16,6 +16,7 @@ export function openOutbox(pool: Connections, source: OutboxSource): SqlOutbox<R
   const nameOf = ({ name }: ColumnInfo): string => `t.${quoteIdentifier(name)}`;
   const columns = payload ? [...fields, payload] : fields;
   const keyIndexes = key.map((column) => columns.indexOf(column));
+  const keyOf = (row: readonly unknown[]): string => keyIndexes.map((i) => JSON.stringify(row[i])).join(", ");
   const forms = ValueForms.forQueries(source);
 
   const select = `SELECT ${columns.map(nameOf).join(", ")}, t.xmin FROM ${table.sql} AS t`;
@@ -27,13 +28,13 @@ export function openOutbox(pool: Connections, source: OutboxSource): SqlOutbox<R
 
   return {
     hasGenerations: true,
-    async read(limit, direction, signal) {
+    async read(limit, direction, known, signal) {
       const orderBy = order.map((column) => `${nameOf(column)} ${direction}`).join(", ");
       const { rows, types } = await pool.use(async (client) => {
         const result = await raw(client, `${select} ORDER BY ${orderBy} LIMIT ${limit}`);
         const types = result.fields.map(({ dataTypeID }) => dataTypeID);
         await forms.load(client, types);
-        return { rows: result.rows, types };
+        return { rows: result.rows.filter((row) => !known.has(keyOf(row))), types };
       }, signal);
 
       const json = new JsonRows(fields.map(({ name }, i) => ({ name, form: forms.of(types[i] ?? 0) })));
@@ -43,7 +44,7 @@ export function openOutbox(pool: Connections, source: OutboxSource): SqlOutbox<R
       return rows.map((row, index) => {
         const keyValues = keyIndexes.map((i) => row[i] ?? null);
         return {
-          key: keyValues.map((value) => JSON.stringify(value)).join(", "),
+          key: keyOf(row),
           keyValues,
           generation: String(row.at(-1)),
           json: bytes.subarray(starts[index], ends[index]),

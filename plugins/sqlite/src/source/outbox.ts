@@ -29,6 +29,7 @@ export async function openOutbox(session: Access, source: OutboxSource): Promise
   const select = `SELECT ${list.join(", ")} ${from}`;
   const hasKey = keyNames.map((name) => `${name} = ?`).join(" AND ");
 
+  const keyOf = (cells: readonly unknown[]): string => cells.slice(-key.length).map(keyText).join(", ");
   const toRow = (cells: readonly unknown[]): Row => {
     const [body, generation, ...keyValues] = cells.slice(fields.length);
     if (keyValues.includes(null)) {
@@ -36,7 +37,7 @@ export async function openOutbox(session: Access, source: OutboxSource): Promise
       throw sqlErrors.ROW({ target: session.target, reason: "its primary key is NULL" }, { hint });
     }
     return {
-      key: keyValues.map(keyText).join(", "),
+      key: keyOf(cells),
       keyValues,
       cells,
       generation: String(generation),
@@ -58,10 +59,10 @@ export async function openOutbox(session: Access, source: OutboxSource): Promise
 
   return {
     hasGenerations: generations !== undefined,
-    async read(limit, direction) {
+    async read(limit, direction, known) {
       const sql = `${select} ORDER BY ${order.map((column) => `${columnOf(column)} ${direction}`).join(", ")} LIMIT ?`;
       const rows = await session.use(() => session.prepare(sql).all(BigInt(limit)) as unknown[][]);
-      return rows.map(toRow);
+      return rows.filter((cells) => !known.has(keyOf(cells))).map(toRow);
     },
     remove: (rows) => session.write(() => inOneTick(session, () => removeUnchanged(rows))),
   };
