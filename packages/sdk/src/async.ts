@@ -96,3 +96,8 @@ export function once<T>(fn: () => Promise<T>): () => Promise<T> {
   let result: Promise<T> | undefined;
   return () => (result ??= fn());
 }
+
+/** Like `instanceof Promise`, but also true for a promise of another realm, as those of Node.js are under Jest. */
+export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
+  return typeof (value as { then?: unknown } | null | undefined)?.then === "function";
+}

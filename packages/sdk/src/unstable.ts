@@ -145,6 +145,7 @@ export {
   isNotAttempted,
   outageOf,
   requestedDelay,
+  isError,
   isMap,
   isSecretName,
   type JsonSchema,

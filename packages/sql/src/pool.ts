@@ -35,7 +35,9 @@ export async function endPool(ended: Promise<unknown>, destroy: () => void): Pro
 /** The `connection` error for a server that is unreachable or has ended the connection. */
 export function unavailable(failure: { readonly target: string; readonly reason: string }, cause: unknown): MqbError {
   // With several addresses, Node.js reports an `AggregateError` without a message.
-  const first = (cause instanceof AggregateError ? cause.errors[0] : cause) as NodeJS.ErrnoException | undefined;
+  const first = ((cause as Partial<AggregateError> | undefined)?.errors?.[0] ?? cause) as
+    | NodeJS.ErrnoException
+    | undefined;
   if (first?.syscall !== "connect" && first?.syscall !== "getaddrinfo") return errors.UNAVAILABLE(failure, { cause });
   const hint = "check the address and that the server is running";
   return errors.UNAVAILABLE({ ...failure, reason: failure.reason || first.message }, { cause, hint });

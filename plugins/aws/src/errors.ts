@@ -1,4 +1,5 @@
 import { type ErrorCode, errors, type MqbError } from "@mqb/sdk";
+import { isError } from "@mqb/sdk/unstable";
 
 /** Matches the error names of both services, in their JSON and query protocols. */
 const NAMES: readonly (readonly [RegExp, ErrorCode])[] = [
@@ -21,7 +22,7 @@ interface ServiceError {
 }
 
 export function codeFor(error: unknown): ErrorCode | undefined {
-  if (!(error instanceof Error)) return undefined;
+  if (!isError(error)) return undefined;
   // The SDK also names a reset connection TimeoutError.
   if ("code" in error && error.code === "ECONNRESET") return "CONNECTION_LOST";
   if ((error as Partial<ServiceError>).$metadata?.httpStatusCode === CONTENT_TOO_LARGE) return "MESSAGE_TOO_LARGE";

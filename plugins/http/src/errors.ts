@@ -1,5 +1,6 @@
 import { defineErrors, errorRow, findMqbError, isMqbError } from "@mqb/sdk";
 import type { Failure } from "@mqb/sdk/unstable";
+import { isError } from "@mqb/sdk/unstable";
 
 /** The transport errors of an output. As in mq-bridge, and unlike `CONNECT_FAILED` and `CONNECTION_LOST`, they are retryable. */
 export const httpErrors = defineErrors("MQB_HTTP", {
@@ -16,7 +17,7 @@ export const httpErrors = defineErrors("MQB_HTTP", {
 
 /** Returns a short description of a system or library error. */
 export function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
+  if (!isError(error)) return String(error);
   const { code } = error as { code?: unknown };
   if (error.message !== "") return error.message;
   const { errors: causes } = error as Partial<AggregateError>;

@@ -1,5 +1,6 @@
 import { tlsFailure } from "@mqb/net";
 import { type Classifier, type ErrorCode, errors } from "@mqb/sdk";
+import { isError } from "@mqb/sdk/unstable";
 
 const TOO_LARGE = /^ERR (?:Protocol error: invalid bulk length|Elements are too large)/;
 const NO_CLUSTER = "Redis Cluster is not supported; connect to a standalone server or a cluster proxy";
@@ -23,7 +24,7 @@ const ERRORS: readonly (readonly [RegExp, ErrorCode, hint?: string])[] = [
 ];
 
 export const classify: Classifier = (error, target) => {
-  if (!(error instanceof Error)) return undefined;
+  if (!isError(error)) return undefined;
   const match = ERRORS.find(([pattern]) => pattern.test(error.message));
   if (!match && error.name !== "ReplyError") return tlsFailure(error, target);
   const [, code = "UNAVAILABLE", hint] = match ?? [];
@@ -35,7 +36,7 @@ export const classify: Classifier = (error, target) => {
 /** Returns a rejection handler that resolves with `undefined` if the server's error starts with `prefix`. */
 export function ignore(prefix: string): (error: unknown) => undefined {
   return (error) => {
-    if (error instanceof Error && error.message.startsWith(prefix)) return undefined;
+    if (isError(error) && error.message.startsWith(prefix)) return undefined;
     throw error;
   };
 }

@@ -56,7 +56,7 @@ export class MqbError extends Error {
 
 /** Like `instanceof Error`, but also true for an error of another realm. Under Jest, all errors of Node.js itself are such. */
 export function isError(value: unknown): value is Error {
-  return value instanceof Error || isNativeError(value);
+  return value instanceof Error || isNativeError(value) || isMqbError(value);
 }
 
 export function isMqbError(value: unknown): value is MqbError {
@@ -145,7 +145,7 @@ function textOf(link: object | string): string {
 
 /** Converts any thrown value to an `Error`. */
 export function asError(thrown: unknown): Error {
-  return isError(thrown) || isMqbError(thrown) ? thrown : new Error(`thrown value: ${inspect(thrown)}`);
+  return isError(thrown) ? thrown : new Error(`thrown value: ${inspect(thrown)}`);
 }
 
 function inspect(value: unknown): string {

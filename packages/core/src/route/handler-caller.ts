@@ -3,7 +3,7 @@ import type { Clock } from "../contract/clock.ts";
 import type { BatchHandler, Handler, HandlerContext, HandlerWrapper } from "../contract/handler.ts";
 import type { Logger } from "../contract/log.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { asError, codeOf, describeError, isMqbError, kindOf } from "../errors/mqb-error.ts";
+import { asError, codeOf, describeError, isError, kindOf } from "../errors/mqb-error.ts";
 import type { Message } from "../message/message.ts";
 import { callWrapped, HandlerCall } from "./handler-call.ts";
 import type { HandlerQueue } from "./handler-queue.ts";
@@ -243,10 +243,6 @@ function fail(calls: HandlerCalls, index: number, error: unknown, blocked: Block
   const isBug = codeOf(error) === coreErrors.NOT_BYTES.code;
   const isUnsettled = calls.onError(index, isBug ? new TypeError(describeError(error)) : error, suspects);
   if (isUnsettled && calls.keys) blocked.add(calls.keys[index]);
-}
-
-function isError(value: unknown): value is Error {
-  return value instanceof Error || isMqbError(value);
 }
 
 function isThenable(value: unknown): value is Promise<unknown> {

@@ -12,6 +12,7 @@ import {
   orAborted,
   type Shared,
 } from "@mqb/sdk";
+import { isError } from "@mqb/sdk/unstable";
 import type { Dispatcher } from "undici";
 import { Body } from "../body.ts";
 import { tlsFailure } from "../failure.ts";
@@ -224,7 +225,7 @@ export class HttpClient {
   classify(error: unknown): MqbError {
     const tls = this.tlsFault(error);
     if (tls) return tls;
-    if (error instanceof Error && error.name === "AbortError") return errors.ABORTED(this, { cause: error });
+    if (isError(error) && error.name === "AbortError") return errors.ABORTED(this, { cause: error });
     return classifyError(error, this.target, transportCode);
   }
 

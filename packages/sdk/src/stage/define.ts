@@ -8,6 +8,7 @@ import {
   type OutputCapabilities,
   type Publisher,
 } from "@mqb/core/plugin";
+import { isPromise } from "../async.ts";
 import { stageConsumer } from "./input.ts";
 import { stagePublisher } from "./output.ts";
 import type { MessageResult, Stage } from "./types.ts";
@@ -77,5 +78,5 @@ export function eachMessage(step: (message: Message) => MessageResult): Stage {
 }
 
 function whenReady<T, Result>(value: MaybePromise<T>, use: (value: T) => Result): MaybePromise<Result> {
-  return value instanceof Promise ? value.then(use) : use(value);
+  return isPromise(value) ? value.then(use) : use(value);
 }

@@ -11,7 +11,7 @@ import {
   sleep,
   within,
 } from "@mqb/core/plugin";
-import { once } from "../async.ts";
+import { isPromise, once } from "../async.ts";
 import { needsRetry, RetryingBatch, withFinalRequests } from "./retrying-batch.ts";
 import { StageRunner } from "./runner.ts";
 import { StagedDelivery } from "./staged-delivery.ts";
@@ -48,7 +48,7 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
 
   /** Calls `use` at once, or makes it the continuation of `pending`. */
   function after<T>(work: MaybePromise<T>, use: (value: T) => Delivery | undefined): Delivery | undefined {
-    if (!(work instanceof Promise)) return use(work);
+    if (!isPromise(work)) return use(work);
     pending = work.then(
       (value: T) => () => use(value),
       (error: unknown) => () => {
@@ -97,7 +97,7 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
     try {
       portion = staged.portion(result);
     } finally {
-      if (portion instanceof Promise) portion = portion.finally(update);
+      if (isPromise(portion)) portion = portion.finally(update);
       else update();
     }
     return after(portion, (delivery) => delivery);

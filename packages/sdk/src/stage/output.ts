@@ -13,7 +13,7 @@ import {
   type OutputCapabilities,
   type Publisher,
 } from "@mqb/core/plugin";
-import { once } from "../async.ts";
+import { isPromise, once } from "../async.ts";
 import { errors } from "../errors.ts";
 import type {} from "./unsafe-members.ts";
 import { partsBefore, runAll, StageRunner } from "./runner.ts";
@@ -58,7 +58,7 @@ export function stagePublisher(
       const earlier = unsent.take(batch);
       const process = (messages: MessageBatch) => runner.process(messages, messages.length, signal);
       const processed = earlier ? resumeResult(batch, earlier, process) : (takePrepared?.() ?? process(batch));
-      const result = processed instanceof Promise ? await processed : processed;
+      const result = isPromise(processed) ? await processed : processed;
 
       const sent = await sendResult(inner, { length: batch.length, result, earlier }, context, signal);
       const hasFailures = sent.outcomes?.some(isUnfinished);

@@ -10,6 +10,7 @@ import {
   type OpenContext,
   SOURCE_PART,
 } from "@mqb/core/plugin";
+import { isPromise } from "../async.ts";
 import { withPositions } from "./positions.ts";
 import type { MessageResult, Rejection, Stage, StageCall, StageResult } from "./types.ts";
 
@@ -46,7 +47,7 @@ export class StageRunner {
     const { context } = this;
     const finish = (value: Awaited<typeof result>): StageResult =>
       withPositions(toStageResult(batch, value, context), batch, context.path);
-    return result instanceof Promise ? result.then(finish) : finish(result);
+    return isPromise(result) ? result.then(finish) : finish(result);
   }
 
   /** Calls `work` with a signal that aborts with `signal` and on close. */
@@ -55,9 +56,9 @@ export class StageRunner {
     let result: MaybePromise<T> | undefined;
     try {
       result = work(call);
-      return result instanceof Promise ? result.finally(() => call.release()) : result;
+      return isPromise(result) ? result.finally(() => call.release()) : result;
     } finally {
-      if (!(result instanceof Promise)) call.release();
+      if (!isPromise(result)) call.release();
     }
   }
 

@@ -1,5 +1,6 @@
 /** The options `where` and `select_columns`. */
 import { codeOf } from "@mqb/sdk";
+import { isError } from "@mqb/sdk/unstable";
 import { keyNames, type SqlxConfig } from "../config.ts";
 import type { SqlDatabase, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
@@ -21,7 +22,7 @@ export async function checkWhere(config: SqlxConfig, database: SqlDatabase, { sq
   if (config.where == null) return;
   const from = `SELECT 1 AS mqb_one FROM ${sql} AS mqb_row WHERE 1 = 1${andWhere(config.where)}`;
   await database.prepareScan({ from, ...valueOptionsOf(config) }).catch((error: Error) => {
-    if (codeOf(error) !== errors.STATEMENT.code || !(error.cause instanceof Error)) throw error;
+    if (codeOf(error) !== errors.STATEMENT.code || !isError(error.cause)) throw error;
     const hint = "write a SQL condition without the table's name, as in where=status = 'paid' and total > 10";
     throw errors.STATEMENT({ field: "where", reason: error.cause.message }, { hint });
   });

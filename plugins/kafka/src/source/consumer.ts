@@ -1,4 +1,4 @@
-import { logStart } from "@mqb/sdk/unstable";
+import { isError, logStart } from "@mqb/sdk/unstable";
 import { ASSIGNED, SUBSCRIBER_POSITIONS } from "./backlog.ts";
 import {
   type Consumer,
@@ -202,7 +202,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       target: topics.join(","),
       ...(hasJoined ? { pending: this.assigned.lag } : {}),
       capacity: this.options.queuedBytes,
-      ...(error instanceof Error ? { error: error.message } : {}),
+      ...(isError(error) ? { error: error.message } : {}),
       details: {
         brokers: this.client.target,
         group: groupId,
