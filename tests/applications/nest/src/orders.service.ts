@@ -1,0 +1,54 @@
+import { uris } from "@mqb/config/uri";
+import { createBridge, createRegistry } from "@mqb/core";
+import { event, openSender, type Sender } from "@mqb/handlers";
+import nats from "@mqb/nats";
+import standard from "@mqb/standard";
+import { Injectable, Logger } from "@nestjs/common";
+import * as z from "zod";
+
+const orderSchema = z.object({ id: z.string() });
+type Order = z.infer<typeof orderSchema>;
+
+@Injectable()
+export class OrdersService {
+  private readonly url = process.env.ORDERS_URL ?? "nats://localhost:4222/orders.placed?stream=orders";
+  private readonly logger = new Logger(OrdersService.name);
+  private readonly bridge = createBridge({
+    registry: createRegistry([standard, nats, uris]),
+    log: {
+      debug: (message) => this.logger.debug(message),
+      info: (message) => this.logger.log(message),
+      warn: (message) => this.logger.warn(message),
+      error: (message) => this.logger.error(message),
+    },
+  });
+  private sender!: Sender;
+
+  async place(order: Order): Promise<void> {
+    await this.sender.send(order);
+  }
+
+  async ship(order: Order): Promise<void> {
+    this.logger.log(`shipping ${order.id}`);
+  }
+
+  async onModuleInit(): Promise<void> {
+    this.sender = await openSender(this.bridge, this.url, { unreachable: "keep" });
+  }
+
+  /** Every module is initialized by now, so the handler can use other providers. */
+  async onApplicationBootstrap(): Promise<void> {
+    const handler = event(orderSchema, (order) => this.ship(order));
+    await this.bridge.route("orders", { from: this.url, to: "null:" }, { handler, unreachable: "keep" }).start();
+  }
+
+  /** The first hook of a shutdown: handlers finish while the imported modules still work. */
+  async onModuleDestroy(): Promise<void> {
+    await this.bridge.stop();
+  }
+
+  /** The last hook: the HTTP server has closed, so no request needs the sender any more. */
+  async onApplicationShutdown(): Promise<void> {
+    await this.sender?.close();
+  }
+}
