@@ -117,6 +117,21 @@ export function classifyOutcomes(
     return nack(error);
   }
 
+  function settle(index: number, outcome: Outcome): Disposition {
+    if (isFailedRequest(outcome)) return settleRequest(index, outcome);
+    if (outcome.type === "failed") return settleFailed(index, outcome.error);
+    if (outcome.type === "filtered" && outcome.error !== undefined)
+      return accounting.reject(1, batch.id(index), outcome.error, { onError: "drop" });
+
+    const settlement = SETTLEMENTS[outcome.type];
+    if (!settlement) throw new TypeError(`an outcome of an unknown type: ${String(outcome.type)}`);
+    counts[settlement] += 1;
+
+    if (outcome.type === "dead_lettered")
+      return accounting.requests?.deadLettered(batch.id(index), outcome.error) ?? ACK;
+    return outcome.type === "replied" ? reply(outcome.message) : ACK;
+  }
+
   for (let i = 0; i < batch.length; i++) {
     const outcome = outcomes[i]!;
     // Branch-free: after a filter, the two outcomes alternate unpredictably.
@@ -125,19 +140,7 @@ export function classifyOutcomes(
     counts.delivered += accepted;
     counts.filtered += filtered;
     if (accepted + filtered > 0) continue;
-    let disposition = ACK;
-    if (isFailedRequest(outcome)) disposition = settleRequest(i, outcome);
-    else if (outcome.type === "failed") disposition = settleFailed(i, outcome.error);
-    else if (outcome.type === "filtered" && outcome.error !== undefined) {
-      disposition = accounting.reject(1, batch.id(i), outcome.error, { onError: "drop" });
-    } else {
-      const settlement = SETTLEMENTS[outcome.type];
-      if (!settlement) throw new TypeError(`an outcome of an unknown type: ${String(outcome.type)}`);
-      counts[settlement] += 1;
-      if (outcome.type === "replied") disposition = reply(outcome.message);
-      if (outcome.type === "dead_lettered")
-        disposition = accounting.requests?.deadLettered(batch.id(i), outcome.error) ?? ACK;
-    }
+    const disposition = settle(i, outcome);
     if (disposition !== ACK) (dispositions ??= new Array<Disposition>(batch.length).fill(ACK))[i] = disposition;
   }
   fatal = stop ?? fatal;
