@@ -62,6 +62,7 @@ function hubOf(topic: string, context: OpenContext): Hub {
 }
 
 class LiveConsumer implements Consumer {
+  readonly isRequest = (): boolean => true;
   private readonly hub: Hub;
   private readonly closing = new AbortController();
   private readonly inFlight = new Set<Message>();

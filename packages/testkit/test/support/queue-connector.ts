@@ -122,6 +122,7 @@ export function topicOf(config: QueueConfig, context: OpenContext): Topic {
 }
 
 class QueueConsumer implements Consumer {
+  readonly isRequest = (): boolean => true;
   private readonly topic: Topic;
   private readonly config: QueueConfig;
   private readonly draining: boolean;
