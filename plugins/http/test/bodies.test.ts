@@ -73,10 +73,11 @@ it("rejects a message whose response reports a failure only with check_response"
     '{"ok":true,"errors":[]}',
     '{"id":1,"success":false,"message":"x"}',
     "ok",
+    '{"ok":false}',
   ];
   const requests = responses.map((_, index) => `${index}`);
   const respond = (index: string) => ({ body: responses[Number(index)]! });
-  expect((await send({ check_response: true }, requests, respond)).failed).toEqual([0, 1]);
+  expect((await send({ check_response: true }, requests, respond)).failed).toEqual([0, 1, 5]);
   expect((await send({}, requests, respond)).failed).toEqual([]);
   // A server that returns the record that it has stored reports no failure.
   expect((await send({ check_response: true }, responses, (body) => ({ body }))).failed).toEqual([]);

@@ -31,6 +31,7 @@ describe("the responses of one delivery", () => {
     const slow = new Promise<void>((resolve) => {
       write = resolve;
     });
+    const delivered = new Set<HttpDelivery>();
     const delivery = new HttpDelivery(
       [
         entry(log, "a", () => {
@@ -40,8 +41,9 @@ describe("the responses of one delivery", () => {
         entry(log, "c", () => slow.then(() => void log.push("written c"))),
         entry(log, "d", () => void log.push("written d") as undefined),
       ],
-      () => true,
+      delivered,
     );
+    delivered.add(delivery);
     const commit = delivery.commit().then(() => log.push("committed"));
     expect(log).toEqual(["aborted a", "written d"]);
     write();

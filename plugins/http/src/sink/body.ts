@@ -101,6 +101,6 @@ export function failureIn(body: Uint8Array, request: Uint8Array): string | undef
   const list = own("errors");
   const hasErrors = list === true || (isJsonArray(list) && list.length > 0);
   const hasReason = ["error", "message", "description"].some((name) => json.get(name) != null);
-  const hasFailed = hasReason && (own("ok") === false || own("success") === false);
+  const hasFailed = (hasReason || json.size === 1) && (own("ok") === false || own("success") === false);
   return hasErrors || hasFailed ? bytes.toString("utf8", 0, 300) : undefined;
 }
