@@ -37,6 +37,19 @@ export const transform = defineMiddleware({
         command: `mqb copy invoices.csv 'dated.jsonl|transform?expression=merge([%24root, {day: day[6:9] + "-" + day[3:4] + "-" + day[0:1]}])'`,
       },
     ],
+    copy(written, { movesRecords, route }) {
+      const { mapping, expression } = Object(written) as Record<string, unknown>;
+      const buildsRecord = mapping != null || (typeof expression === "string" && !expression.includes("$root"));
+      if (!buildsRecord || !movesRecords || route !== undefined) return written;
+
+      throw invalidConfig(
+        "transform",
+        "it builds new records, and the copy would delete all other fields from the source",
+        {
+          hint: "use the step edit with rename, set and remove, or leave the source unchanged with --peek",
+        },
+      );
+    },
   },
   schema: transformSchema,
   readOnly: true,

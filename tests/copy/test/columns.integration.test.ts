@@ -22,6 +22,8 @@ describe("a copy that selects fields and deletes its source", () => {
     const { source, fail, succeed } = await setUp();
     await fail(`${MOVE} - --consume --fields id --allow-missing-fields`, "'|edit?remove=a,b'");
     await fail(`${MOVE} 'out.csv?csv.columns=id,a'`, "use --fields");
+    await fail(`${MOVE} 'out.jsonl|transform?mapping.id=id'`, "use the step edit");
+    expect((await succeed(`${MOVE} '-|transform?mapping.n=id' --peek`)).lines).toEqual(['{"n":1}']);
     expect((await succeed(`${MOVE} - --fields id --peek`)).lines).toEqual(['{"id":1}']);
     expect((await succeed(`${MOVE} '-|edit?remove=a,b' --consume --fields id`)).lines).toEqual(['{"id":1}']);
     await source.run("INSERT INTO t VALUES (2, 'x', 'y')");

@@ -77,7 +77,7 @@ export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
         resume: () => (isFull = false),
       },
       stopReceiving: () => subscription.drain(),
-      reply: (request, message) => replier.reply(request, message),
+      reply: (request, message) => replier.replyUnconfirmed(request, message),
       details: () => ({ ...(queue && { queueGroup: queue }), ...(dropped > 0 && { dropped }), ...replier.details }),
       close,
     };
