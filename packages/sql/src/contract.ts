@@ -89,6 +89,8 @@ export interface ConnectSettings {
   readonly testBeforeAcquire: boolean;
   /** Apply `IDLE_LEASE_SECONDS` to every transaction. */
   readonly holdsLeases?: boolean;
+  /** An application writes to the database too, possibly from this process. */
+  readonly isOutbox?: boolean;
   /** Create a missing database file, unless the URL sets a mode. */
   readonly create: boolean;
 }

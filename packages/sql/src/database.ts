@@ -19,6 +19,7 @@ export function settingsOf(config: SqlxConfig, side: Side): ConnectSettings {
     idleTimeoutMs: config.idle_timeout_ms ?? 600_000,
     maxLifetimeMs: config.max_lifetime_ms ?? 1_800_000,
     testBeforeAcquire: config.test_before_acquire ?? false,
+    isOutbox: config.outbox_order != null,
     create: side === "output",
   };
 }

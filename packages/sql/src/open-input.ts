@@ -31,6 +31,7 @@ const POOL_FIELDS = [
   "idle_timeout_ms",
   "max_lifetime_ms",
   "test_before_acquire",
+  "outbox_order",
 ] as const;
 
 /** Opens a table as a cursor source or as a queue, or reads a table or query once. */

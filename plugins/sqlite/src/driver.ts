@@ -1,8 +1,16 @@
 import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { type ConnectContext, invalidConfig, type SqlDatabase, type SqlDriver } from "@mqb/sql";
+import { openInChildProcess } from "./client/child-process.ts";
 import { classify, isTransient } from "./client/classify.ts";
-import { collectStatements, loadProvider } from "./client/provider.ts";
+import {
+  type Connection,
+  collectStatements,
+  hasOtherLibrary,
+  libraryOf,
+  loadProvider,
+  type Provider,
+} from "./client/provider.ts";
 import { reserve } from "./client/reserve.ts";
 import { type Access, BLOCKING_MS, Session } from "./client/session.ts";
 import { absolute, type Location, parseLocation } from "./client/url.ts";
@@ -33,8 +41,14 @@ export const sqliteDriver: SqlDriver = {
     if (typeof location === "string" || location.mode === "memory") return false;
     return mayCreate(location, create) && !existsSync(absolute(location, baseDir));
   },
-  connect: ({ url, create, acquireTimeoutMs }, context) =>
-    connect(url, { ...context, create, isPrivate: context.storesDeadLetters, lockTimeoutMs: acquireTimeoutMs }),
+  connect: ({ url, create, isOutbox, acquireTimeoutMs }, context) =>
+    connect(url, {
+      ...context,
+      create,
+      isOutbox,
+      isPrivate: context.storesDeadLetters,
+      lockTimeoutMs: acquireTimeoutMs,
+    }),
 };
 
 export function target(url: string): string {
@@ -44,6 +58,7 @@ export function target(url: string): string {
 interface Options extends Pick<ConnectContext, "readOnly" | "assertWritable"> {
   /** Only the owner can read a new file. */
   readonly isPrivate?: boolean | undefined;
+  readonly isOutbox?: boolean | undefined;
   readonly baseDir: string;
   readonly create: boolean;
   readonly lockTimeoutMs: number;
@@ -78,19 +93,21 @@ async function openSession(url: string, options: Options): Promise<Session> {
   if (!mayCreate(location, create) && !existsSync(path)) throw sqliteErrors.NOT_FOUND({ path });
   if (isNew && options.readOnly) throw sqliteErrors.NOT_FOUND({ path });
   if (path !== ":memory:" && mode !== "ro" && !options.readOnly) options.assertWritable?.(path);
-  const { DatabaseSync, keepsStatements } = await loadProvider();
-  let connection: InstanceType<typeof DatabaseSync> | undefined;
+  const provider = await loadProvider();
+  let connection: Connection | undefined;
   try {
-    // SQLite gives its log files the mode of the database.
-    if (isNew && options.isPrivate) writeFileSync(path, "", { flag: "a", mode: PRIVATE_MODES.file });
-    connection = new DatabaseSync(path, { readOnly: mode === "ro", timeout: BLOCKING_MS });
+    // SQLite gives its log files the mode of the database. Closing an existing file would release this process's locks on it.
+    if (isNew && options.isPrivate && !existsSync(path))
+      writeFileSync(path, "", { flag: "a", mode: PRIVATE_MODES.file });
+    const opened = await openConnection(provider, path, mode === "ro", options);
+    connection = opened.connection;
     connection.exec(`PRAGMA busy_timeout = ${BLOCKING_MS}`);
     if (options.readOnly) connection.exec("PRAGMA query_only = ON");
     const session = new Session(
       connection,
       target(url),
       lockTimeoutMs,
-      keepsStatements ? collectStatements : async () => {},
+      opened.afterClose,
       path === ":memory:" ? undefined : watchName(realpathSync(path)),
     );
     if (writeAhead && isNew) await session.use(() => session.prepare("PRAGMA journal_mode = WAL").get());
@@ -105,6 +122,20 @@ async function openSession(url: string, options: Options): Promise<Session> {
     if (isTransient(cause)) throw classify(cause, target(url));
     throw sqliteErrors.CANNOT_OPEN({ path, reason: (cause as Error).message }, { cause });
   }
+}
+
+/** Uses a child process if the application may open the same file with another SQLite library. */
+async function openConnection(provider: Provider, path: string, readOnly: boolean, { isOutbox }: Options) {
+  const options = { readOnly, timeout: BLOCKING_MS };
+  const hasPosixLocks = path !== ":memory:" && process.platform !== "win32";
+  // An outbox always has another writer, whose library may be unknown or not yet loaded.
+  if (hasPosixLocks && (isOutbox || hasOtherLibrary(provider)))
+    return await openInChildProcess(libraryOf(provider), path, options);
+
+  return {
+    connection: new provider.DatabaseSync(path, options),
+    afterClose: provider.isFallback ? collectStatements : async () => {},
+  };
 }
 
 /** Returns a function that reports whether the file was deleted or replaced. */

@@ -1,3 +1,4 @@
+import { createRequire } from "node:module";
 import { setImmediate } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -6,12 +7,14 @@ import { sqliteErrors } from "../errors.ts";
 
 /** The subset of `node:sqlite` that is used. `@photostructure/sqlite` provides it on older versions of Node. */
 export interface Provider {
-  /** Statements of a closed connection hold its file open until they are collected. */
-  readonly keepsStatements?: true;
-  readonly DatabaseSync: new (
-    path: string,
-    options: { readonly readOnly?: boolean; readonly timeout?: number },
-  ) => Connection;
+  /** `@photostructure/sqlite`, whose statements hold the file of a closed connection open until they are collected. */
+  readonly isFallback?: true;
+  readonly DatabaseSync: new (path: string, options: ConnectionOptions) => Connection;
+}
+
+export interface ConnectionOptions {
+  readonly readOnly?: boolean;
+  readonly timeout?: number;
 }
 
 export interface Connection {
@@ -30,14 +33,30 @@ export interface Prepared {
 }
 
 const FALLBACK = "@photostructure/sqlite";
+/** Native addons that contain SQLite, and packages that load one on first use. */
+const LIBRARY_FILE =
+  /(?:sqlite|libsql)[^/]*\.node$|\/node_modules\/(?:better-sqlite3[^/]*|sqlite3|@?libsql|[@.]prisma|@tursodatabase)\//;
 
 /** Loads `node:sqlite` if it is usable, and the fallback package otherwise. Throws a `config` error. */
 export async function loadProvider(): Promise<Provider> {
   const builtIn = await importOf("node:sqlite");
   if (builtIn && isComplete(builtIn)) return builtIn;
   const fallback = await importOf(FALLBACK);
-  if (fallback) return { DatabaseSync: fallback.DatabaseSync, keepsStatements: true };
+  if (fallback) return { DatabaseSync: fallback.DatabaseSync, isFallback: true };
   throw sqliteErrors.NO_SQLITE({ version: process.version, package: FALLBACK });
+}
+
+/** Returns the name or path with which another process can load the provider. */
+export function libraryOf({ isFallback }: Provider): string {
+  return isFallback ? createRequire(import.meta.url).resolve(FALLBACK) : "node:sqlite";
+}
+
+/** Whether the application has loaded a known SQLite library other than the provider. */
+export function hasOtherLibrary({ isFallback }: Provider): boolean {
+  const loaded = Object.keys(createRequire(process.execPath).cache);
+  const libraries = loaded.filter((file) => LIBRARY_FILE.test(file));
+  // The fallback's own addon is one of them.
+  return libraries.length > (isFallback && libraries.some((file) => file.includes(FALLBACK)) ? 1 : 0);
 }
 
 async function importOf(name: string): Promise<Provider | undefined> {

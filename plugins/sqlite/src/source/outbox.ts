@@ -28,6 +28,9 @@ export async function openOutbox(session: Access, source: OutboxSource): Promise
   const from = `FROM ${table.sql} AS mqb_row`;
   const select = `SELECT ${list.join(", ")} ${from}`;
   const hasKey = keyNames.map((name) => `${name} = ?`).join(" AND ");
+  // For a list of row values, SQLite may use only the first column of the index.
+  const hasKeyOf = (rows: readonly Row[]): string =>
+    key.length === 1 ? `${keyNames[0]} IN (${rows.map(() => "?").join(", ")})` : rows.map(() => hasKey).join(" OR ");
 
   const keyOf = (cells: readonly unknown[]): string => cells.slice(-key.length).map(keyText).join(", ");
   const toRow = (cells: readonly unknown[]): Row => {
@@ -47,11 +50,14 @@ export async function openOutbox(session: Access, source: OutboxSource): Promise
   };
 
   const removeUnchanged = (rows: readonly Row[]): number => {
-    const reread = session.prepare(`${select} WHERE ${hasKey}`);
-    const remove = session.prepare(`DELETE ${from} WHERE ${hasKey}`);
+    const reread = session.prepare(`${select} WHERE ${hasKeyOf(rows)}`).all(...keyValuesOf(rows)) as unknown[][];
+    const current = new Map(reread.map((cells) => [keyOf(cells), cells]));
+    const unchanged = rows.filter((row) => isDeepStrictEqual(current.get(row.key), row.cells));
+
     let deleted = 0;
-    for (const { keyValues, cells } of rows) {
-      if (isDeepStrictEqual(reread.all(...keyValues), [cells])) deleted += Number(remove.run(...keyValues).changes);
+    if (unchanged.length > 0) {
+      const remove = session.prepare(`DELETE ${from} WHERE ${hasKeyOf(unchanged)}`);
+      deleted = Number(remove.run(...keyValuesOf(unchanged)).changes);
     }
     generations?.afterDelete(rows);
     return deleted;
@@ -66,6 +72,10 @@ export async function openOutbox(session: Access, source: OutboxSource): Promise
     },
     remove: (rows) => session.write(() => inOneTick(session, () => removeUnchanged(rows))),
   };
+}
+
+function keyValuesOf(rows: readonly Row[]): unknown[] {
+  return rows.flatMap(({ keyValues }) => keyValues);
 }
 
 function keyText(value: unknown): string {
