@@ -44,6 +44,7 @@ catalog:
   "@changesets/cli": 2.31.1
   "@clickhouse/client": 1.23.1
   "@cloudamqp/amqp-client": 4.1.1
+  "@fastify/otel": 0.21.2
   "@foxglove/wasm-zstd": 1.0.1
   "@google-cloud/storage": 7.22.0
   "@gorules/zen-engine": 0.52.1
@@ -59,6 +60,7 @@ catalog:
   "@opentelemetry/exporter-trace-otlp-proto": 0.223.2
   "@opentelemetry/resources": 2.12.1
   "@opentelemetry/sdk-trace-base": 2.12.1
+  "@opentelemetry/sdk-trace-node": 2.12.1
   "@modelcontextprotocol/sdk": 1.32.2
   "@photostructure/sqlite": 1.2.1
   "@swc/core": 1.16.32
@@ -101,6 +103,7 @@ catalog:
   jiti: 2.7.0
   kafkajs: 2.2.4
   knip: 6.44.2
+  kysely: 0.28.21 # 0.29 needs Node 22
   lz4-napi: 2.10.0
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2008

@@ -1,5 +1,7 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
-import { workspacePackages } from "../workspace.mjs";
+import { root, workspacePackages } from "../workspace.mjs";
 
 const manifests = new Map(workspacePackages().map(({ name, manifest }) => [name, manifest]));
 
@@ -30,4 +32,18 @@ it.each([
   expect(installedWith(base)).not.toContain(dependency);
   expect(installedWith(optional)).toContain(dependency);
   expect(installedWith("@mqb/all")).toContain(optional);
+});
+
+// It is outside the workspace, so that it can be copied. In a clone it runs with the dependencies of examples/package.json.
+it("the order service pins the versions of the catalog", () => {
+  const read = (path: string) => readFileSync(join(root, path), "utf8");
+  const catalog = read("pnpm-workspace.yaml")
+    .replace(/"| #.*/g, "")
+    .split("\n");
+  const { dependencies, devDependencies } = JSON.parse(read("examples/order-service/package.json"));
+
+  const outdated = Object.entries<string>({ ...dependencies, ...devDependencies }).filter(
+    ([name, version]) => !manifests.has(name) && !catalog.includes(`  ${name}: ${version}`),
+  );
+  expect(outdated).toEqual([]);
 });
