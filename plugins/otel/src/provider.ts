@@ -16,7 +16,11 @@ export async function openTracing(context: MiddlewareContext<unknown>): Promise<
   const api = await import("@opentelemetry/api");
   const provider = globalProvider(api) ?? (isExportEnabled() ? await exportingProvider(context) : undefined);
   if (!provider) {
-    log.info(`${path}: tracing is off; set OTEL_EXPORTER_OTLP_ENDPOINT or register a tracer provider`);
+    // The cause is the same for every route, so a bridge reports it once.
+    context.local("otel reported that tracing is off", () => {
+      log.info(`${path}: tracing is off; set OTEL_EXPORTER_OTLP_ENDPOINT or register a tracer provider`);
+      return true;
+    });
     return undefined;
   }
 

@@ -15,6 +15,12 @@ export function capabilitiesOf(source: Endpoint, draining: boolean, scope: Scope
   return resolveEndpoint(longForm(source), "input", known, new Problems())?.input;
 }
 
+/** Whether a target stores nothing and only replies to the caller. */
+export function onlyReplies(target: Endpoint, scope: Scope): boolean | undefined {
+  const known = { ...scope, draining: false, allowFaultInjection: true, requiredDelivery: undefined };
+  return resolveEndpoint(longForm({ ...target, steps: [] }), "output", known, new Problems())?.output?.replyOnly;
+}
+
 /** The effects of a step that has its defaults, or of a structural endpoint; also `undefined` if it declares none. */
 export function effectsOf(
   { name, definition, config }: Step | Endpoint,

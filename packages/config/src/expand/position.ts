@@ -9,7 +9,7 @@ import { type InputCapabilities, isMqbError, jsonSchemaOf } from "@mqb/core/plug
 import type { CopySource, RawConfig, StepRequest } from "@mqb/sdk/commands";
 import { routeFolder, routePositionName } from "@mqb/sdk/unstable";
 import { configErrors } from "../errors.ts";
-import { capabilitiesOf, effectsOf } from "./declarations.ts";
+import { capabilitiesOf, effectsOf, onlyReplies } from "./declarations.ts";
 import { type Flags, isLoad } from "./flags.ts";
 import { canonicalJson, copyId } from "./identity.ts";
 import { type Endpoint, optionsOf, type RouteTree, type Scope, type Step, stepsOf } from "./tree.ts";
@@ -117,6 +117,9 @@ export function restartWarnings(
 
   const input = capabilitiesOf({ ...tree.source, steps: [] }, flags.drain === true, scope);
   if (!input) return [];
+
+  // A caller notices that its request gets no reply.
+  if (input.replies && input.redelivery !== "durable" && onlyReplies(tree.target, scope)) return [];
 
   const { definition, path } = written.source;
   const declared = definition?.commands?.restartWarning?.(optionsOf(written.source));
