@@ -171,6 +171,14 @@ function toReply(response: Msg, codec: HeaderCodec, id: MessageId): Message {
   return decodeErrorReply(reply) ? reply : (fromServiceError(response, reply) ?? reply);
 }
 
+/** A missing responder is an outage, like HTTP 503, unless the message chose the subject and may be at fault. */
+function noResponder(subject: string, configuredSubject: string | null | undefined): Error {
+  return errors.REQUEST_FAILED(
+    { target: subject, reason: "no responder is subscribed" },
+    subject === configuredSubject ? { outage: "overloaded" } : {},
+  );
+}
+
 function openTransport(context: Context, codec: HeaderCodec): Transport {
   const { config, target } = context;
   if (config.request_reply) {
@@ -187,7 +195,7 @@ function openTransport(context: Context, codec: HeaderCodec): Transport {
           ),
         toOutcome: (response, { subject, id }) =>
           statusOf(response) === 503
-            ? failed(errors.REQUEST_FAILED({ target: subject, reason: "no responder is subscribed" }))
+            ? failed(noResponder(subject, config.subject))
             : replied(toReply(response, codec, id)),
       }),
     );

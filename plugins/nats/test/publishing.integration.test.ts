@@ -251,7 +251,11 @@ await withServer("nats", url, () => {
       const defaultTimeout = await endpoints.output({ url, subject, request_reply: true });
       const publisher = await endpoints.output({ url, subject, request_reply: true, request_timeout_ms: 50 });
       const unanswered = await defaultTimeout.send(batchOf([new Message("1")]), forever);
-      expect(failure(unanswered![0])).toMatchObject({ code: "MQB_REQUEST_FAILED", kind: "retryable" });
+      expect(failure(unanswered![0])).toMatchObject({
+        code: "MQB_REQUEST_FAILED",
+        kind: "retryable",
+        outage: "overloaded",
+      });
       await client.collect(subject);
       const late = await publisher.send(batchOf([new Message("1")]), forever);
       expect(failure(late![0])).toMatchObject({ code: "MQB_REQUEST_TIMEOUT", kind: "retryable" });
