@@ -98,7 +98,8 @@ export async function useServers() {
     await client.end();
     await server.query(`DROP DATABASE ${name} WITH (FORCE)`);
     await server.end();
-    await kafka.deleteTopics({ topics: [topic] }).finally(() => kafka.disconnect());
+    await kafka.deleteTopics({ topics: [topic] });
+    await kafka.disconnect();
   });
 
   const rows = async (query: string) => (await client.query(query)).rows;
