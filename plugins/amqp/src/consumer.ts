@@ -18,7 +18,8 @@ const ACK_TIMEOUT_MS = sessionKey<number>("consumer timeout");
 export const UNACKED = sessionKey<ReadonlySet<number>>("unacknowledged deliveries");
 
 export const consumer = pushSource<Config, Client, ConsumeMessage>({
-  capabilities,
+  // Only a stream has a cumulative position, and this reader is never chosen for one.
+  capabilities: (config) => ({ ...capabilities(config), orderedCommit: false }),
   toMessage: (delivery, { config, positions }) =>
     toMessage(delivery, config.source_metadata || positions, config.keep_routing_key),
 

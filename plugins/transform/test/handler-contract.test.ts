@@ -165,6 +165,7 @@ describe.each(KINDS)("a %s handler", (kind) => {
   ] satisfies [string, Scenario][])("fails the route and keeps its input for %s", async (_, scenario) => {
     const { route, sent, acked, letters } = await start(kind, { ...scenario, route: { dead_letter: { dead: {} } } });
     expect([route.state, sent, acked, letters]).toEqual(["failed", [], [], []]);
+    expect(route.status().failure?.step).toBe("handler");
   });
 
   it("aborts a call that times out, discards its late result and counts the attempts", async () => {

@@ -158,6 +158,26 @@ describe.each(Object.entries(links))("over %s", (_, link) => {
   });
 });
 
+it("a slow request does not use up the prefetch of a queue that might have been a stream", async () => {
+  const { start, open, handler, release } = setup();
+  const { input, client } = links.rabbitmq();
+  const amqp = { ...input.amqp, stream_offset: "first", prefetch_count: 4 };
+  await start({ input: { amqp }, commit_concurrency_limit: 4 }, { handler, handlerConcurrency: 2 });
+  const sender = await open(client);
+
+  const slow = sender.request({ action: "wait" });
+  for (let count = 0; count < 12; count++) await sender.request({ action: "fast" });
+  release();
+  expect((await slow).json()).toEqual({ action: "wait" });
+});
+
+it.each(["nats", "rabbitmq"] as const)("a reply that is too large for %s becomes an error reply", async (name) => {
+  const { start, open } = setup();
+  const { input, client } = links[name]();
+  await start({ input }, { handler: () => new Message(Buffer.alloc(17 * 1024 * 1024)) });
+  await expect((await open(client)).request("large")).rejects.toMatchObject({ code: INTERNAL.code });
+});
+
 describe("independent clients", () => {
   it("nats.js sees a service error, cannot forge one, and has its own understood", async () => {
     const { start, open } = setup();

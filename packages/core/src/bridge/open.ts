@@ -123,12 +123,14 @@ function withProvenance(inner: Consumer, resolved: ResolvedEndpoint, { guarded }
 
 /** Lets the route reach the transport directly, so that a middleware only has to implement `receive` and `close`. */
 function withControls({ consumer, describe }: DescribedConsumer, transport: Consumer): Consumer {
+  const { finite, acksIndividually } = transport;
   const hasControls =
-    transport.finite || describe || transport.describe || transport.stopReceiving || transport.handOver;
+    finite || acksIndividually || describe || transport.describe || transport.stopReceiving || transport.handOver;
   if (consumer === transport || !hasControls) return consumer;
 
   const outermost: Consumer = {
-    finite: transport.finite,
+    finite,
+    acksIndividually,
     receive: (max, signal) => consumer.receive(max, signal),
     close: () => consumer.close(),
   };

@@ -35,6 +35,8 @@ export const EMPTY_DELIVERY: Delivery = { batch: EMPTY_BATCH, commit: async () =
 export interface Consumer {
   /** The source ends by itself even if the route is not draining, like a query that runs once. */
   readonly finite?: boolean | undefined;
+  /** The source declares `orderedCommit`, but has found after connecting that it acks each message separately. */
+  readonly acksIndividually?: boolean | undefined;
   /**
    * Waits for one message, then returns up to `max` without further waiting. Calls never overlap.
    *

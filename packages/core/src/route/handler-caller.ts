@@ -2,6 +2,7 @@ import { bisect } from "../contract/bisect.ts";
 import type { Clock } from "../contract/clock.ts";
 import type { BatchHandler, Handler, HandlerContext, HandlerWrapper } from "../contract/handler.ts";
 import type { Logger } from "../contract/log.ts";
+import { chain } from "../errors/chain.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { asError, codeOf, describeError, isError, kindOf } from "../errors/mqb-error.ts";
 import type { Message } from "../message/message.ts";
@@ -46,6 +47,14 @@ export interface HandlerCalls {
 
 /** The keys of the messages that were skipped, or have failed and are not settled. */
 type BlockedKeys = Set<string | undefined>;
+
+/** A handler's error keeps its own kind and code, so only its identity tells where it came from. */
+const handlerErrors = new WeakSet<object>();
+
+/** Whether a handler call has ended with this error or one of its causes. */
+export function cameFromHandler(error: unknown): boolean {
+  return [...chain(error)].some((link) => typeof link === "object" && handlerErrors.has(link));
+}
 
 /** Makes one attempt per message, within the concurrency limit and in the order of each key. Retries are the route's task. */
 export class HandlerCaller {
@@ -239,6 +248,8 @@ function start(calls: HandlerCalls, index: number, blocked: BlockedKeys): boolea
 }
 
 function fail(calls: HandlerCalls, index: number, error: unknown, blocked: BlockedKeys, suspects = 1): void {
+  if (isError(error)) handlerErrors.add(error);
+
   // `new Message({ … })` is a bug in the handler like any other TypeError, and no reason to drop the message.
   const isBug = codeOf(error) === coreErrors.NOT_BYTES.code;
   const isUnsettled = calls.onError(index, isBug ? new TypeError(describeError(error)) : error, suspects);

@@ -2,6 +2,7 @@ import type { Clock } from "../contract/clock.ts";
 import type { Accounting } from "./accounting.ts";
 import { FailureLog } from "./failure-log.ts";
 import { isHandlerFailure } from "./handler.ts";
+import { cameFromHandler } from "./handler-caller.ts";
 import type { FailureLocation, RouteStatus } from "./status.ts";
 
 /** How long a reopened connection must last to count as recovered; multiplied by the number of consecutive failures. */
@@ -68,7 +69,7 @@ export class HealthMonitor {
 
   /** Messages could not be sent or committed. Cleared when a batch passes through the whole route. */
   deliveryFailed(error: unknown): void {
-    this.record(error, { step: isHandlerFailure(error) ? "handler" : "output" });
+    this.record(error, { step: isHandlerFailure(error) || cameFromHandler(error) ? "handler" : "output" });
     this.deliveryFailure = { error, since: this.clock.monotonic() };
   }
 

@@ -15,6 +15,7 @@ import { FINISH_MS, type Turn } from "./dispatcher.ts";
 import type { HealthMonitor } from "./health.ts";
 import type { Injector } from "./injector.ts";
 import type { LagTracker, TrackedBatch } from "./lag.ts";
+import { repliesOvertake } from "./order.ts";
 import { isOneToOne, SLICE_MS } from "./pacer.ts";
 import { ProgressTracker } from "./progress.ts";
 import { type BatchResult, classifyOutcomes, nackAll, PartialResult, publishUpTo } from "./publish.ts";
@@ -114,6 +115,7 @@ export class Pump {
   private readonly consumer: Consumer;
   private readonly publisher: Publisher;
   private readonly runContext: RunContext;
+  private readonly orderedCommit: boolean;
   private readonly commitOrder = new Sequencer();
   private readonly reading = new AbortController();
   private readonly timers = new Set<() => void>();
@@ -138,7 +140,8 @@ export class Pump {
     this.settings = settings;
     this.clock = settings.bridge.clock;
     this.options = settings.plan.options;
-    this.progress = new ProgressTracker(settings.plan.input.input!.orderedCommit);
+    this.orderedCommit = needsOrderedCommit(settings.plan, consumer);
+    this.progress = new ProgressTracker(this.orderedCommit);
     settings.accounting.source.onHeld = (isHeld) => this.trackHeld(isHeld);
 
     const { accounting, dispatcher, handler, pacer } = settings;
@@ -475,7 +478,7 @@ export class Pump {
   private async commit(unsettled: Unsettled): Promise<void> {
     const { sequence } = unsettled;
     const { plan, health } = this.settings;
-    const { orderedCommit } = plan.input.input!;
+    const { orderedCommit } = this;
     const isStored = !unsettled.stored || (await this.untilStored(unsettled));
     const queued = orderedCommit ? this.commitOrder.enter(sequence) : undefined;
     if (queued) {
@@ -639,6 +642,12 @@ export class Pump {
     this.timers.add(cancel);
     return cancel;
   }
+}
+
+/** Commits that queue behind one slow request would reach their limit and stop a responder, so it avoids them if it can. */
+function needsOrderedCommit(plan: PumpSettings["plan"], consumer: Consumer): boolean {
+  const mayOvertake = consumer.acksIndividually && repliesOvertake(plan) && plan.input.middlewares.every(isOneToOne);
+  return plan.input.input!.orderedCommit && !mayOvertake;
 }
 
 function heldBytes(batch: MessageBatch): number {

@@ -1,8 +1,8 @@
 import { getOrCreate } from "../bridge/get-or-create.ts";
-import type { BridgeScope } from "../bridge/scope.ts";
 import type { RoutePlan } from "../config/check-route.ts";
 import { within } from "../contract/abort.ts";
 import type { InputCapabilities } from "../contract/capabilities.ts";
+import type { OpenContext } from "../contract/context.ts";
 import { ACK, type Disposition, NACK, reply } from "../contract/disposition.ts";
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
 import type { Requests } from "../contract/failures.ts";
@@ -25,6 +25,7 @@ const LOG_LIMIT = { entries: 10, intervalMs: 10_000 };
 /** Timeout for the error replies that are sent while the source closes. */
 const CLOSE_TIMEOUT_MS = 1000;
 
+type Reporting = Pick<OpenContext, "clock" | "log" | "redact">;
 type Dispositions = readonly (Disposition | undefined)[];
 
 /** A delivery of the transport that is not committed. */
@@ -54,11 +55,11 @@ export class RouteRequests implements Requests {
   readonly responds: boolean;
   private readonly plan: RoutePlan;
   private readonly input: InputCapabilities;
-  private readonly bridge: BridgeScope;
+  private readonly bridge: Reporting;
   private readonly open = new Set<OpenDelivery>();
   private readonly logged = new Map<string | undefined, { count: number; since: number }>();
 
-  constructor(plan: RoutePlan, bridge: BridgeScope) {
+  constructor(plan: RoutePlan, bridge: Reporting) {
     const { replies, readOnly = false } = plan.output.output!;
     this.responds = plan.responds || (replies && readOnly);
     this.plan = plan;

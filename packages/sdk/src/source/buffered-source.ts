@@ -278,6 +278,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     this.ackWindow = isDeferred && new AckWindow(this.handlers, context, this.connection.target);
     let closed = false;
     return {
+      acksIndividually: this.capabilities.orderedCommit === false,
       receive: (max, signal) => this.receive(max, signal, () => closed),
       isRequest: this.handlers.isRequest?.bind(this.handlers),
       ...(this.handlers.stopReceiving && { stopReceiving: () => this.unsubscribe() }),
