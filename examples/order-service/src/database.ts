@@ -48,7 +48,7 @@ function postgresDialect(url: string, log: FastifyBaseLogger): Dialect {
 }
 
 async function sqliteDialect(url: string): Promise<Dialect> {
-  // Use the same library as mqb. Two copies of SQLite in one process do not see each other's locks.
+  // Any SQLite library works. Our transactions start with a write; one that reads first needs BEGIN IMMEDIATE.
   const builtIn = process.getBuiltinModule("node:sqlite") as typeof import("@photostructure/sqlite") | undefined;
   const { DatabaseSync } = builtIn ?? (await import("@photostructure/sqlite"));
 

@@ -4,6 +4,7 @@ import type { SqlxConfig } from "./config.ts";
 import type { SqlDatabase, TableInfo } from "./contract.ts";
 import { driverFor, settingsOf } from "./database.ts";
 import { isTemplated } from "./sink/mode.ts";
+import { rejectCascades } from "./source/cascades.ts";
 import { outboxLayout } from "./source/outbox-table.ts";
 import { parseTableName } from "./table-name.ts";
 
@@ -30,7 +31,8 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
       if (info || willCreate)
         results.push({ check: "exists", ok: true, detail: `table ${config.table} ${found}`, identity });
       else results.push(missing(`there is no table ${config.table}`));
-      if (info && config.outbox_order != null) results.push(...probeOutbox(config, info, `${target} ${config.table}`));
+      if (info && config.outbox_order != null)
+        results.push(...(await probeOutbox(config, database, info, `${target} ${config.table}`)));
       if (info && context.side === "input") results.push(...(await probeCursor(config, database, context.signal)));
     } finally {
       await database.close();
@@ -54,9 +56,15 @@ function missing(detail: string): ProbeResult {
   return { check: "exists", ok: false, detail, hint: "create it first" };
 }
 
-function probeOutbox(config: SqlxConfig, table: TableInfo, target: string): ProbeResult[] {
+async function probeOutbox(
+  config: SqlxConfig,
+  database: SqlDatabase,
+  table: TableInfo,
+  target: string,
+): Promise<ProbeResult[]> {
   try {
     outboxLayout(config, table, target);
+    if (!config.peek) await rejectCascades(database, parseTableName(config.table, "table"), table, target);
     return [];
   } catch (error) {
     return [failedProbe("outbox", error)];

@@ -152,6 +152,23 @@ export function testOutbox(server: Server): void {
     expect((await receive(consumer)).texts).toEqual(["new"]);
   });
 
+  it("refuses a table whose deletions would affect other rows", async () => {
+    const table = (name: string, parent: string, action: string) =>
+      `CREATE TABLE ${name} (id integer PRIMARY KEY, ref integer, FOREIGN KEY (ref) REFERENCES ${parent} (id) ON DELETE ${action})`;
+    const db = await createDatabase(
+      server,
+      table("chain", "chain", "CASCADE"),
+      OUTBOX,
+      table("child", "outbox", "SET NULL"),
+      table("grandchild", "child", "RESTRICT"),
+    );
+
+    await expect(open(db, { table: "chain" })).rejects.toThrow("chain references it with ON DELETE CASCADE");
+    await expect(open(db)).rejects.toThrow("child references it with ON DELETE SET NULL");
+    await expect(open(db, { peek: true })).resolves.toBeDefined();
+    await expect(open(db, { table: "child" })).resolves.toBeDefined();
+  });
+
   it("lets no batch overtake a failed one, and follows a migration", async () => {
     const ids = Array.from({ length: 12 }, (_, index) => index + 1);
     const db = await createDatabase(server, OUTBOX, insert(...ids));

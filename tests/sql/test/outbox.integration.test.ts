@@ -110,6 +110,18 @@ it("fails instead of repeating a row that it cannot delete", async () => {
   await expect(receive(consumer)).rejects.toThrow("DELETE left the row with the key 1");
 });
 
+it("refuses a cascade that MariaDB hides from a user with table privileges", async () => {
+  const chain =
+    "ALTER TABLE outbox ADD cause integer, ADD FOREIGN KEY (cause) REFERENCES outbox (id) ON DELETE CASCADE";
+  const db = await createDatabase("mariadb", OUTBOX, chain);
+  const user = `${db.name}@'127.0.0.1'`;
+  await db.query(`GRANT SELECT, DELETE ON outbox TO ${user} IDENTIFIED BY 'relay-password'`);
+  onTestFinished(async () => void (await db.query(`DROP USER ${user}`)));
+  const url = Object.assign(new URL(db.url), { username: db.name, password: "relay-password" });
+
+  await expect(open(db, { url: url.href })).rejects.toThrow("outbox references it");
+});
+
 it("rejects the outbox as its own target", async () => {
   const db = await createDatabase("sqlite", "CREATE TABLE outbox (id integer PRIMARY KEY, note text)", insert(1));
   const { route } = relay(db, { output: { sqlx: { url: db.url, table: "outbox", columns: "auto", key: "id" } } });

@@ -9,10 +9,11 @@ import type { ColumnInfo, OutboxLayout, OutboxRow, SqlDatabase, SqlOutbox, Table
 import { errors } from "../errors.ts";
 import { parseTableName } from "../table-name.ts";
 import { valueOptionsOf } from "../value-format.ts";
+import { rejectCascades } from "./cascades.ts";
 import { findColumn, isUnique } from "./keyset.ts";
 import { countUpTo } from "./selection.ts";
 
-/** Targets obey metadata with these names, but a row is only data. */
+/** Targets obey metadata with these names, so a row may not set it, just as a sender's header may not. */
 const RESERVED_NAME = /^(?:mqb|mq_bridge)\./i;
 
 export interface OutboxTable {
@@ -36,6 +37,7 @@ export async function openOutboxTable(
   if (!table) throw errors.NO_TABLE({ target });
 
   const layout = outboxLayout(config, table, target);
+  if (!readOnly) await rejectCascades(client, name, table, target);
   const weakness = orderWeakness(layout);
   if (weakness) log.warn(`${target}: ${weakness}; add an auto-increment column and set outbox_order to it`);
 
