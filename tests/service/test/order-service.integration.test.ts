@@ -143,6 +143,20 @@ it("two replicas invoice each committed order through a rolling restart and five
     victim = await startReplica(folder, env);
   }
 
+  /** Kills the relay after it has published rows and before it deletes them, which a random kill rarely does. */
+  async function killBeforeDelete(): Promise<void> {
+    const blocked = "pg_stat_activity WHERE pg_backend_pid() = ANY (pg_blocking_pids(pid))";
+    await expect.poll(() => count(blocked)).toBeGreaterThan(0);
+    await victim.process.kill();
+    await rows(`SELECT pg_terminate_backend(pid, 60000) FROM ${blocked}; SELECT pg_advisory_unlock(1)`);
+    victim = await startReplica(folder, env);
+  }
+
+  await rows(`
+    CREATE FUNCTION wait_for_test() RETURNS trigger LANGUAGE plpgsql
+      AS 'BEGIN PERFORM pg_advisory_xact_lock_shared(1); RETURN NULL; END';
+    CREATE TRIGGER wait_for_test AFTER DELETE ON outbox FOR EACH ROW EXECUTE FUNCTION wait_for_test()`);
+
   for (const [round, signal] of faults.entries()) {
     // The victim is the replica that relays, except in the last round.
     const states = () => Promise.all([victim, survivor].map(relayState));
@@ -150,9 +164,12 @@ it("two replicas invoice each committed order through a rolling restart and five
     const victimState = round === faults.length - 1 ? "standby" : "running";
     if ((await relayState(victim)) !== victimState) [victim, survivor] = [survivor, victim];
 
+    const blocksDeletes = round === faults.indexOf("SIGKILL");
+    if (blocksDeletes) await rows("SELECT pg_advisory_lock(1)");
+
     const untilOrder = Math.round((ORDERS * (round + 1)) / faults.length);
     await Promise.all([
-      interrupt(signal, expected.length + 30),
+      blocksDeletes ? killBeforeDelete() : interrupt(signal, expected.length + 30),
       ...Array.from({ length: CLIENTS }, () => runClient(untilOrder)),
     ]);
     await expect.poll(backlog, { interval: 200, timeout: 180_000 }).toBe(0);
@@ -167,5 +184,8 @@ it("two replicas invoice each committed order through a rolling restart and five
   expect(await rows("SELECT * FROM invoices ORDER BY id")).toEqual(expected);
   expect(await count("orders JOIN invoices USING (id, status, version)")).toBe(ORDERS);
   expect([await count("orders"), await count("dead_letters")]).toEqual([ORDERS, 1]);
-  console.log(`${ORDERS} orders at their last state, ${rolledBack} rolled back, ${await published()} events published`);
+
+  const repeated = (await published()) - (3 * ORDERS + 1);
+  expect(repeated).toBeGreaterThan(0);
+  console.log(`${ORDERS} orders at their last state, ${rolledBack} rolled back, ${repeated} events published again`);
 }, 900_000);
