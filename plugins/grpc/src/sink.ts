@@ -21,6 +21,7 @@ import { errorOutcome, fromNack, fromStatus } from "./error-reply.ts";
 import { grpcErrors, rejection, tooLarge } from "./errors.ts";
 import { loadMethod } from "./method.ts";
 import { ACKED, bridgePath, fromMessage, toMessage, wire } from "./protocol.ts";
+import { readTraceContext, type TraceContext, withTraceContext } from "./trace-context.ts";
 
 type Context = ConnectorContext<Config, Channel>;
 
@@ -31,6 +32,8 @@ const NO_RESPONSE =
 export interface Request {
   readonly id: MessageId;
   readonly bytes: Uint8Array;
+  /** Only in dynamic mode. */
+  readonly trace?: TraceContext | undefined;
 }
 
 export async function openWriter(context: Context): Promise<Writer<Request>> {
@@ -112,7 +115,7 @@ function* withDistinctIds(records: readonly Request[]): Generator<Request[]> {
 
 async function dynamicWriter(context: Context): Promise<Writer<Request>> {
   const { client, config, target, clock } = context;
-  const metadata = callMetadata(config, target);
+  const configured = callMetadata(config, target);
   const method = await loadMethod(context);
   const step = method.streams ? undefined : context.slowStep(MAX_PARALLEL_CALLS);
   const blame = (error: unknown, requests: readonly Uint8Array[]) =>
@@ -130,6 +133,7 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
 
   async function callOnce(records: readonly Request[], signal: AbortSignal): Promise<Outcome[]> {
     const requests = records.map(({ bytes }) => bytes);
+    const metadata = withTraceContext(configured, records);
     const options = { metadata, signal, timeoutMs: config.overall_timeout_ms ?? requestTimeoutMs(config) };
     try {
       return toOutcomes(records, await client.clientStream(method.path, requests, options));
@@ -152,6 +156,7 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
         return;
       }
 
+      const metadata = withTraceContext(configured, [record]);
       const timeoutMs = Math.max(1, Math.min(requestTimeoutMs(config), Math.ceil(deadline - clock.monotonic())));
       try {
         outcomes[index] =
@@ -170,8 +175,9 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
   return {
     details: () => ({ mode: "dynamic-client" }),
     toRecord(batch, index) {
+      const trace = readTraceContext((key) => batch.metadata(index).get(key));
       try {
-        return { id: batch.id(index), bytes: method.request.fromJson(batch.payload(index)) };
+        return { id: batch.id(index), bytes: method.request.fromJson(batch.payload(index)), trace };
       } catch (cause) {
         throw errors.REJECTED(
           { target, reason: `the payload is not a valid ${method.request.type.typeName}` },

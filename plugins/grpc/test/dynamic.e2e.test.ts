@@ -203,3 +203,50 @@ describe("a dynamic output", () => {
     ]);
   });
 });
+
+describe("a dynamic server", () => {
+  it("receives the valid trace context of each call, and no other metadata", async () => {
+    const { consumer, url } = await listen(method("Get", "127.0.0.1:0"));
+    const received = consume(consumer, () => ACK);
+    const publisher = await openOutput({ ...method("Get", url), metadata: { tenant: "a" } });
+    const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+    const trace = { traceparent, tracestate: "a=1,b=2" };
+
+    for (const metadata of [{ ...trace, other: "x" }, { traceparent, tracestate: "é" }, { traceparent: "a\nb" }])
+      expect(await send(publisher, [new Message("{}", metadata)])).toEqual(["{}"]);
+
+    expect(received.map(({ metadata }) => Object.fromEntries(metadata))).toEqual(
+      [trace, { traceparent }, {}].map((expected) => ({ ...expected, "mq_bridge.topic": "/e.S/Get" })),
+    );
+  });
+
+  it("logs why a reply is invalid, and does not tell the caller", async () => {
+    const log = recordingLogger();
+    const { consumer, url } = await listen(method("Get", "127.0.0.1:0"), { log });
+    consume(consumer, () => reply(new Message('{"margin":1}')));
+
+    const [outcome] = await send(await openOutput(method("Get", url)), json("{}"));
+    expect(outcome).toContain("the request failed in the service");
+    expect(outcome).not.toContain("margin");
+    expect(log.text()).toContain("margin");
+  });
+});
+
+it("a client stream continues a trace only if all its messages belong to it", async () => {
+  const parents: unknown[] = [];
+  const url = await serve({
+    "/e.S/Upload": {
+      clientStream: (call, done) => {
+        parents.push(call.metadata.get("traceparent")[0]);
+        call.on("end", () => done(null, event(1))).resume();
+      },
+    },
+  });
+  const parent = (digit: string) => `00-${digit.repeat(32)}-b7ad6b7169203331-01`;
+  const inTrace = (digit: string) => new Message("{}", { traceparent: parent(digit) });
+
+  const publisher = await openOutput(method("Upload", url));
+  await send(publisher, [inTrace("1"), inTrace("1")]);
+  await send(publisher, [inTrace("1"), inTrace("2")]);
+  expect(parents).toEqual([parent("1"), undefined]);
+});

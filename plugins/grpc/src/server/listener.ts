@@ -6,7 +6,7 @@ import { type Clock, type ConnectContext, describeError, errors } from "@mqb/sdk
 import { ERROR_REPLIES, REJECTION_PREFIX } from "@mqb/sdk/unstable";
 import { transportOptions } from "../client.ts";
 import { type Config, DEFAULT_TOPIC, parseUrl, TOPIC_KEY, topicName } from "../config.ts";
-import { fromNack } from "../error-reply.ts";
+import { fromNack, toNack } from "../error-reply.ts";
 import type { Method } from "../method.ts";
 import {
   type Ack,
@@ -24,6 +24,7 @@ import {
   wire,
 } from "../protocol.ts";
 import { reflect } from "../reflection.ts";
+import { readTraceContext } from "../trace-context.ts";
 import { credentialsOf } from "./credentials.ts";
 import { CallMeter } from "./metered-call.ts";
 import type { SubscribeCall, Subscribers } from "./subscribers.ts";
@@ -47,6 +48,8 @@ export interface Topic {
   readonly waiting: Set<() => void>;
   isBlocked(): boolean;
   receive(message: BridgeMessage, respond: Respond): void;
+  /** Called if a reply does not match the response type of `method`. */
+  onInvalidReply(error: unknown): void;
 }
 
 export function nacked(id: string, reason: string): PublishResponse {
@@ -293,9 +296,15 @@ function statusFor(nack: Ack): grpc.status {
   return isPermanent ? grpc.status.INVALID_ARGUMENT : grpc.status.INTERNAL;
 }
 
+function toStatus(nack: Ack): grpc.StatusObject {
+  const metadata = new grpc.Metadata();
+  for (const { key, value } of nack.metadata ?? []) metadata.set(key, value);
+  return { code: statusFor(nack), details: nack.reason ?? "", metadata };
+}
+
 /** Serves the method of a server in dynamic mode. */
 function unaryHandler(topic: Topic, method: Method): grpc.handleUnaryCall<Buffer, Uint8Array> {
-  return ({ request }, done) => {
+  return ({ request, metadata: callMetadata }, done) => {
     if (topic.isBlocked()) return done(BUSY);
     let payload: Buffer;
     try {
@@ -303,17 +312,16 @@ function unaryHandler(topic: Topic, method: Method): grpc.handleUnaryCall<Buffer
     } catch (error) {
       return done({ code: grpc.status.INVALID_ARGUMENT, details: describeError(error) });
     }
-    topic.receive({ payload, id: "", metadata: [{ key: TOPIC_KEY, value: method.path }] }, ({ result }) => {
-      if (result.case === "ack" && result.value.status === NACKED) {
-        const metadata = new grpc.Metadata();
-        for (const { key, value } of result.value.metadata ?? []) metadata.set(key, value);
-        return done({ code: statusFor(result.value), details: result.value.reason ?? "", metadata });
-      }
+
+    const trace = readTraceContext((key) => callMetadata.get(key).join(","));
+    const metadata = [{ key: TOPIC_KEY, value: method.path }, ...(trace?.entries ?? [])];
+    topic.receive({ payload, id: "", metadata }, ({ result }) => {
+      if (result.case === "ack" && result.value.status === NACKED) return done(toStatus(result.value));
       try {
         done(null, result.case === "reply" ? method.response.fromJson(result.value.payload) : Buffer.alloc(0));
       } catch (error) {
-        const details = `the reply is not a valid ${method.response.type.typeName}: ${describeError(error)}`;
-        done({ code: grpc.status.INTERNAL, details });
+        topic.onInvalidReply(error);
+        done(toStatus(toNack("", ERROR_REPLIES.internal)));
       }
     });
   };

@@ -1,5 +1,12 @@
 import { holdPort } from "@mqb/net";
-import { type ConnectorContext, type Inbox, type Message, sessionKey, type Subscription } from "@mqb/sdk";
+import {
+  type ConnectorContext,
+  describeError,
+  type Inbox,
+  type Message,
+  sessionKey,
+  type Subscription,
+} from "@mqb/sdk";
 import { decodeErrorReply, rejectionText } from "@mqb/sdk/unstable";
 import { type Config, isDynamic, topicName } from "../config.ts";
 import { toNack } from "../error-reply.ts";
@@ -9,6 +16,7 @@ import { type Listener, nacked, type Respond, resumeAll, type Topic } from "./li
 import { Subscribers } from "./subscribers.ts";
 
 const SUBSCRIBERS = sessionKey<Subscribers>("grpc subscribers");
+const LOG_INTERVAL_MS = 10_000;
 
 export interface Published {
   readonly message: Message;
@@ -28,6 +36,7 @@ export async function serve(
   const subscribers = session.ensure(SUBSCRIBERS, () => new Subscribers(context, target));
   const unanswered = new Set<Published>();
   let paused = false;
+  let loggedAt = -Infinity;
   const topic: Topic = {
     name: topicName(config.topic ?? context.route),
     isImplicit: typeof config.topic !== "string",
@@ -52,6 +61,11 @@ export async function serve(
       unanswered.add(item);
       subscribers.publish(() => ({ ...fromMessage(item.message), id: id || item.message.id }));
       inbox.push(item);
+    },
+    onInvalidReply(error) {
+      if (clock.monotonic() - loggedAt < LOG_INTERVAL_MS) return;
+      loggedAt = clock.monotonic();
+      context.log.error(`${target}: a call failed, because its reply is invalid: ${describeError(error)}`);
     },
   };
   const setPaused = (value: boolean): void => {
