@@ -1,5 +1,14 @@
 import type { Bridge } from "@mqb/core";
-import { AbortScope, type MessageBatch, type Outcome, orAborted, systemClock, within } from "@mqb/core/plugin";
+import {
+  AbortScope,
+  isExhausted,
+  kindOf,
+  type MessageBatch,
+  type Outcome,
+  orAborted,
+  systemClock,
+  within,
+} from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
 
 type Sink = Awaited<ReturnType<Bridge["openPublisher"]>>;
@@ -22,9 +31,12 @@ export class SenderConnection {
   /** For each pending send, the function that abandons it. */
   private readonly pending = new Set<(reason: Error) => void>();
   private onSettled: (() => void) | undefined;
+  private readonly onProgress: () => void;
   private hasAccepted = false;
 
-  constructor(open: OpenSink) {
+  /** @param onProgress Called when the target has completed a send. */
+  constructor(open: OpenSink, onProgress: () => void) {
+    this.onProgress = onProgress;
     const { signal } = this.opening;
     this.opened = open(signal).then(async (sink) => {
       if (signal.aborted) await sink.close();
@@ -51,6 +63,7 @@ export class SenderConnection {
           .then(resolve, reject);
       });
       this.hasAccepted ||= outcomes?.some(({ type }) => type === "accepted") ?? true;
+      if (outcomes?.some(isCompleted) ?? true) this.onProgress();
       return outcomes;
     } finally {
       call.release();
@@ -72,11 +85,10 @@ export class SenderConnection {
 
   /**
    * Waits until the pending sends have settled or are abandoned, then flushes and closes the sink.
-   * @param graceMs The time from now that flushing and closing may use.
+   * @param deadline Returns the monotonic time by which flushing and closing should end.
    * @throws If messages that the sink has accepted may not be durable.
    */
-  async close(graceMs: number): Promise<void> {
-    const deadline = systemClock.monotonic() + graceMs;
+  async close(deadline: () => number): Promise<void> {
     const failures: unknown[] = [];
     const onFailure = (error: unknown): void => void failures.push(error);
 
@@ -103,7 +115,7 @@ export class SenderConnection {
     }
 
     const finish = async (step: "flush" | "close", previous?: Promise<void>): Promise<void> => {
-      const timeoutMs = Math.max(CLEANUP_MS, deadline - systemClock.monotonic());
+      const timeoutMs = Math.max(CLEANUP_MS, deadline() - systemClock.monotonic());
       const done = Promise.resolve(previous).then(() => sink[step]?.());
       if (!(await within(systemClock, timeoutMs, done))) throw errors.CLOSE_TIMEOUT({ step });
     };
@@ -113,4 +125,11 @@ export class SenderConnection {
     // A send that was not accepted has reported its own failure.
     if (failures.length > 0 && this.hasAccepted) throw failures[0];
   }
+}
+
+/** A transient failure does not count, or a queue of sends that time out one by one would delay a shutdown. */
+function isCompleted(outcome: Outcome): boolean {
+  return (
+    outcome.type !== "failed" || (kindOf(outcome.error, "retryable") === "permanent" && !isExhausted(outcome.error))
+  );
 }

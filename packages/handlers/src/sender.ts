@@ -68,6 +68,8 @@ export class Sender {
   /** Why a retired connection could not be flushed. The next `flush` or `close` reports it. */
   private unreported: { readonly error: unknown } | undefined;
   private closing: Promise<void> | undefined;
+  /** The monotonic time at which the target last completed a send. */
+  private progressAt = -Infinity;
 
   /** Use `openSender`. */
   constructor(openSink: OpenSink) {
@@ -128,12 +130,12 @@ export class Sender {
   /**
    * Rejects new calls, waits for the pending sends and requests, then flushes and closes the sink. Calling it again returns
    * the same promise.
-   * @param options Calls that are still pending after `graceMs` milliseconds (default: 5000) fail with
-   * `MQB_HANDLERS_ABANDONED`. Flushing and closing then get 2 more seconds each.
+   * @param options By default, it waits until no call has completed for 5 seconds. `graceMs` limits the total wait instead.
+   * Calls that are still pending then fail with `MQB_HANDLERS_ABANDONED`. Flushing and closing get at least 2 more seconds each.
    * @throws If messages that the sink has accepted may not be durable.
    */
   close(options: { readonly graceMs?: number } = {}): Promise<void> {
-    this.closing ??= this.shutDown(Math.min(options.graceMs ?? DEFAULT_GRACE_MS, MAX_TIMER_MS));
+    this.closing ??= this.shutDown(options.graceMs);
     return this.closing;
   }
 
@@ -146,11 +148,14 @@ export class Sender {
     if (this.closing) throw errors.CLOSED({ what: "sender" });
     if (this.current) return this.current;
 
-    const connection = new SenderConnection(async (signal) => {
+    const open: OpenSink = async (signal) => {
       // New sends must not overtake those that are still queued for an ordered sink.
       for (const [{ sink }, closed] of this.retired) if (sink?.ordered) await closed;
       signal.throwIfAborted();
       return await this.openSink(signal);
+    };
+    const connection = new SenderConnection(open, () => {
+      this.progressAt = systemClock.monotonic();
     });
     connection.opened.catch(() => this.retire(connection));
     this.current = connection;
@@ -158,12 +163,12 @@ export class Sender {
   }
 
   /** Closes a connection in the background, after each of its other sends has got its own outcome. */
-  private retire(connection: SenderConnection, graceMs = DEFAULT_GRACE_MS): void {
+  private retire(connection: SenderConnection, deadline = this.startGrace()): void {
     if (this.current !== connection) return;
     this.current = undefined;
 
     const closed = connection
-      .close(graceMs)
+      .close(deadline)
       .catch((error: unknown) => {
         this.unreported ??= { error };
       })
@@ -171,13 +176,26 @@ export class Sender {
     this.retired.set(connection, closed);
   }
 
-  private async shutDown(graceMs: number): Promise<void> {
-    if (this.current) this.retire(this.current, graceMs);
+  /** Returns a function for the monotonic time at which the grace period ends. Progress restarts only the default period. */
+  private startGrace(graceMs?: number): () => number {
+    const startedAt = systemClock.monotonic();
+    if (typeof graceMs === "number") return () => startedAt + Math.min(graceMs, MAX_TIMER_MS);
+    return () => Math.max(startedAt, this.progressAt) + DEFAULT_GRACE_MS;
+  }
 
-    const cancelGrace = systemClock.timer(graceMs, () => {
-      for (const connection of this.retired.keys()) connection.abandon(errors.ABANDONED({ ms: graceMs }));
-    });
-    await this.awaitRetired().finally(cancelGrace);
+  private async shutDown(graceMs: number | undefined): Promise<void> {
+    const deadline = this.startGrace(graceMs);
+    if (this.current) this.retire(this.current, deadline);
+
+    const closed = Promise.all(this.retired.values());
+    do {
+      const remainingMs = Math.max(0, Math.floor(deadline() - systemClock.monotonic()));
+      if (await within(systemClock, remainingMs, closed)) break;
+    } while (deadline() - systemClock.monotonic() >= 1);
+
+    for (const connection of this.retired.keys())
+      connection.abandon(errors.ABANDONED({ ms: graceMs ?? DEFAULT_GRACE_MS }));
+    await this.awaitRetired();
   }
 
   private async awaitRetired(): Promise<void> {

@@ -11,7 +11,7 @@ import {
   reply,
 } from "@mqb/core/plugin";
 import { ANY_CONFIG, CollectingPublisher, fakePlugin } from "@mqb/testkit";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { openReceiver, openSender } from "../src/index.ts";
 import { bridgeOf, contents } from "./setup.ts";
 
@@ -188,6 +188,23 @@ it.each(["sending", "connecting"])("close abandons a call that hangs while %s", 
   const failure = sender.request("slow").catch((error: unknown) => error);
   await sender.close({ graceMs: 1 });
   expect(await failure).toMatchObject({ code: "MQB_HANDLERS_ABANDONED" });
+});
+
+it.each([
+  ["waits while sends complete", {}, undefined, 3],
+  ["keeps to an explicit graceMs", { graceMs: 5000 }, undefined, 1],
+  ["does not wait for a series of timeouts", {}, [failed(new Error("timed out"))], 1],
+])("close %s", async (_name, options, outcomes, settled) => {
+  vi.useFakeTimers({ toFake: ["performance", "setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { bridge } = sinks([
+    (batch) => new Promise((resolve) => setTimeout(() => resolve(outcomes), Number(batch.at(0).text()))),
+  ]);
+  const sender = await openSender(bridge, TOPIC);
+  const sends = ["4000", "8000", "12000", "18000"].map((ms) => sender.send(ms).catch((error: MqbError) => error.code));
+
+  await Promise.all([sender.close(options), vi.advanceTimersByTimeAsync(20_000)]);
+  expect((await Promise.all(sends)).indexOf("MQB_HANDLERS_ABANDONED")).toBe(settled);
 });
 
 it("close reports accepted messages that a replaced connection could not flush", async () => {
