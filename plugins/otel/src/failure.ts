@@ -1,5 +1,4 @@
 import { describeError, findMqbError, isMqbError } from "@mqb/sdk";
-import { isSecretName } from "@mqb/sdk/unstable";
 import type { Span } from "@opentelemetry/api";
 import type { Tracing } from "./tracing.ts";
 
@@ -11,11 +10,6 @@ export interface Failure {
 
 /** An error may quote a payload, and a collector rejects a whole export that is too large. */
 const MAX_TEXT_LENGTH = 4096;
-const URL_LOGIN = /:\/\/[^\s/]+@/g;
-const AUTHORIZATION = /\b(Bearer|Basic) [\w.~+/=-]{8,}/g;
-/** The start of `name=value` or `"name":"value"`. */
-const ASSIGNMENT = /(?<![\w-])([\w-]+)(?:=|": ?)/g;
-const VALUE = /^(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\s&]*)/;
 
 /** Ends a span, with an error status if `failure` is given. */
 export function endSpan(tracing: Tracing, span: Span, failure?: Failure): void {
@@ -46,21 +40,6 @@ function errorType(error: unknown): string {
   return code ?? (error instanceof Error ? error.name : "_OTHER");
 }
 
-/** The host does not know the secrets of an application's own clients, so their usual forms are masked too. */
 function exportable({ redact }: Tracing, text: string): string {
-  const masked = redact(text).replace(URL_LOGIN, "://***@").replace(AUTHORIZATION, "$1 ***");
-  return maskAssignments(masked.slice(0, MAX_TEXT_LENGTH));
-}
-
-function maskAssignments(text: string): string {
-  let masked = "";
-  let offset = 0;
-  for (const { 0: start, 1: name = "", index } of text.matchAll(ASSIGNMENT)) {
-    if (index < offset || !isSecretName(name)) continue;
-
-    const valueAt = index + start.length;
-    masked += `${text.slice(offset, valueAt)}***`;
-    offset = valueAt + (VALUE.exec(text.slice(valueAt))?.[0].length ?? 0);
-  }
-  return masked + text.slice(offset);
+  return redact(text).slice(0, MAX_TEXT_LENGTH);
 }

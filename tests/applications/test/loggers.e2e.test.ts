@@ -1,11 +1,11 @@
 import { Console } from "node:console";
 import { Writable } from "node:stream";
-import { createBridge, createRegistry, type Logger } from "@mqb/core";
-import { openSender } from "@mqb/handlers";
+import { type Bridge, createBridge, createRegistry, type Handler, type Logger } from "@mqb/core";
+import { openReceiver, openSender } from "@mqb/handlers";
 import standard from "@mqb/standard";
 import fastify from "fastify";
 import { pino } from "pino";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import winston from "winston";
 
 function chargeCard(): never {
@@ -76,4 +76,54 @@ it.each<[string, (stream: Writable) => Logger, string, string]>([
 
 it("console gets the stack, and no secrets", async () => {
   expect((await outputOf((stream) => new Console(stream))).join("")).toContain("at chargeCard");
+});
+
+/** Runs a handler for one message, and returns the ended route. */
+async function handleOne(bridge: Bridge, handler: Handler, config: object = {}) {
+  await using sender = await openSender(bridge, { memory: { topic: "in" } });
+  await sender.send("order");
+  const input = { memory: { topic: "in" } };
+  const route = bridge.route("orders", { input, exit_on_empty: true, ...config }, { handler });
+  await route.start();
+  await route.done;
+  return route;
+}
+
+it("a handler's log keeps arguments in the style of console and pino", async () => {
+  const entries: unknown[] = [];
+  const log = pino({ level: "error" }, { write: (line) => void entries.push(JSON.parse(line)) });
+  await handleOne(createBridge({ registry: createRegistry([standard]), log, drainIdleMs: 1 }), (_message, context) => {
+    const untyped = context.log as Console;
+    untyped.error("failed", new Error("declined"));
+    untyped.error(new Error("declined"));
+    untyped.error({ order: 7 }, "fields first");
+    untyped.error("order", "A7");
+  });
+
+  expect(entries).toMatchObject([
+    { msg: "failed", err: { message: "declined" } },
+    { msg: "declined", err: { message: "declined" } },
+    { msg: "fields first", order: 7, route: "orders" },
+    { msg: "order", value: "A7" },
+  ]);
+});
+
+it("the default logger, the status and dead letters mask the same secrets", async () => {
+  using stderr = vi.spyOn(console, "error").mockImplementation(() => {});
+  const newBridge = () => createBridge({ registry: createRegistry([standard]), drainIdleMs: 1 });
+  const fail = (): never => {
+    throw Object.assign(new Error("postgres://u:hunter2@h/x password=hunter2"), { retryable: false });
+  };
+  const status = (await handleOne(newBridge(), fail)).status();
+
+  const bridge = newBridge();
+  const endpoint = { memory: { topic: "letters" } };
+  await using letters = await openReceiver(bridge, endpoint);
+  await handleOne(bridge, fail, { dead_letter: endpoint });
+  const { messages } = await letters.receive();
+
+  for (const output of [stderr.mock.calls, status, messages.map(({ metadata }) => [...metadata])]) {
+    expect(JSON.stringify(output)).toContain("postgres://***@h/x password=***");
+    expect(JSON.stringify(output)).not.toContain("hunter2");
+  }
 });

@@ -1,27 +1,24 @@
-import type { LogFields, Logger } from "../contract/log.ts";
+import { type LogFields, type Logger, stderrLogger } from "../contract/log.ts";
 import { codeOf, describeError, findMqbError, isError, rootCause } from "../errors/mqb-error.ts";
 
 type Level = "debug" | "info" | "warn" | "error";
 type Redact = (text: string) => string;
 type FieldsFirstLogger = Record<Level, (fields: LogFields, message: string) => void>;
 
-const URL_LOGIN = /(?<=:\/\/)[^\s/]+@/g;
 const STACK_FRAME = /^ {4}at .*/gm;
 
 /**
  * Adapts the logger of a logging library. pino's type satisfies `Logger`, but pino discards fields that follow the message.
  * And such libraries print every property of an error, where a client may have stored its credentials or a payload.
- * Any other logger was written for mqb, and is returned unchanged.
+ * The default logger is masked in the same way. Any other logger was written for mqb, and is returned unchanged.
  */
-export function adaptLogger(log: Logger, redactSecrets: Redact): Logger {
+export function adaptLogger(log: Logger, redact: Redact): Logger {
   const fieldsFirst = takesFieldsFirst(log) ? (log as unknown as FieldsFirstLogger) : undefined;
   const isLikeConsole = "log" in log && !log.module;
-  if (!fieldsFirst && !isLikeConsole) return log;
+  if (!fieldsFirst && !isLikeConsole && log !== stderrLogger) return log;
 
-  const redact: Redact = (text) => redactSecrets(text).replace(URL_LOGIN, "***@");
-  const method = (level: Level) => (message: unknown, fields?: LogFields) => {
-    // A handler in JavaScript can pass any value, and logging must not fail its message.
-    const text = redact(typeof message === "string" ? message : describeError(message));
+  const method = (level: Level) => (message: string, fields?: LogFields) => {
+    const text = redact(message);
 
     // pino replaces its methods when its level changes, so they are looked up for each entry.
     if (fieldsFirst) fieldsFirst[level](safeFields(fields ?? {}, "err", redact), text);

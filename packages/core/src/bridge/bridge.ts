@@ -12,7 +12,7 @@ import type { References } from "../contract/definition.ts";
 import { assertOutcomes, toDispositions } from "../contract/disposition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import { type Logger, routeLogger, stderrLogger } from "../contract/log.ts";
-import { maskTokens } from "../contract/secrets.ts";
+import { maskSecrets } from "../errors/mask-secrets.ts";
 import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
@@ -58,8 +58,8 @@ export interface BridgeOptions {
   /** Called with the absolute path of each local file that a component is about to write. Throw to forbid it. */
   readonly assertWritable?: ((path: string) => void) | undefined;
   /**
-   * Masks secrets in the error text of dead letters, and in the entries for pino, winston or `console`. Default: well-known
-   * tokens and webhook URLs.
+   * Masks your own secrets in the error text of dead letters, status and spans, and in the entries for stderr, pino, winston or
+   * `console`. Logins in URLs, authorization headers, assignments such as `password=x` and well-known tokens are always masked.
    */
   readonly redact?: (text: string) => string;
 }
@@ -138,7 +138,8 @@ function referencesTo(endpoints: ReadonlyMap<string, unknown>): References {
 export function createBridge(options: BridgeOptions): Bridge {
   const endpoints = new Map(Object.entries(options.endpoints ?? {}));
   const references = referencesTo(endpoints);
-  const { clock = systemClock, redact = maskTokens } = options;
+  const { clock = systemClock } = options;
+  const redact = (text: string): string => maskSecrets(options.redact?.(text) ?? text);
   const locals = new Map<string, unknown>();
   const scope: BridgeScope = {
     registry: options.registry,

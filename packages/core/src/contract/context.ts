@@ -84,7 +84,7 @@ export interface OpenContext {
    * @throws A `config` error if the host loads code or configuration from that path.
    */
   readonly assertWritable?: ((path: string) => void) | undefined;
-  /** Masks the secrets that the host knows. Apply it to error text that is stored or sent to another system. */
+  /** Masks known secrets and the usual forms of credentials. Apply it to error text that is stored or sent to another system. */
   readonly redact?: ((text: string) => string) | undefined;
   /** The route ends at the end of input (`exit_on_empty`, `--drain`). See `endOfInput`. */
   readonly draining: boolean;

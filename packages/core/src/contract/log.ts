@@ -1,3 +1,5 @@
+import { describeError, isError } from "../errors/mqb-error.ts";
+
 /** The logging interface. Messages and fields must not contain payloads or secrets. */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
@@ -12,13 +14,32 @@ export type LogFields = Readonly<Record<string, unknown>>;
 
 /** Returns a logger that adds the field `route` to each entry, also in its modules. */
 export function routeLogger(log: Logger, route: string): Logger {
+  const method = (level: Exclude<keyof Logger, "module">) => (first: unknown, second?: unknown) => {
+    const { message, fields } = toEntry(first, second);
+    log[level](message, { ...fields, route });
+  };
   return {
-    debug: (message, fields) => log.debug(message, { ...fields, route }),
-    info: (message, fields) => log.info(message, { ...fields, route }),
-    warn: (message, fields) => log.warn(message, { ...fields, route }),
-    error: (message, fields) => log.error(message, { ...fields, route }),
+    debug: method("debug"),
+    info: method("info"),
+    warn: method("warn"),
+    error: method("error"),
     ...(log.module && { module: (name: string) => routeLogger(log.module!(name), route) }),
   };
+}
+
+/** A handler in JavaScript can pass any values, such as `("failed", error)` or pino's `(fields, message)`. */
+function toEntry(first: unknown, second: unknown): { message: string; fields: LogFields } {
+  if (typeof first !== "object" || first === null) return { message: String(first), fields: toFields(second) };
+  if (typeof second === "string") return { message: second, fields: toFields(first) };
+  return { message: isError(first) ? describeError(first) : "", fields: { ...toFields(first), ...toFields(second) } };
+}
+
+function toFields(value: unknown): LogFields {
+  if (value === undefined || value === null) return {};
+  if (isError(value)) return { error: value };
+
+  const isRecord = Object.prototype.toString.call(value) === "[object Object]";
+  return isRecord ? (value as LogFields) : { value };
 }
 
 export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} };

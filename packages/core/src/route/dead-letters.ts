@@ -3,7 +3,7 @@ import type { OpenContext } from "../contract/context.ts";
 import { assertOutcomes, failed, type Outcome } from "../contract/disposition.ts";
 import type { Publisher } from "../contract/endpoint.ts";
 import type { DeadLetters, FailedMessage, RouteStep } from "../contract/failures.ts";
-import { maskTokens } from "../contract/secrets.ts";
+import { maskSecrets } from "../errors/mask-secrets.ts";
 import { sessionKey } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError, findMqbError, isError, isMqbError } from "../errors/mqb-error.ts";
@@ -60,7 +60,7 @@ export class DeadLetterWriter implements DeadLetters {
     this.publisher = publisher;
     this.context = context;
     this.options = options;
-    this.redact = context.redact ?? maskTokens;
+    this.redact = context.redact ?? maskSecrets;
     this.recent = context.session.ensure(RECENT_LETTERS, () => new Set());
   }
 

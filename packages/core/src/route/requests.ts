@@ -6,7 +6,7 @@ import type { OpenContext } from "../contract/context.ts";
 import { ACK, type Disposition, NACK, reply } from "../contract/disposition.ts";
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
 import type { Requests } from "../contract/failures.ts";
-import { maskTokens } from "../contract/secrets.ts";
+import { maskSecrets } from "../errors/mask-secrets.ts";
 import { codeOf, describeError, isExhausted, isNotAttempted, kindOf } from "../errors/mqb-error.ts";
 import {
   chosenReply,
@@ -84,7 +84,7 @@ export class RouteRequests implements Requests {
   }
 
   report(id: string, error: unknown): void {
-    const { clock, log, redact = maskTokens } = this.bridge;
+    const { clock, log, redact = maskSecrets } = this.bridge;
     const now = clock.monotonic();
     const chosen = chosenReply(error);
     const code = chosen ? "ReplyError" : codeOf(error);

@@ -7,6 +7,7 @@ import { sleep } from "../contract/abort.ts";
 import type { Injection } from "./injector.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
+import { maskSecrets } from "../errors/mask-secrets.ts";
 import { codeOf, describeError, findMqbError } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
@@ -23,6 +24,7 @@ import { HealthMonitor } from "./health.ts";
 import { LagTracker } from "./lag.ts";
 import { OpenTimeout } from "./open-timeout.ts";
 import { type PumpEnd, toPumpEnd } from "./pump.ts";
+import { redactStatus } from "./redact-status.ts";
 import { RetryPolicy } from "./retries.ts";
 import {
   HEALTHY_STATES,
@@ -291,7 +293,7 @@ export class RouteRun {
       this.lastError ?? problem ?? this.connection?.lastError ?? unhealthyEnd?.error ?? this.drops.lastCause;
     const errorCode = codeOf(error);
     const isFailing = this.lastError !== undefined || problem !== undefined || unhealthyEnd !== undefined;
-    return {
+    const status: RouteStatus = {
       name: this.name,
       state: this.current,
       role: roleOf(this),
@@ -314,6 +316,7 @@ export class RouteRun {
       ...(this.startedAt === undefined ? {} : { startedAt: this.startedAt }),
       ...ends,
     };
+    return redactStatus(status, this.bridge.redact ?? maskSecrets);
   }
 
   /** @param pending What the open consumer reports, which applies if the source has no probe. */

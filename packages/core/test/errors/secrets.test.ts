@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { displayUrl, maskTokens } from "../../src/contract/secrets.ts";
+import { maskSecrets } from "../../src/errors/mask-secrets.ts";
 
 it.each([
   ["https://user:pw@api.example:8443/v1/orders-2024-01?token=x", "https://api.example:8443/v1/orders-2024-01"],
@@ -14,4 +15,19 @@ it.each([
 it("keeps the text around a webhook URL, and a variable in it", () => {
   expect(maskTokens("https://hooks.slack.com/services/T/B/x: 503")).toBe("https://hooks.slack.com/services/***: 503");
   expect(maskTokens("https://api.telegram.org/bot${TOKEN}/send")).toBe("https://api.telegram.org/bot${TOKEN}/send");
+});
+
+it.each([
+  ["db postgres://u:p@ss@h/x", "db postgres://***@h/x"],
+  ["db postgres://u:***@ss@h/x", "db postgres://***@h/x"],
+  ["sent Bearer abcdefgh", "sent Bearer ***"],
+  ["host=h password='a b' /?api_key=k&page=2", "host=h password=*** /?api_key=***&page=2"],
+  ['{"token": "a b","id":1}', '{"token": ***,"id":1}'],
+])("masks the credentials in %s", (text, masked) => {
+  expect(maskSecrets(text)).toBe(masked);
+});
+
+it("does not mask ordinary sentences, hints or masks", () => {
+  const text = 'Basic authentication; column "token": too long; add password=${PW}; postgres://u:***@h/x?token=***: no';
+  expect(maskSecrets(text)).toBe(text);
 });
