@@ -236,13 +236,6 @@ export class RegularInput implements ByteInput {
       const count = await this.readInto(bytes, length, position);
       if (count === 0) return "end";
 
-      // Checked after the read, because the file may be rewritten at any time before it.
-      if (!this.sizeless && (await this.hasOtherTail())) {
-        this.addToPool(bytes);
-        this.end = undefined;
-        return "end";
-      }
-
       this.generation.readBytes?.add(bytes.subarray(headroom, headroom + count), position);
       this.offset += count;
       const last = bytes.subarray(headroom + Math.max(0, count - HEAD_BYTES), headroom + count);
@@ -253,14 +246,18 @@ export class RegularInput implements ByteInput {
     }
   }
 
-  /** Reads after the headroom and returns the byte count. An unused buffer is pooled. */
+  /** Reads after the headroom and returns the byte count, or 0 if the file was rewritten. An unused buffer is pooled. */
   private async readInto(bytes: Buffer, length: number, position: number): Promise<number> {
     let count = 0;
     try {
       const bytesRead = await read(this.fd, bytes, this.options.headroom, length, position);
       this.lastRead = performance.now();
       if (bytesRead > 0 && this.size === 0) this.sizeless = (await fstat(this.fd)).size === 0n;
-      count = bytesRead;
+
+      // Checked after the read, because the file may be rewritten at any time before it.
+      const isRewritten = bytesRead > 0 && !this.sizeless && (await this.hasOtherTail());
+      if (isRewritten) this.end = undefined;
+      else count = bytesRead;
     } finally {
       if (count === 0) this.addToPool(bytes);
     }
