@@ -5,6 +5,8 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { get, install, post, type Replica, sh, startReplica, testEnv, useServers } from "./service.ts";
 
 const CLEAN_EXIT = { code: 0, signal: null };
+/** Kafka reassigns the partitions of a killed member only after its session has expired. */
+const AFTER_KILL = { interval: 200, timeout: 180_000 };
 
 // All tests are in one file, so that they share the installation.
 const folder = mkdtempSync(join(tmpdir(), "mqb-order-service-"));
@@ -57,10 +59,10 @@ it.each(["embedded queues", "servers"])("invoices orders on %s, also across a ki
   const service = await startReplica(folder, env);
   expect(await post(service, "/orders", { id: "a2", sku: "samovar", quantity: 1 })).toBe(201);
   await expect
-    .poll(() => get(service, "/invoices/a1"))
+    .poll(() => get(service, "/invoices/a1"), AFTER_KILL)
     .toEqual({ id: "a1", status: "shipped", version: 3, total_cents: 2500 });
   await expect
-    .poll(() => get(service, "/invoices/a2"))
+    .poll(() => get(service, "/invoices/a2"), AFTER_KILL)
     .toEqual({ id: "a2", status: "placed", version: 1, total_cents: null });
   expect(await get(service, "/invoices/rolled-back")).toMatchObject({ code: "NO_INVOICE" });
 
@@ -172,7 +174,7 @@ it("two replicas invoice each committed order through a rolling restart and five
       blocksDeletes ? killBeforeDelete() : interrupt(signal, expected.length + 30),
       ...Array.from({ length: CLIENTS }, () => runClient(untilOrder)),
     ]);
-    await expect.poll(backlog, { interval: 200, timeout: 180_000 }).toBe(0);
+    await expect.poll(backlog, AFTER_KILL).toBe(0);
     expect(await rows("SELECT * FROM invoices ORDER BY id")).toEqual(expected);
   }
 
