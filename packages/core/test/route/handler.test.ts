@@ -115,6 +115,21 @@ describe("a handler", () => {
     expect(log.at("error")[0]).toMatch(/^Dropping message .* due to non-retryable error: .*never$/);
   });
 
+  it.each([
+    ["a string", "x"],
+    ["a number", 5],
+    ["an object", { a: 1 }],
+    ["an array that contains a number", [1]],
+  ])("that returns %s fails the route and keeps the message", async (what, result) => {
+    const consumer = new FakeConsumer([["a"]]);
+    const { route, clock } = harness({ consumer, run: { handler: () => result as never } });
+    await route.start();
+
+    const { outcome, error, accounting } = await clock.run(route.done);
+    expect([outcome, consumer.acked, accounting.dropped]).toEqual(["failed", [], 0]);
+    expect(String(error)).toContain(`the handler of route "r" returned ${what}`);
+  });
+
   it("may return a message of another copy of core", async () => {
     const foreign = { payload: Buffer.from("x"), id: "i", metadata: new Map(), text: () => "x" };
     const { publisher } = await handling(() => foreign as unknown as Message, ["a"]);

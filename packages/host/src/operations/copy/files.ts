@@ -59,8 +59,17 @@ export function checkFiles(
     });
   if (to === undefined || !hasContent(resolve(cwd, to))) return undefined;
   if (flag === "overwrite") return resolve(cwd, to);
-  if (target.bare && flag === undefined && !resume) throw hostErrors.TARGET_EXISTS({ path: to });
+  if (target.bare && flag === undefined && !resume) throw targetExists(to, plan);
   return undefined;
+}
+
+/** After an interrupted copy from a queue or an outbox, the file may hold the only copy of its messages. */
+function targetExists(path: string, { input }: RoutePlan): Error {
+  if (!input.input?.advances || input.input.isPipe) return hostErrors.TARGET_EXISTS({ path });
+
+  const hint =
+    "pass --append to add to it; --overwrite discards its messages, which this source does not deliver again";
+  return hostErrors.TARGET_EXISTS({ path }, { hint });
 }
 
 /** A `file:` URI appends without a flag, so a dump that is repeated holds the messages of both runs. */
