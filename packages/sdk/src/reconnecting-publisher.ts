@@ -2,6 +2,7 @@ import {
   type Clock,
   describeError,
   type EndpointStatus,
+  findMqbError,
   isNotAttempted,
   kindOf,
   type Logger,
@@ -92,7 +93,10 @@ export class ReconnectingPublisher implements Publisher {
       },
       (error: unknown) => {
         this.opening = undefined;
-        if (!this.lastFailure) log.warn(`${path} cannot be opened: ${describeError(error)}`);
+        if (!this.lastFailure) {
+          const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
+          log.warn(`${path} cannot be opened: ${describeError(error)}`, hint === undefined ? undefined : { hint });
+        }
         this.lastFailure = { error, at: clock.monotonic() };
         throw error;
       },

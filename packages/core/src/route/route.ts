@@ -378,8 +378,7 @@ export class RouteRun {
     if (this.wasConnected) this.reconnects += 1;
     this.current = this.wasConnected ? "reconnecting" : "connecting";
 
-    // Before the first connection, the cause is often the configuration.
-    const hint = this.wasConnected ? undefined : findMqbError(error, (link) => link.hint !== undefined)?.hint;
+    const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
     const text = `route ${this.name}: ${describeError(error)}; retrying in ${Math.round(delayMs)} ms`;
     log.warn(text, hint === undefined ? { error } : { hint, error });
     await sleep(clock, delayMs, this.stopping.signal);

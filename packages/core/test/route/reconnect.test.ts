@@ -57,6 +57,17 @@ describe("a route that lost its connection", () => {
     await clock.run(route.stop());
   });
 
+  it("logs the hint of an error that interrupts a running route", async () => {
+    const limit = new MqbError("X", "connection", "too many", { hint: "raise the limit" });
+    const { consumer } = connections([["a"], limit]);
+    const { route, clock, log } = harness({ consumer, route: { reconnect_interval_ms: 1000 } });
+    await route.start();
+    await clock.advance(60_000);
+    const warnings = log.lines.filter(({ level }) => level === "warn");
+    expect(warnings).toMatchObject([{ fields: { hint: "raise the limit" } }]);
+    await clock.run(route.stop());
+  });
+
   it("increases the backoff while deliveries are not committed", async () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
     const { opened, consumer } = connections(...Array.from({ length: 6 }, () => [["a"]]));
