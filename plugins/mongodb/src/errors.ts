@@ -1,4 +1,4 @@
-import { type Classifier, type ErrorCode, errors } from "@mqb/sdk";
+import { type Classifier, describeError, type ErrorCode, errors, type MqbError } from "@mqb/sdk";
 
 export const DUPLICATE_KEY = 11000;
 export const IMMUTABLE_FIELD = 66;
@@ -6,7 +6,6 @@ export const UNAUTHORIZED = 13;
 
 const SERVER_CODES: [ErrorCode, number[]][] = [
   ["AUTH_FAILED", [391, 8000]],
-  ["PERMISSION_DENIED", [UNAUTHORIZED]],
   ["NOT_FOUND", [26]],
   ["TIMEOUT", [50, 89, 262]],
   ["THROTTLED", [24, 46, 112, 462]],
@@ -45,6 +44,7 @@ export const classify: Classifier = (cause, target) => {
     const hint = "check the credentials; if the user belongs to another database, add authSource=DATABASE to the URL";
     return errors.AUTH_FAILED({ target }, { cause, hint });
   }
+  if (code === UNAUTHORIZED) return permissionDenied(cause, target);
   if (code === NOT_SUPPORTED_ON_VIEW) {
     const reason = "a view supports only consume: snapshot and lookups";
     return errors.UNAVAILABLE({ target, reason }, { cause });
@@ -60,6 +60,17 @@ export const classify: Classifier = (cause, target) => {
   }
   return BY_CODE.get(code) ?? BY_NAME.get((cause as Error | undefined)?.name);
 };
+
+/** The server quotes the whole command, which can hold documents. The error names only the command and its collection. */
+export function permissionDenied(cause: unknown, target: string, hint?: string): MqbError {
+  const options = hint === undefined ? {} : { hint };
+  const denied = /not authorized on (\S+) to execute command \{ (\w+): (?:"([^"]*)")?/.exec(describeError(cause));
+  if (!denied) return errors.PERMISSION_DENIED({ target }, { cause, ...options });
+
+  const [, database, command, collection] = denied;
+  const namespace = collection === undefined ? database : `${database}.${collection}`;
+  return errors.PERMISSION_DENIED({ target, reason: `the user may not run ${command} on ${namespace}` }, options);
+}
 
 /** Returns a `catch` handler that ignores the given server error codes. */
 export function ignore(...codes: number[]): (error: unknown) => void {

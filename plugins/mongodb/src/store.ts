@@ -21,7 +21,7 @@ import { cursorTable } from "@mqb/sdk/unstable";
 import type { Binary, Collection, Document } from "mongodb";
 import { type ConnectOptions, connect } from "./client.ts";
 import { writeUnordered } from "./collection.ts";
-import { classify, codeOf, DUPLICATE_KEY, IMMUTABLE_FIELD, ignore, UNAUTHORIZED } from "./errors.ts";
+import { classify, codeOf, DUPLICATE_KEY, IMMUTABLE_FIELD, ignore, permissionDenied, UNAUTHORIZED } from "./errors.ts";
 import { collectionProblem, parseUrl } from "./url.ts";
 
 type Purpose = StoreOptions["purpose"] | undefined;
@@ -41,6 +41,8 @@ const KEYS_PER_COMMAND = 5000;
 const COMMAND_TIMEOUT_MS = 60_000;
 const MAX_DATE = 8.64e15;
 const INDEX_CONFLICT = 85;
+const CHECKPOINT_HINT =
+  "let the user read and write that collection, or keep the position elsewhere, as with checkpoint_store: file:///path/to/cursors.json";
 /** The value with which the deduplication middleware marks a key that is in flight. */
 const CLAIMED = "claimed";
 
@@ -232,6 +234,8 @@ export class MongoStore implements StateStore {
           )),
         );
     } catch (error) {
+      if (this.purpose === "checkpoint" && codeOf(error) === UNAUTHORIZED)
+        throw permissionDenied(error, target, CHECKPOINT_HINT);
       throw classifyError(error, target, classify);
     }
     return results;
