@@ -14,11 +14,15 @@ const DEFINITIONS = {
   users: [
     { name: "mqb", password: PASSWORD, tags: [] },
     { name: "restricted", password: PASSWORD, tags: [] },
+    { name: "reader", password: PASSWORD, tags: [] },
+    { name: "writer", password: PASSWORD, tags: [] },
     { name: "svc", password: "p@ss#1:%$^/x", tags: [] },
   ],
   permissions: [
     { user: "mqb", vhost: "/", ...ALL },
     { user: "restricted", vhost: "/", configure: "^$", write: "^allowed", read: "^allowed" },
+    { user: "reader", vhost: "/", configure: "^$", write: "^$", read: "^allowed" },
+    { user: "writer", vhost: "/", configure: "^$", write: "^(amq\\.default$|allowed)", read: "^$" },
     { user: "svc", vhost: "/team a", ...ALL },
   ],
 };

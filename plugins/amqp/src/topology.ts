@@ -120,7 +120,12 @@ export async function declareInput(context: Context): Promise<string> {
     const broker = Object.values(addressOf(config.url, 5672, 5671)).join("/");
     const source = `"${routingKey}" from exchange "${exchange}"`;
     await claimSubscription(context, { holder: "queue", name: queue, broker, source, isNew });
-    await withChannel(client, (channel) => channel.bindQueue(queue, exchange, routingKey));
+    await withChannel(client, (channel) => channel.bindQueue(queue, exchange, routingKey)).catch((cause: unknown) => {
+      if (replyCode(cause) !== ACCESS_REFUSED) throw cause;
+      const hint =
+        "if the binding exists, set no_declare_queue; otherwise grant write on the queue and read on the exchange";
+      throw errors.PERMISSION_DENIED({ target: context.target, reason: "it cannot be bound" }, { cause, hint });
+    });
   }
   return queue;
 }

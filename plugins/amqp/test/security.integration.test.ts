@@ -20,6 +20,7 @@ import {
   takeBodies,
   uniqueName,
   urlAt,
+  withChannel,
 } from "./broker.ts";
 
 const TLS_URL = process.env["MQB_TEST_RABBITMQ_TLS_URL"]!;
@@ -62,6 +63,35 @@ describe("authentication", () => {
   it("consumes an existing queue without the configure permission", async () => {
     const queue = await createQueue({}, ["a"], "allowed");
     expect(await drain({ input: amqp({ queue, ...RESTRICTED }) })).toHaveLength(1);
+  });
+});
+
+describe("the minimal permissions", () => {
+  const reader = { username: "reader", password: "test-password" };
+  const writer = { username: "writer", password: "test-password" };
+
+  it.each(["classic", "quorum", "stream"])("suffice to write and read a %s queue", async (type) => {
+    const queue = await createQueue({ "x-queue-type": type }, [], "allowed");
+    const { send } = await openOutput({ queue, ...writer });
+    expect(await send(new Message("a"))).toEqual([{ type: "accepted" }]);
+
+    const messages = await drain({ input: amqp({ queue, stream_offset: "first", ...reader }) });
+    expect(messages.map((message) => message.text())).toEqual(["a"]);
+  });
+
+  it("suffice for an existing binding, and the error for a denied one says how", async () => {
+    const queue = await createQueue({}, [], "allowed");
+    await withChannel(async (channel) => {
+      await channel.exchangeDeclare(queue, "topic");
+      await channel.queueBind(queue, queue, "key");
+    });
+    const binding = { exchange: queue, routing_key: "key" };
+    await (await openOutput({ ...binding, ...writer })).send(new Message("a"));
+
+    const config = parse({ queue, ...binding, ...reader });
+    const opening = endpoint.input!.open(config, fakeContext({ side: "input", clock: systemClock }));
+    await expect(opening).rejects.toMatchObject({ hint: expect.stringContaining("set no_declare_queue") });
+    expect(await drain({ input: amqp({ queue, ...binding, ...reader, no_declare_queue: true }) })).toHaveLength(1);
   });
 });
 

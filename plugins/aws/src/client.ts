@@ -28,6 +28,8 @@ export interface Client {
   readonly visibilityTimeout: number | undefined;
   /** For an input: the number of receives after which the queue's redrive policy moves a message, if it has one. */
   readonly maxReceiveCount: number | undefined;
+  /** Whether the credentials of an input may not read the queue's attributes, so that it may have any redrive policy. */
+  readonly isPolicyUnknown: boolean;
   /** Stop the timers that watch the connections. */
   readonly watches: (() => void)[];
 }
@@ -63,7 +65,8 @@ export async function connect(config: Config, context: ConnectContext): Promise<
       if (!hasTokens(topicArn))
         await sns.getTopicAttributes({ TopicArn: topicArn }, { abortSignal: signal }).catch(ignoreDenied);
     }
-    return { sqs, sns, queueUrl, visibilityTimeout, maxReceiveCount, watches };
+    const isPolicyUnknown = side === "input" && visibilityTimeout === undefined;
+    return { sqs, sns, queueUrl, visibilityTimeout, maxReceiveCount, isPolicyUnknown, watches };
   } catch (cause) {
     close({ sqs, sns, watches });
     // The variable applies to every service, but is often set for an S3 server, which responds with XML.

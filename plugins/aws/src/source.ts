@@ -22,6 +22,9 @@ const MAX_BATCH_LENGTH = 8 * 1024 * 1024;
 const DEFAULT_VISIBILITY_SECONDS = 30;
 const MIN_VISIBILITY_SECONDS = 5;
 const MAX_TRACKED_REJECTIONS = 10_000;
+/** Stands in for the `maxReceiveCount` of a redrive policy that cannot be read. It is twice the default of SQS. */
+const ASSUMED_MAX_RECEIVES = 20;
+const WARNED_ABOUT_POLICY = sessionKey("aws redrive policy warning");
 const WARNED_ABOUT_SNS = sessionKey("aws SNS envelope warning");
 const SNS_HINT = "set unwrap_sns=true to read the published messages, or unwrap_sns=false to keep their envelopes";
 const EXPIRED_HANDLE = /ReceiptHandleIsInvalid|MessageNotInflight|InvalidParameterValue/;
@@ -50,6 +53,7 @@ export const source = pollSource<Config, Client, SqsMessage>({
   async open(context) {
     const { client, config, clock, signal } = context;
     const holds = config.peek || config.selective;
+    if (client.isPolicyUnknown && !holds) warnOfUnknownPolicy(context);
     if (!holds && !context.endsAtBacklog) return new QueuePoller(context);
     const snapshot = await takeSnapshot(client.sqs!, client.queueUrl!, clock.now(), signal);
     const poller = new QueuePoller(context, new Backlog(snapshot, client.queueUrl!.endsWith(".fifo"), clock));
@@ -63,6 +67,14 @@ export async function backlog(context: BacklogContext<Config, Client>): Promise<
   const counts = ["ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible"] as const;
   const messages = await sumAttributes(client.sqs!, client.queueUrl!, [...counts], signal);
   return messages === undefined ? undefined : { messages };
+}
+
+function warnOfUnknownPolicy({ session, log, target, draining }: ConnectorContext<Config, Client>): void {
+  if (!session.first(WARNED_ABOUT_POLICY)) return;
+
+  const drop = `a dropped message reaches a dead-letter queue only if maxReceiveCount is at most ${ASSUMED_MAX_RECEIVES}`;
+  const drain = draining ? ", and the drain ends at an empty response, which may leave messages in the queue" : "";
+  log.warn(`the attributes of ${target} cannot be read, so ${drop}${drain}`, { hint: "grant sqs:GetQueueAttributes" });
 }
 
 function unwrapIfEnabled(received: SqsMessage, context: ConnectorContext<Config, Client>): SqsMessage {
@@ -104,6 +116,8 @@ class QueuePoller implements Poller<SqsMessage> {
   private readonly visibilitySeconds: number;
   /** The ids of dropped messages that are on their way to the dead-letter queue. */
   private readonly rejected = new Set<string>();
+  /** The redrive policy moves a message after this number of receives. It is 0 without a policy. */
+  private readonly maxReceives: number;
   private readonly initial: Backlog | undefined;
   private readonly slowStart: SlowStart | undefined;
   private expiredHandles = 0;
@@ -130,9 +144,9 @@ class QueuePoller implements Poller<SqsMessage> {
       },
     };
 
+    this.maxReceives = client.maxReceiveCount ?? (client.isPolicyUnknown ? ASSUMED_MAX_RECEIVES : 0);
     const holdsAcks = context.load || context.deferredAcks;
-    if (client.maxReceiveCount !== undefined && !holdsAcks)
-      this.slowStart = new SlowStart(client.maxReceiveCount, context.clock);
+    if (this.maxReceives > 0 && !holdsAcks) this.slowStart = new SlowStart(this.maxReceives, context.clock);
   }
 
   async poll(max: number, signal: AbortSignal): Promise<SqsMessage[]> {
@@ -198,8 +212,7 @@ class QueuePoller implements Poller<SqsMessage> {
    * entering the route again, until the policy moves it. It is deleted if there is no policy or the policy has no effect.
    */
   async reject(messages: readonly SqsMessage[]): Promise<void> {
-    const { rejected } = this;
-    const limit = this.context.client.maxReceiveCount ?? 0;
+    const { rejected, maxReceives: limit } = this;
     const returned = messages.filter((message) => receiveCount(message) <= limit);
     this.initial?.onSettled(returned);
     for (const { MessageId } of returned) rejected.add(MessageId!);

@@ -91,16 +91,23 @@ export class Session {
     reader.busy = false;
   }
 
+  /** The input queue's `BOQNAME`, which is empty if it has none. Returns `undefined` without the authority to inquire. */
+  backoutQueue(unit = 0): string | undefined {
+    const { mq } = this;
+    const attribute = new mq.MQAttr(mq.MQC.MQCA_BACKOUT_REQ_Q_NAME);
+    if (!attempt(() => mq.Inq(this.readers[unit]!.queue, [attribute]))) return undefined;
+    return String(attribute.value).replace(/[\s\0]+$/, "");
+  }
+
   /**
    * Puts dropped messages on the input queue's backout queue, within the unit of work that got them. Does nothing if the
    * queue has none, or without the authority to inquire.
    */
   moveToBackoutQueue(unit: number, messages: readonly MqMessage[]): void {
     const { mq } = this;
-    const { connection, queue } = this.readers[unit]!;
-    const attribute = new mq.MQAttr(mq.MQC.MQCA_BACKOUT_REQ_Q_NAME);
-    const name = attempt(() => mq.Inq(queue, [attribute])) ? String(attribute.value).replace(/[\s\0]+$/, "") : "";
-    if (name === "") return;
+    const { connection } = this.readers[unit]!;
+    const name = this.backoutQueue(unit);
+    if (!name) return;
     const output = this.open(connection, name, mq.MQC.MQOO_OUTPUT);
     try {
       for (const message of messages) {

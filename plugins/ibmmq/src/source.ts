@@ -8,6 +8,7 @@ import type { MqMessage } from "./session.ts";
 /** A waiting get delays commits and closing, so the wait is split into slices. */
 const IDLE_WAIT_MS = 250;
 const BUSY_WAIT_MS = 10;
+const WARNED_ABOUT_BACKOUT = sessionKey("ibmmq backout queue warning");
 const BROWSED = sessionKey<number>("browsed messages");
 
 /**
@@ -51,6 +52,13 @@ export const source = pollSource<Config, Client, Item>({
     const depth = await client.call("depth");
     if (context.endsAtBacklog && !depth && !config.topic)
       context.log.warn(`the depth of ${target} cannot be inquired, so the drain ends only when the queue is empty`);
+    const removes = !config.topic && !browses;
+    if (removes && (await client.call("backoutQueue")) === undefined && session.first(WARNED_ABOUT_BACKOUT)) {
+      const remedy = config.disable_status_inq ? "remove disable_status_inq" : "grant the inq authority";
+      const hint = `${remedy}, or set dead_letter on the route`;
+      context.log.warn(`the backout queue of ${target} cannot be inquired, so dropped messages are deleted`, { hint });
+    }
+
     let openUnits = 0;
     let hasFreeConnection = true;
 

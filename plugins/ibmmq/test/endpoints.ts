@@ -17,5 +17,5 @@ export async function openSource(plugin: Plugin, config: object, draining = fals
   const context = fakeContext({ side: "input", clock: systemClock, draining });
   const consumer = await plugin.endpoints!["ibmmq"]!.input!.open(schema.parse({ ...SERVER, ...config }), context);
   onTestFinished(() => consumer.close());
-  return { consumer, receive: (max = 1000) => consumer.receive(max, context.signal) };
+  return { consumer, receive: (max = 1000) => consumer.receive(max, context.signal), log: context.log };
 }

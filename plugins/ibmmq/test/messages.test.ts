@@ -105,6 +105,11 @@ it("works without the authority to inquire", async () => {
   const { send, publisher } = await openSink(plugin, { queue: name });
   expect(await send(messages(1))).toBeUndefined();
   expect(publisher.status!()).not.toHaveProperty("capacity");
+
+  const { receive, log } = await openSource(plugin, { queue: name });
+  expect(log.text()).toContain("cannot be inquired, so dropped messages are deleted");
+  await (await receive()).commit();
+  expect(queue.messages).toEqual([]);
 });
 
 it("passes the addresses, credentials and TLS settings to the client", async () => {
