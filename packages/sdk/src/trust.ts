@@ -1,4 +1,4 @@
-import { codeOf, type Diagnostic, isExhausted, kindOf } from "@mqb/core/plugin";
+import { codeOf, type Diagnostic, isExhausted, kindOf, SOURCE_PREFIX, stripCredentials } from "@mqb/core/plugin";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 import { type FieldMeta, field } from "./fields.ts";
@@ -28,6 +28,28 @@ export function acceptMetadata(received: Iterable<readonly [string, string]>, tr
     if (!forbidden.test(name)) accepted.set(name, value);
   }
   return accepted;
+}
+
+/** Precedes the name of a withheld credential. Templates and handlers can read it there, but no sink writes it. */
+export const WITHHELD_PREFIX = `${SOURCE_PREFIX}http_`;
+
+/** What bridges exchange, such as the key of a changed row, is data even if it resembles a credential. */
+const BRIDGE_KEY = /^(?:mqb|mq_bridge)\./;
+
+/**
+ * Adds a header that a listener received to `metadata`, without its credentials. If it had any, the whole value is kept
+ * under {@link WITHHELD_PREFIX}.
+ * @param key The metadata key, if it differs from the header's name.
+ */
+export function addReceivedHeader(metadata: Map<string, string>, name: string, value: string, key = name): void {
+  const stripped = stripCredentials(name, value);
+  if (stripped === value || BRIDGE_KEY.test(name)) {
+    metadata.set(key, value);
+    return;
+  }
+
+  if (stripped !== undefined) metadata.set(key, stripped);
+  metadata.set(WITHHELD_PREFIX + name.toLowerCase(), value);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { linkFiles, parseProto } from "@mqb/protobuf";
 import { acceptMetadata, asBuffer, idFromText, Message, outgoingMetadata } from "@mqb/sdk";
+import { addReceivedHeader } from "@mqb/sdk/unstable";
 import { TOPIC_KEY } from "./config.ts";
 
 export const CONSUMER_KEY = "mq_bridge.consumer_id";
@@ -122,6 +123,14 @@ export function toMessage({ payload, id, metadata }: BridgeMessage, trusted: boo
   const received = metadata.map(({ key, value }) => [key, value] as const);
   const pairs = acceptMetadata(received, trusted);
   return new Message(payload, pairs, id === "" ? undefined : idFromText(id));
+}
+
+/** Like {@link toMessage}, for a client of the listener. Its credentials are withheld from sinks and subscribers. */
+export function toPublished(received: BridgeMessage, trusted: boolean): Message {
+  const accepted = toMessage(received, trusted);
+  const metadata = new Map<string, string>();
+  for (const [name, value] of accepted.metadata) addReceivedHeader(metadata, name, value);
+  return new Message(accepted.payload, metadata, received.id === "" ? undefined : accepted.id);
 }
 
 export function fromMessage(message: Message, topic?: string): BridgeMessage {

@@ -43,6 +43,16 @@ describe("reserved metadata", () => {
   });
 });
 
+it("withholds a client's credentials from sinks and subscribers", async () => {
+  const { consumer, url } = await listen();
+  const received = consume(consumer);
+  const subscriber = await openInput({ url });
+  await send(await openOutput({ url }), [new Message("x", { Authorization: "Basic x", tenant: "north" })]);
+  for (const { metadata } of [...received, ...(await take(subscriber, 1))])
+    expect([metadata.get("Authorization"), metadata.get("tenant")]).toEqual([undefined, "north"]);
+  expect(received[0]!.metadata.get("mqb.src.http_authorization")).toBe("Basic x");
+});
+
 describe("a message that the route returns to its caller", () => {
   it("is nacked with its error code, which an output does not retry", async () => {
     const { consumer, url } = await listen();

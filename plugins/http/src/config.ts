@@ -231,9 +231,8 @@ const options = z.strictObject({
     .union([z.boolean(), z.array(name)])
     .nullish()
     .meta({
-      default: true,
       description:
-        "Input: the request headers that become metadata. Output: the metadata that becomes request headers. All, none, or these names, in any case and with `*` at the end for a prefix. A list includes credentials such as `authorization` only if it names them exactly, and an output sends those of a listener only then.",
+        "Input: the request headers that become metadata. Output: the metadata that becomes request headers. All, none, or these names, in any case and with `*` at the end for a prefix. A list includes credentials such as `authorization` only if it names them exactly, and an output sends those of a listener only then. Default: all. An output with credentials sends, of a sender's headers, only those for content and tracing, and a list adds to that.",
       examples: [["content-type", "x-github-*"]],
     }),
   shared: field(z.boolean(), true, {

@@ -6,7 +6,6 @@ import { copy, traits } from "./copy.ts";
 import { probeHttp } from "./probe.ts";
 import { bodyFormatOf } from "./sink/body.ts";
 import { openSink } from "./sink/open.ts";
-import { GUARDED_KEYS } from "./sink/overrides.ts";
 import { openSource, reserveSource } from "./source/open.ts";
 import { METHOD, METHOD_HEADERS, PATH, PATH_HEADERS, QUERY, STATUS, TRAILER_PREFIX } from "./wire/headers.ts";
 
@@ -63,7 +62,8 @@ export const http = defineEndpoint<HttpConfig>({
       ordered: config.batch_concurrency === 1,
       keepsOrder: config.batch_concurrency === 1 ? "has batch_concurrency: 1" : undefined,
       idempotent: false,
-      ...(!config.allow_override && { guardedKeys: GUARDED_KEYS }),
+      // A handler can add a credential to any request, and then every header of a sender matters.
+      guardedKeys: ["*"],
     }),
     // The path and the query of a URL can contain secrets.
     hints: ({ url }) => ({ messaging: { destination: httpAddressOf(url).server } }),

@@ -61,7 +61,7 @@ describe("recorded mq-bridge runs", () => {
     const routes = await configured(dir, (config) =>
       config
         .replaceAll(/127\.0\.0\.1:\d+/g, `127.0.0.1:${server.port}`)
-        .replace("method: PUT", NEEDS_OVERRIDE.has(name) ? "$&, allow_override: true" : "$&"),
+        .replace("method: PUT", NEEDS_OVERRIDE.has(name) ? "$&, allow_override: true, forward_headers: true" : "$&"),
     );
     const route = createBridge({ registry, baseDir: dir.path }).route("r", routes["r"] as never);
     await route.start();

@@ -12,7 +12,7 @@ import {
   wrapConsumer,
   wrapPublisher,
 } from "@mqb/sdk";
-import { withMetadata } from "@mqb/sdk/unstable";
+import { RECEIVED_PREFIX, WITHHELD_PREFIX, withMetadata } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 const key = z.string().min(1, { error: "expected a metadata key" });
@@ -81,13 +81,14 @@ export const cookieJar = defineMiddleware({
   },
   output(inner, settings, context) {
     const session = new CookieSession(settings, getJar(settings, context));
+    const repliesToSenders = context.routeInput?.replies ?? false;
     return wrapPublisher(inner, {
       // The inner publisher receives a different batch.
       unsafePrepareSend() {},
       async send(batch, signal) {
         const outcomes = await inner.send(session.apply(batch), signal);
         return outcomes?.map((outcome) =>
-          outcome.type === "replied" ? replied(session.applyToReply(outcome.message)) : outcome,
+          outcome.type === "replied" ? replied(session.applyToReply(outcome.message, repliesToSenders)) : outcome,
         );
       },
     });
@@ -125,11 +126,20 @@ class CookieSession {
     return isChanged ? withMetadata(batch, (index) => changed[index]) : batch;
   }
 
-  /** Stores the cookies of a reply and applies `export_metadata_prefix`. */
-  applyToReply(message: Message): Message {
+  /**
+   * Stores the cookies of a reply and applies `export_metadata_prefix`.
+   * @param withholdsCookies The reply may reach a sender, who must not get the route's session.
+   */
+  applyToReply(message: Message, withholdsCookies: boolean): Message {
+    const { set_cookie_metadata_key: key, max_cookies: maxEntries } = this.settings;
+    const withheld = message.metadata.get(WITHHELD_PREFIX + key);
+    if (withheld !== undefined) this.jar.setCookies(withheld, maxEntries);
     this.capture(message.metadata);
-    const exported = this.exported();
-    return exported.length > 0 ? message.with({ metadata: exported }) : message;
+
+    const changes: (readonly [string, string | undefined])[] = this.exported();
+    const cookies = message.metadata.get(key);
+    if (withholdsCookies && cookies !== undefined) changes.push([key, undefined], [WITHHELD_PREFIX + key, cookies]);
+    return changes.length > 0 ? message.with({ metadata: changes }) : message;
   }
 
   private capture(metadata: Metadata): void {
@@ -159,7 +169,12 @@ class CookieSession {
       const value = metadata.has(key) ? undefined : this.jar.find(name);
       if (value !== undefined) added.push([key, value]);
     }
-    return added.length > 0 ? new Map([...metadata, ...added]) : undefined;
+    if (added.length === 0) return undefined;
+
+    // The entries are the route's own, even if a sender supplied the same value.
+    const enriched = new Map([...metadata, ...added]);
+    for (const [key] of added) enriched.delete(RECEIVED_PREFIX + key);
+    return enriched;
   }
 
   private exported(): (readonly [string, string])[] {

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { acceptMetadata, idFromText, Message, type MessageId, type Metadata, outgoingMetadata } from "@mqb/sdk";
+import { addReceivedHeader } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import type { WebSocketSettings } from "./config.ts";
 
@@ -68,6 +69,9 @@ export class LinkReader {
     const { preamble } = this;
     this.preamble = preamble ? undefined : preambleSchema.parse(JSON.parse(data.toString()));
     if (!preamble) return undefined;
-    return new Message(data, new Map([...acceptMetadata(preamble.metadata, true), ...own]), idFromText(preamble.id));
+
+    const metadata = new Map<string, string>();
+    for (const [name, value] of acceptMetadata(preamble.metadata, true)) addReceivedHeader(metadata, name, value);
+    return new Message(data, new Map([...metadata, ...own]), idFromText(preamble.id));
   }
 }

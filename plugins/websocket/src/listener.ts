@@ -18,8 +18,8 @@ import {
   type ConnectorContext,
   errors,
   hashId,
-  idFromText,
   type Inbox,
+  idFromText,
   Message,
   type MessageId,
   type Metadata,
@@ -27,7 +27,7 @@ import {
   type Shared,
   type Subscription,
 } from "@mqb/sdk";
-import { bestEffort, type ClientDefinition, rejectionText } from "@mqb/sdk/unstable";
+import { addReceivedHeader, bestEffort, type ClientDefinition, maskTokens, rejectionText } from "@mqb/sdk/unstable";
 import type { WebSocket } from "ws";
 import { isClientSource, listenAddress, listenPath, listenTarget } from "./address.ts";
 import type { WebSocketSettings } from "./config.ts";
@@ -259,9 +259,6 @@ function meter({ socket, stream }: Peer, budget: MemoryBudget, limit: number, on
   socket.on("close", () => reservation.release());
 }
 
-const CREDENTIAL_HEADER =
-  /^(?:authorization|proxy-authorization|cookie|set-cookie|x-api-key|api-key|x-csrf-token|x-xsrf-token)$|session|auth-token|access-token|secret|password/;
-
 /** The metadata and ids that a client's handshake provides for its messages. */
 class Handshake {
   readonly metadata: (binary: boolean) => Metadata;
@@ -270,15 +267,15 @@ class Handshake {
 
   constructor({ url = "/", socket, headers }: IncomingMessage, idHeader: string) {
     const host = (socket.remoteAddress ?? "").replace(/^::ffff:(?=\d+\.)/, "");
-    const entries: [string, string][] = [
-      ["ws_path", pathOf(url)],
+    const entries = new Map([
+      ["ws_path", maskTokens(pathOf(url))],
       ["ws_peer_addr", formatAddress({ host, port: socket.remotePort ?? 0 })],
-    ];
+    ]);
     for (const [name, value] of Object.entries(headers)) {
-      if (value === undefined || CREDENTIAL_HEADER.test(name)) continue;
-      entries.push([`ws_header.${name}`, Array.isArray(value) ? value.join(", ") : value]);
+      if (value === undefined) continue;
+      addReceivedHeader(entries, name, Array.isArray(value) ? value.join(", ") : value, `ws_header.${name}`);
     }
-    this.metadata = frameMetadata(entries);
+    this.metadata = frameMetadata([...entries]);
     const id = headers[idHeader.toLowerCase()];
     this.id = typeof id === "string" && id !== "" ? id : undefined;
   }

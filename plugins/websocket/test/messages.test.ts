@@ -15,6 +15,8 @@ describe("a received message", () => {
         "proxy-authorization": "Basic x",
         "x-api-key": "k",
         "x-session-id": "s",
+        "private-token": "t",
+        "x-original-uri": "/feed?token=1&a=2",
       },
     });
     client.socket.send("text");
@@ -27,7 +29,8 @@ describe("a received message", () => {
     expect(text!.metadata.get("ws_peer_addr")).toMatch(/^127\.0\.0\.1:\d+$/);
     expect(text!.metadata.get("ws_header.x-tenant")).toBe("north");
     const headers = [...text!.metadata.keys()].filter((key) => key.startsWith("ws_header."));
-    expect(headers.filter((key) => /auth|cookie|api-key|session/.test(key))).toEqual([]);
+    expect(headers.filter((key) => /auth|cookie|api-key|session|token/.test(key))).toEqual([]);
+    expect(text!.metadata.get("ws_header.x-original-uri")).toBe("/feed?a=2");
     await consumer.close();
   });
 

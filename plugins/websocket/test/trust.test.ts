@@ -32,6 +32,12 @@ describe("a link between two mqb processes", () => {
     expect(received.metadata.has("mqb.src.x")).toBe(false);
   });
 
+  it("withholds credentials from sinks, but not the values of a change", async () => {
+    const sent = { "x-gitlab-token": "t", referer: "/a?sig=1&b=2", "mqb.change.key": '{"url":"/a?sig=1"}' };
+    const received = (await relay(true, new Message("x", sent))).metadata;
+    expect(Object.keys(sent).map((key) => received.get(key))).toEqual([undefined, "/a?b=2", sent["mqb.change.key"]]);
+  });
+
   it("carries only payloads to any other listener", async () => {
     const received = await relay(false, new Message("x", metadata));
     expect([received.text(), [...received.metadata.keys()].filter((key) => key.startsWith("mqb."))]).toEqual(["x", []]);

@@ -3,7 +3,7 @@ import type { OutputCapabilities } from "../contract/capabilities.ts";
 import { replied } from "../contract/disposition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import type { Logger } from "../contract/log.ts";
-import { batchOf, type MessageBatch } from "../message/batch.ts";
+import { batchOf, inheritPositions, type MessageBatch } from "../message/batch.ts";
 import {
   addressSystem,
   configuredValue,
@@ -31,6 +31,7 @@ export class GuardedKeys {
     for (const key of transport?.guardedKeys ?? []) this.keys.add(normalize(key));
     if (output?.savesMetadata) this.savesMetadata = true;
     for (const child of children) this.collect(child);
+    for (const middleware of middlewares) for (const child of middleware.children) this.collect(child);
   }
 
   /**
@@ -80,7 +81,7 @@ export class GuardedKeys {
     while (first < batch.length && this.marksOf(batch.metadata(first), NO_METADATA, broker).length === 0) first += 1;
     if (first === batch.length) return batch;
     const messages = Array.from(batch, (message) => this.mark(message, NO_METADATA, broker));
-    return Object.assign(batchOf(messages, batch.shared), { locate: batch.locate, positions: batch.positions });
+    return inheritPositions(batchOf(messages, batch.shared), batch);
   }
 
   private mark(message: Message, request: Metadata, broker?: string): Message {
@@ -100,12 +101,16 @@ export class GuardedKeys {
           `where the header ${key} is saved, it is named ${SENDER_PREFIX}${key}, so that a restore does not obey it`,
         );
       }
-      const isGuarded = isForeign || (this.keys.size > 0 && this.keys.has(normalize(key)));
-      if (isGuarded && configuredValue(request, key) !== value) {
+      if ((isForeign || this.isGuarded(key)) && configuredValue(request, key) !== value) {
         marks.push([RECEIVED_PREFIX + key, value]);
       }
     }
     return marks;
+  }
+
+  private isGuarded(key: string): boolean {
+    if (this.keys.has("*") && !key.startsWith("mqb.")) return true;
+    return this.keys.size > 0 && this.keys.has(normalize(key));
   }
 }
 

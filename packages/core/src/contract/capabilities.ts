@@ -96,6 +96,11 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
   readonly mirrors?: boolean;
   /** At some point the source delivers nothing more until earlier messages are acked, as between two phases. */
   readonly awaitsAcks?: boolean;
+  /**
+   * The server does not pass this reader's messages to another one. A route that stops then calls `Consumer.stopReceiving` and
+   * delivers the rest, even if `redelivery` is `durable`.
+   */
+  readonly finishesAtStop?: boolean;
 }
 
 /** What a sink supports. An endpoint declares only what differs from the defaults, which promise nothing. */
@@ -127,6 +132,7 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
   /**
    * Metadata keys that give the sink orders, which it takes from the configuration but not from a sender. The route marks
    * the values that it receives, so that `configuredValue` can tell them apart. Case, and `_` versus `-`, are ignored.
+   * `*` stands for every key outside `mqb.*`.
    */
   readonly guardedKeys?: readonly string[];
   /**
@@ -168,6 +174,8 @@ export interface EndpointHints extends EndpointHintsSlot {
   readonly scaling?: "shared" | "standby" | "independent" | undefined;
   /** Input: the setting that would make redelivery durable, such as `enable_nack: true`. Used in error hints. */
   readonly durableSetting?: string | undefined;
+  /** Input: when messages are lost although redelivery is durable. A clause that is added to the reason of the guarantee. */
+  readonly lossCondition?: string | undefined;
 }
 
 /** Applies the defaults to the capabilities that a source declares. */

@@ -1,23 +1,53 @@
 const MASK = "***";
 
-/** Matches secret words anywhere in a name, specific kinds of keys, and free-form maps. */
-const SECRET_NAME = new RegExp(
+/** The one list of credential names: secret words anywhere in a name, and specific kinds of keys. */
+const CREDENTIAL_NAME = new RegExp(
   [
-    "password|passwd|passphrase|token|secret|credential|authorization|cookie|signature|apikey",
-    "(?:^|_)(?:sig|pwd|auth|jwt|jwt_assertion|seed)$",
-    "(?:^|_)(?:access|api|auth|secret|private|shared|account|subscription|functions|encryption|decrypt)_?keys?$",
-    // `forward_headers` lists only the names of headers.
-    "(?:^|(?<!^forward)_)(?:headers|basic_auth|first_message)$",
+    "password|passwd|passphrase|token|secret|credential|authorization|cookie|signature|apikey|api_keys?$",
+    "(?:^|_)(?:sig|pwd|auth|jwt|jwt_assertion|client_assertion|bearer|hmac|hmac_sha\\d+|oidc_data)$",
+    "(?:^|_)(?:access|auth|secret|private|shared|account|subscription|functions|encryption|decrypt)_?keys?$",
+    "(?:^|_)(?:app|application|admin|master|license)_?key$",
   ].join("|"),
 );
 
-/** Whether the name of a field, parameter or header denotes a secret. Names such as `partition_key` do not. */
-export function isSecretName(name: string): boolean {
-  const words = name
+/** Options that hold credentials, such as free-form maps. `forward_headers` lists only the names of headers. */
+const SECRET_OPTION = /(?:^|(?<!^forward)_)(?:headers|first_message|seed)$/;
+
+/** In a message, these name a position, a count or a type. In a configuration, `PAGE_TOKEN` can well be a login. */
+const ORDINARY_DATA =
+  /(?:^|_|\$)(?:page|paging|pagination|next|continuation|cursor|resume|sync|delta|skip|idempotency|fencing)_?token$|(?:max|input|output|total|prompt|completion|limit|remaining|reset)_tokens$|token_(?:count|type)$/;
+
+/** In a message, these identify a login. In a configuration, they are options such as `clean_session`. */
+const SESSION_NAME = /(?:^|_)session(?:_key)?$|sess(?:ion)?_?id$|(?:^|_)authentication$/;
+
+function toWords(name: string): string {
+  return name
     .replace(/([a-z0-9])([A-Z])/g, "$1_$2")
     .replaceAll("-", "_")
     .toLowerCase();
-  return SECRET_NAME.test(words);
+}
+
+/** Whether the name of an option or variable denotes a secret. Names such as `partition_key` do not. */
+export function isSecretName(name: string): boolean {
+  const words = toWords(name);
+  return CREDENTIAL_NAME.test(words) || SECRET_OPTION.test(words);
+}
+
+/** Senders choose the names, so the cache is bounded. */
+const classifiedNames = new Map<string, boolean>();
+const MAX_CLASSIFIED_NAMES = 1024;
+const MAX_CLASSIFIED_LENGTH = 128;
+
+/** Whether a header, metadata key or query parameter holds a credential. `Idempotency-Key` and `page_token` do not. */
+export function isCredentialName(name: string): boolean {
+  const known = classifiedNames.get(name);
+  if (known !== undefined) return known;
+
+  const words = toWords(name).replaceAll(".", "_").replace(ORDINARY_DATA, "");
+  const isCredential = CREDENTIAL_NAME.test(words) || SESSION_NAME.test(words);
+  if (classifiedNames.size >= MAX_CLASSIFIED_NAMES) classifiedNames.clear();
+  if (name.length <= MAX_CLASSIFIED_LENGTH) classifiedNames.set(name, isCredential);
+  return isCredential;
 }
 
 const URL_TAIL = String.raw`[^\s"'<>\\?#&|]+`;
@@ -67,6 +97,57 @@ export function maskTokens(text: string): string {
     at = to;
   }
   return masked + text.slice(at);
+}
+
+const PASSWORD_IN_URL = /(\/\/[^\s/:@]*):[^\s/]*@/g;
+const BEARER_VALUE = /^bearer [\w.~+/=-]+$/i;
+/** Google's API keys and the codes of OAuth and Azure Functions use these names, but so does data such as `?code=DE`. */
+const AMBIGUOUS_PARAMETER = /^(?:key|code|pass)$/i;
+const MIN_AMBIGUOUS_LENGTH = 8;
+/** No known token or webhook URL is shorter. */
+const MIN_TOKEN_LENGTH = 16;
+/** How many levels of URLs within parameters are inspected, as in `?next=%2Fa%3Ftoken%3D…`. */
+const MAX_URL_DEPTH = 3;
+
+/**
+ * Returns a metadata value without its credentials, or `undefined` if all of it is one. A URL or query loses only its
+ * password and its secret parameters. Listeners, dead letters and the tap all use this definition.
+ * @example
+ * stripCredentials("x-gitlab-token", "abc"); // undefined
+ * stripCredentials("referer", "https://example.com/?token=abc&page=2"); // "https://example.com/?page=2"
+ */
+export function stripCredentials(key: string, value: string): string | undefined {
+  if (isCredentialName(key) || BEARER_VALUE.test(value)) return undefined;
+
+  const stripped = key.endsWith("query") ? stripParameters(value, 0) : stripUrl(value, 0);
+  return hasToken(stripped) ? undefined : stripped;
+}
+
+function hasToken(text: string): boolean {
+  return text.length >= MIN_TOKEN_LENGTH && text.search(KNOWN_SECRET) >= 0;
+}
+
+function stripUrl(text: string, depth: number): string {
+  const url = text.includes("@") ? text.replace(PASSWORD_IN_URL, "$1@") : text;
+  if (!url.includes("=")) return url;
+
+  // OAuth also puts tokens in the fragment.
+  return url.replace(/([?#])([^#]*)/g, (_, mark: string, query: string) => mark + stripParameters(query, depth));
+}
+
+function stripParameters(query: string, depth: number): string {
+  if (!query.includes("=")) return query;
+
+  const kept = query.split("&").filter((parameter) => !isCredentialParameter(parameter, depth));
+  return kept.join("&");
+}
+
+function isCredentialParameter(parameter: string, depth: number): boolean {
+  const [[name, value] = ["", ""]] = new URLSearchParams(parameter);
+  if (value === "") return false;
+  if (isCredentialName(name) || hasToken(value)) return true;
+  if (AMBIGUOUS_PARAMETER.test(name)) return value.length >= MIN_AMBIGUOUS_LENGTH;
+  return depth < MAX_URL_DEPTH && stripUrl(value, depth + 1) !== value;
 }
 
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i;

@@ -1,10 +1,10 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { FailedMessage, RouteStep } from "../contract/failures.ts";
-import { findTokens, isSecretName } from "../contract/secrets.ts";
+import { stripCredentials } from "../contract/secrets.ts";
 import { describeError, isMqbError, kindOf } from "../errors/mqb-error.ts";
 import { idFromText } from "../message/id.ts";
-import { configuredValue, Message, type Metadata } from "../message/message.ts";
+import { configuredValue, Message, type Metadata, RECEIVED_PREFIX } from "../message/message.ts";
 import { SOURCE_PREFIX } from "../message/origin.ts";
 
 /** The metadata keys of a dead letter. The `mq_bridge.*` keys are shared with mq-bridge. */
@@ -145,8 +145,6 @@ function label(error: unknown): string {
   return kind === "retryable" ? "retryable error: " : "";
 }
 
-const PASSWORD_IN_URL = /(\/\/[^\s/:@]*):[^\s/]*@/g;
-
 /**
  * Returns the changes that remove credentials from the metadata of a dead letter. They are removed rather than masked,
  * because a replay would send the mask as a credential.
@@ -154,19 +152,9 @@ const PASSWORD_IN_URL = /(\/\/[^\s/:@]*):[^\s/]*@/g;
 function withoutCredentials(metadata: Metadata): Record<string, string | undefined> {
   const changes: [string, string | undefined][] = [];
   for (const [key, value] of metadata) {
-    const cleaned = isSecretName(key) ? undefined : cleanValue(key, value);
+    const cleaned = stripCredentials(key, value);
     if (cleaned !== value) changes.push([key, cleaned]);
   }
-  const names = changes.map(([key]) => key).join();
+  const names = changes.flatMap(([key]) => (key.startsWith(RECEIVED_PREFIX) ? [] : [key])).join();
   return Object.fromEntries([...changes, [DEAD_LETTER.redacted, names || undefined]]);
-}
-
-function cleanValue(key: string, value: string): string | undefined {
-  const queryStart = key.endsWith("query") ? 0 : value.indexOf("?") + 1 || value.length;
-  const parameters = value.slice(queryStart).split("&");
-  const isSecret = (parameter: string): boolean =>
-    parameter.includes("=") && [...new URLSearchParams(parameter).keys()].some(isSecretName);
-  const query = parameters.filter((parameter) => !isSecret(parameter)).join("&");
-  const cleaned = value.slice(0, queryStart).replace(PASSWORD_IN_URL, "$1@") + query;
-  return findTokens(cleaned).length > 0 ? undefined : cleaned;
 }

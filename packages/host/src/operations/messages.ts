@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import { isSecretName, type Redactor } from "@mqb/config";
-import { Message, type Metadata, RECEIVED_PREFIX } from "@mqb/core/plugin";
+import type { Redactor } from "@mqb/config";
+import { Message, type Metadata, RECEIVED_PREFIX, stripCredentials } from "@mqb/core/plugin";
 import * as z from "zod";
 import { hostErrors } from "../errors.ts";
 import { verbatim } from "../operation.ts";
@@ -33,19 +33,19 @@ export function toMessageView(
   if (redacted !== text) bytes = Buffer.from(redacted);
   if (truncated) bytes = bytes.subarray(0, characterStart(bytes, Math.max(0, bytes.length - REDACTION_MARGIN)));
   const encoding = isUtf8(bytes) ? "utf8" : "base64";
-  const entries = [...metadata].filter(([key]) => key !== "__proto__");
+  const entries = [...metadata].filter(([key]) => key !== "__proto__" && !isRepetition(key, metadata));
   return {
     payload: bytes.toString(encoding),
     encoding,
     size,
     truncated,
-    metadata: Object.fromEntries(entries.map(([key, value]) => [key, isSecretKey(key) ? "***" : value])),
+    metadata: Object.fromEntries(entries.map(([key, value]) => [key, stripCredentials(key, value) ?? "***"])),
   };
 }
 
 /** The mark of a sender's value repeats that value. */
-function isSecretKey(key: string): boolean {
-  return isSecretName(key.replace(RECEIVED_PREFIX, ""));
+function isRepetition(key: string, metadata: Metadata): boolean {
+  return key.startsWith(RECEIVED_PREFIX) && metadata.get(key) === metadata.get(key.slice(RECEIVED_PREFIX.length));
 }
 
 /** Moves `offset` back over UTF-8 continuation bytes. */

@@ -4,14 +4,14 @@ import {
   describeError,
   type Inbox,
   type Message,
-  sessionKey,
   type Subscription,
+  sessionKey,
 } from "@mqb/sdk";
 import { decodeErrorReply, rejectionText } from "@mqb/sdk/unstable";
 import { type Config, isDynamic, topicName } from "../config.ts";
 import { toNack } from "../error-reply.ts";
 import { loadMethod } from "../method.ts";
-import { ACKED, fromMessage, toMessage } from "../protocol.ts";
+import { ACKED, fromMessage, toPublished } from "../protocol.ts";
 import { type Listener, nacked, type Respond, resumeAll, type Topic } from "./listener.ts";
 import { Subscribers } from "./subscribers.ts";
 
@@ -49,7 +49,7 @@ export async function serve(
       const { id } = received;
       const item: Published = {
         id,
-        message: toMessage(received, config.trust_metadata),
+        message: toPublished(received, config.trust_metadata),
         respond(response) {
           cancelTimer?.();
           if (unanswered.delete(item)) respond(response);

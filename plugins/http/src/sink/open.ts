@@ -17,6 +17,7 @@ import { forwardedHeaders } from "../wire/forwarded.ts";
 import { DroppedHeaders } from "../wire/headers.ts";
 import { hasWaitingCallers } from "../wire/waiting-callers.ts";
 import { compileBodies } from "./body.ts";
+import { hasCredentials } from "./credentials.ts";
 import { OverridePolicy } from "./overrides.ts";
 import { compilePath } from "./path-template.ts";
 import { HttpPublisher, type SinkSettings } from "./publisher.ts";
@@ -44,6 +45,8 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
       idempotencyHeader: config.idempotency_key_header?.toLowerCase(),
       hasToken: config.oauth2 != null,
       forwarded: forwardedHeaders(config),
+      forwardsAll: config.forward_headers === true,
+      hasCredentials: hasCredentials(config, target),
     },
     dropped,
     new HeaderEncoder(context),
@@ -69,6 +72,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     stopsAtFailure: context.stopsAtFailure ?? false,
     passThroughStatus: config.pass_through_status,
     trustsMetadata: config.trust_metadata,
+    repliesToSenders: context.routeInput?.replies ?? false,
     hasWaitingCallers: () => hasWaitingCallers(context),
     compress,
     codings: new Codings(),

@@ -1,18 +1,14 @@
 import type { Target } from "@mqb/net/http-client";
 import { configuredValue, type Logger, type Metadata } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
-import { METHOD, METHOD_HEADERS, PATH, PATH_HEADERS, QUERY, SENSITIVE } from "../wire/headers.ts";
+import { METHOD, METHOD_HEADERS, PATH, PATH_HEADERS, QUERY } from "../wire/headers.ts";
+import { hasLogin, isConfiguredCredential } from "./credentials.ts";
 
 /** The metadata that chooses what a request does. */
 const ORDERS = [METHOD, PATH, QUERY, ...METHOD_HEADERS, ...PATH_HEADERS];
-/** A `cookie_jar` exists to share its session among the requests of senders. */
-const CREDENTIALS: ReadonlySet<string> = new Set([...SENSITIVE].filter((name) => !name.startsWith("cookie")));
-
-/** The metadata whose effect depends on whether its sender or the configuration set it. */
-export const GUARDED_KEYS: readonly string[] = [...ORDERS, ...CREDENTIALS];
 
 const METHOD_KEYS: ReadonlySet<string> = new Set([METHOD, ...METHOD_HEADERS].map(canonicalName));
-const ALL_KEYS: ReadonlySet<string> = new Set(ORDERS.map(canonicalName));
+export const ORDER_KEYS: ReadonlySet<string> = new Set(ORDERS.map(canonicalName));
 
 /** CGI and its descendants give `x_a` and `X-A` the same name. */
 export function canonicalName(name: string): string {
@@ -32,7 +28,8 @@ export class OverridePolicy {
 
   constructor(config: HttpConfig, target: Target, log: Logger) {
     this.allowsAll = config.allow_override;
-    this.fixesAll = target.path !== "/" || hasCredentials(config, target);
+    const hasHeaders = Object.keys(config.custom_headers ?? {}).length > 0;
+    this.fixesAll = target.path !== "/" || hasHeaders || hasLogin(config, target);
     this.fixesMethod = config.method != null;
     this.log = log;
   }
@@ -59,16 +56,11 @@ export class OverridePolicy {
   private fixedKeys(metadata: Metadata): ReadonlySet<string> | undefined {
     if (this.allowsAll) return undefined;
     const isConfigured = (key: string): boolean => configuredValue(metadata, key) !== undefined;
-    if (this.fixesAll || isConfigured(PATH) || isConfigured(QUERY)) return ALL_KEYS;
+    if (this.fixesAll || isConfigured(PATH) || isConfigured(QUERY)) return ORDER_KEYS;
     for (const key of metadata.keys()) {
-      if (CREDENTIALS.has(key.toLowerCase()) && isConfigured(key)) return ALL_KEYS;
+      // A `cookie_jar` exists to share its session among the requests of senders.
+      if (isConfiguredCredential(metadata, key) && !/cookie/i.test(key)) return ORDER_KEYS;
     }
     return this.fixesMethod || isConfigured(METHOD) ? METHOD_KEYS : undefined;
   }
-}
-
-/** Any custom header may be a key. */
-function hasCredentials(config: HttpConfig, { login }: Target): boolean {
-  const credentials = login ?? config.basic_auth ?? config.oauth2 ?? config.webhook_signature ?? config.tls?.cert_file;
-  return credentials != null || Object.keys(config.custom_headers ?? {}).length > 0;
 }

@@ -21,9 +21,9 @@ import {
   type MessageBatch,
   type Metadata,
   type MqbError,
+  type Outcome,
   onAbort,
   once,
-  type Outcome,
   type Publisher,
   replied,
   type Slice,
@@ -65,6 +65,8 @@ export interface SinkSettings {
   readonly trustsMetadata: boolean;
   /** See `OpenContext.stopsAtFailure`. Requests that are in flight still complete. */
   readonly stopsAtFailure: boolean;
+  /** A response may go back to the sender of its message. */
+  readonly repliesToSenders: boolean;
   /** The route reads from an HTTP input whose callers wait for the outcome. */
   readonly hasWaitingCallers: () => boolean;
   /** The codec of request bodies, and the minimum size to compress. */
@@ -246,9 +248,9 @@ class BatchSend {
 
   private callOf(index: number, payload: Uint8Array, own: Metadata): Call {
     this.signal.throwIfAborted();
-    const { overrides, method, pathTemplate, target: configured } = this.settings;
+    const { headers, overrides, method, pathTemplate, target: configured } = this.settings;
     const target = pathTemplate ? { ...configured, path: pathTemplate(this.batch, index) } : configured;
-    const metadata = overrides.apply(own);
+    const metadata = headers.withNamedCredentials(overrides.apply(own));
     return { index, payload, method: methodOf(metadata, method, target), path: pathOf(metadata, target), metadata };
   }
 
@@ -264,7 +266,14 @@ class BatchSend {
     let streamed: StreamedResponse | undefined;
     const consume = (head: ResponseHead) => {
       if (!stream || !this.isSuccess(head) || this.errorCode(head)) return undefined;
-      streamed = new StreamedResponse(head, { ...settings, batch, index, stream, signal });
+      streamed = new StreamedResponse(head, {
+        ...settings,
+        batch,
+        index,
+        stream,
+        signal,
+        withholdsCookies: this.withholdsCookies(call, head),
+      });
       return streamed.push;
     };
     let response: ExchangeResult;
@@ -323,8 +332,14 @@ class BatchSend {
         { target: target.display, reason: `the response reports a failure: ${failure}` },
         { hint: "check_response=false accepts every 2xx response" },
       );
-    const request = { batch: this.batch, index: call.index, dropped, trustsMetadata };
+    const withholdsCookies = this.withholdsCookies(call, response);
+    const request = { batch: this.batch, index: call.index, dropped, trustsMetadata, withholdsCookies };
     return replied(new ReplySource(request, response.status, response.headers, body, decoded !== undefined).message());
+  }
+
+  private withholdsCookies({ metadata }: Call, { headers }: ResponseHead): boolean {
+    const { settings } = this;
+    return settings.repliesToSenders && "set-cookie" in headers && settings.headers.ownsCookies(metadata);
   }
 
   /** The code of an error reply. With `pass_through_status`, a status that shows the failure is passed on like any other. */

@@ -1,13 +1,15 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { decodeValue } from "@mqb/net/http-client";
 import { acceptMetadata, Message, type MessageBatch, type MessageId, type Metadata } from "@mqb/sdk";
-import { ERROR_REPLY_KEY, type MessageSource } from "@mqb/sdk/unstable";
+import { ERROR_REPLY_KEY, type MessageSource, WITHHELD_PREFIX } from "@mqb/sdk/unstable";
 import { type DroppedHeaders, OWN_KEYS, STATUS, VERSION } from "../wire/headers.ts";
 
 /** How the headers of a response become metadata. */
 export interface ResponseOptions {
   readonly dropped: DroppedHeaders;
   readonly trustsMetadata: boolean;
+  /** The cookies are the route's session, so the reply has them only under `WITHHELD_PREFIX`. */
+  readonly withholdsCookies: boolean;
 }
 
 /** A response as a message with the id of its request. The metadata is created on first access. */
@@ -62,7 +64,7 @@ export class ReplySource implements MessageSource {
 export function responseMetadata(
   status: number,
   headers: IncomingHttpHeaders,
-  { dropped, trustsMetadata }: ResponseOptions,
+  { dropped, trustsMetadata, withholdsCookies }: ResponseOptions,
 ): Map<string, string> {
   const received = new Map<string, string>();
   for (const [name, value] of Object.entries(headers)) {
@@ -77,6 +79,11 @@ export function responseMetadata(
   for (const key of OWN_KEYS) metadata.delete(key);
   // Only `pass_through_status` gets here with an error reply, which must then remain a response.
   metadata.delete(ERROR_REPLY_KEY);
+  const cookies = metadata.get("set-cookie");
+  if (withholdsCookies && cookies !== undefined) {
+    metadata.delete("set-cookie");
+    metadata.set(`${WITHHELD_PREFIX}set-cookie`, cookies);
+  }
   metadata.set(VERSION, "HTTP/1.1");
   metadata.set(STATUS, String(status));
   return metadata;

@@ -1,17 +1,9 @@
 import { decodeValue } from "@mqb/net/http-client";
 import type { Request } from "@mqb/net/http-listener";
-import { acceptMetadata, SOURCE_PREFIX, unpackMetadata } from "@mqb/sdk";
+import { acceptMetadata, unpackMetadata } from "@mqb/sdk";
+import { addReceivedHeader, isCredentialName, maskTokens, stripCredentials, WITHHELD_PREFIX } from "@mqb/sdk/unstable";
 import { isForwarded } from "../wire/forwarded.ts";
-import {
-  type DroppedHeaders,
-  isSensitive,
-  METHOD,
-  OWN_KEYS,
-  PATH,
-  QUERY,
-  TRAILER_PREFIX,
-  VERSION,
-} from "../wire/headers.ts";
+import { type DroppedHeaders, METHOD, OWN_KEYS, PATH, QUERY, TRAILER_PREFIX, VERSION } from "../wire/headers.ts";
 import type { SourceContext, TlsInfo } from "./context.ts";
 
 const COOKIE_SEPARATORS: ReadonlyMap<string, string> = new Map([
@@ -31,11 +23,11 @@ export function requestMetadata(
   const metadata = new Map<string, string>();
   const add = (raw: readonly string[], prefix: string): void => {
     const headers = readHeaders(raw, dropped);
-    if (settings.trustsMetadata) unpackMetadata(headers, (name) => isSensitive(name.toLowerCase()));
+    if (settings.trustsMetadata) unpackMetadata(headers, isCredentialName);
     for (const [name, value] of acceptMetadata(headers, settings.trustsMetadata)) {
       if (name.startsWith(TRAILER_PREFIX) || OWN_KEYS.has(name) || settings.required?.names.includes(name)) continue;
       if (settings.forwarded && !isForwarded(name.toLowerCase(), settings.forwarded)) continue;
-      metadata.set(isSensitive(name) ? `${SOURCE_PREFIX}http_${name}` : prefix + name, value);
+      addReceivedHeader(metadata, name, value, prefix + name);
     }
   };
   add(request.rawHeaders, "");
@@ -44,12 +36,27 @@ export function requestMetadata(
   metadata.set(METHOD, request.method ?? "GET");
   metadata.set(PATH, path);
   metadata.set(QUERY, query);
+  withholdFromTarget(metadata, path, query, dropped);
   metadata.set(VERSION, request.httpVersionMajor === 2 ? "HTTP/2.0" : `HTTP/${request.httpVersion}`);
   if (tls) {
     metadata.set("tls_cipher_suite", tls.cipher);
     metadata.set("tls_protocol_version", tls.protocol);
   }
   return metadata;
+}
+
+function withholdFromTarget(metadata: Map<string, string>, path: string, query: string, dropped: DroppedHeaders): void {
+  // A token in the path is masked, because a proxy would send a message without a path to the wrong resource.
+  if (stripCredentials(PATH, path) === undefined) {
+    metadata.set(PATH, maskTokens(path)).set(`${WITHHELD_PREFIX}path`, path);
+  }
+
+  const stripped = stripCredentials(QUERY, query) ?? "";
+  if (stripped === query) return;
+  metadata.set(QUERY, stripped).set(`${WITHHELD_PREFIX}query`, query);
+  dropped.withheld(
+    `credentials in a query are removed from ${QUERY}; the whole query is in ${WITHHELD_PREFIX}query, and an http output sends it if forward_headers names ${QUERY}`,
+  );
 }
 
 function readHeaders(raw: readonly string[], dropped: DroppedHeaders): Map<string, string> {

@@ -1,5 +1,5 @@
+import { isCredentialName } from "@mqb/sdk/unstable";
 import type { HttpConfig } from "../config.ts";
-import { isSensitive } from "./headers.ts";
 
 /** The entries of `forward_headers` in lower case, or `undefined` if every header is forwarded. */
 export function forwardedHeaders({ forward_headers: names }: HttpConfig): string[] | undefined {
@@ -10,6 +10,7 @@ export function forwardedHeaders({ forward_headers: names }: HttpConfig): string
 /** Whether a lowercase header name matches an entry. A prefix does not match credentials. */
 export function isForwarded(name: string, forwarded: readonly string[]): boolean {
   return forwarded.some(
-    (entry) => entry === name || (entry.endsWith("*") && name.startsWith(entry.slice(0, -1)) && !isSensitive(name)),
+    (entry) =>
+      entry === name || (entry.endsWith("*") && name.startsWith(entry.slice(0, -1)) && !isCredentialName(name)),
   );
 }

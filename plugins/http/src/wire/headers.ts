@@ -30,28 +30,6 @@ export const OWN_KEYS: ReadonlySet<string> = new Set([
   "tls_protocol_version",
 ]);
 
-/** Credential headers. They are stored under `SOURCE_PREFIX`, so that sinks do not forward them. */
-export const SENSITIVE: ReadonlySet<string> = new Set([
-  "authorization",
-  "proxy-authorization",
-  "cookie",
-  "cookie2",
-  "x-api-key",
-  "api-key",
-  "apikey",
-  "x-auth-token",
-  "x-access-token",
-  "x-csrf-token",
-  "x-xsrf-token",
-  "x-amz-security-token",
-  "x-goog-api-key",
-  "x-vault-token",
-]);
-
-export function isSensitive(name: string): boolean {
-  return SENSITIVE.has(name);
-}
-
 /** The metadata of one item of a streamed body. `shared` is that of all its items. */
 export function itemMetadata(
   shared: Metadata,
@@ -67,6 +45,7 @@ export function itemMetadata(
 /** Counts header values that are lost in the conversion from or to metadata, and warns once per cause. */
 export class DroppedHeaders {
   private count = 0;
+  private hasWithheld = false;
   private readonly warned = new Set<string>();
   private readonly outgoing: string;
   private readonly context: Pick<OpenContext, "log">;
@@ -93,6 +72,13 @@ export class DroppedHeaders {
 
   notText(name: string): void {
     this.record("header", name, "is not valid UTF-8 and is omitted from the metadata");
+  }
+
+  /** Logs once that something is omitted on purpose. It is not counted. */
+  withheld(message: string): void {
+    if (this.hasWithheld) return;
+    this.hasWithheld = true;
+    this.context.log.info(message);
   }
 
   private record(noun: string, name: string, problem: string): void {

@@ -1,5 +1,5 @@
-import { exactJson, isSecretName, type Redactor } from "@mqb/config";
-import { Message } from "@mqb/core/plugin";
+import { exactJson, type Redactor } from "@mqb/config";
+import { Message, stripCredentials } from "@mqb/core/plugin";
 import { jsonEquals, parseJson } from "@mqb/json";
 import { parse } from "yaml";
 import * as z from "zod";
@@ -83,7 +83,7 @@ function compare(want: Expected, { sink, message }: Written, redactor: Redactor)
   for (const [key, value] of Object.entries(want.metadata)) {
     const actual = message.metadata.get(key);
     if (actual === value) continue;
-    const shown = actual === undefined ? "none" : JSON.stringify(isSecretName(key) ? "***" : redactor.text(actual));
+    const shown = actual === undefined ? "none" : JSON.stringify(redactor.text(stripCredentials(key, actual) ?? "***"));
     found.push(`expected metadata ${key} to be ${JSON.stringify(redactor.text(value))}, got ${shown}`);
   }
   return found;
