@@ -34,6 +34,27 @@ describe("the client of a connector", () => {
     expect([stale.status!().healthy, fresh.status!().healthy, clients.length]).toEqual([false, true, 2]);
   });
 
+  it("names each endpoint's own target when it fails or cannot connect", async () => {
+    const target = ({ queue }: Config) => `queue ${queue}`;
+    const openBoth = ({ openSink }: ReturnType<typeof fakeConnector>) =>
+      ["a", "b"].map((queue) => openSink({ ...CONFIG, queue }));
+
+    const working = fakeConnector({ sink, target, client: { shareBy: ["url"] } as never });
+    const sinks = await Promise.all(openBoth(working));
+    working.clients[0]!.fail(new Error("reset"));
+    expect(sinks.map((opened) => opened.status!().error)).toEqual([
+      expect.stringContaining("queue a"),
+      expect.stringContaining("queue b"),
+    ]);
+
+    const connect = () => Promise.reject(new Error("refused"));
+    const refusing = fakeConnector({ sink, target, client: { shareBy: ["url"], connect } as never });
+    expect(await Promise.allSettled(openBoth(refusing))).toMatchObject([
+      { reason: { message: "cannot connect to queue a" } },
+      { reason: { message: "cannot connect to queue b", code: "MQB_CONNECT_FAILED", hint: expect.any(String) } },
+    ]);
+  });
+
   it("is released if the endpoint fails to open", async () => {
     const { openSink, clients } = withClient({});
     await expect(openSink({ ...CONFIG, queue: "missing" })).rejects.toMatchObject({ code: "MQB_NOT_FOUND" });

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import { type MqbError, type OpenContext, orAborted, type Shared } from "@mqb/core/plugin";
-import type { ProbeContext } from "../commands/probe.ts";
+import { isMqbError, MqbError, type OpenContext, orAborted, type Shared } from "@mqb/core/plugin";
 import { bestEffort, once } from "../async.ts";
+import type { ProbeContext } from "../commands/probe.ts";
 import { type Classifier, classifyError, errors } from "../errors.ts";
 import { startPings } from "./ping.ts";
 import type { ClientOptions, Connect, Connection, ConnectorContext } from "./types.ts";
@@ -21,6 +21,8 @@ export interface ClientDefinition<Config, Client> {
 
 interface ManagedClient<Client> {
   readonly client: Client;
+  /** That of the endpoint that connected the client, which its failure names. */
+  readonly target: string;
   readonly state: { failure?: MqbError };
   readonly listeners: Set<(error: MqbError) => void>;
   readonly close: () => Promise<void>;
@@ -66,7 +68,7 @@ export async function connectClient<Config, Client>(
         },
       );
     }
-    return { client, state, listeners, close: once(() => close(client)) };
+    return { client, target, state, listeners, close: once(() => close(client)) };
   } catch (error) {
     connecting.then(close).catch(() => {});
     context.signal.throwIfAborted();
@@ -85,6 +87,7 @@ export async function acquireClient<Config, Client>(
 ): Promise<Connection<Config, Client>> {
   const { shareBy } = definition.client;
   const fields = typeof shareBy === "function" ? shareBy(config, context) : shareBy;
+  const target = definition.target(config, context);
   let shared: Shared<ManagedClient<Client>>;
   let evict = (): void => {};
   if (fields) {
@@ -92,19 +95,26 @@ export async function acquireClient<Config, Client>(
     const settings = JSON.stringify(fields.map((field) => config[field] ?? null));
     const key = `${definition.name} ${createHash("sha256").update(settings).digest("hex")}`;
     // Current holders keep a failed client until they close, so eviction changes the key.
-    const cache = context.local(key, () => ({ generation: 0 }));
+    const cache = context.local(key, () => ({ generation: 0, connecting: target }));
     const { generation } = cache;
     evict = () => {
       if (cache.generation === generation) cache.generation += 1;
     };
-    const create = () => connectClient(definition, config, context, evict);
-    shared = await context.share(`${key} ${generation}`, create, (managed) => managed.close());
+    const create = () => {
+      cache.connecting = target;
+      return connectClient(definition, config, context, evict);
+    };
+    try {
+      shared = await context.share(`${key} ${generation}`, create, (managed) => managed.close());
+    } catch (error) {
+      throw isMqbError(error) ? withTarget(error, cache.connecting, target) : error;
+    }
   } else {
     const value = await connectClient(definition, config, context);
     shared = { value, release: value.close };
   }
   const { client, state, listeners } = shared.value;
-  const target = definition.target(config, context);
+  const ownFailure = (failure: MqbError): MqbError => withTarget(failure, shared.value.target, target);
   const registered: ((error: MqbError) => void)[] = [];
   return {
     config,
@@ -113,18 +123,27 @@ export async function acquireClient<Config, Client>(
     classify(error) {
       const classified = classifyError(error, target, definition.classify);
       if (EVICTING_CODES.has(classified.code)) evict();
-      return classified;
+      return classified === state.failure ? ownFailure(classified) : classified;
     },
     onFailure(listener) {
-      if (state.failure) return listener(state.failure);
-      listeners.add(listener);
-      registered.push(listener);
+      if (state.failure) return listener(ownFailure(state.failure));
+      const notify = (failure: MqbError): void => listener(ownFailure(failure));
+      listeners.add(notify);
+      registered.push(notify);
     },
     release() {
       for (const listener of registered) listeners.delete(listener);
       return shared.release();
     },
   };
+}
+
+/** The failure of a shared client names the endpoint that connected it. Each of the others reports its own target. */
+function withTarget(error: MqbError, connecting: string, own: string): MqbError {
+  if (connecting === own || !error.message.includes(connecting)) return error;
+  const message = error.message.replace(connecting, () => own);
+  // The spread copies the hint and the other options.
+  return new MqbError(error.code, error.kind, message, { ...error, cause: error.cause });
 }
 
 /** Connects and calls `open`. If that fails or is aborted, releases the connection and throws a classified error. */
