@@ -108,8 +108,16 @@ await withServer("nats", url, () => {
       await fixture.publish(["bad", "good"]);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input(fixture.config);
-      const { texts } = await receive(consumer, 4, (text) => (text === "bad" ? nack(new Error("always")) : ack()), 1);
-      expect(texts.sort()).toEqual(["bad", "bad", "bad", "good"]);
+      const [first] = (await receive(consumer, 1, undefined, 1)).deliveries;
+      // The server applies requests and nacks concurrently, and prefers redeliveries. A route's backoff lets the request for the
+      // next message go first; without one, the nack can overtake it.
+      await eventually(
+        () => consumer.status?.().details?.["unacknowledged"] === 2,
+        "the next message to be prefetched",
+      );
+      await first!.commit([nack(new Error("always"))]);
+      const { texts } = await receive(consumer, 3, (text) => (text === "bad" ? nack(new Error("always")) : ack()), 1);
+      expect([first!.batch.at(0).text(), ...texts]).toEqual(["bad", "good", "bad", "bad"]);
     });
 
     it("rejects a commit after close", async () => {
@@ -254,6 +262,22 @@ await withServer("nats", url, () => {
       const later = second.messages.map((message) => message.text());
       expect(new Set([...sent, ...later]).size).toBe(2000);
       expect(later.filter((text) => sent.includes(text))).toEqual([]);
+    });
+
+    it("passes more failing messages than a batch and its prefetch hold", async () => {
+      await using fixture = await TestStream.with(0);
+      await fixture.publish(["bad", "bad", "bad", "good"]);
+      const sink = new CollectingPublisher();
+      sink.failWhen((message) => (message.text() === "bad" ? new Error("always") : undefined));
+      const route = bridge(sink).route("r", {
+        startup_timeout_ms: 60_000,
+        input: { nats: fixture.config },
+        output: { sink: {} },
+        batch_size: 1,
+      });
+      await route.start();
+      await sink.collected(1).finally(() => route.stop({ graceMs: 0 }));
+      expect(sink.messages.map((message) => message.text())).toEqual(["good"]);
     });
 
     it("drains a stream to its end without waiting for the idle timeout", async () => {
