@@ -104,7 +104,28 @@ const old = {
   env: (runtime) => ({ MQB_TEST_NATS_OLD_URL: address(runtime, "main") }),
 };
 
-export default [open, spare, secured, old];
+const ROUTE_PORTS = [26452, 26455, 26458];
+
+/**
+ * One server per node, so that a test can kill one of them.
+ * @type {import("../services-lib/server.mjs").Server[]}
+ */
+const nodes = ROUTE_PORTS.map((route, index) => ({
+  ...current(),
+  name: `nats-node${index + 1}`,
+  description: `Node ${index + 1} of a JetStream cluster of three`,
+  ports: { main: route - 2, monitor: route - 1, route },
+  start(runtime) {
+    const routes = ROUTE_PORTS.map((port) => `"nats://127.0.0.1:${port}"`).join(", ");
+    const cluster = `cluster { name: mqb, listen: "127.0.0.1:${runtime.ports["route"]}", routes: [${routes}] }`;
+    return run(runtime, BINARY, "main", "monitor", cluster);
+  },
+  // The full check needs a quorum, and the other nodes may start later.
+  ready: (runtime) => healthy(runtime, "monitor", "?js-enabled-only=true"),
+  env: (runtime) => ({ [`MQB_TEST_NATS_NODE${index + 1}_URL`]: address(runtime, "main") }),
+}));
+
+export default [open, spare, secured, old, ...nodes];
 
 function current() {
   return { packages: ["openssl"], isInstalled: () => existsSync(BINARY), install: build };
@@ -159,8 +180,8 @@ async function run(runtime, binary, role, monitor, more = "") {
  * @param {Runtime} runtime
  * @param {string} monitor
  */
-async function healthy(runtime, monitor) {
-  const response = await fetch(`http://127.0.0.1:${runtime.ports[monitor]}/healthz`, {
+async function healthy(runtime, monitor, query = "") {
+  const response = await fetch(`http://127.0.0.1:${runtime.ports[monitor]}/healthz${query}`, {
     signal: AbortSignal.timeout(2000),
   });
   if (!response.ok) throw new Error(`the health check returned ${response.status}: ${await response.text()}`);

@@ -16,6 +16,7 @@ const STREAM_FIELDS = [
   "stream_max_messages",
   "stream_max_bytes",
   "stream_replicas",
+  "domain",
 ] as const;
 
 export function check(config: NatsConfig, { side }: CheckContext): readonly Diagnostic[] {
@@ -48,12 +49,19 @@ function checkNames(config: NatsConfig, side: CheckContext["side"], report: Diag
     if (side === "input") return "only an output can use a template";
     return subjectProblem(subject.replace(/\$\{[^}]*\}/g, "x"));
   };
-  for (const field of ["subject", "stream", "durable"] as const) {
+  for (const field of ["subject", "stream", "durable", "domain"] as const) {
     const value = config[field];
     const problem = value && (field === "subject" ? checkSubject(value) : nameProblem(value));
     if (problem) report.error(field, `nats.${field} ${JSON.stringify(value)} is invalid: ${problem}`);
   }
-  const { stream_subject: captured, subject } = config;
+  const { inbox_prefix: prefix, stream_subject: captured, subject } = config;
+  const prefixProblem = prefix && subjectProblem(prefix);
+  if (prefixProblem)
+    report.error(
+      "inbox_prefix",
+      `nats.inbox_prefix ${JSON.stringify(prefix)} is invalid: ${prefixProblem}`,
+      "for the permission _INBOX_app.>, write _INBOX_app",
+    );
   if (captured == null || subject == null) return;
   const isIncluded = (hasTokens(subject) ? overlap : covers)(captured, patternOf(subject));
   const problem = subjectProblem(captured, { wildcards: true }) ?? (isIncluded ? undefined : `it omits ${subject}`);

@@ -9,6 +9,7 @@ export const DEFAULTS = {
   streamMaxMessages: 1_000_000,
   streamMaxBytes: 1024 ** 3,
   prefetchCount: 10_000,
+  inboxPrefix: "_INBOX",
 } as const;
 
 /** The value of a stream limit that has none. */
@@ -72,6 +73,21 @@ export const natsSchema = z
       examples: ["/etc/mqb/bridge.creds"],
     }),
     tls: tlsSchema.nullish().meta({ description: "TLS settings. A `tls://` url also enables TLS." }),
+    tls_first: flag.meta({
+      default: false,
+      description: "Start with the TLS handshake, for a server with `handshake_first` or a TLS proxy. Enables TLS.",
+    }),
+    inbox_prefix: text.meta({
+      default: DEFAULTS.inboxPrefix,
+      description:
+        "The prefix of the subjects on which mqb receives responses. The user must be allowed to subscribe to `<prefix>.>`.",
+      examples: ["_INBOX_billing"],
+    }),
+    domain: text.meta({
+      description:
+        "The JetStream domain of the stream, such as that of the hub if `url` is a leaf node. Default: that of the server.",
+      examples: ["hub"],
+    }),
     request_reply: flag.meta({
       ...output,
       default: false,
@@ -173,7 +189,7 @@ export const natsSchema = z
       ...input,
       default: DEFAULTS.prefetchCount,
       description:
-        "Maximum number of unacknowledged messages (the consumer's `max_ack_pending`). With `no_jetstream`: the size of the receive buffer (default 65,536); overflow is dropped and counted.",
+        "Maximum number of unacknowledged messages (the consumer's `max_ack_pending`); the default is lowered to the server's limit. With `no_jetstream`: the size of the receive buffer (default 65,536); overflow is dropped and counted.",
     }),
     max_deliveries: count.meta({
       ...input,
@@ -189,7 +205,7 @@ export const natsSchema = z
   .meta({
     "x-mqb-groups": {
       common: "url subject stream durable start_from no_jetstream",
-      connection: "nkey_seed creds_file",
+      connection: "nkey_seed creds_file tls_first inbox_prefix domain",
       "stream creation": "stream_subject stream_max_messages stream_max_bytes stream_replicas",
       "request and reply": "request_reply request_timeout_ms",
     },
@@ -207,6 +223,20 @@ export const natsSchema = z
 export type NatsOptions = z.input<typeof natsSchema>;
 /** A validated configuration. */
 export type NatsConfig = z.output<typeof natsSchema>;
+
+/** The options that select a connection and a JetStream domain. */
+export const CONNECTION_FIELDS = [
+  "url",
+  "username",
+  "password",
+  "token",
+  "nkey_seed",
+  "creds_file",
+  "tls",
+  "tls_first",
+  "inbox_prefix",
+  "domain",
+] as const satisfies readonly (keyof NatsConfig)[];
 
 /** Returns a field that the schema leaves optional but the endpoint needs. */
 export function required(config: NatsConfig, field: "subject" | "stream"): string {

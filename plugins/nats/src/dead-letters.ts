@@ -1,16 +1,16 @@
 import { codeOf, hasTokens } from "@mqb/sdk";
 import type { RetainedLog } from "@mqb/sdk/commands";
-import { type NatsConfig, UNLIMITED } from "./config.ts";
+import { CONNECTION_FIELDS, type NatsConfig, UNLIMITED } from "./config.ts";
 import { natsErrors } from "./errors.ts";
 import { hasWildcard } from "./subjects.ts";
 
 export function deadLetterStore(config: NatsConfig, suffix: string): RetainedLog | string {
-  const { url, username, password, token, nkey_seed, creds_file, tls, stream_replicas, subject: letters } = config;
+  const { stream_replicas, subject: letters } = config;
   if (config.no_jetstream || config.request_reply) return "core NATS retains no messages";
   if (letters == null || hasTokens(letters) || hasWildcard(letters)) return "it writes to more than one subject";
   // A suffix would be captured by the stream of the letters, and reach its consumers.
   const subject = suffix ? `mqb${suffix}.${letters}` : letters;
-  const shared = { url, username, password, token, nkey_seed, creds_file, tls, subject };
+  const shared = { ...Object.fromEntries(CONNECTION_FIELDS.map((field) => [field, config[field]])), subject };
   const limits = { stream_max_messages: UNLIMITED, stream_max_bytes: UNLIMITED, stream_replicas };
   return {
     input: { ...shared, subscriber_mode: true, peek: true },

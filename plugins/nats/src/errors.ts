@@ -32,10 +32,43 @@ export const API_CODES = {
   workQueueHasConsumer: 10_099,
   workQueueFilterInUse: 10_100,
   streamSealed: 10_109,
+  maxAckPendingTooHigh: 10_121,
 } as const;
 
 export function apiCode(error: unknown): number | undefined {
   return (error as Partial<NatsError> | undefined)?.api_error?.err_code;
+}
+
+/** An operation that the server's permissions do not allow. */
+export interface Denial {
+  readonly operation: "publish" | "subscribe";
+  readonly subject: string;
+}
+
+export function toDenial({ operation, subject }: NonNullable<NatsError["permissionContext"]>): Denial {
+  return { operation: operation === "publish" ? "publish" : "subscribe", subject: unquote(subject) };
+}
+
+/** The server escapes quotes, backslashes and unprintable characters in the subject of a denial, mostly as JSON does. */
+function unquote(subject: string): string {
+  try {
+    return JSON.parse(`"${subject}"`) as string;
+  } catch {
+    return subject;
+  }
+}
+
+export function permissionDenied(target: string, { operation, subject }: Denial): MqbError {
+  const failure = { target, reason: `the user may not ${operation} to ${subject}` };
+  if (operation === "publish" || !subject.startsWith("_INBOX")) return errors.PERMISSION_DENIED(failure);
+  return errors.PERMISSION_DENIED(failure, {
+    hint: "set inbox_prefix to the user's own inbox, or grant the permission",
+  });
+}
+
+/** Whether the user may not send a request. A denied inbox does not count, because nothing works without one. */
+export function isDeniedRequest(error: unknown): boolean {
+  return (error as Partial<NatsError> | undefined)?.permissionContext?.operation === "publish";
 }
 
 export function jetStreamDisabled(target: string): MqbError {
@@ -46,7 +79,7 @@ export function jetStreamDisabled(target: string): MqbError {
 }
 
 export const classify: Classifier = (error, target) => {
-  const { code, message, api_error: api, chainedError } = (error ?? {}) as Partial<NatsError>;
+  const { code, message, api_error: api, chainedError, permissionContext } = (error ?? {}) as Partial<NatsError>;
   if (api) return classifyApiError(api, target);
   switch (code) {
     case "AUTHORIZATION_VIOLATION":
@@ -56,7 +89,7 @@ export const classify: Classifier = (error, target) => {
     case "BAD_CREDS":
       return "AUTH_FAILED";
     case "PERMISSIONS_VIOLATION":
-      return "PERMISSION_DENIED";
+      return permissionContext ? permissionDenied(target, toDenial(permissionContext)) : "PERMISSION_DENIED";
     case "CONNECTION_REFUSED":
       return errors.CONNECT_FAILED({ target }, { cause: chainedError ?? error });
     case "CONNECTION_CLOSED":
@@ -81,6 +114,11 @@ function classifyApiError({ code: status, err_code: code, description }: ApiErro
     return errors.INVALID_CONFIG(failure, {
       hint: "a work queue has one consumer per subject; set durable to its name",
     });
+  if (code === API_CODES.maxAckPendingTooHigh)
+    return errors.INVALID_CONFIG(
+      { target, reason: `prefetch_count is too high: ${failure.reason}` },
+      { hint: "lower prefetch_count to the server's limit, or remove it" },
+    );
   if (status === 404) return errors.NOT_FOUND(failure);
   return status >= 500 ? errors.UNAVAILABLE(failure) : errors.INVALID_CONFIG(failure);
 }

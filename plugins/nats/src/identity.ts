@@ -1,10 +1,10 @@
 import { addressOf, type EndpointIdentity, type RawConfig } from "@mqb/sdk/commands";
 import type { NatsConfig } from "./config.ts";
 
-export function identity({ url, stream, subject }: NatsConfig): EndpointIdentity {
+export function identity({ url, domain, stream, subject }: NatsConfig): EndpointIdentity {
   // A subject belongs to one stream, so naming that stream changes nothing. A wildcard can match several.
   const isLiteral = subject != null && !/[*>]/.test(subject);
-  return { server: addressOf(url, 4222).server, subject, stream: isLiteral ? undefined : stream };
+  return { server: addressOf(url, 4222).server, domain, subject, stream: isLiteral ? undefined : stream };
 }
 
 export function restartWarning(written: RawConfig): string | undefined {

@@ -1,5 +1,3 @@
-import { identity, restartWarning } from "./identity.ts";
-import { backlog } from "./source/backlog.ts";
 import { API_VERSION, type ControlKey, defineConnector, definePlugin } from "@mqb/sdk";
 import { check } from "./check.ts";
 import { client, type NatsClient } from "./client.ts";
@@ -7,9 +5,11 @@ import { type NatsConfig, type NatsOptions, natsSchema } from "./config.ts";
 import { copy, examples, traits } from "./copy.ts";
 import { deadLetterStore } from "./dead-letters.ts";
 import { classify } from "./errors.ts";
+import { identity, restartWarning } from "./identity.ts";
 import { probe } from "./probe.ts";
 import { parseServers } from "./servers.ts";
 import { sink } from "./sink.ts";
+import { backlog } from "./source/backlog.ts";
 import { source } from "./source/source.ts";
 import { ALL_SUBJECTS } from "./subjects.ts";
 
@@ -84,9 +84,10 @@ export default definePlugin({
     nameField: "subject",
     messaging: ({ subject, durable }) => ({ destination: subject, group: durable }),
     uri: { schemes: ["nats"], path: "subject" },
-    target({ url, subject, stream }) {
+    target({ url, domain, subject, stream }) {
       const name = subject === ALL_SUBJECTS && stream != null ? `stream ${stream}` : `subject ${subject}`;
-      return `the NATS ${name} at ${parseServers(url).list.join(",")}`;
+      const inDomain = domain == null ? "" : ` in the domain ${domain}`;
+      return `the NATS ${name}${inDomain} at ${parseServers(url).list.join(",")}`;
     },
     client,
     classify,

@@ -2,7 +2,7 @@ import type { ClientContext } from "@mqb/sdk";
 import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import type { NatsClient } from "./client.ts";
 import { type NatsConfig, required } from "./config.ts";
-import { Streams } from "./streams.ts";
+import { DENIED, Streams, unlessDenied } from "./streams.ts";
 import { durableName } from "./subjects.ts";
 
 type Context = ProbeContext & ClientContext<NatsConfig, NatsClient>;
@@ -13,7 +13,14 @@ export async function probe(context: Context): Promise<ProbeResult[]> {
   const identity = `nats ${config.stream ?? ""} ${config.subject ?? ""}`;
   const server = { ...passed("version", `nats-server ${client.connection.info?.version}`), identity };
   if (config.no_jetstream || (side === "output" && config.request_reply)) return [server];
-  return [server, ...(await probeStream(await Streams.of(context), context))];
+
+  const streams = await Streams.of(context);
+  const inspected = await unlessDenied(probeStream(streams, context));
+  const results =
+    inspected === DENIED ? [passed("exists", "not checked: the user may not inspect the stream")] : inspected;
+  if (side === "input" && config.stream != null && (await unlessDenied(streams.find(config.stream))))
+    results.push(await probeConsumer(streams, config));
+  return [server, ...results];
 }
 
 async function probeStream(streams: Streams, { config, side }: Context): Promise<ProbeResult[]> {
@@ -23,13 +30,17 @@ async function probeStream(streams: Streams, { config, side }: Context): Promise
   if (stream) {
     const subjects = stream.config.subjects?.join(", ") ?? "other streams";
     const detail = `the stream ${name} has ${stream.state.messages} messages from ${subjects}`;
-    if (side === "input") return [passed("exists", detail), await probeConsumer(streams, config)];
-    if (streams.captures(stream)) return [passed("exists", detail)];
+    if (side === "input" || streams.captures(stream)) return [passed("exists", detail)];
   }
   const other = side === "output" || name == null ? await streams.findBySubject() : undefined;
   if (other !== undefined) return [passed("exists", `the stream ${other} captures ${subject}`)];
   if (name != null && !stream)
-    return [passed("exists", `the route will create the stream ${name} for ${streams.subjectForNew(name)}`)];
+    return [
+      passed(
+        "exists",
+        `the route will create the stream ${name} for ${streams.subjectForNew(name)}${streams.domainNote}`,
+      ),
+    ];
   const hint = stream ? `use a subject of the stream ${name}` : "set stream to create one, or no_jetstream: true";
   return [{ check: "exists", ok: false, detail: `no stream captures ${subject}`, hint }];
 }

@@ -54,7 +54,7 @@ export class Requests<Item extends Outgoing> {
     const { client, clock } = context;
     this.context = context;
     this.options = options;
-    this.inbox = client.nats.createInbox();
+    this.inbox = client.createInbox();
     this.capacityFreed = new Notifier(clock);
     const subscription = client.connection.subscribe(`${this.inbox}.*.*`, {
       callback: (error, response) => {
@@ -64,6 +64,12 @@ export class Requests<Item extends Outgoing> {
     });
     this.unsubscribe = () => subscription.unsubscribe();
     this.stopWatching = onAbort(client.closed, () => this.failWhere(client.closed.reason, () => true));
+  }
+
+  /** @throws If the user may not subscribe to the inbox, in which case every request would be sent again and again. */
+  async verifyInbox(): Promise<void> {
+    await this.context.client.flush();
+    if (this.inboxError) throw this.inboxError;
   }
 
   async send(records: readonly Item[], signal: AbortSignal): Promise<Outcome[]> {
@@ -95,11 +101,17 @@ export class Requests<Item extends Outgoing> {
     }
   }
 
-  /** Fails the matching records that are still waiting. */
-  failWhere(error: unknown, matches: (record: Item) => boolean): void {
-    for (const batch of this.batches.values())
-      for (const [index, record] of batch.records.entries())
-        if (matches(record)) this.settle(batch, index, failed(error));
+  /** Fails the matching records that are still waiting, and returns whether any record matched. */
+  failWhere(error: unknown, matches: (record: Item) => boolean): boolean {
+    let hasMatch = false;
+    for (const batch of this.batches.values()) {
+      for (const [index, record] of batch.records.entries()) {
+        if (!matches(record)) continue;
+        this.settle(batch, index, failed(error));
+        hasMatch = true;
+      }
+    }
+    return hasMatch;
   }
 
   close(): void {

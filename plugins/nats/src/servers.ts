@@ -26,6 +26,11 @@ export function parseServers(url: string): Servers {
   for (const server of splitList(url).map((part) => part.trim())) {
     if (server === "") continue;
     const [, scheme = "nats", rest = ""] = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/is.exec(server)!;
+    if (/^wss?$/i.test(scheme))
+      throw invalid(
+        `NATS over WebSocket (${scheme}://) is not supported`,
+        "use the server's client port, as in nats://host:4222 or tls://host:4222, or a leaf node that connects over WebSocket",
+      );
     if (!/^(nats|tls)$/i.test(scheme)) throw invalid(`the scheme ${scheme}:// is not supported`);
     tls ||= scheme.toLowerCase() === "tls";
     const at = rest.lastIndexOf("@");
@@ -60,11 +65,11 @@ function parseHost(text: string): string {
   return `${host}:${port}`;
 }
 
-function invalid(reason: string): Error {
-  return errors.INVALID_URL(
-    { target: "the nats endpoint", reason },
-    { hint: "use nats://host:4222 or tls://host:4222, and separate the servers of a cluster with commas" },
-  );
+function invalid(
+  reason: string,
+  hint = "use nats://host:4222 or tls://host:4222, and separate the servers of a cluster with commas",
+): Error {
+  return errors.INVALID_URL({ target: "the nats endpoint", reason }, { hint });
 }
 
 /**
@@ -72,12 +77,34 @@ function invalid(reason: string): Error {
  * `localhost`, so in that case the certificate must match one of the configured addresses.
  */
 export function identityCheck(list: readonly string[]): typeof checkServerIdentity {
-  const hosts = list.map((server) => server.slice(0, server.lastIndexOf(":")).replace(/^\[|\]$/g, ""));
+  const hosts = list.map(hostOf);
   const addresses = hosts.filter((host) => isIP(host) !== 0);
   return (name: string, certificate: PeerCertificate) => {
     const isUnnamed = name === "localhost" && addresses.length > 0;
     const candidates = isUnnamed ? [...addresses, ...hosts.filter((host) => host === name)] : [name];
-    const mismatches = candidates.map((host) => checkServerIdentity(host, certificate));
-    return mismatches.includes(undefined) ? undefined : mismatches[0];
+    return checkAnyHost(candidates, certificate);
   };
+}
+
+/**
+ * Creates the TLS host name check for an announced node, whose certificate must name a configured host. A server announces
+ * its nodes before the handshake, so an attacker could add one with a valid public certificate. The node's own name therefore
+ * counts only with a private authority.
+ */
+export function announcedIdentityCheck(
+  list: readonly string[],
+  node: string,
+  hasPrivateAuthority: boolean,
+): typeof checkServerIdentity {
+  const hosts = (hasPrivateAuthority ? [...list, node] : list).map(hostOf);
+  return (_name, certificate) => checkAnyHost(hosts, certificate);
+}
+
+function checkAnyHost(hosts: readonly string[], certificate: PeerCertificate): Error | undefined {
+  const mismatches = hosts.map((host) => checkServerIdentity(host, certificate));
+  return mismatches.includes(undefined) ? undefined : mismatches[0];
+}
+
+function hostOf(server: string): string {
+  return server.slice(0, server.lastIndexOf(":")).replace(/^\[|\]$/g, "");
 }

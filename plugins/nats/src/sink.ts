@@ -3,8 +3,8 @@ import {
   batchSink,
   type ConnectorContext,
   DEDUPLICATED,
-  describeError,
   Destination,
+  describeError,
   errors,
   failed,
   hashId,
@@ -16,18 +16,18 @@ import {
   type Publisher,
   replied,
   type Sink,
-  wrapPublisher,
   type Writer,
+  wrapPublisher,
 } from "@mqb/sdk";
 import { decodeErrorReply, messageEditor, PACKED_METADATA } from "@mqb/sdk/unstable";
 import type { ApiError, Msg } from "nats";
-import { type NatsClient, permissionDenied } from "./client.ts";
+import type { NatsClient } from "./client.ts";
 import { DEFAULTS, type NatsConfig, required } from "./config.ts";
 import { DEDUP_HEADER, HeaderCodec, ID_HEADER, messageSize, originalSubject, quote, statusOf } from "./convert.ts";
-import { classifyPublishError, natsErrors } from "./errors.ts";
+import { classifyPublishError, natsErrors, permissionDenied } from "./errors.ts";
 import { MAX_IN_FLIGHT, type Outgoing, publish, Requests } from "./requests.ts";
 import { fromServiceError } from "./service-error.ts";
-import { Streams } from "./streams.ts";
+import { DENIED, Streams, unlessDenied } from "./streams.ts";
 import { ALL_SUBJECTS, covers, hasWildcard, patternOf, untrustedSubjectProblem, withoutPrefix } from "./subjects.ts";
 
 /** Marks the deletion of a key in a key-value bucket. */
@@ -45,6 +45,7 @@ interface NatsRecord extends Outgoing {
 interface PublishAck {
   readonly error?: ApiError;
   readonly stream?: unknown;
+  readonly domain?: unknown;
   readonly seq?: unknown;
   readonly duplicate?: unknown;
 }
@@ -69,7 +70,7 @@ const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
       ? undefined
       : new Destination(subject, context, (name) => untrustedSubjectProblem(name, pattern));
     const usesStream = !config.request_reply && !config.no_jetstream;
-    const requireCaptured = usesStream ? await openStream(context) : undefined;
+    const checks = usesStream ? await openStream(context) : {};
     // The server may execute the headers that the configuration names.
     const configured = [...Object.keys(config.headers ?? {}), ...(config.msg_id == null ? [] : [DEDUP_HEADER])];
     const setsId = configured.includes(DEDUP_HEADER);
@@ -80,7 +81,10 @@ const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
     const copiesBucket = destination === undefined && subject.startsWith("$KV.");
     const codec = new HeaderCodec(context);
     const edit = messageEditor(context, { msg_id: { key: DEDUP_HEADER } });
-    const transport = openTransport(context, codec);
+    const transport = await openTransport(context, codec, checks);
+    // A leaf node does not forward the subjects of buckets, except through the API of their domain.
+    const bucketPrefix =
+      usesStream && client.remoteDomain !== undefined && subject.startsWith("$KV.") ? `${client.apiPrefix}.` : "";
     return {
       ...transport,
       slowStep: config.request_reply ? context.slowStep(CONCURRENT_REQUESTS) : undefined,
@@ -90,7 +94,7 @@ const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
       toRecord(batch, index) {
         const [id, metadata, payload] = [batch.id(index), batch.metadata(index), batch.payload(index)];
         const to = destination?.resolve(batch, index) ?? subjectOf(metadata, config)!;
-        requireCaptured?.(to);
+        checks.subject?.(to);
         // The stream that holds the message has already seen its `Nats-Msg-Id`, and would discard the copy.
         const needsOwnId =
           mayReadOwnStream && !setsId && metadata.has(DEDUP_HEADER) && originalSubject(metadata) !== to;
@@ -101,28 +105,62 @@ const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
         headers[ID_HEADER] = [id.replaceAll("-", "")];
         if (deduplicates && needsOwnId) headers[DEDUP_HEADER] = [hashId(`${to} ${metadata.get(DEDUP_HEADER)}`)];
         else if (deduplicates && !headers[DEDUP_HEADER]?.[0]) headers[DEDUP_HEADER] = headers[ID_HEADER];
-        return { id, subject: to, payload, headers };
+        return { id, subject: bucketPrefix + to, payload, headers };
       },
       details: () => ({ ...transport.details?.(), ...codec.details }),
     };
   },
 });
 
-/** Finds or creates the stream. With `strict_stream`, returns a function that throws for a subject of another stream. */
-async function openStream(context: Context): Promise<((subject: string) => void) | undefined> {
+/** What could not be verified for all messages when the output opened. */
+interface StreamChecks {
+  /** Throws for a subject of another stream. */
+  readonly subject?: (subject: string) => void;
+  /** Returns the error for a message that this stream has stored, if it should not have. */
+  readonly storedIn?: (stream: string) => Error | undefined;
+}
+
+/** Finds or creates the stream. */
+async function openStream(context: Context): Promise<StreamChecks> {
   const { config, target } = context;
   const streams = await Streams.of(context);
-  await streams.ensureForOutput(context);
-  const subjects = config.strict_stream ? await streams.requireStorage() : undefined;
+  if (!(await streams.ensureForOutput(context))) return withoutInspection(context, streams);
+  const subjects = config.strict_stream ? await unlessDenied(streams.requireStorage()) : undefined;
+  if (subjects === DENIED) return withoutInspection(context, streams);
+
   const pattern = patternOf(required(config, "subject"));
-  if (!subjects || subjects.some((captured) => covers(captured, pattern))) return undefined;
-  return (subject) => {
+  if (!subjects || subjects.some((captured) => covers(captured, pattern))) return {};
+  const requireCaptured = (subject: string): void => {
     if (subjects.some((captured) => covers(captured, subject))) return;
     const reason = `the stream ${config.stream} captures ${subjects.join(", ")}, but not ${quote(subject)}`;
     throw errors.REJECTED(
       { target, reason },
       { hint: "add the subject to the stream, or read only matching subjects" },
     );
+  };
+  return { subject: requireCaptured };
+}
+
+/** For a user who may only publish, the acks show whether a stream stores the messages, and which one. */
+function withoutInspection({ config, log, target }: Context, streams: Streams): StreamChecks {
+  const { stream: expected, strict_stream: isStrict, delayed_ack: isDelayed } = config;
+  const permissions = expected == null ? `${streams.infoSubject("*")} and STREAM.NAMES` : streams.infoSubject(expected);
+  const unknown = `cannot inspect the stream of ${target} without permission for ${permissions}`;
+  if (isDelayed) log.warn(`${unknown}; with delayed_ack, messages are lost if no stream stores them`);
+  else if (isStrict) log.warn(`${unknown}; if it has interest retention and no consumer, it discards the messages`);
+  if (expected == null) return {};
+
+  let hasWarned = false;
+  return {
+    storedIn(stream) {
+      if (stream === expected) return undefined;
+      const reason = `a message was stored in the stream ${stream}, not in ${expected}`;
+      if (isStrict)
+        return errors.INVALID_CONFIG({ target, reason }, { hint: `use another subject, or set stream=${stream}` });
+      if (!hasWarned) log.warn(reason);
+      hasWarned = true;
+      return undefined;
+    },
   };
 }
 
@@ -179,7 +217,7 @@ function noResponder(subject: string, configuredSubject: string | null | undefin
   );
 }
 
-function openTransport(context: Context, codec: HeaderCodec): Transport {
+async function openTransport(context: Context, codec: HeaderCodec, checks: StreamChecks): Promise<Transport> {
   const { config, target } = context;
   if (config.request_reply) {
     const ms = config.request_timeout_ms ?? DEFAULTS.requestTimeoutMs;
@@ -201,7 +239,7 @@ function openTransport(context: Context, codec: HeaderCodec): Transport {
     );
   }
   if (config.no_jetstream) return unconfirmed(context);
-  if (config.delayed_ack) return delayedAcks(context);
+  if (config.delayed_ack) return delayedAcks(context, checks);
   return confirmed(
     context,
     new Requests<NatsRecord>(context, {
@@ -209,7 +247,7 @@ function openTransport(context: Context, codec: HeaderCodec): Transport {
       isIdleTimeout: true,
       timeoutError: ({ subject }) =>
         errors.TIMEOUT({ target, reason: `the stream sent no ack for ${ACK_TIMEOUT_MS} ms` }, streamHint(subject)),
-      toOutcome: (response, { subject }) => ackOutcome(response, target, subject),
+      toOutcome: (response, { subject }) => ackOutcome(response, context, checks, subject),
     }),
   );
 }
@@ -223,8 +261,16 @@ function streamHint(subject: string | undefined): { readonly hint: string } {
   return { hint: `check that a stream captures ${name}; for core subscribers only, set no_jetstream=true` };
 }
 
-/** Returns `undefined` for a response that is not from a stream: core subscribers of the subject can reply too. */
-function ackOutcome(response: Msg, target: string, subject?: string): Outcome | undefined {
+/**
+ * Returns `undefined` for a response that is not from the stream: core subscribers of the subject can reply too, and so can a
+ * stream in another domain.
+ */
+function ackOutcome(
+  response: Msg,
+  { config, target }: Context,
+  checks: StreamChecks,
+  subject?: string,
+): Outcome | undefined {
   if (statusOf(response) === 503)
     return failed(
       errors.UNAVAILABLE(
@@ -233,9 +279,12 @@ function ackOutcome(response: Msg, target: string, subject?: string): Outcome | 
       ),
     );
   try {
-    const { error, stream, seq, duplicate } = response.json<PublishAck>();
+    const { error, stream, domain, seq, duplicate } = response.json<PublishAck>();
     if (error) return typeof error.code === "number" ? failed(classifyPublishError(error, target)) : undefined;
     if (typeof stream !== "string" || typeof seq !== "number") return undefined;
+    if (config.domain != null && domain !== config.domain) return undefined;
+    const misplaced = checks.storedIn?.(stream);
+    if (misplaced) return failed(misplaced);
     return duplicate === true ? DEDUPLICATED : ACCEPTED;
   } catch {
     return undefined;
@@ -243,10 +292,17 @@ function ackOutcome(response: Msg, target: string, subject?: string): Outcome | 
 }
 
 /** A write completes when every message has a response. */
-function confirmed({ client, target }: Context, requests: Requests<NatsRecord>): Transport {
+async function confirmed({ client, target }: Context, requests: Requests<NatsRecord>): Promise<Transport> {
+  try {
+    await requests.verifyInbox();
+  } catch (error) {
+    requests.close();
+    throw error;
+  }
+
   const stopListening = client.onDenied((denial) => {
-    if (denial.operation === "publish")
-      requests.failWhere(permissionDenied(target, denial), ({ subject }) => subject === denial.subject);
+    if (denial.operation !== "publish") return false;
+    return requests.failWhere(permissionDenied(target, denial), ({ subject }) => subject === denial.subject);
   });
   return {
     write: (records, signal) => requests.send(records, signal),
@@ -258,13 +314,16 @@ function confirmed({ client, target }: Context, requests: Requests<NatsRecord>):
 }
 
 /** A write completes when the server has read the messages. */
-function unconfirmed({ client, config, target }: Context, reply?: string): Transport {
-  const pattern = patternOf(required(config, "subject"));
+function unconfirmed({ client, target }: Context, reply?: string): Transport {
   return {
     async write(records) {
       const denied = new Set<string>();
+      let written: Set<string> | undefined;
       const stopListening = client.onDenied(({ operation, subject }) => {
-        if (operation === "publish" && covers(pattern, subject)) denied.add(subject);
+        if (operation !== "publish") return false;
+        denied.add(subject);
+        written ??= new Set(records.map((record) => record.subject));
+        return written.has(subject);
       });
       try {
         for (const record of records) publish(client, record, reply);
@@ -273,17 +332,21 @@ function unconfirmed({ client, config, target }: Context, reply?: string): Trans
         stopListening();
       }
       if (denied.size === 0) return undefined;
-      return records.map(({ subject }) =>
-        denied.has(subject) ? failed(permissionDenied(target, { operation: "publish", subject })) : ACCEPTED,
-      );
+
+      // A denial names a subject after the server has mapped it, so one that no endpoint knows may concern any message.
+      const unknown = [...denied].find((subject) => !written?.has(subject) && !client.isClaimed(subject));
+      return records.map((record) => {
+        const subject = denied.has(record.subject) ? record.subject : unknown;
+        return subject === undefined ? ACCEPTED : failed(permissionDenied(target, { operation: "publish", subject }));
+      });
     },
   };
 }
 
 /** Does not wait for the stream's acks, but reports the messages that it rejects or never acknowledges. */
-function delayedAcks(context: Context): Transport {
+function delayedAcks(context: Context, checks: StreamChecks): Transport {
   const { client, clock, log, target } = context;
-  const inbox = client.nats.createInbox();
+  const inbox = client.createInbox();
   const transport = unconfirmed(context, inbox);
   const allAcked = new Notifier(clock);
   let unacked = 0;
@@ -293,7 +356,7 @@ function delayedAcks(context: Context): Transport {
   const subscription = client.connection.subscribe(inbox, {
     callback(error, response) {
       inboxError ??= error ?? undefined;
-      const outcome = error ? undefined : ackOutcome(response, target);
+      const outcome = error ? undefined : ackOutcome(response, context, checks);
       if (outcome?.type === "deduplicated" && duplicates++ === 0)
         log.warn(`${target} discarded a message sent with delayed_ack as a duplicate`);
       if (outcome?.type === "failed")

@@ -3,10 +3,22 @@ import { creationLog, type ProvisionContext } from "@mqb/sdk/unstable";
 import type { ConsumerInfo, JetStreamManager, NatsError, StreamInfo } from "nats";
 import type { NatsClient } from "./client.ts";
 import { DEFAULTS, type NatsConfig, required } from "./config.ts";
-import { API_CODES, apiCode, jetStreamDisabled } from "./errors.ts";
+import { API_CODES, apiCode, isDeniedRequest, jetStreamDisabled } from "./errors.ts";
 import { ALL_SUBJECTS, covers, hasWildcard, nameProblem, overlap, patternOf } from "./subjects.ts";
 
 type Context = ClientContext<NatsConfig, NatsClient> & Pick<OpenContext, "log">;
+
+/** The result of an inspection that the user may not make. */
+export const DENIED: unique symbol = Symbol("denied");
+
+export async function unlessDenied<T>(inspection: Promise<T>): Promise<T | typeof DENIED> {
+  try {
+    return await inspection;
+  } catch (error) {
+    if (isDeniedRequest(error)) return DENIED;
+    throw error;
+  }
+}
 
 /** Looks up and creates the streams of an endpoint. */
 export class Streams {
@@ -25,7 +37,20 @@ export class Streams {
   }
 
   static async of(context: Context): Promise<Streams> {
-    return new Streams(await context.client.connection.jetstreamManager({ checkAPI: false }), context);
+    const { connection, apiPrefix } = context.client;
+    return new Streams(await connection.jetstreamManager({ apiPrefix, checkAPI: false }), context);
+  }
+
+  /** The permission that inspecting a stream needs. */
+  infoSubject(name: string): string {
+    return `${this.context.client.apiPrefix}.STREAM.INFO.${name}`;
+  }
+
+  /** Names the domain that is used because none is configured. On a leaf node, the user may mean that of the hub. */
+  get domainNote(): string {
+    const { client, config } = this.context;
+    const domain = config.domain == null ? client.serverDomain : undefined;
+    return domain ? ` in the server's own JetStream domain ${domain}; to use a stream of another one, set domain` : "";
   }
 
   find(name: string): Promise<StreamInfo | undefined> {
@@ -46,7 +71,10 @@ export class Streams {
       .catch((): string[] => []);
     const known = names.length > 0 ? `; the streams include ${names.slice(0, 10).join(", ")}` : "";
     const hint = `check the name, which is case-sensitive${known}`;
-    throw errors[code]({ target: this.context.target, reason: `the stream ${name} does not exist` }, { hint });
+    throw errors[code](
+      { target: this.context.target, reason: `the stream ${name} does not exist${this.domainNote}` },
+      { hint },
+    );
   }
 
   /** The streams that capture some of the endpoint's subjects. */
@@ -87,17 +115,17 @@ export class Streams {
     );
   }
 
-  /** Finds or creates the stream of an input. An existing stream is never modified. */
-  provision(name: string, context: ProvisionContext): Promise<StreamInfo> {
-    const create = (): Promise<StreamInfo> => this.create(name);
-    return provision(context, { name: `the stream ${name}`, find: () => this.find(name), create });
-  }
-
-  /** Like `provision`, but also verifies that the stream can contain the input's subject. */
-  async ensure(name: string, context: ProvisionContext): Promise<StreamInfo> {
-    const stream = await this.provision(name, context);
-    this.requireOverlap(stream);
-    return stream;
+  /**
+   * Finds or creates the stream of an input. An existing stream is never modified.
+   * @returns `undefined` if the user may not inspect the stream, which must then exist.
+   */
+  async provisionIfAllowed(name: string, context: ProvisionContext): Promise<StreamInfo | undefined> {
+    const stream = await provision<StreamInfo | typeof DENIED>(context, {
+      name: `the stream ${name}`,
+      find: () => unlessDenied(this.find(name)),
+      create: () => this.create(name),
+    });
+    return stream === DENIED ? undefined : stream;
   }
 
   /** @throws A `config` error if the stream cannot contain the input's subject. */
@@ -124,19 +152,27 @@ export class Streams {
     return config.stream == null ? undefined : stream.subjects;
   }
 
-  /** Verifies that a stream captures the subject of an output, and creates the configured one if none does. */
-  async ensureForOutput(context: ProvisionContext): Promise<void> {
+  /**
+   * Verifies that a stream captures the subject of an output, and creates the configured one if none does.
+   * @returns `false` if the user may not inspect the streams.
+   */
+  async ensureForOutput(context: ProvisionContext): Promise<boolean> {
     const { stream } = this.context.config;
-    await provision<unknown>(context, {
+    const found = await provision<unknown>(context, {
       name: `the stream of ${this.pattern}`,
-      find: () => this.isCaptured(),
-      create: () => this.ensure(stream!, context),
+      find: () => unlessDenied(this.isCaptured()),
+      create: async () => {
+        const created = await this.provisionIfAllowed(stream!, context);
+        if (created) this.requireOverlap(created);
+        return created ?? DENIED;
+      },
     });
+    return found !== DENIED;
   }
 
   /** Resolves with `false` if the configured stream has to be created. */
-  private async isCaptured(): Promise<boolean> {
-    const { config, target } = this.context;
+  private async isCaptured(): Promise<boolean | typeof DENIED> {
+    const { config } = this.context;
     const name = config.stream;
     const configured = name == null ? undefined : await this.find(name);
     if (configured && this.captures(configured)) return true;
@@ -147,16 +183,26 @@ export class Streams {
     }
     // A template can also match the subjects of unrelated streams.
     const isBroad = this.isTemplate || (config.strict_stream && this.pattern === ALL_SUBJECTS);
-    const other = isBroad && name != null ? undefined : await this.findBySubject();
+    const other = isBroad && name != null ? undefined : await unlessDenied(this.findBySubject());
+    // The server rejects a new stream whose subjects overlap those of another one.
+    if (other === DENIED) return name == null || configured ? DENIED : false;
     if (other !== undefined) {
       if (name != null && name !== other) this.reportOtherStream(other);
-    } else if (name == null) {
-      const namesake = nameProblem(this.pattern) ? undefined : await this.find(this.pattern);
-      if (namesake) throw this.notCaptured(namesake);
-      const hint = "set stream=NAME to create one, or no_jetstream=true to publish without storing";
-      throw errors.INVALID_CONFIG({ target, reason: "no stream captures the subject" }, { hint });
-    } else if (configured) throw this.notCaptured(configured);
-    return other !== undefined;
+      return true;
+    }
+    if (name == null) throw await this.noStream();
+    if (configured) throw this.notCaptured(configured);
+    return false;
+  }
+
+  /** The error for an output that names no stream, if none captures its subject. The subject may be the name of one. */
+  private async noStream(): Promise<Error> {
+    const namesake = nameProblem(this.pattern) ? undefined : await unlessDenied(this.find(this.pattern));
+    if (namesake && namesake !== DENIED) return this.notCaptured(namesake);
+    return errors.INVALID_CONFIG(
+      { target: this.context.target, reason: `no stream captures the subject${this.domainNote}` },
+      { hint: "set stream=NAME to create one, or no_jetstream=true to publish without storing" },
+    );
   }
 
   private reportOtherStream(other: string): void {
@@ -185,6 +231,7 @@ export class Streams {
         `created the stream ${name}, which discards its oldest messages beyond ${DEFAULTS.streamMaxMessages} messages or 1 GiB; set stream_max_messages and stream_max_bytes to change this`,
       );
     } else creationLog(log).info(`created the stream ${name} with the subjects ${created.config.subjects.join(", ")}`);
+    if (this.domainNote) log.warn(`created the empty stream ${name}${this.domainNote}`);
     const cluster = client.connection.info?.cluster;
     if (cluster && config.stream_replicas == null) {
       const warning = `created the stream ${name} with one replica on the cluster ${cluster}`;
@@ -209,8 +256,13 @@ export class Streams {
     } catch (error) {
       if (apiCode(error) === expected) return undefined;
       client.closed.throwIfAborted();
-      const isDisabled = (error as NatsError).code === "503" && !client.connection.info?.jetstream;
-      throw isDisabled && apiCode(error) === undefined ? jetStreamDisabled(target) : error;
+      if ((error as NatsError).code !== "503" || apiCode(error) !== undefined) throw error;
+      if (client.remoteDomain !== undefined)
+        throw errors.UNAVAILABLE(
+          { target, reason: `the JetStream domain ${client.remoteDomain} does not respond` },
+          { hint: "check the name of the domain, and that the leaf node is connected to it" },
+        );
+      throw client.connection.info?.jetstream ? error : jetStreamDisabled(target);
     }
   }
 }

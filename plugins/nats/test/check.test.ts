@@ -34,6 +34,8 @@ describe("a nats configuration", () => {
     ["input", "start_from", { stream: "a", start_from: -1, deliver_policy: "new" }],
     ["input", "peek", { stream: "a", no_jetstream: true, peek: true }],
     ["output", "stream_subject", { subject: "a.b", stream: "a", stream_subject: "b.>" }],
+    ["output", "inbox_prefix", { subject: "a", inbox_prefix: "_INBOX_a.>" }],
+    ["output", "domain", { subject: "a", domain: "a.b" }],
     ["output", "subjekt", { subjekt: "a" }],
   ])("of an %s is rejected for its %s", (side, field, config) => {
     const errors = problems(side, config).filter(({ level }) => level === "error");

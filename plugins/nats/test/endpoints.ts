@@ -1,11 +1,14 @@
 import {
+  batchOf,
   type Clock,
   type Consumer,
   type Delivery,
   type Disposition,
+  Message,
   type Publisher,
   systemClock,
 } from "@mqb/core/plugin";
+import type { ProbeResult } from "@mqb/sdk/commands";
 import { type FakeContext, type FakeContextOverrides, fakeContext, type RecordingLogger } from "@mqb/testkit";
 import type { NatsConfig, NatsOptions } from "../src/config.ts";
 import { natsSchema } from "../src/config.ts";
@@ -34,6 +37,15 @@ export class Endpoints implements AsyncDisposable {
     const publisher = await nats.output!.open(parsed(config), { ...this.context, side: "output" });
     this.opened.push(publisher);
     return publisher;
+  }
+
+  /** The results of `mqb doctor`. */
+  async probe(config: NatsOptions, side: "input" | "output"): Promise<readonly ProbeResult[]> {
+    return await nats.commands!.probe!(parsed(config), { ...this.context, side });
+  }
+
+  get warnings(): string {
+    return this.context.log.at("warn").join("\n");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -72,4 +84,13 @@ export async function receive(
 export async function receivesNothing(consumer: Consumer, ms: number): Promise<boolean> {
   const { batch } = await consumer.receive(10, AbortSignal.timeout(ms));
   return batch.length === 0;
+}
+
+/** Sends one message per text, and returns the error of each, or the type of its outcome. */
+export async function send(publisher: Publisher, ...texts: string[]): Promise<unknown[]> {
+  const outcomes = await publisher.send(batchOf(texts.map((text) => new Message(text))), forever);
+  return texts.map((_, index) => {
+    const outcome = outcomes?.[index];
+    return outcome?.type === "failed" ? outcome.error : (outcome?.type ?? "accepted");
+  });
 }

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { TempDir, within } from "@mqb/testkit";
+import { eventually, TempDir, within } from "@mqb/testkit";
 
 const CACHE = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
 const BINARY = process.env["MQB_TEST_NATS_SERVER"] ?? join(CACHE, "mqb-services", "nats-server-2.15.3", "nats-server");
@@ -18,9 +18,11 @@ export class PrivateServer implements AsyncDisposable {
   /** A temporary directory that is removed with the server. */
   readonly dir: string;
   private child: ChildProcess;
+  private readonly readLog: () => string;
   private readonly folder: TempDir;
 
-  private constructor(port: number, child: ChildProcess, folder: TempDir) {
+  private constructor(port: number, child: ChildProcess, folder: TempDir, readLog: () => string) {
+    this.readLog = readLog;
     this.port = port;
     this.child = child;
     this.folder = folder;
@@ -32,8 +34,19 @@ export class PrivateServer implements AsyncDisposable {
     const file = join(folder.path, "nats.conf");
     const store = JSON.stringify(join(folder.path, "js"));
     await writeFile(file, `${config.replaceAll("@STORE@", store)}\n`);
-    const { port, child } = await run(file, -1);
-    return new PrivateServer(port, child, folder);
+    const { port, child, readLog } = await run(file, -1);
+    return new PrivateServer(port, child, folder, readLog);
+  }
+
+  /** The port that the server chose for a listener with port -1. */
+  async portOf(listener: "route" | "leafnode"): Promise<number> {
+    const line = new RegExp(`Listening for ${listener} connections on [\\d.]+:(\\d+)\\n`);
+    await eventually(() => line.test(this.readLog()), `the ${listener} listener`);
+    return Number(line.exec(this.readLog())?.[1]);
+  }
+
+  kill(): Promise<void> {
+    return kill(this.child);
   }
 
   /** Kills the server and restarts it on the same port with its data. */
@@ -66,6 +79,7 @@ export class PrivateServer implements AsyncDisposable {
 }
 
 async function kill(child: ChildProcess): Promise<void> {
+  if (child.exitCode !== null || child.signalCode !== null) return;
   const ended = once(child, "exit");
   child.kill("SIGKILL");
   await ended;
@@ -75,7 +89,7 @@ async function kill(child: ChildProcess): Promise<void> {
 async function run(
   file: string,
   requestedPort: number,
-): Promise<{ readonly port: number; readonly child: ChildProcess }> {
+): Promise<{ readonly port: number; readonly child: ChildProcess; readLog(): string }> {
   const child = spawn(BINARY, ["-c", file, "-a", "127.0.0.1", "-p", `${requestedPort}`], {
     stdio: ["ignore", "ignore", "pipe"],
   });
@@ -88,5 +102,5 @@ async function run(
     });
     child.on("exit", () => reject(new Error(`the server has ended: ${log}`)));
   });
-  return { port: await within(listening, "the start of the server"), child };
+  return { port: await within(listening, "the start of the server"), child, readLog: () => log };
 }

@@ -25,6 +25,7 @@ describe("parseServers", () => {
   it.each([
     ["http://h:4222", "http://"],
     ["ws://h", "ws://"],
+    ["wss://h", "WebSocket"],
     ["", "no server"],
     ["nats://", "no host"],
     ["nats://h:70000", "70000"],

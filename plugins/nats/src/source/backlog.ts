@@ -1,7 +1,8 @@
 import type { BacklogContext, SourceBacklog } from "@mqb/sdk";
 import type { NatsClient } from "../client.ts";
 import { type NatsConfig, required } from "../config.ts";
-import { Streams } from "../streams.ts";
+import { API_CODES, apiCode } from "../errors.ts";
+import { DENIED, Streams, unlessDenied } from "../streams.ts";
 import { covers, durableName } from "../subjects.ts";
 import { locateStream } from "./locate.ts";
 
@@ -18,11 +19,15 @@ export async function backlog(probing: BacklogContext<NatsConfig, NatsClient>): 
       ? await locateStream(context)
       : { stream: config.stream, subject: required(config, "subject") };
   const streams = await Streams.of(context);
-  const info = await streams.find(stream);
-  if (!info) return undefined;
-  const consumer = await streams.findConsumer(stream, config.durable ?? durableName(stream, subject));
+  // The consumer comes first, because the server logs each request that the user may not send.
+  const name = config.durable ?? durableName(stream, subject);
+  const consumer = await streams.findConsumer(stream, name).catch((error: unknown) => {
+    if (apiCode(error) !== API_CODES.streamNotFound) throw error;
+  });
   if (consumer) return { messages: consumer.num_pending + consumer.num_ack_pending };
   if (config.start_from != null || (config.deliver_policy ?? "all") !== "all") return undefined;
+  const info = await unlessDenied(streams.find(stream));
+  if (!info || info === DENIED) return undefined;
   if (info.config.subjects?.every((one) => covers(subject, one))) return { messages: info.state.messages };
   if ((info.state.num_subjects ?? 0) > MAX_SUBJECTS) return undefined;
   const { state } = await streams.manager.streams.info(stream, { subjects_filter: subject });

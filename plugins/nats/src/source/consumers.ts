@@ -1,9 +1,10 @@
 import { type ConnectorContext, errors, provision } from "@mqb/sdk";
 import { isRoutePosition } from "@mqb/sdk/commands";
 import { logStart } from "@mqb/sdk/unstable";
-import type { AckPolicy, ConsumerConfig, ConsumerInfo, DeliverPolicy, StreamInfo } from "nats";
+import type { AckPolicy, ConsumerConfig, ConsumerInfo, DeliverPolicy, NatsError, StreamInfo } from "nats";
 import type { NatsClient } from "../client.ts";
 import { DEFAULTS, type NatsConfig, required, UNLIMITED } from "../config.ts";
+import { API_CODES, apiCode } from "../errors.ts";
 import type { Streams } from "../streams.ts";
 import { ALL_SUBJECTS, covers, durableName, hasWildcard } from "../subjects.ts";
 import { StoredMessages } from "./stored.ts";
@@ -18,29 +19,45 @@ const INACTIVE_THRESHOLD_NANOS = 5 * 60 * 1e9;
  * agree with the options that are set explicitly.
  */
 export async function openDurable(streams: Streams, context: Context): Promise<ConsumerInfo> {
-  const { config, log, route, target } = context;
+  const { config } = context;
   const [stream, subject] = [required(config, "stream"), required(config, "subject")];
-  const isNamed = config.durable != null;
   const name = config.durable ?? durableName(stream, subject);
-  // An omitted subject defaults to the route name. A named consumer does not need one.
-  const unchecked = isNamed && subject === route ? await streams.find(stream) : undefined;
-  if (unchecked) await streams.provision(stream, context);
-  const info = unchecked ?? (await streams.ensure(stream, context));
-  const { subjects } = info.config;
+  const needsSubject = !isSubjectOptional(context);
+  const info = await streams.provisionIfAllowed(stream, context);
+  if (info && needsSubject) streams.requireOverlap(info);
   const found = await streams.findConsumer(stream, name);
   const consumer = await provision(context, {
     name: `the consumer ${name}`,
     isPosition: true,
     find: async () => found,
     async create() {
-      if (unchecked) await streams.ensure(stream, context);
-      return streams.manager.consumers.add(stream, { ...(await newConsumer(context, info)), durable_name: name });
+      if (info && !needsSubject) streams.requireOverlap(info);
+      return addConsumer(streams, context, { ...(await newConsumer(streams, context, info)), durable_name: name });
     },
   });
   logConsumerStart(context, name, found);
-  if (!found) return consumer;
+  return found ? adopt(streams, context, found, info) : consumer;
+}
 
-  const existing = found.config;
+/** An omitted subject defaults to the route name. A named consumer that exists does not need one. */
+function isSubjectOptional({ config, route }: Context): boolean {
+  return config.durable != null && config.subject === route;
+}
+
+/**
+ * Verifies that an existing consumer agrees with the configuration.
+ * @param info `undefined` if the user may not inspect the stream.
+ */
+async function adopt(
+  streams: Streams,
+  context: Context,
+  found: ConsumerInfo,
+  info: StreamInfo | undefined,
+): Promise<ConsumerInfo> {
+  const { config, log, target } = context;
+  const { name, stream_name: stream, config: existing } = found;
+  const subject = required(config, "subject");
+  const isNamed = config.durable != null;
   const mismatch = (field: string, actual: unknown, expected: unknown): Error =>
     errors.INVALID_CONFIG(
       { target, reason: `the consumer ${name} exists with ${field} ${String(actual)} instead of ${String(expected)}` },
@@ -49,13 +66,17 @@ export async function openDurable(streams: Streams, context: Context): Promise<C
   if (existing.deliver_subject) throw mismatch("deliver_subject", existing.deliver_subject, "none");
   if ((existing.ack_policy as string) !== "explicit") throw mismatch("ack_policy", existing.ack_policy, "explicit");
   if (existing.headers_only) throw mismatch("headers_only", true, false);
-  const filters = filtersOf(existing) ?? (isNamed ? subjects : undefined) ?? [">"];
+  const filters = filtersOf(existing) ?? (isNamed ? info?.config.subjects : undefined) ?? [">"];
   // A route that was given a wider subject would otherwise keep reading only the old one.
   const matches =
     isNamed && !(isRoutePosition(name) && filtersOf(existing))
-      ? unchecked || filters.every((filter) => covers(subject, filter))
+      ? isSubjectOptional(context) || filters.every((filter) => covers(subject, filter))
       : filters.join() === subject;
-  if (!matches) throw mismatch("filter_subject", filters.join(", "), subject);
+  // A named consumer without a filter reads the subjects of its stream, which may be unknown.
+  if (!matches && isNamed && !info && !filtersOf(existing)) {
+    const reason = `without permission for ${streams.infoSubject(stream)}, it is unknown whether all of them match ${subject}`;
+    log.warn(`the consumer ${name} delivers every message of the stream ${stream}; ${reason}`);
+  } else if (!matches) throw mismatch("filter_subject", filters.join(", "), subject);
   if (config.deliver_policy != null && (existing.deliver_policy as string) !== config.deliver_policy)
     throw mismatch("deliver_policy", existing.deliver_policy, config.deliver_policy);
   const { max_deliver: limit = -1 } = existing;
@@ -96,13 +117,14 @@ export class EphemeralPosition {
   async open(streams: Streams, context: Context, snapshot: StreamInfo | undefined): Promise<ConsumerInfo> {
     const { config } = context;
     const stream = required(config, "stream");
-    const info = await streams.ensure(stream, context);
+    const info = await streams.provisionIfAllowed(stream, context);
+    if (info) streams.requireOverlap(info);
     const found = this.name === undefined ? undefined : await streams.findConsumer(stream, this.name);
     if (found) return found;
     for (const sequence of this.unacked) this.highest = Math.min(this.highest!, sequence - 1);
     this.unacked.clear();
-    this.settings ??= await newConsumer(context, snapshot ?? info);
-    const created = await streams.manager.consumers.add(stream, {
+    this.settings ??= await newConsumer(streams, context, snapshot ?? info);
+    const created = await addConsumer(streams, context, {
       ...this.settings,
       // A load acknowledges nothing before it has read everything.
       ...(context.load?.holdsAcks && config.prefetch_count == null && { max_ack_pending: UNLIMITED }),
@@ -130,11 +152,40 @@ export function filtersOf({
   return single ? [single] : multiple;
 }
 
-async function newConsumer(context: Context, stream: StreamInfo): Promise<Partial<ConsumerConfig>> {
+/** Lowers the default `max_ack_pending` to the limit of the server, the account or the stream, which only the error reveals. */
+async function addConsumer(
+  streams: Streams,
+  context: Context,
+  settings: Partial<ConsumerConfig>,
+): Promise<ConsumerInfo> {
   const { config } = context;
-  const subject = required(config, "subject");
+  try {
+    return await streams.manager.consumers.add(required(config, "stream"), settings);
+  } catch (error) {
+    if (apiCode(error) !== API_CODES.maxAckPendingTooHigh || config.prefetch_count != null) throw error;
+    const limit = Number(/\d+$/.exec((error as NatsError).api_error?.description ?? "")?.[0]);
+    if (!(limit < (settings.max_ack_pending ?? 0))) throw error;
+    return addConsumer(streams, context, { ...settings, max_ack_pending: limit });
+  }
+}
+
+/** @param stream `undefined` if the user may not inspect it. */
+async function newConsumer(
+  streams: Streams,
+  context: Context,
+  stream: StreamInfo | undefined,
+): Promise<Partial<ConsumerConfig>> {
+  const { config, log } = context;
+  const [name, subject] = [required(config, "stream"), required(config, "subject")];
+  if (!stream && subject !== ALL_SUBJECTS) {
+    const permission = streams.infoSubject(name);
+    log.warn(`cannot verify that the stream ${name} captures ${subject} without permission for ${permission}`);
+  }
+
   const { start_from: from } = config;
-  const start = from == null ? undefined : await new StoredMessages(context, stream).startSequence(subject, from);
+  let start = typeof from === "number" && from > 0 ? from : undefined;
+  if (from != null && start === undefined)
+    start = await new StoredMessages(context, stream ?? (await streams.existing(name))).startSequence(subject, from);
   return {
     deliver_policy: (start ? "by_start_sequence" : (config.deliver_policy ?? "all")) as DeliverPolicy,
     ...(start && { opt_start_seq: start }),

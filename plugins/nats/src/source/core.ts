@@ -1,7 +1,8 @@
 import { type Message, type MqbError, pushSource } from "@mqb/sdk";
-import { type NatsClient, permissionDenied } from "../client.ts";
+import type { NatsClient } from "../client.ts";
 import { type NatsConfig, required } from "../config.ts";
 import { HeaderCodec, toMessage } from "../convert.ts";
+import { permissionDenied } from "../errors.ts";
 import { hasWildcard } from "../subjects.ts";
 import { Replier } from "./replier.ts";
 
@@ -53,8 +54,9 @@ export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
       },
     });
     const stopListening = client.onDenied((denial) => {
-      if (denial.operation === "publish") replier.denied(denial);
-      else if (denial.subject === subject) inbox.fail((denied ??= permissionDenied(target, denial)));
+      if (denial.operation === "publish") return replier.denied(denial);
+      if (denial.subject === subject) inbox.fail((denied ??= permissionDenied(target, denial)));
+      return false;
     });
     const close = (): void => {
       stopListening();

@@ -1,10 +1,10 @@
 import { type ConnectorContext, type Message, Notifier, orAborted, type Poller, sessionKey } from "@mqb/sdk";
 import type { ConsumerInfo, Msg, StreamInfo } from "nats";
-import { type NatsClient, permissionDenied } from "../client.ts";
+import type { NatsClient } from "../client.ts";
 import { DEFAULTS, type NatsConfig } from "../config.ts";
 import { deliveryInfo, HeaderCodec, type ReadOptions, toMessage } from "../convert.ts";
-import { natsErrors } from "../errors.ts";
-import type { Streams } from "../streams.ts";
+import { natsErrors, permissionDenied } from "../errors.ts";
+import { type Streams, unlessDenied } from "../streams.ts";
 import { fromStored, type StreamMessage } from "./browser.ts";
 import { EphemeralPosition, hasMultipleSubjects, openDurable } from "./consumers.ts";
 import { ConsumerPartition } from "./partition.ts";
@@ -141,9 +141,9 @@ class StreamPoller implements Poller<Received> {
     }
     this.stopListening = client.onDenied((denial) => {
       const { subject } = denial;
-      if (subject === this.puller.subject || this.isAckSubject(subject))
-        this.puller.fail(permissionDenied(target, denial));
-      else this.replier.denied(denial);
+      if (subject !== this.puller.subject && !this.isAckSubject(subject)) return this.replier.denied(denial);
+      this.puller.fail(permissionDenied(target, denial));
+      return true;
     });
     if (context.keepsOrder) {
       this.recentAcks = new RecentAcks();
@@ -309,7 +309,8 @@ class StreamPoller implements Poller<Received> {
     this.saveOrphans();
     if (context.config.peek) {
       state.orphans = [];
-      await this.streams.manager.consumers.delete(this.consumer.stream_name, this.consumer.name);
+      // Without the permission, the consumer expires by itself.
+      await unlessDenied(this.streams.manager.consumers.delete(this.consumer.stream_name, this.consumer.name));
     }
     if (state.orphans.length === 0) return;
     // This makes nats-server 2.9 discard the abandoned pull request, which would receive the nacked messages.

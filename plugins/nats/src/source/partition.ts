@@ -2,7 +2,7 @@ import { type Clock, errors, type OpenContext } from "@mqb/sdk";
 import type { OffsetRange, SourcePartition, SourcePosition } from "@mqb/sdk/unstable";
 import type { ConsumerInfo } from "nats";
 import type { DeliveryInfo } from "../convert.ts";
-import type { Streams } from "../streams.ts";
+import { DENIED, type Streams, unlessDenied } from "../streams.ts";
 import { filtersOf } from "./consumers.ts";
 
 /** A sink lists the messages above the ack floor one by one, so the floor must not lag far. */
@@ -27,9 +27,14 @@ export class ConsumerPartition implements SourcePartition {
   }
 
   static async open(
-    { manager }: Streams,
+    streams: Streams,
     { stream_name: stream, name, config, ack_floor: floor, delivered }: ConsumerInfo,
-    { clock, target, positionLink }: Pick<OpenContext, "clock" | "positionLink"> & { readonly target: string },
+    {
+      clock,
+      log,
+      target,
+      positionLink,
+    }: Pick<OpenContext, "clock" | "log" | "positionLink"> & { readonly target: string },
   ): Promise<ConsumerPartition | undefined> {
     if (!positionLink) return undefined;
     // The ack floor would pass a message that has had its last delivery and is retried from memory.
@@ -41,7 +46,17 @@ export class ConsumerPartition implements SourcePartition {
         { hint: "set it to -1, and use the route's max_attempts and dead_letter instead" },
       );
     }
-    const { created } = await manager.streams.info(stream);
+
+    const { manager } = streams;
+    const info = await unlessDenied(manager.streams.info(stream));
+    if (info === DENIED) {
+      const need = `needs permission for ${streams.infoSubject(stream)} to recognize a recreated stream`;
+      if (positionLink.isRequired) throw errors.PERMISSION_DENIED({ target, reason: `exactly_once ${need}` });
+      log.warn(`the target may store a message twice after a crash, because storing positions ${need}`);
+      return undefined;
+    }
+
+    const { created } = info;
     const id = `nats:${stream}@${created}/${name}/${filtersOf(config)?.join() ?? ">"}`;
     const before = delivered.consumer_seq === 0 ? delivered.stream_seq : floor.stream_seq;
     return new ConsumerPartition(id, BigInt(before + 1), () => manager.consumers.info(stream, name), clock);

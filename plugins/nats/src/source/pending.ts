@@ -43,7 +43,8 @@ export class ConsumerPending<Item extends DeliveryInfo> implements PendingMessag
     this.reader = reader;
     this.lastDelivery = consumer.delivered.consumer_seq;
     this.otherProgress = progressOf(consumer);
-    this.announcements = client.connection.subscribe(`_INBOX.mqb.${consumer.stream_name}.${consumer.name}`, {
+    const subject = `${client.inboxPrefix}.mqb.${consumer.stream_name}.${consumer.name}`;
+    this.announcements = client.connection.subscribe(subject, {
       // Without the permission, the wait ends at its timeout instead.
       callback: (error, msg) => {
         if (!error && msg.string() !== this.id) this.hasHeardOther = true;

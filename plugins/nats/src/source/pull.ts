@@ -43,7 +43,7 @@ export class Puller<Item> {
     this.context = context;
     this.consumer = consumer;
     this.changed = new Notifier(clock);
-    this.inbox = client.nats.createInbox();
+    this.inbox = client.createInbox();
     this.subscription = client.connection.subscribe(`${this.inbox}.*`, {
       callback: (error, msg) => {
         // An exception would stop the library's read loop for every user of the connection.
@@ -64,7 +64,7 @@ export class Puller<Item> {
 
   /** The subject of pull requests. */
   get subject(): string {
-    return `$JS.API.CONSUMER.MSG.NEXT.${this.consumer.stream_name}.${this.consumer.name}`;
+    return `${this.context.client.apiPrefix}.CONSUMER.MSG.NEXT.${this.consumer.stream_name}.${this.consumer.name}`;
   }
 
   /** The number of prefetched items. */

@@ -1,7 +1,8 @@
 import type { Message, OpenContext } from "@mqb/sdk";
 import { decodeErrorReply, encodeErrorReply } from "@mqb/sdk/unstable";
-import type { Denial, NatsClient } from "../client.ts";
+import type { NatsClient } from "../client.ts";
 import { type HeaderCodec, messageSize, quote, REPLY_TO } from "../convert.ts";
+import type { Denial } from "../errors.ts";
 import { toRawHeaders } from "../raw-headers.ts";
 import { serviceErrorHeaders } from "../service-error.ts";
 import { untrustedSubjectProblem } from "../subjects.ts";
@@ -40,8 +41,11 @@ export class Replier {
     return this.unflushedBytes >= MAX_UNFLUSHED_BYTES ? this.flush() : undefined;
   }
 
-  denied({ subject }: Denial): void {
-    if (this.recentSubjects.delete(subject)) this.report(subject, "permission denied");
+  /** Returns whether the denial concerns a reply of this source. */
+  denied({ subject }: Denial): boolean {
+    const isOwn = this.recentSubjects.delete(subject);
+    if (isOwn) this.report(subject, "permission denied");
+    return isOwn;
   }
 
   private async flush(): Promise<void> {

@@ -1,5 +1,6 @@
 import {
   type ConnectorContext,
+  codeOf,
   errors,
   findMqbError,
   type Message,
@@ -12,7 +13,7 @@ import type { StreamInfo } from "nats";
 import type { NatsClient } from "../client.ts";
 import type { NatsConfig } from "../config.ts";
 import { natsErrors } from "../errors.ts";
-import { Streams } from "../streams.ts";
+import { DENIED, Streams, unlessDenied } from "../streams.ts";
 import { ALL_SUBJECTS } from "../subjects.ts";
 import { openBrowser } from "./browser.ts";
 import { coreSource } from "./core.ts";
@@ -63,15 +64,18 @@ export const source: Source<NatsConfig, NatsClient> = {
   async open(config, context, connect) {
     const { session, log } = context;
     if (config.no_jetstream || session.has(IS_CORE_KEY)) return coreSource.open(config, context, connect);
+    let reason = `no stream captures ${config.subject}`;
     try {
       return await streamSource.open(config, context, connect);
     } catch (error) {
       const isMissing = findMqbError(error, ({ code }) => code === natsErrors.NO_STREAM.code);
-      if (!isMissing || !mayUseCore(config) || context.draining || context.readOnly) throw error;
+      const isUnknown = codeOf(error) === errors.PERMISSION_DENIED.code && !session.has(LOCATION_KEY);
+      if (!(isMissing || isUnknown) || !mayUseCore(config) || context.draining || context.readOnly) throw error;
+      if (isUnknown) reason = `the user may not look up the stream of ${config.subject}`;
     }
     session.set(IS_CORE_KEY, true);
     const consumer = await coreSource.open(config, context, connect);
-    log.warn(`no stream captures ${config.subject}, so only new messages are received, at most once`);
+    log.warn(`${reason}, so only new messages are received, at most once`);
     return consumer;
   },
   resume(written, id) {
@@ -106,6 +110,32 @@ async function lastSequence(context: Context, stream: StreamInfo): Promise<numbe
   return (await new StoredMessages(context, stream).startSequence(ALL_SUBJECTS, new Date(until))) - 1;
 }
 
+/** Consumes a stream that the user may not inspect, unless that could delete messages that the route must leave in it. */
+function openUninspected(
+  context: Context,
+  streams: Streams,
+  name: string,
+): Promise<Poller<{ readonly message: Message }>> {
+  const { config, session, log, target } = context;
+  const missing = `permission for ${streams.infoSubject(name)}`;
+  if (context.readOnly || config.peek || config.allow_work_queue === false) {
+    const remedy =
+      config.allow_work_queue === false ? "set allow_work_queue=true" : "consume the messages with durable=NAME";
+    throw errors.PERMISSION_DENIED(
+      { target, reason: `without ${missing}, it is unknown whether reading deletes the messages` },
+      { hint: `grant the permission, or ${remedy}` },
+    );
+  }
+  if (config.until != null) throw errors.PERMISSION_DENIED({ target, reason: `until needs ${missing}` });
+
+  if (!session.has(END_KEY)) log.warn(`without ${missing}, the drain also reads messages that arrive after its start`);
+  return openConsumer(
+    context,
+    streams,
+    session.ensure(END_KEY, () => undefined),
+  );
+}
+
 async function openStream(context: Context, name: string): Promise<Poller<{ readonly message: Message }>> {
   const { config, session, log, target } = context;
   const streams = await Streams.of(context);
@@ -119,10 +149,9 @@ async function openStream(context: Context, name: string): Promise<Poller<{ read
     return openConsumer(context, streams, undefined);
   const isFirstOpen = !session.has(END_KEY);
   // Nothing will create the stream, so waiting for it would only delay the error.
-  const stream = await streams.existing(
-    name,
-    isFirstOpen && !context.draining && config.peek ? "INVALID_CONFIG" : "NOT_FOUND",
-  );
+  const code = isFirstOpen && !context.draining && config.peek ? "INVALID_CONFIG" : "NOT_FOUND";
+  const stream = await unlessDenied(streams.existing(name, code));
+  if (stream === DENIED) return openUninspected(context, streams, name);
   const retention: string = stream.config.retention;
   if (!isPassive && config.allow_work_queue === false && retention === "workqueue") {
     const reason = `the stream ${name} is a work queue, so it would also delete the messages that the filter omits`;

@@ -90,7 +90,7 @@ export class StoredMessages {
 
   private async get(request: object): Promise<Stored | undefined> {
     const { client, target } = this.context;
-    const api = `$JS.API.STREAM.MSG.GET.${this.stream.config.name}`;
+    const api = `${client.apiPrefix}.STREAM.MSG.GET.${this.stream.config.name}`;
     const { data } = await client.connection.request(api, JSON.stringify(request), { timeout: REQUEST_TIMEOUT_MS });
     const { error, message } = JSON.parse(asBuffer(data).toString()) as Response;
     if (error && error.err_code !== NO_MESSAGE_FOUND) throw errors.UNAVAILABLE({ target, reason: error.description });
