@@ -21,8 +21,15 @@ const main = {
     const [passwords, acl] = [join(runtime.data, "passwords"), join(runtime.data, "acl")];
     rmSync(passwords, { force: true });
     await runtime.run(["mosquitto_passwd", "-b", "-c", passwords, USER, PASSWORD]);
-    // To revoke a permission, a test adds a `topic deny` line and sends SIGHUP.
-    writeFileSync(acl, `user ${USER}\ntopic readwrite #\ntopic readwrite $share/#\n`, { mode: 0o600 });
+    for (const user of ["reader", "writer"]) await runtime.run(["mosquitto_passwd", "-b", passwords, user, PASSWORD]);
+    const rules = [
+      // The minimal permissions in the README of the plugin.
+      "user reader\ntopic read restricted/#",
+      "user writer\ntopic write restricted/#",
+      // To revoke a permission of the last user, a test adds a `topic deny` line and sends SIGHUP.
+      `user ${USER}\ntopic readwrite #\ntopic readwrite $share/#\n`,
+    ];
+    writeFileSync(acl, rules.join("\n"), { mode: 0o600 });
     runtime.chown(acl);
     await start(runtime, [
       `password_file ${passwords}`,
@@ -72,7 +79,45 @@ const spare = {
   }),
 };
 
-export default [main, spare];
+/** @type {Server} */
+const websocket = {
+  name: "mosquitto-ws",
+  description: "Mosquitto with a password on a WebSocket port, a TLS WebSocket port and a plain one",
+  // The build of conda-forge has no WebSocket support.
+  packages: ["mosquitto"],
+  user: "nobody",
+  ports: { main: 26480, ws: 26481, wss: 26482 },
+  async start(runtime) {
+    const { ca, certificate, key } = await runtime.certificates();
+    const passwords = join(runtime.data, "passwords");
+    rmSync(passwords, { force: true });
+    await runtime.run(["mosquitto_passwd", "-b", "-c", passwords, USER, PASSWORD]);
+    await start(runtime, [
+      `password_file ${passwords}`,
+      `listener ${runtime.ports["main"]} 127.0.0.1`,
+      ...websocketListener(runtime.ports["ws"]),
+      ...websocketListener(runtime.ports["wss"]),
+      `cafile ${ca}`,
+      `certfile ${certificate}`,
+      `keyfile ${key}`,
+    ]);
+  },
+  ready,
+  env: (runtime) => ({
+    MQB_TEST_MQTT_WS_URL: `ws://127.0.0.1:${runtime.ports["ws"]}/mqtt`,
+    MQB_TEST_MQTT_WSS_URL: `wss://localhost:${runtime.ports["wss"]}/mqtt`,
+    MQB_TEST_MQTT_USERNAME: USER,
+    MQB_TEST_MQTT_PASSWORD: PASSWORD,
+    MQB_TEST_CA_FILE: runtime.ca,
+  }),
+};
+
+export default [main, spare, websocket];
+
+/** @param {number | undefined} port */
+function websocketListener(port) {
+  return [`listener ${port} 127.0.0.1`, "protocol websockets", "socket_domain ipv4"];
+}
 
 /**
  * @param {Runtime} runtime
@@ -92,7 +137,7 @@ function start(runtime, settings) {
   ];
   writeFileSync(file, [...common, ...settings, ""].join("\n"));
   runtime.chown(file);
-  return runtime.spawn(["mosquitto", "-c", file]);
+  return runtime.spawn([join(runtime.prefix, "sbin", "mosquitto"), "-c", file]);
 }
 
 /**

@@ -54,7 +54,7 @@ const PACKAGES: Readonly<Record<string, ProvidedNames>> = {
   "@mqb/kafka": { endpoints: ["kafka"], schemes: ["kafka"] },
   "@mqb/nats": { endpoints: ["nats"], schemes: ["nats"] },
   "@mqb/amqp": { endpoints: ["amqp"], schemes: ["amqp", "amqps", "rabbitmq", "rabbitmqs"] },
-  "@mqb/mqtt": { endpoints: ["mqtt"], schemes: ["mqtt", "mqtts"] },
+  "@mqb/mqtt": { endpoints: ["mqtt"], schemes: ["mqtt", "mqtts", "mqtt+ws", "mqtt+wss"] },
   "@mqb/redis": {
     endpoints: ["redis_streams", "redis"],
     stores: ["redis", "rediss"],

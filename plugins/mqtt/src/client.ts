@@ -1,7 +1,7 @@
-import { randomUUID } from "node:crypto";
-import { connect as connectTcp, isIP } from "node:net";
+import { connect as connectTcp, isIP, isIPv6 } from "node:net";
+import type { Duplex } from "node:stream";
 import { connect as connectTls } from "node:tls";
-import { readTls, tlsFailure } from "@mqb/net";
+import { formatAddress, readTls, type TlsMaterial, tlsFailure } from "@mqb/net";
 import {
   ACCEPTED,
   type ConnectContext,
@@ -14,18 +14,24 @@ import {
   withTimeout,
 } from "@mqb/sdk";
 import type { IClientOptions, IConnackPacket, IPublishPacket, MqttClient } from "mqtt";
-import { brokerOf, type Config, clientIdOf, MAX_PACKET_BYTES, maxInflight, qosOf } from "./config.ts";
+import { type Config, MAX_PACKET_BYTES, maxInflight, qosOf } from "./config.ts";
 import type { Content } from "./convert.ts";
 import { deferAcks } from "./deferred-ack.ts";
-import { classifyPublish, DUPLICATE_ID_HINT, reasonCodeOf } from "./errors.ts";
+import { classify, classifyPublish, DUPLICATE_ID_HINT, isRejection, reasonCodeOf, upgradeFailure } from "./errors.ts";
+import { openSession, type Session } from "./session.ts";
+import { brokerOf, type Server } from "./url.ts";
 
 const RESPONSE_TIMEOUT_MS = 10_000;
+/** The connect timeout while there is another server to try. */
+const FAILOVER_TIMEOUT_MS = 2000;
 const CONFIRM_TIMEOUT_MS = 30_000;
 /** A ping without a response is repeated after this long. */
 const PING_RETRY_MS = 1500;
 /** While messages keep arriving, a missing response may be queued behind them for this many intervals. */
 const PING_WAIT_INTERVALS = 10;
-const DEFAULT_SESSION_EXPIRY_SECONDS = 3600;
+/** The largest packet with its fixed header. */
+const MAX_FRAME_BYTES = MAX_PACKET_BYTES + 5;
+const NOT_AUTHORIZED = 0x87;
 
 /** A message to publish. */
 export interface Publication extends Content {
@@ -51,6 +57,9 @@ export class Client {
   maxPacketBytes = MAX_PACKET_BYTES;
   /** The maximum number of unconfirmed publications. */
   window: number;
+  /** The number of messages that have arrived, and of those that `ignoreMessages` left unacknowledged. */
+  readonly counts = { received: 0, ignored: 0 };
+  private readonly session: Session;
   private readonly context: ConnectContext;
   private readonly confirmed: Notifier;
   private inFlight = 0;
@@ -63,7 +72,8 @@ export class Client {
   private blocked: (() => void) | undefined;
   private readonly retainHandling: 1 | 2;
 
-  private constructor(mqtt: MqttClient, config: Config, context: ConnectContext) {
+  private constructor(mqtt: MqttClient, session: Session, config: Config, context: ConnectContext) {
+    this.session = session;
     this.mqtt = mqtt;
     this.context = context;
     this.window = maxInflight(config);
@@ -73,7 +83,9 @@ export class Client {
     this.paused = context.side === "input";
     this.ack = deferAcks(mqtt, (packet, next) => {
       const deliver = (): void => {
-        this.onMessage?.(packet);
+        this.counts.received++;
+        if (this.onMessage) this.onMessage(packet);
+        else this.counts.ignored++;
         next();
       };
       if (this.paused) this.blocked = deliver;
@@ -90,46 +102,86 @@ export class Client {
     });
   }
 
+  /** Connects to the first server that accepts the client. */
   static async connect(config: Config, context: ConnectContext): Promise<Client> {
-    const { target, baseDir, path } = context;
+    const { target, baseDir, path, log } = context;
     const broker = brokerOf(config);
     if (!broker) throw errors.INVALID_URL({ target });
-    const { host, port, secure, username, password } = broker;
+    const { servers, secure, username, password } = broker;
     const tls = await readTls({ ...config.tls, required: secure }, { baseDir, path: `${path}.tls`, role: "client" });
-    const { MqttClient, ReasonCodes } = await import("mqtt");
-    const openSocket = () => {
-      const socket = tls
-        ? connectTls({ ...tls, host, port, ...(!isIP(host) && { servername: host }) })
-        : connectTcp({ host, port });
-      return socket.setNoDelay(true);
+
+    // Starts with the server that worked last. After a failure it starts with the next, because the route's timeout may end
+    // an attempt before all servers were tried.
+    const preferred = context.local?.(`mqtt server ${context.route} ${path} ${target}`, () => ({ index: 0 })) ?? {
+      index: 0,
     };
-    const mqtt = new MqttClient(openSocket, {
-      ...sessionOptions(config, context),
-      ...(username !== undefined && { username }),
-      ...(password !== undefined && { password }),
-    });
-    const client = new Client(mqtt, config, context);
+    const order = [...servers.slice(preferred.index), ...servers.slice(0, preferred.index)];
+    preferred.index = (preferred.index + 1) % servers.length;
+
+    const session = await openSession(config, context);
+    const failures: { readonly server: Server; readonly error: unknown }[] = [];
+    for (const server of order) {
+      const options = clientOptions(
+        config,
+        session,
+        server === order.at(-1) ? RESPONSE_TIMEOUT_MS : FAILOVER_TIMEOUT_MS,
+      );
+      if (username !== undefined) options.username = username;
+      if (password !== undefined) options.password = password;
+
+      try {
+        const client = new Client(await createClient(server, tls, options), session, config, context);
+        await client.handshake(config);
+        preferred.index = servers.indexOf(server);
+        for (const failure of failures) {
+          const message = `cannot connect to ${formatAddress(failure.server)}; using ${formatAddress(server)}`;
+          log.warn(message, { error: failure.error });
+        }
+        return client;
+      } catch (error) {
+        failures.push({ server, error });
+        if (context.signal.aborted) break;
+      }
+    }
+
+    session.release();
+    // A rejected password or certificate explains more than a server that is down.
+    const causes = failures.map(({ error }) => error);
+    throw causes.find(isRejection) ?? causes[0];
+  }
+
+  private async handshake(config: Config): Promise<void> {
+    const { mqtt, context } = this;
+    const { target } = context;
+    const { ReasonCodes } = await import("mqtt");
+    let isAccepted = false;
+
     const connecting = new Promise<IConnackPacket>((resolve, reject) => {
       const fail = (error: Error): void => {
-        const classified = tlsFailure(error, target, config.tls) ?? error;
+        const classified = tlsFailure(error, target, config.tls) ?? upgradeFailure(error, target) ?? error;
         reject(classified);
-        context.fail(classified);
+        if (isAccepted) context.fail(classified);
       };
-      mqtt.on("connect", resolve).on("error", fail);
+      mqtt.on("connect", (packet) => {
+        isAccepted = true;
+        resolve(packet);
+      });
+      mqtt.on("error", fail);
       mqtt.on("disconnect", ({ reasonCode: code = 0 }) => {
         const reason = (ReasonCodes as Record<number, string>)[code] || `reason code ${code}`;
         fail(Object.assign(new Error(`the broker disconnected: ${reason}`), { code }));
       });
       mqtt.on("close", () => fail(errors.CONNECTION_LOST({ target }, { hint: DUPLICATE_ID_HINT })));
+      // MQTT.js adds one drain listener per buffered packet, and ignores errors without a code, such as a failed upgrade.
+      mqtt.connect().stream.setMaxListeners(0).on("error", fail);
     });
+
     try {
-      // MQTT.js adds one drain listener per buffered packet.
-      mqtt.connect().stream.setMaxListeners(0);
-      client.accept(await orAborted(connecting, context.signal), config);
-      return client;
+      this.accept(await orAborted(connecting, context.signal), config);
     } catch (cause) {
-      client.destroy();
-      throw reasonCodeOf(cause) === 0x87 ? errors.AUTH_FAILED({ target }, { cause }) : cause;
+      isAccepted = false;
+      mqtt.stream?.destroy();
+      throw reasonCodeOf(cause) === NOT_AUTHORIZED ? errors.AUTH_FAILED({ target }, { cause }) : cause;
     }
   }
 
@@ -148,7 +200,7 @@ export class Client {
       this.mqtt.subscribe(filter, { qos, rap: true, rh: this.retainHandling }, (error, _grants, suback) => {
         const code = suback?.granted[0] as number | undefined;
         // MQTT 3.1.1 has only the code 0x80, which brokers use for a missing permission.
-        if (error) reject(Object.assign(error, { code: code === 0x80 ? 0x87 : code }));
+        if (error) reject(Object.assign(error, { code: code === 0x80 ? NOT_AUTHORIZED : code }));
         else resolve(code ?? qos);
       });
       // The response follows the retained messages, so it is missing if they overflow the broker's queue.
@@ -159,6 +211,21 @@ export class Client {
       const reason = "the broker granted only QoS 0, which can lose messages";
       throw errors.INVALID_CONFIG({ target, reason }, { hint: "allow QoS 1 at the broker, or set qos: 0" });
     }
+  }
+
+  /** Resolves when the broker assigns no further messages to the subscription. It may still send those that it has queued. */
+  async unsubscribe(filter: string): Promise<void> {
+    const { target } = this.context;
+    if (!this.mqtt.connected) throw errors.CONNECTION_LOST({ target });
+
+    const response = await this.mqtt.unsubscribeAsync(filter);
+    // MQTT 3.1.1 has no reason code.
+    const [code = 0] = (response?.cmd === "unsuback" && response.granted) || [];
+    if (code < 0x80) return;
+    throw (
+      classify(Object.assign(new Error("the broker rejected the unsubscription"), { code }), target) ??
+      errors.UNAVAILABLE({ target, reason: `reason code ${code}` })
+    );
   }
 
   /** Adds an identifier to the subscription, and so to the messages that the broker matches from now on. */
@@ -245,11 +312,16 @@ export class Client {
   async close(): Promise<void> {
     this.ignoreMessages();
     this.resume();
-    await this.mqtt.endAsync(!this.mqtt.connected || this.inFlight > 0);
+    try {
+      await this.mqtt.endAsync(!this.mqtt.connected || this.inFlight > 0);
+    } finally {
+      this.session.release();
+    }
   }
 
   destroy(): void {
     this.mqtt.stream.destroy();
+    this.session.release();
   }
 
   private async nextConfirmation(signal: AbortSignal | undefined): Promise<void> {
@@ -289,19 +361,51 @@ export class Client {
   }
 }
 
-function sessionOptions(config: Config, context: ConnectContext): IClientOptions {
-  const clientId = clientIdOf(config, context);
-  // A resumed session remembers unfinished QoS 2 packet ids, and the broker would discard a new message that reuses one.
-  const clean = !clientId || config.clean_session || (context.side === "output" && qosOf(config) === 2);
-  const sessionExpiryInterval = config.session_expiry_interval ?? (clean ? 0 : DEFAULT_SESSION_EXPIRY_SECONDS);
+/** Creates a client that is not connected yet. */
+async function createClient(
+  server: Server,
+  tls: TlsMaterial | undefined,
+  options: IClientOptions,
+): Promise<MqttClient> {
+  const { connect, MqttClient } = await import("mqtt");
+  const { host, port, webSocketPath } = server;
+  if (webSocketPath !== undefined) {
+    // `ws` also passes these options to the stream that it creates.
+    const wsOptions = { ...tls, maxPayload: MAX_FRAME_BYTES, perMessageDeflate: false, writev: writeOneFrame };
+    return connect({
+      ...options,
+      protocol: tls ? "wss" : "ws",
+      hostname: isIPv6(host) ? `[${host}]` : host,
+      port,
+      path: webSocketPath,
+      wsOptions,
+    });
+  }
+
+  const openSocket = () => {
+    const socket = tls
+      ? connectTls({ ...tls, host, port, ...(!isIP(host) && { servername: host }) })
+      : connectTcp({ host, port });
+    return socket.setNoDelay(true);
+  };
+  return new MqttClient(openSocket, options);
+}
+
+/** MQTT.js writes each field of a packet separately, and `ws` would send a frame for each. */
+function writeOneFrame(this: Duplex, chunks: readonly { chunk: Buffer }[], done: (error?: Error | null) => void): void {
+  this._write(Buffer.concat(chunks.map(({ chunk }) => chunk)), "binary", done);
+}
+
+function clientOptions(config: Config, session: Session, connectTimeout: number): IClientOptions {
+  const { clientId, clean, expirySeconds: sessionExpiryInterval } = session;
   return {
-    clientId: clientId ?? `mq-bridge-${randomUUID()}`,
+    clientId,
     clean,
     keepalive: config.keep_alive_seconds,
     protocolVersion: config.protocol === "v5" ? 5 : 4,
     // No maximum packet size is announced, because a broker silently discards messages that exceed it.
     ...(config.protocol === "v5" && { properties: { sessionExpiryInterval, receiveMaximum: maxInflight(config) } }),
-    connectTimeout: RESPONSE_TIMEOUT_MS,
+    connectTimeout,
     manualConnect: true,
     reconnectPeriod: 0,
     queueQoSZero: false,

@@ -1,16 +1,18 @@
-import { createHash } from "node:crypto";
-import { type Address, checkTls, tlsSchema } from "@mqb/net";
+import { checkTls, tlsSchema } from "@mqb/net";
 import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer } from "@mqb/sdk";
-import type { ProbeContext } from "@mqb/sdk/commands";
+import { isRoutePosition, type ProbeContext } from "@mqb/sdk/commands";
 import { formatField, headersField, messageField } from "@mqb/sdk/unstable";
 import * as z from "zod";
-import { filterProblem, stringProblem, topicProblem, wildcardsOf } from "./topic.ts";
+import { filterProblem, isShared, stringProblem, topicProblem, wildcardsOf } from "./topic.ts";
+import { brokerOf, URL_HINT } from "./url.ts";
 
 const MAX_UINT16 = 0xffff;
 /** Every `mqb copy` has this route name, so the name alone must not identify a session. */
-const COPY_ROUTE = "copy";
+export const COPY_ROUTE = "copy";
 /** The largest packet that the protocol can encode. */
 export const MAX_PACKET_BYTES = 268_435_455;
+/** The session never expires. */
+export const MAX_SESSION_EXPIRY = 0xffff_ffff;
 
 export const V3_LOOP_RISK =
   "MQTT 3.1.1 cannot mark forwarded messages, so another process that sends them back causes an endless echo";
@@ -18,7 +20,8 @@ export const V3_LOOP_REMEDY = "run both directions as routes of one process, or 
 
 const options = z.strictObject({
   url: z.string().meta({
-    description: "The broker: `mqtt://` or `tcp://` (port 1883), or `mqtts://` or `ssl://` for TLS (port 8883).",
+    description:
+      "The broker: `mqtt://` or `tcp://` (port 1883), `mqtts://` or `ssl://` for TLS (port 8883), or `ws://` or `wss://` with the path of its WebSocket. Separate the hosts of a cluster with commas.",
     examples: ["mqtt://localhost:1883"],
   }),
   topic: z.string().nullish().meta({
@@ -31,7 +34,12 @@ const options = z.strictObject({
   tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
   client_id: z.string().min(1).nullish().meta({
     description:
-      "Identifies the session; must be unique on the broker. Default: `mq-bridge-ROUTE` for an input, `mq-bridge-ROUTE-out` for an output, and a random id with `clean_session`.",
+      "Identifies the session; must be unique on the broker. Default: `mq-bridge-ROUTE` for an input, followed by the host name for a shared subscription; a random id for an output and with `clean_session`.",
+  }),
+  keep_subscription: z.boolean().nullish().meta({
+    description:
+      "Stay in a shared subscription after a stop, so that the broker queues this replica's share until it returns with the same client id. Default: `false`, except in a drain or a copy.",
+    "x-mqb-side": "input",
   }),
   protocol: field(z.enum(["v5", "v3"]), "v5", { description: "MQTT 5 or MQTT 3.1.1." }),
   format: formatField(["normal", "raw"], "normal", {
@@ -44,7 +52,7 @@ const options = z.strictObject({
       "Discard the session on disconnect. Messages published while the route is offline are not received. The default of a copy without `client_id`.",
     "x-mqb-side": "input",
   }),
-  session_expiry_interval: integer(0, 0xffff_ffff).nullish().meta({
+  session_expiry_interval: integer(0, MAX_SESSION_EXPIRY).nullish().meta({
     description:
       "MQTT 5: seconds for which the broker keeps the session and its messages after a disconnect. Default: 3600, or 0 with `clean_session`.",
   }),
@@ -106,7 +114,7 @@ const options = z.strictObject({
 export const schema = options.meta({
   "x-mqb-groups": {
     common: "url topic qos retain",
-    connection: "client_id protocol clean_session session_expiry_interval keep_alive_seconds",
+    connection: "client_id protocol clean_session session_expiry_interval keep_subscription keep_alive_seconds",
     "message properties": "payload headers content_type message_expiry response_topic correlation_data",
   },
   "x-mqb-source": { identifiedBy: ["url", "topic"] },
@@ -116,31 +124,7 @@ export const schema = options.meta({
 export type MqttConfig = z.input<typeof schema>;
 export type Config = z.output<typeof schema>;
 
-interface Broker extends Address {
-  readonly secure: boolean;
-  readonly username: string | undefined;
-  readonly password: string | undefined;
-}
-
-/** Returns the address and credentials, or `undefined` if the URL is invalid. */
-export function brokerOf(config: Config): Broker | undefined {
-  try {
-    const url = new URL(config.url.includes("://") ? config.url : `mqtt://${config.url}`);
-    const tlsScheme = url.protocol === "mqtts:" || url.protocol === "ssl:";
-    if (!tlsScheme && url.protocol !== "mqtt:" && url.protocol !== "tcp:") return undefined;
-    if (!/^[^,]+$/.test(url.hostname) || url.pathname.length > 1 || url.search || url.hash) return undefined;
-    const secure = tlsScheme || config.tls?.required === true;
-    return {
-      host: url.hostname.replace(/^\[|\]$/g, ""),
-      port: Number(url.port || (secure ? 8883 : 1883)),
-      secure,
-      username: config.username ?? (decodeURIComponent(url.username) || undefined),
-      password: config.password ?? (decodeURIComponent(url.password) || undefined),
-    };
-  } catch {
-    return undefined;
-  }
-}
+type Lifecycle = Pick<ProbeContext, "route"> & { readonly draining?: boolean };
 
 export function qosOf({ qos }: Config): 0 | 1 | 2 {
   return qos === 0 || qos === 2 ? qos : 1;
@@ -160,16 +144,21 @@ export function ephemeralSetting(config: Config): string | undefined {
   return config.protocol === "v5" && config.session_expiry_interval === 0 ? "session_expiry_interval: 0" : undefined;
 }
 
-/** Returns the client id, or `undefined` if the client has no identity across connections. */
-export function clientIdOf(config: Config, context: ProbeContext): string | undefined {
-  const { route, side, path } = context;
-  if (config.client_id) return config.client_id;
-  if (config.clean_session || (route === COPY_ROUTE && side === "output")) return undefined;
-  const id = `mq-bridge-${route.replace(/[^\p{L}\p{N}]/gu, "-")}${side === "output" ? "-out" : ""}`;
-  if (path === side && route !== COPY_ROUTE) return id;
-  // A broker disconnects a client when another one connects with its id, so nested endpoints need their own.
-  const identity = route === COPY_ROUTE ? `${path} ${topicOf(config, context)}` : path;
-  return `${id}-${createHash("sha256").update(identity).digest("hex").slice(0, 8)}`;
+/** Whether each run continues the previous one, wherever it runs: a drain, a scheduled route or a copy. */
+export function isJob({ route, draining }: Lifecycle): boolean {
+  return draining === true || route === COPY_ROUTE;
+}
+
+/** Whether a source leaves its shared subscription when it ends. A session that ends with its connection always does. */
+export function leavesSubscription(config: Config, context: Lifecycle): boolean {
+  if (!isShared(topicOf(config, context))) return false;
+  return ephemeralSetting(config) !== undefined || !(config.keep_subscription ?? isJob(context));
+}
+
+/** Whether all replicas of the route have the same `client_id` by default, so that each must derive its own. */
+export function derivesReplicaId(config: Config, context: Lifecycle & Pick<ProbeContext, "side">): boolean {
+  const isDefault = config.client_id == null ? !config.clean_session : isRoutePosition(config.client_id);
+  return isDefault && context.side === "input" && isShared(topicOf(config, context)) && !isJob(context);
 }
 
 function isBridge({ side, routeInput }: Pick<ProbeContext, "side" | "routeInput">): boolean {
@@ -184,7 +173,7 @@ export function mayEcho(config: Config, context: Pick<ProbeContext, "side" | "ro
 export function check(config: Config, context: CheckContext): Diagnostic[] {
   const report = new Diagnostics(checkTls(config.tls, ["tls"], "client"));
   const broker = brokerOf(config);
-  if (!broker) report.error("url", "invalid MQTT URL", "use mqtt://host:port or mqtts://host:port, without a path");
+  if (!broker) report.error("url", "invalid MQTT URL", URL_HINT);
   if (broker?.password !== undefined && broker.username === undefined)
     report.error("password", "a password requires a user name", "set username");
   const topic = topicOf(config, context);
@@ -193,15 +182,16 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (problem) report.error("topic", `invalid topic: ${problem}`, "use a topic such as sensors/1/temperature");
   const idProblem = stringProblem(config.client_id ?? "");
   if (idProblem) report.error("client_id", `invalid client_id: ${idProblem}`, "use letters, digits and hyphens");
-  if (topic.startsWith("$share/") && context.side === "input" && !config.client_id && !config.clean_session) {
-    const message = "replicas of this route have the same default client id and would disconnect each other";
-    report.warning("topic", message, "set a different client_id for each member of the shared subscription");
-  }
+  if (context.side === "input") checkSharing(config, context, report);
   if (mayEcho(config, context)) report.note("protocol", V3_LOOP_RISK, V3_LOOP_REMEDY);
   if (config.qos > 2) report.warning("qos", `qos ${config.qos} acts as 1`, "use 0, 1 or 2");
   if (config.protocol === "v3" && typeof config.session_expiry_interval === "number") {
     const message = "session_expiry_interval has no effect with MQTT 3.1.1";
     report.noEffect("session_expiry_interval", message, "remove it, or use protocol: v5");
+  }
+  if (context.side === "output" && config.protocol === "v5" && config.session_expiry_interval && !config.client_id) {
+    const message = "session_expiry_interval has no effect on an output without client_id";
+    report.noEffect("session_expiry_interval", message, "remove it");
   }
   if (config.protocol === "v3" && config.preserve_expiration) {
     const message = "preserve_expiration has no effect with MQTT 3.1.1";
@@ -209,6 +199,29 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   }
   checkProperties(config, report);
   return report.all;
+}
+
+function checkSharing(config: Config, context: CheckContext, report: Diagnostics): void {
+  const isMember = isShared(topicOf(config, context)) && !ephemeralSetting(config);
+  if (!isMember && config.keep_subscription != null) {
+    const message = "keep_subscription applies only to a shared subscription with a persistent session";
+    report.noEffect("keep_subscription", message, "remove it");
+  }
+  if (!isMember || isJob(context)) return;
+
+  if (config.keep_subscription == null) {
+    const message =
+      "a replica that stops leaves the shared subscription, so the broker discards messages while no replica runs";
+    const hint =
+      "set keep_subscription: true if every replica returns with the same client id, as a single one does, or false if another one always runs";
+    report.warning("topic", message, hint);
+  }
+  if (derivesReplicaId(config, context)) {
+    const message =
+      "the client id depends on the host name, so the broker keeps the share of a killed replica for a process on the same host";
+    const hint = "if host names change, as in a Deployment, give each replica a client_id that its replacement reuses";
+    report.note("topic", message, hint);
+  }
 }
 
 function checkProperties(config: Config, report: Diagnostics): void {

@@ -8,11 +8,9 @@ import type {
   Example,
   RawConfig,
 } from "@mqb/sdk/commands";
-import { V3_LOOP_REMEDY, V3_LOOP_RISK } from "./config.ts";
+import { MAX_SESSION_EXPIRY, V3_LOOP_REMEDY, V3_LOOP_RISK } from "./config.ts";
 import { filterPattern, isShared, SAME_TOPIC, wildcardsOf } from "./topic.ts";
 
-/** The session never expires. */
-const MAX_SESSION_EXPIRY = 0xffff_ffff;
 const MAX_WINDOW = 0xffff;
 const SAVED_TOPIC = "${metadata:mqb.mqtt.topic}";
 const TOPIC_COLUMN =

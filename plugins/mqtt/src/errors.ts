@@ -1,4 +1,4 @@
-import { type ErrorCode, errors, type MqbError } from "@mqb/sdk";
+import { type ErrorCode, errors, kindOf, type MqbError } from "@mqb/sdk";
 
 const TOPIC_NAME_INVALID = 0x90;
 export const DUPLICATE_ID_HINT = "check the broker's log, and that no other client uses the same client_id";
@@ -31,6 +31,22 @@ export function classifyPublish(cause: unknown, target: string, topicIsFromMessa
   if (code === 0x99 || (code === TOPIC_NAME_INVALID && topicIsFromMessage))
     return errors.REJECTED({ target }, { cause });
   return classify(cause, target) ?? errors.UNAVAILABLE({ target }, { cause });
+}
+
+/** Classifies an HTTP response to the request for a WebSocket. `ws` reports its status only in the message. */
+export function upgradeFailure(cause: Error, target: string): MqbError | undefined {
+  const status = /^Unexpected server response: (\d+)$/.exec(cause.message)?.[1];
+  if (status === undefined) return undefined;
+  if (status === "401" || status === "403") return errors.AUTH_FAILED({ target }, { cause });
+
+  const hint = "check the port and the path of the broker's WebSocket, which is usually /mqtt";
+  return errors.CONNECT_FAILED({ target }, { cause, hint });
+}
+
+/** Whether a server was reached, and one side rejected the other. */
+export function isRejection(error: unknown): boolean {
+  const code = reasonCodeOf(error);
+  return REASON_CODES.has(code) || code === errors.AUTH_FAILED.code || kindOf(error, "connection") === "config";
 }
 
 export function reasonCodeOf(error: unknown): unknown {

@@ -1,4 +1,3 @@
-import { formatAddress } from "@mqb/net";
 import {
   API_VERSION,
   type ControlKey,
@@ -10,7 +9,6 @@ import {
 import type { ProbeContext } from "@mqb/sdk/commands";
 import { Client } from "./client.ts";
 import {
-  brokerOf,
   type Config,
   check,
   type MqttConfig,
@@ -25,6 +23,7 @@ import { classify } from "./errors.ts";
 import { identity, restartWarning } from "./identity.ts";
 import { sink } from "./sink.ts";
 import { pin, source } from "./source.ts";
+import { brokerOf, formatServers, tcpUriConfig, webSocketUriConfig } from "./url.ts";
 
 /** The metadata that the endpoint or the broker interprets. */
 const controlMetadata: readonly ControlKey[] = [
@@ -74,7 +73,7 @@ declare module "@mqb/core/plugin" {
 
 function target(config: Config, context: Pick<ProbeContext, "route">): string {
   const broker = brokerOf(config);
-  return `MQTT topic "${topicOf(config, context)}"${broker ? ` at ${formatAddress(broker)}` : ""}`;
+  return `MQTT topic "${topicOf(config, context)}"${broker ? ` at ${formatServers(broker)}` : ""}`;
 }
 
 const { endpoints, schemes } = defineConnector<Config, Client>({
@@ -92,7 +91,7 @@ const { endpoints, schemes } = defineConnector<Config, Client>({
   },
   nameField: "topic",
   messaging: ({ topic }) => ({ destination: topic }),
-  uri: { schemes: ["mqtt", "mqtts"], path: "topic" },
+  uri: { schemes: ["mqtt", "mqtts"], config: tcpUriConfig },
   target,
   client: {
     connect: (config, context) => Client.connect(config, context),
@@ -120,12 +119,15 @@ const mqtt: EndpointDefinition<Config> = {
   },
 };
 
+// `ws://` belongs to the websocket endpoint. Unknown parameters, such as a token, are part of the WebSocket's URL.
+const webSocket = { endpoint: "mqtt", config: webSocketUriConfig, driverParams: "url" };
+
 /** The `mqtt` endpoint. */
 const plugin: Plugin = definePlugin({
   name: "@mqb/mqtt",
   apiVersion: API_VERSION,
   controlMetadata,
   endpoints: { mqtt },
-  schemes,
+  schemes: { ...schemes, "mqtt+ws": webSocket, "mqtt+wss": webSocket },
 });
 export default plugin;

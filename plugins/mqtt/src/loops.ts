@@ -8,9 +8,10 @@ import { hostname } from "node:os";
 import { type ConnectorContext, type Message, routeKey, sessionKey } from "@mqb/sdk";
 import type { IPublishPacket } from "mqtt";
 import type { Client, Publication } from "./client.ts";
-import { brokerOf, type Config, topicOf } from "./config.ts";
+import { type Config, topicOf } from "./config.ts";
 import { HOPS, HOPS_PROPERTY, TOPIC } from "./convert.ts";
 import { filterPattern, isShared } from "./topic.ts";
+import { brokerOf } from "./url.ts";
 
 type Context = ConnectorContext<Config, Client>;
 
@@ -166,8 +167,10 @@ function fingerprint(key: string, topic: string, payload: Uint8Array | string): 
 /** An address such as `localhost` or `mosquitto` means another broker on another machine, so the default is per machine. */
 function keyOf(config: Config): string {
   if (config.broker_id != null) return config.broker_id;
-  const { host, port } = brokerOf(config)!;
-  return `${machineSecret()} ${LOOPBACK.test(host) ? "localhost" : host.toLowerCase()}:${port}`;
+  const addresses = brokerOf(config)!.servers.map(
+    ({ host, port }) => `${LOOPBACK.test(host) ? "localhost" : host.toLowerCase()}:${port}`,
+  );
+  return `${machineSecret()} ${addresses.sort().join(",")}`;
 }
 
 /** A value that the processes of one machine share, and that remote senders do not know. */

@@ -1,4 +1,5 @@
 import {
+  type CheckContext,
   type ConnectorContext,
   errors,
   kindOf,
@@ -10,7 +11,15 @@ import {
 import { claimSubscription, logStart } from "@mqb/sdk/unstable";
 import type { IPublishPacket } from "mqtt";
 import { Client } from "./client.ts";
-import { type Config, ephemeralSetting, maxInflight, qosOf, topicOf } from "./config.ts";
+import {
+  type Config,
+  derivesReplicaId,
+  ephemeralSetting,
+  leavesSubscription,
+  maxInflight,
+  qosOf,
+  topicOf,
+} from "./config.ts";
 import {
   CORRELATION_DATA,
   CORRELATION_ID,
@@ -23,6 +32,7 @@ import {
 import { Drain } from "./drain.ts";
 import { identity } from "./identity.ts";
 import { TrailReader } from "./loops.ts";
+import { Membership } from "./membership.ts";
 import { filterPattern, isShared, topicProblem } from "./topic.ts";
 
 type Context = ConnectorContext<Config, Client>;
@@ -36,6 +46,7 @@ export const source = pushSource<Config, Client, Received>({
   capabilities: (config) => ({
     redelivery: defersAcks(config) && !ephemeralSetting(config) ? "durable" : "in-process",
     order: isShared(config.topic ?? "") ? "single-reader" : "kept",
+    finishesAtStop: isShared(config.topic ?? "") && !config.keep_subscription,
     replies: true,
     bounded: true,
     // A clean session under an existing id discards that session.
@@ -45,8 +56,9 @@ export const source = pushSource<Config, Client, Received>({
     system: { name: "mqtt" },
     volatile: ["metadata:mqb.mqtt.message_expiry"],
   }),
-  hints: (config) => ({
-    scaling: config.topic?.startsWith("$share/") ? "shared" : "independent",
+  hints: (config, context) => ({
+    scaling: isShared(config.topic ?? "") ? "shared" : "independent",
+    lossCondition: lossCondition(config, context),
     durableSetting: durableSetting(config),
     ephemeralSetting: config.qos === 0 ? "qos: 0" : ephemeralSetting(config),
   }),
@@ -74,6 +86,7 @@ export const source = pushSource<Config, Client, Received>({
     // A broker does not announce how many messages it leaves in flight, and discards those that overflow its queue.
     const window = config.max_inflight ?? Math.min(client.window, USUAL_BROKER_WINDOW);
     const drain = context.draining ? new Drain(context, window) : undefined;
+    const membership = isShared(filter) ? new Membership(context, () => unacked.size) : undefined;
     const trails = new TrailReader(context);
     client.mqtt.once("close", () => trails.close());
     // MQTT requires acks in order of receipt (section 4.6), so those after a nacked message wait for its redelivery.
@@ -84,6 +97,7 @@ export const source = pushSource<Config, Client, Received>({
         client.ack(packet);
         unacked.delete(packet);
       }
+      membership?.onAck();
     };
     await client.subscribe(
       filter,
@@ -117,16 +131,17 @@ export const source = pushSource<Config, Client, Received>({
         maxMessages: Math.max(config.queue_capacity, maxInflight(config)),
       },
       capacity: maxInflight(config),
-      isBlocked: () => unacked.size >= window,
+      isBlocked: () => unacked.size >= window || membership?.isLeaving === true,
       ...(drain && {
         isDrained: () => (context.endsAtBacklog ? drain.isComplete : drain.isIdle()),
         backlogEnd: () => drain.isComplete,
       }),
-      stopReceiving: () => client.ignoreMessages(),
+      stopReceiving: () => (membership?.mustLeave ? membership.leave() : client.ignoreMessages()),
       details: () => ({ client_id: client.mqtt.options.clientId }),
-      close() {
+      async close() {
         closing.abort();
         client.pause();
+        await membership?.close();
       },
     };
   },
@@ -144,14 +159,24 @@ export async function pin(config: Config, context: OpenContext & { readonly targ
   }
 }
 
-function claimSession(client: Client, config: Config, context: OpenContext): Promise<void> {
-  return claimSubscription(context, {
+async function claimSession(client: Client, config: Config, context: OpenContext): Promise<void> {
+  // Such an id depends on the topic, so its session has no other subscription.
+  if (derivesReplicaId(config, context)) return;
+
+  await claimSubscription(context, {
     holder: "session",
     name: config.client_id ?? "",
     broker: String(identity(config).server),
     source: `topic "${topicOf(config, context)}"`,
     isNew: !client.sessionPresent,
   });
+}
+
+function lossCondition(config: Config, context: CheckContext): string | undefined {
+  if (!isShared(topicOf(config, context))) return undefined;
+  return leavesSubscription(config, context)
+    ? "messages are lost while no replica is subscribed, and so is the share of a killed replica that does not return with its client id"
+    : "the share of a replica is lost unless it returns with its client id before its session expires";
 }
 
 function defersAcks(config: Config): boolean {

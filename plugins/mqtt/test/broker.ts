@@ -12,6 +12,8 @@ export const login = { username: variable("MQTT_USERNAME"), password: variable("
 export const main = { url: variable("MQTT_URL"), ...login };
 export const spare = { url: variable("MQTT_SPARE_URL") };
 export const tlsUrl = variable("MQTT_TLS_URL");
+export const wsUrl = variable("MQTT_WS_URL");
+export const wssUrl = variable("MQTT_WSS_URL");
 export const caFile = variable("CA_FILE");
 
 type Server = typeof main | typeof spare;
@@ -25,6 +27,15 @@ export function addressOf({ url }: Server): Address {
 /** Connects a plain MQTT 5 client. */
 export function peer({ url, ...credentials }: Server, options: IClientOptions = {}): Promise<MqttClient> {
   return connectAsync(url, { protocolVersion: 5, reconnectPeriod: 0, ...credentials, ...options }, false);
+}
+
+export const numbers = (count: number, from = 0): string[] => Array.from({ length: count }, (_, n) => `${from + n}`);
+
+/** Publishes to the main server, and waits for each confirmation. */
+export async function publish(topic: string, payloads: readonly string[], qos: 0 | 1 | 2 = 1): Promise<void> {
+  const client = await peer(main);
+  for (const payload of payloads) await client.publishAsync(topic, payload, { qos });
+  await client.endAsync();
 }
 
 /** Starts a Mosquitto with default settings on a free port. */

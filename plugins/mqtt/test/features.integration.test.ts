@@ -3,19 +3,24 @@ import { eventually, FaultProxy, fakeContext } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { schema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { addressOf, caFile, freshTopic, login, main, mosquitto, peer, tlsUrl, unique } from "./broker.ts";
+import {
+  addressOf,
+  caFile,
+  freshTopic,
+  login,
+  main,
+  mosquitto,
+  numbers,
+  peer,
+  publish,
+  tlsUrl,
+  unique,
+} from "./broker.ts";
 import { testBridge } from "./routes.ts";
 
 const endpoint = plugin.endpoints!["mqtt"]!;
 const context = (side: "input" | "output") => fakeContext({ side, path: side, route: unique(), clock: systemClock });
 const texts = (messages: readonly Message[]) => messages.map((message) => message.text());
-const numbers = (count: number) => Array.from({ length: count }, (_, n) => `${n}`);
-
-async function publish(topic: string, payloads: string[], qos: 0 | 1 | 2 = 1): Promise<void> {
-  const client = await peer(main);
-  for (const payload of payloads) await client.publishAsync(topic, payload, { qos });
-  await client.endAsync();
-}
 
 async function send(config: object, ...messages: Message[]) {
   const output = context("output");

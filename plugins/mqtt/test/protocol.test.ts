@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { batchOf, codeOf, kindOf, Message, NACK, type Side, systemClock } from "@mqb/core/plugin";
 import { eventually, fakeContext, messages } from "@mqb/testkit";
 import type { Packet } from "mqtt-packet";
@@ -115,7 +116,43 @@ describe("sessions", () => {
     const output = { mqtt, middlewares: [{ dlq: { endpoint: { fanout: [{ mqtt }, { mqtt }] } } }] };
     await testBridge().start("my_route", { input: { mqtt }, output });
     expect(new Set(clientIds(broker)).size).toBe(4);
-    expect(clientIds(broker)).toEqual(expect.arrayContaining(["mq-bridge-my-route", "mq-bridge-my-route-out"]));
+    expect(clientIds(broker)).toEqual(
+      expect.arrayContaining(["mq-bridge-my-route", expect.stringMatching(/^mq-bridge-my-route-out-[0-9a-f]{12}$/)]),
+    );
+  });
+
+  it("gives each replica's output its own id, and leaves no session behind", async () => {
+    const broker = await fakeBroker();
+    await openSink({ url: broker.url });
+    await openSink({ url: broker.url });
+    expect(new Set(clientIds(broker)).size).toBe(2);
+    expect(broker.received("connect")).toMatchObject(
+      Array(2).fill({ clean: true, properties: { sessionExpiryInterval: 0 } }),
+    );
+  });
+
+  it.runIf(process.platform === "linux")(
+    "gives the replicas of a short route their own sessions, which expire",
+    async () => {
+      const broker = await fakeBroker();
+      const config = endpoint.commands!.resume!({ url: broker.url, topic: `$share/g/${randomUUID()}` }, "mqb-route-r");
+      await openSource(config);
+      await openSource(config);
+      expect(new Set(clientIds(broker)).size).toBe(2);
+      expect(broker.received("connect")).toMatchObject(
+        Array(2).fill({ clean: false, properties: { sessionExpiryInterval: 3600 } }),
+      );
+    },
+  );
+
+  it("warns if the broker does not let a replica leave", async () => {
+    const broker = await fakeBroker(({ cmd, messageId }) =>
+      cmd === "unsubscribe" ? { cmd: "unsuback", messageId: messageId!, granted: [0x87] } : undefined,
+    );
+    const { log, start } = testBridge();
+    const route = await start("r", { input: { mqtt: { url: broker.url, topic: "$share/g/t", client_id: "a" } } });
+    await route.stop();
+    expect(log.text()).toMatch(/cannot leave .* start a replica with the client id "a"/);
   });
 
   it("gives mqb copy one session per filter and none for an output", async () => {

@@ -41,6 +41,7 @@ export interface OpenScope
     | "accounting"
     | "willReconnect"
     | "reachedEnd"
+    | "stopRequest"
     | "standby"
     | "routeInput"
     | "outputAppliesChanges"

@@ -149,6 +149,13 @@ export interface OpenContext {
    */
   reachedEnd(): boolean;
   /**
+   * Returns a value once the route was told to stop, but not when it reconnects, fails or ends by itself. `nextInput` is the
+   * input of the route that replaces it in a reload.
+   */
+  readonly stopRequest?:
+    | (() => { readonly nextInput?: Pick<WrappedEndpoint, "type" | "config"> | undefined } | undefined)
+    | undefined;
+  /**
    * On an output: calls `Consumer.describe` of the route's input. Use it in `send` or `flush`, because the input opens
    * after the output. Returns an empty array if the input has no description, or if a handler, middleware or endpoint
    * in between has neither `preservesPayload` nor `describe`. On an input middleware: describes what it receives.

@@ -38,6 +38,7 @@ export interface ConnectionSettings
   /** See `RouteRunOptions.interactive`. */
   readonly interactive: boolean;
   readonly fieldChecks: OpenScope["fieldChecks"];
+  readonly stopRequest: OpenScope["stopRequest"];
   /** See `RouteRunOptions.requireColumns`. */
   readonly requireColumns: boolean;
   /** By path; outlives the connection. */
@@ -121,6 +122,7 @@ export class Connection {
       sessions,
       willReconnect: () => this.willReconnect(),
       reachedEnd: () => this.reachedEnd,
+      stopRequest: settings.stopRequest,
       standby: (reason) => this.standby?.(reason) ?? (() => {}),
       describeInput: settings.handler ? undefined : async (table) => (await this.consumer?.describe?.(table)) ?? [],
     };

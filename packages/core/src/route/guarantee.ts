@@ -26,6 +26,17 @@ export function inferGuarantee(
   output: ResolvedEndpoint,
   sinks: readonly ReachedSink[],
 ): InferredGuarantee {
+  const guarantee = inferLevel(input, output, sinks);
+  const { lossCondition } = input.hints;
+  if (lossCondition === undefined || guarantee.level === "at_most_once") return guarantee;
+  return { ...guarantee, reason: `${guarantee.reason}; ${lossCondition}` };
+}
+
+function inferLevel(
+  input: ResolvedEndpoint,
+  output: ResolvedEndpoint,
+  sinks: readonly ReachedSink[],
+): InferredGuarantee {
   const [source, sink] = [input.input!, output.output!];
   if (source.redelivery !== "durable") {
     // The first entry is the outermost, so the first one above a durable layer is the one that weakens it.

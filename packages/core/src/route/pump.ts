@@ -208,7 +208,8 @@ export class Pump {
     const { consumer, settings } = this;
     const handsOver = successor !== undefined && consumer.handOver !== undefined;
     if (handsOver) consumer.handOver!(successor);
-    const isLossy = consumer.stopReceiving !== undefined && settings.plan.input.input!.redelivery !== "durable";
+    const { redelivery, finishesAtStop } = settings.plan.input.input!;
+    const isLossy = consumer.stopReceiving !== undefined && (redelivery !== "durable" || finishesAtStop);
     const canDeliver =
       ms > 0 && !settings.isPaused?.() && this.progress.backoffMs === 0 && !settings.retries.isRetrying;
     if (!(isLossy || handsOver) || !canDeliver || this.state.end) {

@@ -67,6 +67,8 @@ export interface StopOptions {
   readonly graceMs?: number;
   /** Resolves when the routes that replace this one have started or failed. See `Consumer.handOver`. */
   readonly successor?: Promise<void>;
+  /** The validated input of the route that replaces this one. See `OpenContext.stopRequest`. */
+  readonly nextInput?: { readonly type: string; readonly config: unknown } | undefined;
 }
 
 /** The share of the grace period in which a route that stops still reads the messages that a live subscription has buffered. */
@@ -114,6 +116,7 @@ export class RouteRun {
   private startedAt: number | undefined;
   private lastError: unknown;
   private cancelGrace: (() => void) | undefined;
+  private stopRequest: StopOptions | undefined;
   private abandoned = 0;
 
   constructor(plan: RoutePlan, run: RouteRunOptions, bridge: BridgeScope) {
@@ -149,6 +152,7 @@ export class RouteRun {
       lag,
       remaining,
       isPaused: () => this.isPaused,
+      stopRequest: () => this.stopRequest,
       limitsRetries,
       retries: new RetryPolicy({
         plan,
@@ -207,6 +211,7 @@ export class RouteRun {
       }
       if (first) {
         this.current = "stopping";
+        this.stopRequest = options;
         this.stopping.abort();
         this.connection?.stop(graceMs * WIND_DOWN_SHARE, options.successor);
       }

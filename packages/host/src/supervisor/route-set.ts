@@ -217,7 +217,7 @@ export class RouteSet {
       // Stop first, so that files and locks are free for the routes that start.
       await Promise.all([
         ...removed.map((name) => this.remove(name, { successor })),
-        ...changed.map(({ name }) => this.stop(name, { successor })),
+        ...changed.map(({ name, plan }) => this.stop(name, { successor, nextInput: plan?.input })),
       ]);
       await Promise.all([...changed, ...added].map(replace));
     } finally {

@@ -83,7 +83,7 @@ export interface AckHandlers<Item> extends StatusHandlers {
   /**
    * For a push source: unsubscribes, and resolves when no further item arrives. Received items must remain acknowledgeable.
    * Required with `backlogEnd`. With it, a source that is not `bounded` ends at its backlog once it has caught up, and a
-   * route that stops first delivers the buffered items, unless `redelivery` is `durable`.
+   * route that stops first delivers the buffered items, unless `redelivery` is `durable` without `finishesAtStop`.
    */
   stopReceiving?(): MaybePromise<unknown>;
   /**
