@@ -276,7 +276,8 @@ await withServer("nats", url, () => {
         batch_size: 1,
       });
       await route.start();
-      await sink.collected(1).finally(() => route.stop({ graceMs: 0 }));
+      await sink.collected(1);
+      await route.stop({ graceMs: 0 });
       expect(sink.messages.map((message) => message.text())).toEqual(["good"]);
     });
 
