@@ -9,6 +9,12 @@ import { RawClient } from "./raw-client.ts";
 const WRITE = ["S.>"];
 const READ = ["$JS.API.CONSUMER.INFO.S.C", "$JS.API.CONSUMER.MSG.NEXT.S.C", "$JS.ACK.S.C.>"];
 const CREATE_CONSUMER = ["$JS.API.CONSUMER.CREATE.S.C.>"];
+const SUBSCRIBE = [
+  "$JS.API.CONSUMER.CREATE.S",
+  "$JS.API.CONSUMER.INFO.S.*",
+  "$JS.API.CONSUMER.MSG.NEXT.S.*",
+  "$JS.ACK.S.>",
+];
 const CREATE_STREAM = ["$JS.API.STREAM.INFO.S", "$JS.API.STREAM.CREATE.S"];
 
 const DENIED = { code: "MQB_PERMISSION_DENIED" };
@@ -80,6 +86,16 @@ describe.skipIf(!hasBinary)("a user with the least privilege", () => {
     expect((await receive(await endpoints.input(input), 2, () => ACK)).texts).toEqual(["0", "1"]);
     await eventually(async () => (await admin.api("CONSUMER.INFO.S.C"))["num_ack_pending"] === 0, "the acks");
     expect((await endpoints.probe(input, "input")).filter(({ ok }) => !ok)).toEqual([]);
+  });
+
+  it.each([
+    [{ durable: "C", subject: ">" }, [...READ, "$JS.API.CONSUMER.CREATE.S.C"]],
+    [{ subscriber_mode: true }, SUBSCRIBE],
+  ])("creates and reads a consumer with %j", async (options, permissions) => {
+    const { admin, config } = await restricted(permissions);
+    await fill(admin);
+    await using endpoints = new Endpoints();
+    expect((await receive(await endpoints.input({ ...config, ...options }), 2, () => ACK)).texts).toEqual(["0", "1"]);
   });
 
   it.each([{ peek: true }, { allow_work_queue: false }])("does not risk a work queue with %j", async (options) => {
