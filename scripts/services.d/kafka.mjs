@@ -7,6 +7,14 @@ const KAFKA = "4.4.0";
 const SLF4J = "1.7.36";
 const USER = "mqb";
 const PASSWORD = "test-password";
+/** The users of SASL PLAIN. */
+const PLAIN_USERS = {
+  [USER]: PASSWORD,
+  // Tests restrict this user with ACLs.
+  restricted: PASSWORD,
+  // The login of Azure Event Hubs.
+  $ConnectionString: "Endpoint=sb://test.example/;SharedAccessKeyName=test;SharedAccessKey=q8Zr/Tk2+Lm9xW==",
+};
 /** Any 16 bytes in base64url. */
 const CLUSTER = "MkU3OEVBNTcwNTJENDM2Qg";
 
@@ -202,9 +210,10 @@ async function brokerSettings(runtime) {
     if (topic !== "offsets.topic") settings[`${topic}.min.isr`] = 1;
   }
   const login = "org.apache.kafka.common.security";
+  const users = Object.entries(PLAIN_USERS).map(([name, password]) => `user_${name}="${password}"`);
   for (const listener of ["sasl_plaintext", "sasl_ssl"]) {
     const at = `listener.name.${listener}`;
-    settings[`${at}.plain.sasl.jaas.config`] = `${login}.plain.PlainLoginModule required user_${USER}="${PASSWORD}";`;
+    settings[`${at}.plain.sasl.jaas.config`] = `${login}.plain.PlainLoginModule required ${users.join(" ")};`;
     // Kafka's built-in validator checks the claims of unsigned JWTs.
     settings[`${at}.oauthbearer.sasl.jaas.config`] =
       `${login}.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker" unsecuredValidatorRequiredScope="kafka";`;

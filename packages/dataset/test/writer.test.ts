@@ -267,6 +267,7 @@ describe("stored positions", () => {
     ["the same stream", partitionOf(), 5, "dda"],
     ["a stream of another system", partitionOf({ id: "other/0" }), 5, "aaa"],
     ["another incarnation", partitionOf({ incarnation: "2" }), 5, "aaa"],
+    ["a stream that has got an id", partitionOf({ streamId: "1" }), 5, "dda"],
     ["a shorter log", partitionOf({ compare: async () => "replaced" }), 5, "aaa"],
     ["a position that was reset", partitionOf({ compare: async () => "reset" }), 5, "aaa"],
     ["newer messages at the same offsets", partitionOf(), 6, "aaa"],
@@ -275,6 +276,15 @@ describe("stored positions", () => {
     const store = new MemoryStore();
     await write(store, at(partitionOf({ latestTime: 5 }), [0, 1], 5));
     expect(await write(store, at(partition, [0, 1, 2], time))).toBe(expected);
+  });
+
+  it.each([
+    ["the same id, whatever the timestamps", "1", 6, "dda"],
+    ["another id and older timestamps", "2", 4, "aaa"],
+  ])("recognize a stream with %s", async (_name, streamId, time, expected) => {
+    const store = new MemoryStore();
+    await write(store, at(partitionOf({ streamId: "1", latestTime: 5 }), [0, 1], 5));
+    expect(await write(store, at(partitionOf({ streamId }), [0, 1, 2], time))).toBe(expected);
   });
 
   it("skip a redelivery of a message in an open file", async () => {

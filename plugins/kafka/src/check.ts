@@ -51,6 +51,7 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnost
   if (side === "output") checkPlacement(config, context, error);
   else checkStart(config, error);
   checkLogin(config, side === "input" ? consumer.options : producer.options, side, error);
+  checkPem(config, side === "input" ? consumer.options : producer.options, error);
   if (side === "output" && config.transactional_id != null) checkTransaction(config, producer.options, context, error);
   return diagnostics;
 }
@@ -107,6 +108,13 @@ function checkLogin(config: KafkaConfig, options: ConnectionOptions, side: Side,
     const message = `\`security.protocol\` does not use SASL, so \`${login}\` would not be used`;
     error(login, message, 'set it to "sasl_ssl" or "sasl_plaintext"');
   }
+}
+
+function checkPem({ tls }: KafkaConfig, { tlsOptions }: ConnectionOptions, error: ReportError): void {
+  const { ca, cert, key } = tlsOptions;
+  if (ca && tls?.ca_file) error("tls", '"ssl.ca.pem" and `tls.ca_file` cannot be combined');
+  if ((cert || key) && tls?.cert_file) error("tls", "a client certificate is set both as files and as PEM values");
+  else if (Boolean(cert) !== Boolean(key)) error("tls", '"ssl.certificate.pem" and "ssl.key.pem" must be set together');
 }
 
 function checkTransaction(

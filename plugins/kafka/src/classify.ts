@@ -56,6 +56,8 @@ export const CODE = {
   INVALID_RECORD: 87,
   UNSTABLE_OFFSET_COMMIT: 88,
   PRODUCER_FENCED: 90,
+  UNKNOWN_TOPIC_ID: 100,
+  INCONSISTENT_TOPIC_ID: 103,
 } as const;
 
 const NAMES = new Map<number, string>(Object.entries(CODE).map(([name, code]) => [code, name]));
@@ -75,6 +77,8 @@ const LEADER_CHANGE_ERRORS: ReadonlySet<number> = new Set([
   CODE.FENCED_LEADER_EPOCH,
   CODE.UNKNOWN_LEADER_EPOCH,
   CODE.OFFSET_NOT_AVAILABLE,
+  CODE.UNKNOWN_TOPIC_ID,
+  CODE.INCONSISTENT_TOPIC_ID,
 ]);
 
 export function isLeaderChange(code: number): boolean {

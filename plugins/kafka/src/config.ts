@@ -3,6 +3,7 @@ import { isTemplate } from "@mqb/sdk";
 import { headersField, literalsOf, messageField } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { parseBrokers } from "./client/settings.ts";
+import { withOptionFields } from "./options/fields.ts";
 import { PARTITIONERS, type PartitionerName } from "./wire/partitioner.ts";
 
 const text = z.string().min(1).nullish();
@@ -109,12 +110,16 @@ const brokerList = z
   .refine((value) => parseBrokers(value) !== undefined, "is not a list of brokers: `host:port,host:port`")
   .nullish();
 
+/** The fields that librdkafka options can make invalid. */
+const optionFields = z.object({ url: brokerList, oauth2: oauth2.nullish() });
+
 export const DEFAULT_PARTITIONS = 6;
 
 export const kafkaSchema = z
   .strictObject({
     url: brokerList.meta({
-      description: "Bootstrap brokers, separated by commas. Required unless `brokers` is set.",
+      description:
+        "Bootstrap brokers, separated by commas. Required unless `brokers` or the option `bootstrap.servers` is set.",
       examples: ["k1:9092,k2:9092"],
     }),
     brokers: brokerList.meta({ description: "Alias of `url`." }),
@@ -320,7 +325,13 @@ export const kafkaSchema = z
     "x-mqb-source": { identifiedBy: ["url", "topic"], mustDiffer: ["group_id"] },
     "x-mqb-credentials-imply-tls": true,
   })
-  .transform(({ url, brokers, ...rest }, context) => {
+  .transform((written, context) => {
+    const { config, problems } = withOptionFields(written);
+    const issues = optionFields.safeParse(config).error?.issues ?? [];
+    for (const { path, message } of [...problems, ...issues]) context.addIssue({ code: "custom", path, message });
+    if (problems.length + issues.length > 0) return z.NEVER;
+
+    const { url, brokers, ...rest } = config;
     const rejectOption = (at: string, message: string): never => {
       context.addIssue({ code: "custom", path: [at], message });
       return z.NEVER;

@@ -7,6 +7,7 @@ import {
   type RawConfig,
   withAbsoluteTimes,
 } from "@mqb/sdk/commands";
+import { withOptionFields } from "./options/fields.ts";
 import { RECORD, SOURCE } from "./wire/names.ts";
 
 export const examples: readonly Example[] = [
@@ -19,7 +20,7 @@ export const examples: readonly Example[] = [
 /** A copy reads like kcat, without a group, and writes records that look like those of a Java producer. */
 export const copy: CopyDefinition = {
   source(raw, request) {
-    const written = withAbsoluteTimes(raw);
+    const written = withAbsoluteTimes(withOptionFields(raw).config);
     if (written["topic"] == null)
       throw invalid("the source has no topic", "write kafka://host:9092/TOPIC, or a pattern such as /^orders-.*");
     const { last, resume } = request;
@@ -28,14 +29,14 @@ export const copy: CopyDefinition = {
     if (resume && written["peek"] === true)
       throw invalid("--resume commits offsets, unlike a peek", "remove peek=true");
     const hasStart = written["offset"] != null || hasProperty(written["consumer_options"], "auto.offset.reset");
-    const { group_id: group, ...withoutGroup } = written;
+    const group = written["group_id"];
     const usesGroup = group != null && last === undefined && resume !== false;
     const commits = (usesGroup || resume === true) && !request.peek;
     const config = {
       ...(!hasStart && { start_from: "earliest" }),
       ...(!commits && { peek: true }),
       ...(request.peer.content === "envelopes" && { source_metadata: true }),
-      ...(usesGroup ? written : withoutGroup),
+      ...(usesGroup ? written : withoutGroup(written)),
       ...(last !== undefined && written["offset"] == null && { start_from: -last }),
     };
     const described = describe(config, usesGroup ? `group "${group}"` : undefined, request);
@@ -82,10 +83,21 @@ function describe(config: RawConfig, group: string | undefined, { resume }: Copy
 /** A target without a topic keeps the names of the source's topics, also through a file of envelopes. */
 function sourceTopic(written: RawConfig, { peer, sameType: source }: CopyRequest): string {
   if (peer.content === "envelopes") return `\${metadata:${RECORD.topic}}`;
-  if (!source || (source["url"] ?? source["brokers"]) === (written["url"] ?? written["brokers"]))
+  if (!source || brokersOf(source) === brokersOf(written))
     throw invalid("the target has no topic", "write kafka://host:9092/TOPIC");
   const { topic } = source;
   return typeof topic === "string" && !topic.startsWith("^") ? topic : `\${metadata:${SOURCE.topic}}`;
+}
+
+function withoutGroup({ group_id: _, ...rest }: RawConfig): RawConfig {
+  const options = rest["consumer_options"];
+  if (!Array.isArray(options)) return rest;
+  return { ...rest, consumer_options: options.filter((pair) => !hasProperty([pair], "group.id")) };
+}
+
+function brokersOf(raw: RawConfig): unknown {
+  const { config } = withOptionFields(raw);
+  return config["url"] ?? config["brokers"];
 }
 
 function hasProperty(list: unknown, name: string): boolean {

@@ -15,6 +15,7 @@ import { asEnvironmentFault } from "./classify.ts";
 import { type KafkaConfig, kafkaSchema } from "./config.ts";
 import { copy, examples } from "./copy.ts";
 import { kafkaErrors } from "./errors.ts";
+import { withOptionFields } from "./options/fields.ts";
 import { producerOptions } from "./options/producer.ts";
 import { probeKafka } from "./probe.ts";
 import { openPublisher } from "./sink/open.ts";
@@ -46,7 +47,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
     copy,
     examples,
     resume(written, id) {
-      if (id === undefined || written["group_id"] != null) return written;
+      if (id === undefined || withOptionFields(written).config["group_id"] != null) return written;
       return { ...written, group_id: id };
     },
   },

@@ -9,6 +9,10 @@ interface PartitionParams extends TopicParams {
   readonly reason: string;
 }
 
+/** A group has one assignment strategy at a time, but its offsets do not depend on it. */
+export const GROUP_MIGRATION =
+  "mqb supports range and roundrobin, so it cannot share a group with cooperative-sticky members. To migrate, stop all of them and start mqb with the same group_id, which continues at their offsets. To roll back, stop mqb before you start them";
+
 /**
  * Errors of the kafka endpoint. `target` is a host and port. Unlike their common counterparts, `AUTH_FAILED`, `NO_TOPIC` and
  * `NOT_AUTHORIZED` fail the start of a route; see `asEnvironmentFault`.
@@ -30,6 +34,17 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
       p.side === "output"
         ? "create it, or set `create_topic: true`"
         : "check the name, or create it before the route starts",
+  }),
+  TOPIC_RECREATED: errorRow<TopicParams>({
+    kind: "connection",
+    message: (p) => `the topic "${p.topic}" was deleted and created again`,
+    hint: "the route reconnects and reads the new topic from its beginning",
+  }),
+  GROUP_STRATEGY: errorRow<{ group: string; theirs: string; ours: string }>({
+    kind: "config",
+    message: (p) =>
+      `the members of the consumer group "${p.group}" assign partitions with ${p.theirs}, and this one offers ${p.ours} (INCONSISTENT_GROUP_PROTOCOL)`,
+    hint: GROUP_MIGRATION,
   }),
   INVALID_TOPIC: errorRow<TopicParams>({
     kind: "config",

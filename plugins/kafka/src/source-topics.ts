@@ -10,7 +10,7 @@ import { SOURCE_LINK } from "./source-link.ts";
 
 const TOPIC_RESOURCE = 2;
 const DYNAMIC_TOPIC_CONFIG = 1;
-const HINT = "grant DescribeConfigs on the source topic, create the target topic first, or set copy_topic_config=false";
+const HINT = "create the target topic first, or set copy_topic_config=false";
 
 /** Settings that decide which records a topic keeps, with Kafka's defaults. They are copied even if the broker sets them. */
 const RETENTION_DEFAULTS: ReadonlyMap<string, string> = new Map([
@@ -32,14 +32,14 @@ export function offerSourceTopics(config: KafkaConfig, context: OpenContext): vo
       const configured = topicsOf(config, context.route);
       const matches = await matchTopics(client, configured.filter(isPattern));
       const topics = [...new Set([...configured.filter((name) => !isPattern(name)), ...matches.keys()])].filter(select);
-      return topics.length === 1 ? await layoutOf(client, topics[0]!) : undefined;
+      return topics.length === 1 ? await layoutOf(client, topics[0]!, context) : undefined;
     } finally {
       client.close();
     }
   };
 }
 
-async function layoutOf(client: KafkaClient, topic: string): Promise<TopicLayout> {
+async function layoutOf(client: KafkaClient, topic: string, { log }: OpenContext): Promise<TopicLayout> {
   const { leaders, replicas } = await findTopic(client, topic, "input");
   const { resources } = await (await client.anyBroker()).request<{
     readonly resources: readonly {
@@ -52,9 +52,15 @@ async function layoutOf(client: KafkaClient, topic: string): Promise<TopicLayout
     }[];
   }>("DescribeConfigs", { resources: [{ type: TOPIC_RESOURCE, name: topic }] });
   const { errorCode, configEntries } = resources[0]!;
+  if (authorizationError(errorCode, topic)) {
+    log.warn(
+      `the settings of the topic "${topic}" are not copied, because DescribeConfigs is denied. Unless retention_ms is set, its copy has unlimited retention, so that old records do not expire; grant the permission, or set cleanup.policy and the retention of the copy yourself`,
+    );
+    return { partitions: leaders.length, replicas, settings: new Map([["retention.ms", "-1"]]) };
+  }
   if (errorCode !== 0) {
     const failure = { target: `the topic "${topic}"`, reason: `its settings cannot be read: ${errorName(errorCode)}` };
-    throw (authorizationError(errorCode, topic) ? errors.INVALID_CONFIG : errors.UNAVAILABLE)(failure, { hint: HINT });
+    throw errors.UNAVAILABLE(failure, { hint: HINT });
   }
   const settings = new Map<string, string>();
   for (const { configName: name, configValue: value, configSource } of configEntries) {

@@ -1,18 +1,17 @@
-import { type EndpointUri, errors, percentDecode, type SchemeDefinition } from "@mqb/sdk";
-import { tryParseJson } from "@mqb/sdk/unstable";
+import { type EndpointUri, errors, percentDecode, type SchemeDefinition, type Side } from "@mqb/sdk";
+import { nearest, tryParseJson } from "@mqb/sdk/unstable";
 import { parseBrokers } from "./client/settings.ts";
-import { FIELD_NAMES } from "./options/connection.ts";
-import { isConsumerOption } from "./options/consumer.ts";
-import { isProducerOption } from "./options/producer.ts";
+import { CONNECTION_OPTIONS } from "./options/connection.ts";
+import { FIELD_NAMES } from "./options/fields.ts";
+import { IGNORABLE_OPTIONS } from "./options/ignored.ts";
 
 /** `kafka://host:port,host:port/topic?group_id=…`. The topic can also be a parameter, or a list such as `a,b`. */
 export const kafkaScheme: SchemeDefinition = {
   endpoint: "kafka",
   // A librdkafka option, such as `sasl.mechanism=SCRAM-SHA-512`, is added to the list of its side, or sets its field.
   rewrite(given, side) {
-    const uri = { ...given, params: given.params.map(([name, value]) => [fieldOf(name), value] as const) };
-    const [list, isOption] =
-      side === "input" ? ["consumer_options", isConsumerOption] : ["producer_options", isProducerOption];
+    const uri = { ...given, params: given.params.map(([name, value]) => [fieldOf(name, side), value] as const) };
+    const list = side === "input" ? "consumer_options" : "producer_options";
     const options = uri.params.filter(([name]) => name !== "partitioner" && isOption(name));
     const written = tryParseJson(uri.params.find(([name]) => name === list)?.[1] ?? "[]");
     if (options.length === 0 || !Array.isArray(written)) return uri;
@@ -40,8 +39,15 @@ export const kafkaScheme: SchemeDefinition = {
   },
 };
 
-function fieldOf(name: string): string {
-  return name === "group.id" ? "group_id" : (FIELD_NAMES.get(name) ?? name);
+function fieldOf(name: string, side: Side): string {
+  return name === "group.id" && side === "input" ? "group_id" : (FIELD_NAMES.get(name) ?? name);
+}
+
+/** Includes misspelled options, so that the check of the list suggests the right name. */
+function isOption(name: string): boolean {
+  const known = [...Object.keys(CONNECTION_OPTIONS), ...IGNORABLE_OPTIONS];
+  if (known.includes(name)) return true;
+  return /^(?!(?:tls|oauth2|headers)\.).+\./.test(name) && nearest(name, known) !== undefined;
 }
 
 function topicsIn(path: string): string | string[] {

@@ -56,6 +56,15 @@ export async function createTopic(
   await offsetsOf(topic, url, topics[0]!.numPartitions);
 }
 
+/** Deletes a topic and creates an empty one with the same name. */
+export async function recreateTopic(topic: string): Promise<void> {
+  await withAdmin(async (admin) => {
+    await admin.deleteTopics({ topics: [topic] });
+    await eventually(async () => !(await admin.listTopics()).includes(topic), "the deletion", 60_000);
+  });
+  await createTopic(topic);
+}
+
 /** Grows a topic to `count` partitions. Resolves when the broker serves them. */
 export async function addPartitions(topic: string, count: number): Promise<void> {
   await withAdmin((admin) => admin.createPartitions({ topicPartitions: [{ topic, count }] }));

@@ -84,7 +84,7 @@ describe("a kafka configuration", () => {
       "an unknown option",
       "output",
       { url: URL, producer_options: [["x", "1"]] },
-      /producer_options.0: "x" is not a supported option/,
+      /producer_options.0: "x" is not a librdkafka option/,
     ],
     [
       "a transaction with delayed_ack",

@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { KafkaOptions } from "../src/index.ts";
 import { CA_FILE, MTLS_URL, PASSWORD, SASL_TLS_URL, SASL_URL, TLS_URL, USER } from "./server.ts";
@@ -10,6 +11,9 @@ export const identity = {
   key_file: join(dirname(CA_FILE), "server.key"),
 };
 export const saslPlaintext = [["security.protocol", "sasl_plaintext"]] as [string, string][];
+
+/** The files are missing if the server has never run, in which case the tests are skipped. */
+const pemOf = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8") : "");
 
 /** The authentication settings that the server accepts. */
 export const LOGINS: Readonly<Record<string, Partial<KafkaOptions>>> = {
@@ -31,6 +35,15 @@ export const LOGINS: Readonly<Record<string, Partial<KafkaOptions>>> = {
     url: TLS_URL,
     tls: trustedTls,
     producer_options: [["ssl.cipher.suites", "ECDHE-ECDSA-AES256-GCM-SHA384:TLS_AES_256_GCM_SHA384"]],
+  },
+  "a client certificate as PEM values": {
+    url: MTLS_URL,
+    producer_options: [
+      ["security.protocol", "ssl"],
+      ["ssl.ca.pem", pemOf(CA_FILE)],
+      ["ssl.certificate.pem", pemOf(identity.cert_file)],
+      ["ssl.key.pem", pemOf(identity.key_file)],
+    ],
   },
   "a client certificate": { url: MTLS_URL, tls: { ...trustedTls, ...identity } },
 };

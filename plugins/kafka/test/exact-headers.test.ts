@@ -132,7 +132,7 @@ describe("the headers of a record", () => {
     const id: Header = ["mq_bridge.message_id", Buffer.from("0".repeat(32))];
     let headers: Header[] = [id, ["sig", Buffer.of(255)]];
     for (let hop = 0; hop < 4; hop++) headers = [id, ...headersOf(metadataOf(headers))];
-    expect(headers).toEqual([id, ["sig", Buffer.of(255)], id]);
+    expect(headers).toEqual([id, ["sig", Buffer.of(255)]]);
     for (let hop = 0; hop < 4; hop++) headers = [id, ...headersOf(metadataOf([id, ["a", Buffer.from("1")], id]))];
     expect(metadataOf(headers).has(EXACT_HEADERS)).toBe(false);
   });

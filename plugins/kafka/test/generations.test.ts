@@ -38,6 +38,7 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
     client,
     settings: { ...settings, isSubscriber: false, addsSourceMetadata: true },
     draining: false,
+    subscription: { incarnationsOf: async () => new Map() },
     membership: {
       member,
       join: async (): Promise<Joined> => {

@@ -67,8 +67,19 @@ await withKafka(() => {
     const [record] = await readAll(topics[3]!);
     const { "mq_bridge.message_id": ids, ...headers } = record!.message.headers!;
     expect(headers).toEqual(AS_READ);
-    // The message id and the one from the metadata, as mq-bridge writes them.
-    expect(ids).toHaveLength(2);
+    expect(`${ids}`).toMatch(/^[0-9a-f]{32}$/);
+  });
+
+  it.each([true, false])("a repeated id header is reduced to the first, with id_header: %s", async (id_header) => {
+    const [from, to] = [freshName(), freshName()];
+    const ids = ["a".repeat(32), "b".repeat(32)];
+    await createTopic(from);
+    const headers = ids.map((id) => ["mq_bridge.message_id", Buffer.from(id)] as const);
+    await produceRaw(from, 0, [{ key: null, value: Buffer.from("v"), headers }]);
+
+    await copy(reading(from), { kafka: { url: KAFKA_URL, topic: to, partitions: 1, id_header } });
+    const [record] = await readAll(to);
+    expect(record!.message.headers).toEqual({ "mq_bridge.message_id": Buffer.from(ids[0]!) });
   });
 
   it("binary, null and repeated headers survive a copy through a file", async () => {

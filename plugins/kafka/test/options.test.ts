@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { kafkaSchema, partitionerOption } from "../src/config.ts";
 import { consumerOptions } from "../src/options/consumer.ts";
 import { producerOptions } from "../src/options/producer.ts";
+import { LIBRDKAFKA_OPTIONS } from "./librdkafka-options.ts";
 
 const formatProblems = (problems: readonly { readonly level: string; readonly message: string }[]): string[] =>
   problems.map(({ level, message }) => `${level}: ${message}`);
@@ -53,13 +54,14 @@ describe("librdkafka options", () => {
     ["security.protocol", "SASL_PLAINTEXT", { protocol: "sasl_plaintext" }],
     ["enable.ssl.certificate.verification", "false", { verifies: false }],
     ["ssl.endpoint.identification.algorithm", "none", { verifiesHostname: false }],
-    ["ssl.cipher.suites", "A:B", { ciphers: "A:B" }],
+    ["ssl.cipher.suites", "A:B", { tlsOptions: { ciphers: "A:B" } }],
     ["socket.connection.setup.timeout.ms", "2000", { connectTimeoutMs: 2000 }],
     ["socket.timeout.ms", "70000", { requestTimeoutMs: 70_000 }],
     ["broker.address.family", "v6", { family: 6 }],
     ["socket.keepalive.enable", "false", { keepAlive: false }],
     ["socket.nagle.disable", "false", { noDelay: false }],
     ["topic.metadata.refresh.interval.ms", "5000", { metadataMaxAgeMs: 5000 }],
+    ["metadata.max.age.ms", "5000", { metadataMaxAgeMs: 5000 }],
   ])("configure connections on both sides: %s = %s", (name, value, expected) => {
     for (const read of [consumerOptions, producerOptions]) {
       const { options, problems } = read([[name, value]]);
@@ -111,9 +113,7 @@ describe("librdkafka options", () => {
   });
 
   it("limit the requests in flight of an idempotent producer", () => {
-    expect(formatProblems(producerOptions([["max.in.flight", "6"]]).problems)).toEqual([
-      'error: "max.in.flight" can be at most 5 while "enable.idempotence" is on',
-    ]);
+    expect(producerOptions([["max.in.flight", "6"]])).toMatchObject({ options: { maxInFlight: 5 }, problems: [] });
     const weaker: [string, string][] = [
       ["max.in.flight", "6"],
       ["acks", "1"],
@@ -121,20 +121,23 @@ describe("librdkafka options", () => {
     expect(producerOptions(weaker)).toMatchObject({ options: { maxInFlight: 6 }, problems: [] });
   });
 
+  const REJECTED_ON_BOTH_SIDES = `https.ca.location https.ca.pem plugin.library.paths sasl.mechanism sasl.mechanisms
+    ssl.certificate.verify_cb ssl.crl.location ssl.engine.location ssl.keystore.location ssl.providers ssl_ca ssl_certificate
+    ssl_key`.split(/\s+/);
+
+  // The defaults of the mechanism (GSSAPI) and of automatic commits are among the rejected values.
   it.each([
-    ["retries", "3", /`retry`/],
-    ["compression.level", "3", /level is fixed/],
-    ["queue.buffering.max.messages", "10", /queue.buffering.max.kbytes/],
-    ["transactional.id", "x", /use the field `transactional_id`/],
-    ["bootstrap.servers", "h:1", /use the field `url`/],
-    ["ssl.ca.location", "/ca", /use the field `tls.ca_file`/],
-    ["ssl.key.password", "x", /use the field `tls.cert_password`/],
-    ["allow.auto.create.topics", "true", /expected one of false/],
-  ])("reject %s = %s for a producer", (name, value, reason) => {
-    const [problem, ...extra] = producerOptions([[name, value]]).problems;
-    expect(extra).toEqual([]);
-    expect(problem).toMatchObject({ level: "error", message: expect.stringMatching(reason) });
-    expect(problem!.message).toContain(`"${name}"`);
+    ["consumer", consumerOptions, ["auto.commit.enable", "enable.auto.commit", "topic.blacklist"]],
+    ["producer", producerOptions, []],
+  ])("are all accepted by a %s with one note, unless they concern safety", (_, read, rejectedHere) => {
+    const list = LIBRDKAFKA_OPTIONS.map(([name, value = "x"]) => [name, value] as const);
+    const { problems } = read(list);
+
+    const rejected = problems.filter(({ level }) => level === "error").map(({ index }) => list[index]![0]);
+    expect(list.length).toBeGreaterThan(180);
+    expect(rejected.sort()).toEqual([...REJECTED_ON_BOTH_SIDES, ...rejectedHere].sort());
+    expect(problems.filter(({ level }) => level === "note")).toHaveLength(1);
+    expect(formatProblems(problems).join()).not.toContain("is not a librdkafka option");
   });
 
   it("disable idempotence with weaker acks, unless it is set explicitly", () => {
@@ -147,16 +150,14 @@ describe("librdkafka options", () => {
   });
 
   it.each([
-    ["group.id", "g", /use the field `group_id`/],
-    ["sasl.password", "x", /use the field `password`/],
     ["enable.auto.commit", "true", /always false/],
-    ["group.instance.id", "1", /static membership/],
-    ["partition.assignment.strategy", "cooperative-sticky", /range, roundrobin are supported/],
+    ["partition.assignment.strategy", "cooperative-sticky", /To migrate, stop all .* To roll back/],
     ["sasl.mechanism", "GSSAPI", /plain, scram-sha-256, scram-sha-512/],
-    ["fetch.min.bytes", "many", /an integer from 1/],
-    ["no.such.option", "1", /not a supported option/],
-    ["__proto__", "1", /not a supported option/],
-    ["reconnect.backoff.ms", "1", /reconnect_interval_ms/],
+    ["fetch.min.bytes", "many", /an integer from 0/],
+    ["no.such.option", "1", /not a librdkafka option$/],
+    ["__proto__", "1", /not a librdkafka option$/],
+    ["sesion.timeout.ms", "1", /did you mean "session.timeout.ms"/],
+    ["sasl.user.name", "1", /did you mean "sasl.username"/],
   ])("reject %s = %s", (name, value, reason) => {
     const { problems } = consumerOptions([[name, value]]);
     expect(problems).toHaveLength(1);
@@ -165,9 +166,14 @@ describe("librdkafka options", () => {
     expect(problems[0]!.message).toMatch(reason);
   });
 
-  it("note options without effect", () => {
-    expect(formatProblems(producerOptions([["linger.ms", "50"]]).problems)).toEqual([
-      'note: "linger.ms" changes nothing: batches are sent immediately; the route\'s `batch_size` limits their size',
+  it("name those without effect in one note, including those of the other side", () => {
+    const { problems } = producerOptions([
+      ["acks", "all"],
+      ["linger.ms", "50"],
+      ["session.timeout.ms", "45000"],
+    ]);
+    expect(problems).toEqual([
+      { index: 1, level: "note", message: expect.stringContaining("ignores linger.ms, session.timeout.ms;") },
     ]);
   });
 
@@ -176,6 +182,67 @@ describe("librdkafka options", () => {
     expect(formatProblems(problems)).toEqual([
       'error: "heartbeat.interval.ms" (3000) must be less than "session.timeout.ms" (2000)',
     ]);
+  });
+});
+
+describe("a librdkafka option that has a field", () => {
+  const url = "k1:9092";
+  const login = (settings: string) => `org.apache.kafka.common.security.scram.ScramLoginModule required ${settings};`;
+
+  it.each<[Record<string, string>, object]>([
+    [{ "bootstrap.servers": url }, { url }],
+    [{ "metadata.broker.list": url }, { url }],
+    [{ "group.id": "g" }, { group_id: "g" }],
+    [
+      { "sasl.username": "u", "sasl.password": "p" },
+      { username: "u", password: "p" },
+    ],
+    [{ "sasl.jaas.config": login(`username='u' password="a;b='c' \\"d"`) }, { username: "u", password: `a;b='c' "d` }],
+    [
+      { "ssl.ca.location": "a", "ssl.certificate.location": "b", "ssl.key.location": "c", "ssl.key.password": "d" },
+      { tls: { ca_file: "a", cert_file: "b", key_file: "c", cert_password: "d" } },
+    ],
+    [
+      {
+        "sasl.oauthbearer.token.endpoint.url": "https://login.example.com/token",
+        "sasl.oauthbearer.client.id": "i",
+        "sasl.oauthbearer.client.secret": "s",
+        "sasl.oauthbearer.extensions": "logicalCluster=a,identityPoolId=b",
+      },
+      { oauth2: { client_id: "i", client_secret: "s", extensions: { logicalCluster: "a", identityPoolId: "b" } } },
+    ],
+  ])("sets it: %j", (options, fields) => {
+    const consumer_options = Object.entries({ "bootstrap.servers": url, ...options });
+    expect(kafkaSchema.parse({ consumer_options })).toMatchObject(fields);
+  });
+
+  it("belongs to one side if it names a group or a transaction", () => {
+    const options = Object.entries({ "group.id": "g", "transactional.id": "t" });
+    expect(kafkaSchema.parse({ url, producer_options: options })).toEqual({
+      url,
+      producer_options: options,
+      transactional_id: "t",
+    });
+    expect(kafkaSchema.parse({ url, consumer_options: options })).not.toHaveProperty("transactional_id");
+  });
+
+  it("may repeat the value of the field", () => {
+    expect(kafkaSchema.parse({ brokers: url, consumer_options: [["bootstrap.servers", url]] }).url).toBe(url);
+  });
+
+  it.each<[object, string, string, RegExp]>([
+    [{ url }, "bootstrap.servers", "hunter:1", /sets `url`, which already has another value/],
+    [{ url, password: "p" }, "sasl.password", "hunter", /sets `password`, which already/],
+    [{ url, tls: { ca_file: "a" } }, "ssl.ca.location", "hunter", /sets `tls.ca_file`, which already/],
+    [{}, "bootstrap.servers", "u:hunter@k1", /is not a list of brokers/],
+    [{ url }, "sasl.oauthbearer.client.secret", "hunter", /token_url/],
+    [{ url }, "sasl.jaas.config", login('username="u" password="hunter" tokenauth=true'), /only a username/],
+  ])("is an error with %j: %s", (fields, name, value, reason) => {
+    const issues = JSON.stringify(
+      kafkaSchema.safeParse({ ...fields, consumer_options: [[name, value]] }).error?.issues,
+    );
+    expect(issues).toMatch(reason);
+    expect(issues).not.toContain("hunter");
   });
 });
 

@@ -36,6 +36,7 @@ async function busyMember(heartbeat: number | undefined) {
     settings,
     signal,
     assigned,
+    subscription: { incarnationsOf: async () => new Map() },
     ownership: { release: record("release"), lose: record("lose"), resume: record("resume") },
     membership: new Membership(client, {
       ...settings,

@@ -7,6 +7,12 @@ const OPTIONS = JSON.stringify([
   ["sasl.password", "hunter2"],
   ["sasl.jaas.config", "x hunter3"],
   ["ssl.key.pem", "hunter4"],
+  ["ssl.key.password", "hunter5"],
+  ["ssl.keystore.password", "hunter6"],
+  ["sasl.oauthbearer.config", "hunter7"],
+  ["sasl.oauthbearer.client.credentials.client.secret", "hunter8"],
+  ["sasl.oauthbearer.assertion.private.key.pem", "hunter9"],
+  ["sasl.oauthbearer.assertion.private.key.passphrase", "hunter10"],
 ]);
 
 it.each([
@@ -21,6 +27,6 @@ it.each([
   const command = [`${ROOT}/apps/cli/dist/mqb.cjs`, ...args, "--plugin", `${ROOT}/plugins/kafka`];
   await using running = runProcess({ args: command, cwd: dir.path, env: { HOME: dir.path } });
   await running.ended;
-  expect(running.stdout + running.stderr).toContain("sasl.password");
+  expect(running.stdout + running.stderr).toContain("sasl.jaas.config");
   expect(running.stdout + running.stderr).not.toContain("hunter");
 });

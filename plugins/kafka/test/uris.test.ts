@@ -38,6 +38,18 @@ describe("kafka URIs", () => {
     expect(kafkaScheme.rewrite!(uri, "input").params).toEqual([[field, "v"]]);
   });
 
+  it("pass ignored and misspelled options to the check of the list", () => {
+    const params = [
+      ["client.rack", "a"],
+      ["sesion.timeout.ms", "1"],
+      ["tls.ca_file", "f"],
+    ] as const;
+    expect(kafkaScheme.rewrite!({ scheme: "kafka", body: "//k1:9092/t", params }, "input").params).toEqual([
+      ["tls.ca_file", "f"],
+      ["consumer_options", '[["client.rack","a"],["sesion.timeout.ms","1"]]'],
+    ]);
+  });
+
   it("can have credentials", () => {
     expect(parse("//u%40x:p%3Aw@k1:9092/t")).toEqual({ url: "k1:9092", topic: "t", username: "u@x", password: "p:w" });
   });

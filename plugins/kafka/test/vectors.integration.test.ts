@@ -7,6 +7,7 @@ import { AssignerProtocol } from "kafkajs";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
 import plugin from "../src/index.ts";
+import { ID_HEADER } from "../src/wire/names.ts";
 import { createTopic, withAdmin } from "./admin.ts";
 import { withoutRecordFields } from "./headers.ts";
 import { produceRaw, rawBatches } from "./raw-batches.ts";
@@ -108,7 +109,7 @@ function expectation(text: string): unknown {
   });
 }
 
-/** Adjusts the recording: mqb copies keys and values unchanged, and does not use a 16-byte key as the id. */
+/** Adjusts the recording: mqb copies keys and values unchanged, does not use a 16-byte key as the id, and writes one id header. */
 function expectFaithfulCopy(recorded: unknown, { before }: Vector): void {
   const { messages } = before.find(({ op }) => op === "kafka.produce")!;
   const { records } = recorded as { records: { key: unknown; value: unknown; headers: [string, string][] }[] };
@@ -117,6 +118,12 @@ function expectFaithfulCopy(recorded: unknown, { before }: Vector): void {
     record.key = toRecordedBytes(key);
     record.value = toRecordedBytes(bytesOf(messages[offset]!.value));
     if (key?.length === 16) record.headers[0]![1] = offset.toString(16).padStart(32, "0");
+
+    const [, forwardedId] = messages[offset]!.headers?.find(([name]) => name === ID_HEADER) ?? [];
+    record.headers = record.headers.toSpliced(
+      record.headers.findIndex(([name, value]) => name === ID_HEADER && value === forwardedId),
+      forwardedId === undefined ? 0 : 1,
+    );
   }
 }
 

@@ -144,14 +144,11 @@ describe("from Kafka", () => {
     expect(await drain(route)).toMatchObject({ delivered: 0, deduplicated: 2 });
 
     await topic.recreate();
+    const failure = { outcome: "failed", error: expect.stringContaining("it has a new id") };
     await topic.send(records(3));
-    expect(await run(route)).toMatchObject({
-      outcome: "failed",
-      error: expect.stringContaining("its log ends before"),
-    });
+    expect(await run(route)).toMatchObject(failure);
     await topic.send(records(4, 5));
-    for (let attempt = 0; attempt < 2; attempt++)
-      expect(await run(route)).toMatchObject({ outcome: "failed", error: expect.stringContaining("is newer than") });
+    for (let attempt = 0; attempt < 2; attempt++) expect(await run(route)).toMatchObject(failure);
     await database.query("DELETE FROM mqb_positions");
     await drain(route);
     expect(await numbers(database)).toEqual([1, 2, 3, 4, 5]);

@@ -13,6 +13,11 @@ export interface SourcePartition {
   readonly id: string;
   /** Differs once offsets may be reused, as in a recreated stream. A sink ignores what it stored for another value. */
   readonly incarnation?: string | undefined;
+  /**
+   * The id that the system gave the stream, such as a Kafka topic id. A sink that has stored another one treats the stream as
+   * `replaced`. Unlike with `incarnation`, positions that were stored without one remain valid.
+   */
+  readonly streamId?: string | undefined;
   /** Several processes read it at the same time, so none of them excludes the others. */
   readonly isShared?: boolean | undefined;
   /** Its offsets are valid only for this object, as in a mirror's copy of a table, so a sink must not store them. */
@@ -44,7 +49,7 @@ export interface SourcePosition {
   readonly offset: bigint;
   /** The offset of the preceding message, if it is known that no message can appear between the two. */
   readonly previous?: bigint | undefined;
-  /** A timestamp that the source stores with the message. A later one at a known offset reveals a recreated stream. */
+  /** A timestamp that the source stores with the message. Without a `streamId`, a later one at a known offset reveals a recreated stream. */
   readonly time?: number | undefined;
   /** For a change event: the table, if the result depends on the order of its changes. */
   readonly table?: string | undefined;

@@ -11,6 +11,7 @@ import { DEDUPLICATED, errors, failed, freshId, hasTokens, type MessageBatch, ty
 import { statusOf } from "../status.ts";
 import { writeFile } from "./batch-files.ts";
 import { type FileSet, type Group, inParallel, type Output } from "./output.ts";
+import { TopicMarkers } from "./topic-markers.ts";
 
 /** The messages of one group while they are written. The indices of a `PartPlan` refer to `batch`. */
 interface Upload {
@@ -29,6 +30,7 @@ interface Upload {
 export class PartFiles implements FileSet {
   private readonly output: Output;
   private readonly failsRepeats: boolean;
+  private readonly markers: TopicMarkers;
   private readonly covered = new CoveredRanges();
   private readonly uploading = new Map<Promise<unknown>, readonly PartRange[]>();
   /** Cleared by a failed upload, which may have been stored nevertheless. */
@@ -39,6 +41,7 @@ export class PartFiles implements FileSet {
   /** @param failsRepeats Another message at the same position of a batch fails, instead of being named by its write time. */
   constructor(output: Output, failsRepeats: boolean) {
     this.output = output;
+    this.markers = new TopicMarkers(output);
     this.failsRepeats = failsRepeats;
   }
 
@@ -53,6 +56,7 @@ export class PartFiles implements FileSet {
     for (;;) {
       const listing = (this.listing ??= this.listParts(upload.signal));
       await listing;
+      await this.markers.claim(upload.batch, upload.signal);
       if (listing !== this.listing) continue;
       const plan = planParts(upload.batch, this.covered);
       // A redelivery can overlap an upload that is still in flight, with other batch boundaries.
@@ -105,6 +109,7 @@ export class PartFiles implements FileSet {
     if (this.isListingDenied) return;
     try {
       for await (const { key } of bucket.list(root, undefined, signal)) {
+        this.markers.addListed(key);
         const range = parsePartName(key.slice(key.lastIndexOf("/") + 1));
         if (range && this.isOwn(key)) this.covered.add(range);
       }

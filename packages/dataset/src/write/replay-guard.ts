@@ -134,6 +134,7 @@ export class ReplayGuard {
     const stored = new Coverage(partition, this.log.coverageOf(name));
     const stream = { name, partition, incarnation: partition.incarnation, stored, held: undefined };
     const relation = stored.offsets && !partition.isShared ? await partition.compare?.(stored.offsets) : undefined;
+    if (stored.isReplaced) await this.reset(stream, "has a new id");
     if (relation === "reset") await this.reset(stream, "has been moved back");
     if (relation === "replaced") await this.reset(stream, "ends before the stored position");
     this.streams.set(partition.id, stream);

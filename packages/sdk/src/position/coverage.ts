@@ -4,6 +4,7 @@ import { OffsetSet } from "./offset-set.ts";
 /** The stored form of a `Coverage`. */
 interface Stored {
   readonly incarnation?: string | undefined;
+  readonly streamId?: string | undefined;
   readonly latestTime?: number | undefined;
   readonly settledEnd?: string | undefined;
   readonly settled: string;
@@ -28,6 +29,8 @@ const MAX_SETTLED_RANGES = 32;
  *   back when a nacked message is written late, and the later ones of its sequence are then written again.
  */
 export class Coverage {
+  /** The text was stored for a stream with another `streamId`, and is ignored. */
+  readonly isReplaced: boolean;
   private readonly partition: SourcePartition;
   private readonly settled: OffsetSet;
   private readonly written: Map<string, OffsetSet>;
@@ -40,7 +43,9 @@ export class Coverage {
   /** @param text The result of `serialize`. It is ignored if it belongs to another incarnation. */
   constructor(partition: SourcePartition, text: string | undefined) {
     const parsed = text === undefined ? undefined : (JSON.parse(text) as Stored);
-    const stored = parsed?.incarnation === partition.incarnation ? parsed : undefined;
+    const { streamId, incarnation } = partition;
+    this.isReplaced = streamId !== undefined && parsed?.streamId !== undefined && parsed.streamId !== streamId;
+    const stored = parsed?.incarnation === incarnation && !this.isReplaced ? parsed : undefined;
     this.partition = partition;
     this.settled = OffsetSet.parse(stored?.settled ?? "");
     this.written = new Map(stored?.written.map(([split, offsets]) => [split, OffsetSet.parse(offsets)]));
@@ -121,9 +126,12 @@ export class Coverage {
   /** Advances, and returns the text to store. */
   serialize(): string {
     this.advance();
+    const { incarnation, streamId } = this.partition;
     return JSON.stringify({
-      incarnation: this.partition.incarnation,
-      latestTime: this.latestTime,
+      incarnation,
+      streamId,
+      // An id identifies the stream exactly, so the guess from timestamps ends once one is stored.
+      latestTime: streamId === undefined ? this.latestTime : undefined,
       settledEnd: this.settledEnd?.toString(),
       settled: this.settled.toJSON(),
       written: Array.from(this.written, ([split, offsets]) => [split, offsets.toJSON()]),

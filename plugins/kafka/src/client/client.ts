@@ -2,6 +2,13 @@ import { type Address, formatAddress, type TlsConfig } from "@mqb/net";
 import { AbortScope, type Clock, errors, kindOf, sleep } from "@mqb/sdk";
 import { authorizationError, CODE, errorName, isNetworkFailure } from "../classify.ts";
 import type { Driver } from "../driver/driver.ts";
+import {
+  METADATA,
+  METADATA_WITH_IDS,
+  type MetadataResponse,
+  metadataRequest,
+  parseMetadata,
+} from "../wire/metadata.ts";
 import { BrokerConnection } from "./broker.ts";
 import type { ConnectionSettings } from "./settings.ts";
 
@@ -10,6 +17,8 @@ export interface TopicInfo {
   readonly error: number;
   /** The leader's node id by partition number, or -1 if there is none. */
   readonly leaders: readonly number[];
+  /** Changes when the topic is recreated. Brokers before Kafka 2.8 and some compatible services have none. */
+  readonly id?: string | undefined;
   readonly isInternal?: boolean;
   /** The replication factor. */
   readonly replicas?: number | undefined;
@@ -22,22 +31,6 @@ const COORDINATOR_ATTEMPTS = 50;
 const BOOTSTRAP_STAGGER_MS = 250;
 /** A cluster takes about 10 seconds to notice a dead broker (`broker.session.timeout.ms`). */
 const FAILOVER_TIMEOUT_MS = 30_000;
-
-interface MetadataResponse {
-  readonly brokers: readonly { readonly nodeId: number; readonly host: string; readonly port: number }[];
-  readonly controllerId: number;
-  readonly clusterId?: string;
-  readonly topicMetadata: readonly {
-    readonly topic: string;
-    readonly isInternal: boolean;
-    readonly topicErrorCode: number;
-    readonly partitionMetadata: readonly {
-      readonly partitionId: number;
-      readonly leader: number;
-      readonly replicas: readonly number[];
-    }[];
-  }[];
-}
 
 export interface ClientOptions {
   readonly driver: Driver;
@@ -78,21 +71,29 @@ export class KafkaClient {
 
   /** The current partition leaders of these topics, or of all topics if `names` is empty. */
   async topics(names: readonly string[]): Promise<ReadonlyMap<string, TopicInfo>> {
-    const response = await this.withFailover(async () => {
-      const broker = await this.anyBroker();
-      return broker.request<MetadataResponse>("Metadata", { topics: names, allowAutoTopicCreation: false });
-    }, this.closing.signal);
+    const response = await this.withFailover(() => this.requestMetadata(names), this.closing.signal);
     this.brokers = new Map(response.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]));
     this.isCluster ||= this.brokers.size > 1;
     this.controllerId = response.controllerId;
     this.clusterId = response.clusterId;
     return new Map(
-      response.topicMetadata.map(({ topic, topicErrorCode, isInternal, partitionMetadata }) => {
+      response.topicMetadata.map(({ topic, topicId, topicErrorCode, isInternal, partitionMetadata }) => {
         const leaders: number[] = new Array(partitionMetadata.length).fill(-1);
         for (const { partitionId, leader } of partitionMetadata) leaders[partitionId] = leader;
-        return [topic, { error: topicErrorCode, leaders, isInternal, replicas: partitionMetadata[0]?.replicas.length }];
+        const replicas = partitionMetadata[0]?.replicas.length;
+        return [topic, { error: topicErrorCode, id: topicId, leaders, isInternal, replicas }];
       }),
     );
+  }
+
+  private async requestMetadata(names: readonly string[]): Promise<MetadataResponse> {
+    const broker = await this.anyBroker();
+    if (!broker.supports(METADATA, METADATA_WITH_IDS))
+      return broker.request("Metadata", { topics: names, allowAutoTopicCreation: false });
+
+    await broker.ready();
+    const request = { apiKey: METADATA, name: "Metadata", version: METADATA_WITH_IDS, flexible: true };
+    return parseMetadata(await broker.raw({ ...request, body: [metadataRequest(names)] }));
   }
 
   /**

@@ -1,5 +1,6 @@
-import { readTls, type TlsConfig } from "@mqb/net";
-import type { OpenContext } from "@mqb/sdk";
+import { createSecureContext, type SecureContext } from "node:tls";
+import { readTls, type TlsConfig, type TlsMaterial } from "@mqb/net";
+import { describeError, errors, type OpenContext } from "@mqb/sdk";
 import type { KafkaConfig } from "../config.ts";
 import { loadDriver } from "../driver/driver.ts";
 import type { ConnectionOptions } from "../options/connection.ts";
@@ -36,10 +37,10 @@ export async function createClient(
   const location = { baseDir: context.baseDir, path: `${context.path}.kafka.tls`, role: "client" } as const;
   const [driver, material] = await Promise.all([loadDriver(), readTls(tlsConfig, location)]);
   const { sasl } = securityOf(config, options);
-  const { ciphers, verifiesHostname, family } = options;
+  const { tlsOptions, verifiesHostname, family } = options;
   const tls = material && {
-    ...withoutContext(material, ciphers),
-    ...(ciphers === undefined ? {} : { ciphers }),
+    ...material,
+    secureContext: secureContextOf(material, tlsOptions, config.tls?.cert_password),
     ...(verifiesHostname ? {} : { checkServerIdentity: () => undefined }),
   };
   const login = usesOAuth(config)
@@ -58,12 +59,20 @@ export async function createClient(
   return new KafkaClient({ driver, settings, tlsConfig, clock: context.clock });
 }
 
-/** A prebuilt secure context would override the cipher list. */
-function withoutContext<T extends { readonly secureContext?: unknown }>(
-  material: T,
-  ciphers: string | undefined,
-): object {
-  if (ciphers === undefined) return material;
-  const { secureContext: _, ...rest } = material;
-  return rest;
+/** Adds the `ssl.*` options to the material of the `tls` block. */
+function secureContextOf(
+  material: TlsMaterial,
+  tlsOptions: ConnectionOptions["tlsOptions"],
+  passphrase: string | null | undefined,
+): SecureContext | undefined {
+  if (Object.keys(tlsOptions).length === 0) return material.secureContext;
+  try {
+    return createSecureContext({ ...material, ...tlsOptions, passphrase: passphrase ?? undefined });
+  } catch (cause) {
+    const reason = `its ssl.* options are invalid: ${describeError(cause)}`;
+    throw errors.INVALID_CONFIG(
+      { target: "kafka", reason },
+      { cause, hint: "check the PEM values and the algorithms" },
+    );
+  }
 }

@@ -17,6 +17,7 @@ export type ApiName =
   | "SyncGroup"
   | "Heartbeat"
   | "LeaveGroup"
+  | "DescribeGroups"
   | "OffsetCommit"
   | "OffsetFetch"
   | "ListOffsets"

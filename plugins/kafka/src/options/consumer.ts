@@ -1,9 +1,10 @@
+import { GROUP_MIGRATION } from "../errors.ts";
 import { CONNECTION_OPTIONS, type ConnectionOptions, connectionDefaults } from "./connection.ts";
 import {
   choice,
+  FIELD,
   fixed,
   flag,
-  isSupported,
   number,
   type OptionList,
   type OptionProblem,
@@ -33,6 +34,9 @@ export interface ConsumerOptions extends ConnectionOptions {
 }
 
 const partitionBytes = number<ConsumerOptions>(1, 1_000_000_000, "maxPartitionBytes");
+const autoCommit = fixed<ConsumerOptions>("false", "offsets are committed when the output has accepted the messages");
+/** A partition that joins a fetch waits for the previous request. */
+const MAX_FETCH_WAIT_MS = 10_000;
 const RESETS = {
   earliest: "earliest",
   smallest: "earliest",
@@ -53,35 +57,35 @@ const CONSUMER_OPTIONS: OptionTable<ConsumerOptions> = {
     apply(value, options) {
       const words = value.split(",").map((word) => word.trim());
       const known = words.filter((word): word is Strategy => STRATEGIES.some((one) => one === word));
-      if (known.length < words.length)
-        return `${STRATEGIES.join(", ")} are supported; both keep reading partitions that stay assigned`;
+      if (words.includes("cooperative-sticky")) return `remove the option. ${GROUP_MIGRATION}`;
+      if (known.length < words.length) return `${STRATEGIES.join(", ")} are supported`;
       options.strategies = known;
       return undefined;
     },
   },
-  "fetch.min.bytes": number(1, 100_000_000, "minBytes"),
-  "fetch.wait.max.ms": number(0, 10_000, "maxWaitMs"),
-  "fetch.max.bytes": number(1, 2_147_483_135, "maxBytes"),
+  "fetch.min.bytes": number(0, 2_147_483_647, (options, value) => {
+    options.minBytes = Math.max(1, value);
+  }),
+  "fetch.wait.max.ms": number(0, 300_000, (options, value) => {
+    options.maxWaitMs = Math.min(MAX_FETCH_WAIT_MS, value);
+  }),
+  "fetch.max.bytes": number(0, 2_147_483_135, (options, value) => {
+    options.maxBytes = Math.max(1, value);
+  }),
   "max.partition.fetch.bytes": partitionBytes,
   "fetch.message.max.bytes": partitionBytes,
   "queued.max.messages.kbytes": number(1, 2_097_151, (options, value) => {
     options.queuedBytes = value * 1024;
   }),
-  "queued.min.messages": { ignored: "`queued.max.messages.kbytes` limits prefetching" },
   "check.crcs": flag("checksums"),
-  "enable.auto.commit": fixed("false", "offsets are committed when the output has accepted the messages"),
-  "enable.auto.offset.store": fixed("false", "offsets are stored when the output has accepted the messages"),
-  "enable.partition.eof": fixed("true", "a drain needs it"),
-  "auto.commit.interval.ms": { ignored: "offsets are committed as soon as the output has accepted the messages" },
-  "group.protocol": fixed("classic", "the newer protocol is not supported"),
-  "group.id": { rejected: "use the field `group_id`" },
-  "group.instance.id": { rejected: "static membership is not supported" },
-  "client.rack": { rejected: "messages are always read from the leader of a partition" },
-};
+  "group.id": FIELD,
 
-export function isConsumerOption(name: string): boolean {
-  return isSupported<ConsumerOptions>(name, [CONSUMER_OPTIONS, CONNECTION_OPTIONS]);
-}
+  // These would change which records are read, or commit them before they are written.
+  "enable.auto.commit": autoCommit,
+  "auto.commit.enable": autoCommit,
+  "offset.store.method": fixed("broker", "offsets in files are not read; commit them to the group first"),
+  "topic.blacklist": { rejected: "exclude the topics in the pattern of `topic`, as in ^(?!internal-)" },
+};
 
 export function consumerOptions(list: OptionList | null | undefined): {
   readonly options: ConsumerOptions;

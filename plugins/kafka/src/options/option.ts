@@ -1,10 +1,12 @@
+import { nearest } from "@mqb/sdk/unstable";
+import { IGNORABLE_OPTIONS } from "./ignored.ts";
+
 /** How a librdkafka option is handled. `T` is the settings object that it updates. */
 export type Option<T> =
+  /** Returns the reason if the value is invalid. */
   | { readonly apply: (value: string, options: T) => string | undefined }
-  /** Not supported: the reason and an alternative. */
-  | { readonly rejected: string }
-  /** Harmless and without effect: the reason. */
-  | { readonly ignored: string };
+  /** Ignoring it would be unsafe: the reason and an alternative. */
+  | { readonly rejected: string };
 
 export type OptionTable<T> = Readonly<Record<string, Option<T>>>;
 
@@ -17,32 +19,38 @@ export interface OptionProblem {
 
 export type OptionList = readonly (readonly [name: string, value: string])[];
 
-/** Applies a list of options; later ones win. Unknown names are rejected. */
+/** Applies a list of options; later ones win. Known names that no table has are ignored, with one note for all. */
 export function readOptions<T>(
   list: OptionList | null | undefined,
   tables: readonly OptionTable<T>[],
   options: T,
 ): readonly OptionProblem[] {
   const problems: OptionProblem[] = [];
+  const ignored = new Set<string>();
   for (const [index, [name, value]] of (list ?? []).entries()) {
     const option = tables.map((table) => own(table, name)).find((found) => found !== undefined);
     const error = (message: string): unknown => problems.push({ index, level: "error", message });
-    if (!option) error(`"${name}" is not a supported option`);
-    else if ("rejected" in option) error(`"${name}" cannot be set: ${option.rejected}`);
-    else if ("ignored" in option)
-      problems.push({ index, level: "note", message: `"${name}" changes nothing: ${option.ignored}` });
-    else {
+    if (!option) {
+      if (IGNORABLE_OPTIONS.includes(name)) ignored.add(name);
+      else error(unknownOption(name, tables.flatMap(Object.keys)));
+    } else if ("rejected" in option) {
+      if (value !== "") error(`"${name}" cannot be set: ${option.rejected}`);
+    } else {
       const reason = option.apply(value, options);
       if (reason !== undefined) error(`"${name}" cannot be "${value}": ${reason}`);
     }
   }
+
+  if (ignored.size > 0) {
+    const message = `mqb has its own Kafka client, which ignores ${[...ignored].join(", ")}; the delivery guarantee is the same`;
+    problems.push({ index: (list ?? []).findIndex(([name]) => ignored.has(name)), level: "note", message });
+  }
   return problems;
 }
 
-/** Whether one of the tables has a supported option of this name. */
-export function isSupported<T>(name: string, tables: readonly OptionTable<T>[]): boolean {
-  const option = tables.map((table) => own(table, name)).find((found) => found !== undefined);
-  return option !== undefined && !("rejected" in option);
+function unknownOption(name: string, handled: readonly string[]): string {
+  const closest = nearest(name, [...handled, ...IGNORABLE_OPTIONS]);
+  return `"${name}" is not a librdkafka option${closest === undefined ? "" : `; did you mean "${closest}"?`}`;
 }
 
 function own<V>(table: Readonly<Record<string, V>>, name: string): V | undefined {
@@ -75,6 +83,9 @@ export function number<T>(min: number, max: number, target: Target<T, number>): 
   return parsed(target, (text) => (isValid(text) ? Number(text) : undefined), `an integer from ${min} to ${max}`);
 }
 
+/** An option that `withOptionFields` has copied into a field of the endpoint. */
+export const FIELD = { apply: (): undefined => undefined };
+
 export function flag<T>(target: Target<T, boolean>): Option<T> {
   return parsed(target, (text) => FLAGS.get(text.toLowerCase()), "true or false");
 }
@@ -86,7 +97,8 @@ export function choice<T, const V>(words: Readonly<Record<string, V>>, target: T
 
 /** An option with only one supported value. */
 export function fixed<T>(value: string, reason: string): Option<T> {
-  return { apply: (text) => (text.toLowerCase() === value ? undefined : `it is always ${value}: ${reason}`) };
+  const isValue = (text: string): boolean => `${FLAGS.get(text) ?? text}` === value;
+  return { apply: (text) => (isValue(text.toLowerCase()) ? undefined : `it is always ${value}: ${reason}`) };
 }
 
 const FLAGS = new Map([

@@ -3,8 +3,9 @@ import { PARTITIONERS, type PartitionerName } from "../wire/partitioner.ts";
 import { CONNECTION_OPTIONS, type ConnectionOptions, connectionDefaults } from "./connection.ts";
 import {
   choice,
+  FIELD,
+  fixed,
   flag,
-  isSupported,
   number,
   type OptionList,
   type OptionProblem,
@@ -39,9 +40,11 @@ interface Draft extends ProducerOptions {
   isIdempotenceExplicit?: boolean;
 }
 
-const compression = choice<Draft, CompressionName>(
-  Object.fromEntries(Object.keys(CODECS).map((name) => [name, name as CompressionName])),
-  "compression",
+const compression = choice<Draft, CompressionName | "inherit">(
+  { ...Object.fromEntries(Object.keys(CODECS).map((name) => [name, name as CompressionName])), inherit: "inherit" },
+  (options, value) => {
+    if (value !== "inherit") options.compression = value;
+  },
 );
 const acks = choice<Draft, -1 | 0 | 1>({ all: -1, "-1": -1, "0": 0, "1": 1 }, "acks");
 const deliveryTimeout = number<Draft>(0, 2_147_483_647, (options, value) => {
@@ -49,10 +52,6 @@ const deliveryTimeout = number<Draft>(0, 2_147_483_647, (options, value) => {
   options.retryTimeoutMs = options.deliveryTimeoutMs;
 });
 const inFlight = number<Draft>(1, 1_000_000, "maxInFlight");
-const lingers = { ignored: "batches are sent immediately; the route's `batch_size` limits their size" };
-const retries = {
-  rejected: "leader changes are retried until `delivery.timeout.ms`; use the `retry` middleware for other errors",
-};
 
 const PRODUCER_OPTIONS: OptionTable<Draft> = {
   acks,
@@ -63,7 +62,6 @@ const PRODUCER_OPTIONS: OptionTable<Draft> = {
   }),
   "compression.type": compression,
   "compression.codec": compression,
-  "compression.level": { rejected: "the compression level is fixed" },
   partitioner: choice(
     Object.fromEntries(PARTITIONERS.map((name) => [name, name])) as Record<string, PartitionerName>,
     "partitioner",
@@ -71,6 +69,8 @@ const PRODUCER_OPTIONS: OptionTable<Draft> = {
   "batch.num.messages": number(1, 1_000_000, "maxBatchRecords"),
   "batch.size": number(1, 2_147_483_647, "maxBatchBytes"),
   "message.max.bytes": number(1000, 1_000_000_000, "maxBatchBytes"),
+  // The name in the Java client, which Event Hubs recommends.
+  "max.request.size": number(1000, 1_000_000_000, "maxBatchBytes"),
   "request.timeout.ms": number(1, 900_000, (options, value) => {
     options.ackTimeoutMs = value;
     options.requestTimeoutMs = Math.max(options.requestTimeoutMs, value);
@@ -83,23 +83,13 @@ const PRODUCER_OPTIONS: OptionTable<Draft> = {
   "queue.buffering.max.kbytes": number(1, 2_147_483_647, (options, value) => {
     options.queuedBytes = value * 1024;
   }),
-  "queue.buffering.max.messages": { rejected: "use queue.buffering.max.kbytes, which bounds memory" },
   "transaction.timeout.ms": number(1000, 2_147_483_647, "transactionTimeoutMs"),
-  "transactional.id": { rejected: "use the field `transactional_id`" },
-  "linger.ms": lingers,
-  "queue.buffering.max.ms": lingers,
-  "sticky.partitioning.linger.ms": { ignored: "each record without a key goes to a random partition" },
-  retries,
-  "message.send.max.retries": retries,
-  "delivery.report.only.error": { rejected: "delivery reports are not exposed; see `delayed_ack`" },
+  "transactional.id": FIELD,
+  "enable.gapless.guarantee": fixed("false", "a rejected record follows the route's `on_error` or `dead_letter`"),
 };
 
 /** The number of requests that a broker remembers per idempotent producer. */
 const IDEMPOTENT_IN_FLIGHT = 5;
-
-export function isProducerOption(name: string): boolean {
-  return isSupported<Draft>(name, [PRODUCER_OPTIONS, CONNECTION_OPTIONS]);
-}
 
 export function producerOptions(list: OptionList | null | undefined): {
   readonly options: ProducerOptions;
@@ -129,7 +119,6 @@ export function producerOptions(list: OptionList | null | undefined): {
     if (draft.idempotent && draft.isIdempotenceExplicit) conflict('"enable.idempotence" needs "acks" to be all');
     draft.idempotent = false;
   }
-  if (draft.idempotent && draft.maxInFlight > IDEMPOTENT_IN_FLIGHT)
-    conflict(`"max.in.flight" can be at most ${IDEMPOTENT_IN_FLIGHT} while "enable.idempotence" is on`);
+  if (draft.idempotent) draft.maxInFlight = Math.min(draft.maxInFlight, IDEMPOTENT_IN_FLIGHT);
   return { options: draft, problems };
 }

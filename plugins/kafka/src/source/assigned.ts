@@ -145,7 +145,7 @@ function takeFrom(partition: Partition, budget: { records: number; bytes: number
 export function toBatch(segments: readonly Segment[], options: FieldOptions): MessageBatch {
   const sources: { readonly fields: RecordFields; readonly chunk: RecordRun["chunk"]; readonly shift: number }[] = [];
   for (const { partition, runs } of segments) {
-    const fields = new RecordFields(partition.topic, partition.number, options);
+    const fields = new RecordFields(partition.topic, partition.number, options, partition.incarnation?.topicId);
     for (const { chunk, from, to } of runs) {
       const source = { fields, chunk, shift: from - sources.length };
       for (let i = from; i < to; i++) sources.push(source);

@@ -7,10 +7,8 @@ import { partitionKey } from "../wire/produce.ts";
 import { EARLIEST, listOffsets } from "./offsets.ts";
 import type { Partition } from "./partition.ts";
 import { findStartOffsets, startOf } from "./start-offsets.ts";
-import { Subscription } from "./subscription.ts";
+import { SUBSCRIBER_POSITIONS, Subscription } from "./subscription.ts";
 
-/** A subscriber's positions across reconnects. Its group stores no offsets. */
-export const SUBSCRIBER_POSITIONS = sessionKey<Map<string, number>>("kafka subscriber positions");
 /** The partitions of the open consumer, whose offsets are ahead of the committed ones. */
 export const ASSIGNED = sessionKey<ReadonlyMap<string, Partition>>("kafka assigned partitions");
 

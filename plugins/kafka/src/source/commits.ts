@@ -1,6 +1,7 @@
 import type { Clock, OpenContext } from "@mqb/sdk";
 import { bestEffort } from "@mqb/sdk/unstable";
 import type { CommittedOffset, GenerationEnd, GroupMember } from "./group.ts";
+import { offsetTag } from "./incarnation.ts";
 import type { Partition } from "./partition.ts";
 
 export interface CommitHost {
@@ -78,10 +79,11 @@ export class MemberCommits implements Commits {
       const sent: Partition[] = [...this.dirty].filter((partition) => !partition.isLost);
       this.dirty.clear();
       if (sent.length === 0) return;
-      const offsets: CommittedOffset[] = sent.map(({ topic, number, settled }) => ({
+      const offsets: CommittedOffset[] = sent.map(({ topic, number, settled, incarnation }) => ({
         topic,
         partition: number,
         offset: settled,
+        tag: offsetTag(incarnation),
       }));
       try {
         const reason = await member.commit(offsets);

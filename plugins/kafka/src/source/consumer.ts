@@ -1,5 +1,5 @@
 import { isError, logStart } from "@mqb/sdk/unstable";
-import { ASSIGNED, SUBSCRIBER_POSITIONS } from "./backlog.ts";
+import { ASSIGNED } from "./backlog.ts";
 import {
   type Consumer,
   type Delivery,
@@ -30,7 +30,7 @@ import { hasReplyTopic } from "./replies.ts";
 import { Settler } from "./settler.ts";
 import { SourcePositions } from "./source-positions.ts";
 import { resetOffset } from "./start-offsets.ts";
-import { Subscription } from "./subscription.ts";
+import { SUBSCRIBER_POSITIONS, Subscription } from "./subscription.ts";
 import { TransactionCommits } from "./transaction-commits.ts";
 
 const WARNED_ABOUT_TOMBSTONES = sessionKey("kafka tombstone warning");
@@ -84,6 +84,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.fieldOptions = {
       addsSourceMetadata: settings.addsSourceMetadata,
       exposesPositions: settings.exposesPositions,
+      addsTopicId: context.positions,
       onInexactHeaders: (record) => this.warnAboutHeaders(record),
     };
     this.sourcePositions = context.positionLink && new SourcePositions(client, groupId, stopping.signal);

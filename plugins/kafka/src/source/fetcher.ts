@@ -2,12 +2,13 @@ import { AbortScope, errors, Notifier, sleep } from "@mqb/sdk";
 import { groupBy } from "@mqb/sdk/unstable";
 import { CODE, errorName, isLeaderChange, isNetworkFailure, readError } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
-import type { KafkaClient } from "../client/client.ts";
+import type { KafkaClient, TopicInfo } from "../client/client.ts";
 import { findTopicWithRetry } from "../client/topic.ts";
 import { kafkaErrors, unsupportedVersion } from "../errors.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { type Codecs, MAX_DECOMPRESSED_BYTES } from "../wire/codecs.ts";
 import { FETCH, FETCH_VERSIONS, type FetchedPartition, fetchRequest, parseFetched } from "../wire/fetch.ts";
+import { FETCH_BY_ID, fetchByIdRequest, parseFetchedById } from "../wire/fetch-by-id.ts";
 import { CorruptBatchError, FetchedRecords } from "../wire/record-reader.ts";
 import { LATEST, listOffsets } from "./offsets.ts";
 import type { Partition } from "./partition.ts";
@@ -129,16 +130,24 @@ export class Fetcher {
   private async leaders(): Promise<Map<number, Partition[]>> {
     const { client } = this.host;
     const topics = new Set(this.partitions.map(({ topic }) => topic));
-    const infos = new Map<string, readonly number[]>();
+    const infos = new Map<string, TopicInfo>();
     for (const topic of topics)
-      infos.set(topic, (await findTopicWithRetry(client, topic, "input", this.stopping.signal)).leaders);
-    return groupBy(this.partitions, ({ topic, number }) => infos.get(topic)?.[number] ?? -1);
+      infos.set(topic, await findTopicWithRetry(client, topic, "input", this.stopping.signal));
+
+    for (const { topic, incarnation } of this.partitions) {
+      const id = infos.get(topic)?.id;
+      if (incarnation && id !== undefined && id !== incarnation.topicId) throw kafkaErrors.TOPIC_RECREATED({ topic });
+    }
+    return groupBy(this.partitions, ({ topic, number }) => infos.get(topic)?.leaders[number] ?? -1);
   }
 
   /** Returns the reason to refresh the leaders, or undefined if stopped. */
   private async loop(leader: number, partitions: readonly Partition[], round: AbortSignal): Promise<Error | undefined> {
     const broker = await this.host.client.broker(leader, "fetch");
-    const version = FETCH_VERSIONS.find((entry) => broker.supports(FETCH, entry));
+    const hasIds = partitions.every(({ incarnation }) => incarnation);
+    const version = (hasIds ? [FETCH_BY_ID, ...FETCH_VERSIONS] : FETCH_VERSIONS).find((entry) =>
+      broker.supports(FETCH, entry),
+    );
     if (version === undefined) throw unsupportedVersion(broker, "Fetch", FETCH_VERSIONS[1]);
     for (let rotation = 0; !round.aborted; ) {
       const capacity = this.capacity();
@@ -177,7 +186,9 @@ export class Fetcher {
     omitsPartitions: boolean,
   ): Promise<Error | undefined> {
     const { options } = this.host;
+    const isById = version === FETCH_BY_ID;
     const requested = fetchable.map((partition) => ({
+      topic: isById ? partition.incarnation!.topicId : partition.topic,
       partition: partition.number,
       offset: partition.position,
       state: partition,
@@ -189,24 +200,18 @@ export class Fetcher {
       maxPartitionBytes: options.maxPartitionBytes,
       readsCommitted: options.readsCommitted,
     };
-    const body = [
-      fetchRequest(
-        groupBy(requested, ({ state }) => state.topic),
-        limits,
-        version,
-      ),
-    ];
+    const targets = groupBy(requested, ({ topic }) => topic);
+    const body = [isById ? fetchByIdRequest(targets, limits) : fetchRequest(targets, limits, version)];
     await broker.ready();
-    const bytes = await broker.raw({ apiKey: FETCH, name: "Fetch", version, body, timeoutMs: limits.maxWaitMs + 5000 });
+    const timeoutMs = limits.maxWaitMs + 5000;
+    const bytes = await broker.raw({ apiKey: FETCH, name: "Fetch", version, body, flexible: isById, timeoutMs });
     if (this.isStopped) return undefined;
-    const { error, partitions } = parseFetched(bytes, version);
+    const { error, partitions } = isById ? parseFetchedById(bytes) : parseFetched(bytes, version);
     if (error !== 0)
       return kafkaErrors.REQUEST_FAILED({ target: broker.target, request: "Fetch", reason: errorName(error) });
     let leaderError: Error | undefined;
     for (const fetched of partitions) {
-      const entry = requested.find(
-        ({ partition, state }) => partition === fetched.partition && state.topic === fetched.topic,
-      );
+      const entry = targets.get(fetched.topic)?.find(({ partition }) => partition === fetched.partition);
       if (entry) leaderError = (await this.take(entry.state, entry.offset, fetched, bytes)) ?? leaderError;
       if (this.isStopped) return undefined;
     }
@@ -220,7 +225,8 @@ export class Fetcher {
     fetched: FetchedPartition,
     bytes: Buffer,
   ): Promise<Error | undefined> {
-    const { topic, error: code } = fetched;
+    const { topic } = partition;
+    const { error: code } = fetched;
     const location = { topic, partition: partition.number };
     const isStale = (): boolean => partition.isLost || partition.position !== offset;
     if (isStale()) return undefined;

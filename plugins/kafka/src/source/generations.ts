@@ -6,6 +6,7 @@ import { partitionKey } from "../wire/produce.ts";
 import type { AssignedPartitions } from "./assigned.ts";
 import type { Commits } from "./commits.ts";
 import type { GenerationEnd, Joined } from "./group.ts";
+import { offsetTag } from "./incarnation.ts";
 import type { Membership } from "./membership.ts";
 import { findNewest } from "./newest.ts";
 import type { TopicPartition } from "./offsets.ts";
@@ -106,7 +107,12 @@ export class Generations {
     if (locations.length === 0) return;
     const offsets = (await this.startOffsetsOf(locations))
       .filter(({ isNew }) => isNew)
-      .map(({ topic, partition, position }) => ({ topic, partition, offset: position }));
+      .map(({ topic, partition, position, incarnation }) => ({
+        topic,
+        partition,
+        offset: position,
+        tag: offsetTag(incarnation),
+      }));
 
     // Only a group without members accepts this commit. Otherwise `add` commits the start of each assigned partition.
     if (offsets.length > 0) await membership.member.commit(offsets);
@@ -227,8 +233,8 @@ export class Generations {
     const newestEnds = await this.startAtNewest(locations);
     const startOffsets = await this.startOffsetsOf(locations);
     if (this.host.isStopped()) return;
-    for (const { topic, partition: number, position, end, isNew } of startOffsets) {
-      const partition = new Partition(topic, number, position);
+    for (const { topic, partition: number, position, end, isNew, incarnation } of startOffsets) {
+      const partition = new Partition(topic, number, position, incarnation);
       if (draining) partition.end = newestEnds?.get(partition.key) ?? end;
       partition.omitsNewer = settings.isReadOnly || newestEnds !== undefined;
       assigned.add(partition);
@@ -242,11 +248,14 @@ export class Generations {
   }
 
   private async startOffsetsOf(locations: readonly TopicPartition[]): Promise<StartOffset[]> {
-    const { client, settings, draining, signal, subscriberPositions } = this.host;
+    const { client, settings, draining, signal, subscription, subscriberPositions } = this.host;
+    const incarnations = await subscription.incarnationsOf(new Set(locations.map(({ topic }) => topic)), signal);
     const offsets = await findStartOffsets(client, locations, {
       groupId: settings.groupId,
       start: settings.start,
-      isAdded: (location) => this.host.subscription.isAdded(location),
+      isAdded: (location) => subscription.isAdded(location),
+      incarnations,
+      isRecreated: (topic) => subscription.isRecreated(topic),
       hasGroup: settings.startsAtGroupOffsets,
       known: subscriberPositions,
       readsCommitted: settings.options.readsCommitted,

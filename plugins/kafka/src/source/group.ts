@@ -25,6 +25,8 @@ export interface CommittedOffset {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
+  /** See `offsetTag`. */
+  readonly tag?: string | undefined;
 }
 
 /** Why a generation ended: a rebalance, or the eviction of this member or the expiry of its session. */
@@ -54,7 +56,6 @@ const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   CODE.COORDINATOR_LOAD_IN_PROGRESS,
 ]);
 const JOIN_CONFIG_ERRORS: ReadonlySet<number> = new Set([
-  CODE.INCONSISTENT_GROUP_PROTOCOL,
   CODE.INVALID_GROUP_ID,
   CODE.INVALID_SESSION_TIMEOUT,
   CODE.GROUP_MAX_SIZE_REACHED,
@@ -161,7 +162,11 @@ export class GroupMember {
   ): Promise<GenerationEnd | undefined> {
     const topics = [...groupBy(offsets, ({ topic }) => topic)].map(([topic, entries]) => ({
       topic,
-      partitions: entries.map(({ partition, offset }) => ({ partition, offset: `${offset}`, metadata: null })),
+      partitions: entries.map(({ partition, offset, tag }) => ({
+        partition,
+        offset: `${offset}`,
+        metadata: tag ?? null,
+      })),
     }));
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const broker = await this.findCoordinator();
@@ -233,15 +238,24 @@ export class GroupMember {
       return response;
     }
     if (code === CODE.MEMBER_ID_REQUIRED) this.setMember(response.memberId);
+    else if (code === CODE.INCONSISTENT_GROUP_PROTOCOL) throw await this.strategyMismatch(broker);
     else if (JOIN_CONFIG_ERRORS.has(code))
       throw errors.INVALID_CONFIG(
         { target: `the consumer group "${groupId}"`, reason: `it rejected this member: ${errorName(code)}` },
-        {
-          hint: "use the same assignment strategy as the other members (range, roundrobin), and timeouts within the broker's limits",
-        },
+        { hint: "check `group_id`, and the broker's limits for `session.timeout.ms` and for the size of a group" },
       );
     else await this.prepareRejoin("be joined", code);
     return undefined;
+  }
+
+  private async strategyMismatch(broker: BrokerConnection): Promise<Error> {
+    const { groupId, options } = this.settings;
+    const described = await broker
+      .request<{ readonly groups: readonly { readonly protocol: string }[] }>("DescribeGroups", { groupIds: [groupId] })
+      .catch(() => undefined);
+    // A group reports no strategy while it rebalances.
+    const theirs = described?.groups[0]?.protocol || "another strategy, such as cooperative-sticky";
+    return kafkaErrors.GROUP_STRATEGY({ group: groupId, theirs, ours: options.strategies.join(", ") });
   }
 
   private async sync(

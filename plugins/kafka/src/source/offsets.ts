@@ -92,13 +92,19 @@ async function listAt(
   return responses.flatMap(({ topic, partitions }) => partitions.map((listed) => ({ ...listed, topic })));
 }
 
+interface StoredOffset {
+  readonly offset: number;
+  /** See `offsetTag`. Brokers that are too old for topic ids return none. */
+  readonly tag?: string | undefined;
+}
+
 /** Returns a group's committed offsets by key. Partitions without one are omitted. */
 export async function committedOffsets(
   client: KafkaClient,
   groupId: string,
   locations: readonly TopicPartition[],
   signal: AbortSignal,
-): Promise<Map<string, number>> {
+): Promise<Map<string, StoredOffset>> {
   for (let attempt = 0; ; attempt++) {
     const broker = await client.coordinator("group", groupId, signal);
     await broker.ready();
@@ -131,7 +137,7 @@ export async function committedOffsets(
 
 interface Offsets {
   readonly error: number;
-  readonly offsets: Map<string, number>;
+  readonly offsets: Map<string, StoredOffset>;
 }
 
 async function fetchLegacyOffsets(
@@ -154,12 +160,12 @@ async function fetchLegacyOffsets(
       }[];
     }[];
   }>("OffsetFetch", { groupId, topics });
-  const offsets = new Map<string, number>();
+  const offsets = new Map<string, StoredOffset>();
   let error = errorCode;
   for (const { topic, partitions } of responses) {
     for (const { partition, offset, errorCode: code } of partitions) {
       if (code !== 0) error = code;
-      if (Number(offset) >= 0) offsets.set(partitionKey(topic, partition), Number(offset));
+      if (Number(offset) >= 0) offsets.set(partitionKey(topic, partition), { offset: Number(offset) });
     }
   }
   return { error, offsets };
@@ -178,7 +184,7 @@ function stableRequest(groupId: string, locations: readonly TopicPartition[]): B
 }
 
 function parseStable(bytes: Buffer): Offsets {
-  const offsets = new Map<string, number>();
+  const offsets = new Map<string, StoredOffset>();
   const reader = new CompactReader(bytes, 4);
   let error = 0;
   for (let topics = reader.uvarint() - 1; topics > 0; topics--) {
@@ -187,12 +193,12 @@ function parseStable(bytes: Buffer): Offsets {
       const partition = bytes.readInt32BE(reader.at);
       const offset = Number(bytes.readBigInt64BE(reader.at + 4));
       reader.at += 16;
-      reader.text();
+      const tag = reader.text();
       const code = bytes.readInt16BE(reader.at);
       reader.at += 2;
       reader.tags();
       if (code !== 0) error = code;
-      if (offset >= 0) offsets.set(partitionKey(topic, partition), offset);
+      if (offset >= 0) offsets.set(partitionKey(topic, partition), { offset, tag });
     }
     reader.tags();
   }

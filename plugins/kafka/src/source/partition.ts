@@ -2,6 +2,7 @@ import { AckTracker, type Span } from "@mqb/sdk";
 import type { RecordChunk } from "../wire/chunk.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { FetchedRecords } from "../wire/record-reader.ts";
+import type { Incarnation } from "./incarnation.ts";
 
 /** Approximate memory that a queued response needs besides its records; it dominates under live traffic. */
 const RESPONSE_OVERHEAD = 1024;
@@ -37,6 +38,8 @@ export class Partition {
   readonly topic: string;
   readonly number: number;
   readonly key: string;
+  /** Undefined if the broker has no topic ids. */
+  readonly incarnation: Incarnation | undefined;
   /** The offset at which this assignment began. */
   readonly start: number;
   /** The next offset to fetch. */
@@ -64,8 +67,9 @@ export class Partition {
   private consumed = 0;
   queuedBytes = 0;
 
-  constructor(topic: string, number: number, position: number) {
+  constructor(topic: string, number: number, position: number, incarnation?: Incarnation) {
     this.topic = topic;
+    this.incarnation = incarnation;
     this.number = number;
     this.key = partitionKey(topic, number);
     this.start = position;

@@ -5,6 +5,7 @@ import type { TransactionOffsets, TransactionSource } from "../transaction-sourc
 import { SOURCE } from "../wire/names.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { CommittedOffset, GroupMember } from "./group.ts";
+import { offsetTag } from "./incarnation.ts";
 import type { Partition, Segment } from "./partition.ts";
 
 /** How often consecutive transactions may wait for earlier records before the route reads them again. */
@@ -106,7 +107,8 @@ class Offsets implements TransactionOffsets {
 
   add(partition: Partition, offset: number): void {
     if (offset <= partition.committed) return;
-    this.offsets.push({ topic: partition.topic, partition: partition.number, offset });
+    const { topic, number, incarnation } = partition;
+    this.offsets.push({ topic, partition: number, offset, tag: offsetTag(incarnation) });
     const { epoch } = partition.acks;
     this.marks.push(() => {
       // After a rewind, a lower offset may have to be committed again.

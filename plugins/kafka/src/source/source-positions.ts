@@ -48,15 +48,17 @@ export class SourcePositions {
   }
 }
 
-/** This client sees no topic ids, so a sink recognizes a recreated topic by its timestamps or by the end of its log. */
+/** A sink recognizes a recreated topic by its id. Timestamps serve for brokers without ids, and for positions stored without one. */
 class Assignment implements SourcePartition {
   readonly id: string;
+  readonly streamId: string | undefined;
   latestTime = -1;
   private readonly partition: Partition;
   private readonly endOfLog: () => Promise<number>;
 
   constructor(id: string, partition: Partition, endOfLog: () => Promise<number>) {
     this.id = id;
+    this.streamId = partition.incarnation?.topicId;
     this.partition = partition;
     this.endOfLog = endOfLog;
   }

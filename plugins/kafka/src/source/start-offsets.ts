@@ -3,6 +3,7 @@ import { type KafkaConfig, newestCount } from "../config.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";
 import { partitionKey } from "../wire/produce.ts";
+import { type Incarnation, isStaleTag } from "./incarnation.ts";
 import { committedOffsets, EARLIEST, LATEST, listOffsets, type TopicPartition } from "./offsets.ts";
 import type { Partition } from "./partition.ts";
 
@@ -28,6 +29,7 @@ export interface StartOffset extends TopicPartition {
   readonly end: number | undefined;
   /** There is no committed offset, so the position comes from the settings. */
   readonly isNew: boolean;
+  readonly incarnation: Incarnation | undefined;
 }
 
 export interface StartOffsetSettings {
@@ -35,6 +37,10 @@ export interface StartOffsetSettings {
   readonly start: Start;
   /** Whether a partition was created after the route started. */
   readonly isAdded: (location: TopicPartition) => boolean;
+  /** By topic. They must have been looked up before the offsets, so that a fetch fails if the offsets are of a later topic. */
+  readonly incarnations?: ReadonlyMap<string, Incarnation>;
+  /** Whether a topic was recreated after the route started. */
+  readonly isRecreated?: (topic: string) => boolean;
   /** Whether the group may have offsets. */
   readonly hasGroup: boolean;
   /** Positions by partition that override the group's offsets. */
@@ -57,8 +63,18 @@ export async function findStartOffsets(
   settings: StartOffsetSettings,
 ): Promise<StartOffset[]> {
   const { groupId, start, readsCommitted, signal } = settings;
-  const committed = settings.hasGroup ? await committedOffsets(client, groupId, locations, signal) : [];
-  const positions = new Map([...committed, ...(settings.known ?? [])]);
+  const committed = settings.hasGroup ? await committedOffsets(client, groupId, locations, signal) : undefined;
+  const positions = new Map<string, number>();
+  const recreated: TopicPartition[] = [];
+  for (const location of locations) {
+    const key = partitionKey(location.topic, location.partition);
+    const stored = committed?.get(key);
+    const isStale = isStaleTag(stored?.tag, settings.incarnations?.get(location.topic));
+    const position = settings.known?.get(key) ?? (isStale ? undefined : stored?.offset);
+    if (position !== undefined) positions.set(key, position);
+    else if (isStale || settings.isRecreated?.(location.topic)) recreated.push(location);
+  }
+
   const unknown = locations.filter(({ topic, partition }) => !positions.has(partitionKey(topic, partition)));
   const [first] = unknown;
   if (first && start === "error")
@@ -75,6 +91,9 @@ export async function findStartOffsets(
   } else if (start === "latest") {
     for (const [key, offset] of await list(unknown.filter(settings.isAdded), EARLIEST)) defaults.set(key, offset);
   }
+  // The configured start was meant for the deleted topic. All records of its successor are new.
+  for (const [key, offset] of await list(recreated, EARLIEST)) defaults.set(key, offset);
+
   const ends = settings.withEndOffsets
     ? await listOffsets(client, locations, LATEST, readsCommitted, signal)
     : undefined;
@@ -84,7 +103,9 @@ export async function findStartOffsets(
   return locations.map(({ topic, partition }) => {
     const key = partitionKey(topic, partition);
     const known = positions.get(key);
-    return { topic, partition, position: known ?? defaults.get(key)!, end: ends?.get(key), isNew: known === undefined };
+    const position = known ?? defaults.get(key)!;
+    const incarnation = settings.incarnations?.get(topic);
+    return { topic, partition, position, end: ends?.get(key), isNew: known === undefined, incarnation };
   });
 }
 

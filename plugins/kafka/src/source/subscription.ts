@@ -1,14 +1,20 @@
 import { type OpenContext, sessionKey } from "@mqb/sdk";
-import type { KafkaClient } from "../client/client.ts";
-import { findTopic } from "../client/topic.ts";
+import type { KafkaClient, TopicInfo } from "../client/client.ts";
+import { findTopic, findTopicWithRetry } from "../client/topic.ts";
 import { isPattern } from "../config.ts";
 import { kafkaErrors } from "../errors.ts";
 import { mayWrite, OUTPUT_TOPICS } from "../output-topics.ts";
 import { SOURCE_LINK } from "../source-link.ts";
+import { partitionKey } from "../wire/produce.ts";
+import type { Incarnation } from "./incarnation.ts";
 import type { TopicPartition } from "./offsets.ts";
 
 /** The partition count of each topic when the route started. */
 const INITIAL_PARTITIONS = sessionKey<ReadonlyMap<string, number>>("kafka initial partitions");
+/** The latest id of each topic that the route has seen, and whether it had another one before. */
+const TOPIC_IDS = sessionKey<Map<string, { readonly id: string; readonly isRecreated: boolean }>>("kafka topic ids");
+/** A subscriber's positions across reconnects. Its group stores no offsets. */
+export const SUBSCRIBER_POSITIONS = sessionKey<Map<string, number>>("kafka subscriber positions");
 
 /** The topics that an input reads: those it names, and those that currently match its patterns. */
 export class Subscription {
@@ -17,6 +23,8 @@ export class Subscription {
   private readonly context: OpenContext;
   private readonly names: readonly string[];
   private readonly patterns: readonly string[];
+  /** The topics whose id is fixed until the input reconnects. */
+  private readonly identified = new Set<string>();
 
   constructor(client: KafkaClient, configured: readonly string[], context: OpenContext) {
     this.client = client;
@@ -28,7 +36,10 @@ export class Subscription {
   /** @throws `MQB_KAFKA_NO_TOPIC` if a named topic is missing, or if a drain has no topic to read. */
   async open(): Promise<void> {
     const { session, draining, log } = this.context;
-    const counts = await this.partitionCounts();
+    const infos = await this.lookUp();
+    for (const [topic, { id }] of infos) this.identify(topic, id);
+
+    const counts = countsOf(infos);
     this.topics = [...counts.keys()];
     if (counts.size === 0) {
       const topic = this.patterns.join(", ");
@@ -41,15 +52,32 @@ export class Subscription {
 
   /** Looks up the topics, and changes no state. */
   async partitionCounts(): Promise<Map<string, number>> {
-    const counts = await this.match();
-    for (const name of this.names) counts.set(name, (await findTopic(this.client, name, "input")).leaders.length);
-    return counts;
+    return countsOf(await this.lookUp());
+  }
+
+  /**
+   * Looks up the ids of topics. The result is empty if the broker has none.
+   * @throws `MQB_KAFKA_TOPIC_RECREATED` if one has changed since this input opened.
+   */
+  async incarnationsOf(topics: Iterable<string>, signal: AbortSignal): Promise<Map<string, Incarnation>> {
+    const incarnations = new Map<string, Incarnation>();
+    for (const topic of topics) {
+      const { id } = await findTopicWithRetry(this.client, topic, "input", signal);
+      this.identify(topic, id);
+      if (id !== undefined) incarnations.set(topic, { clusterId: this.client.clusterId ?? "", topicId: id });
+    }
+    return incarnations;
+  }
+
+  /** Whether a topic was deleted and created again after the route started. */
+  isRecreated(topic: string): boolean {
+    return this.context.session.get(TOPIC_IDS)?.get(topic)?.isRecreated === true;
   }
 
   /** Matches the patterns again. `topics` is replaced only if the set changed. */
   async refresh(): Promise<void> {
     const matches = await this.match();
-    this.share(matches);
+    this.share(countsOf(matches));
     const topics = new Set([...this.names, ...matches.keys()]);
     const changed = topics.size !== this.topics.length || this.topics.some((topic) => !topics.has(topic));
     if (changed) this.topics = [...topics];
@@ -61,13 +89,43 @@ export class Subscription {
     return partition >= (counts.get(topic) ?? 0);
   }
 
+  private identify(topic: string, id: string | undefined): void {
+    if (id === undefined) return;
+    const { session, log } = this.context;
+    const ids = session.ensure(TOPIC_IDS, () => new Map());
+    const previous = ids.get(topic);
+
+    if (!previous) ids.set(topic, { id, isRecreated: false });
+    else if (previous.id !== id) {
+      // Deliveries of the deleted topic may be in flight. Only a reconnect keeps their acks from moving the new position.
+      if (this.identified.has(topic)) throw kafkaErrors.TOPIC_RECREATED({ topic });
+      ids.set(topic, { id, isRecreated: true });
+      this.rewindSubscriber(topic);
+      log.warn(`the topic "${topic}" has a new id, ${id}, so the offsets of the deleted topic no longer apply`);
+    }
+    this.identified.add(topic);
+  }
+
+  private rewindSubscriber(topic: string): void {
+    const positions = this.context.session.get(SUBSCRIBER_POSITIONS);
+    if (!positions) return;
+    for (const key of positions.keys())
+      if (key === partitionKey(topic, Number.parseInt(key, 10))) positions.set(key, 0);
+  }
+
+  private async lookUp(): Promise<Map<string, TopicInfo>> {
+    const infos = await this.match();
+    for (const name of this.names) infos.set(name, await findTopic(this.client, name, "input"));
+    return infos;
+  }
+
   private share(counts: ReadonlyMap<string, number>): void {
     const { partitionCounts } = SOURCE_LINK.of(this.context);
     for (const [topic, count] of counts)
       if (count > 0 && !partitionCounts.has(topic)) partitionCounts.set(topic, count);
   }
 
-  private async match(): Promise<Map<string, number>> {
+  private async match(): Promise<Map<string, TopicInfo>> {
     const matches = await matchTopics(this.client, this.patterns);
     // Reading the route's own output or dead letters would loop forever.
     for (const { clusterId, topic } of OUTPUT_TOPICS.of(this.context).values())
@@ -77,12 +135,16 @@ export class Subscription {
   }
 }
 
-/** The partition counts of the topics that match a pattern, excluding Kafka's internal topics. */
-export async function matchTopics(client: KafkaClient, patterns: readonly string[]): Promise<Map<string, number>> {
-  const matches = new Map<string, number>();
+function countsOf(infos: ReadonlyMap<string, TopicInfo>): Map<string, number> {
+  return new Map(Array.from(infos, ([topic, { leaders }]) => [topic, leaders.length]));
+}
+
+/** The topics that match a pattern, excluding Kafka's internal topics. */
+export async function matchTopics(client: KafkaClient, patterns: readonly string[]): Promise<Map<string, TopicInfo>> {
+  const matches = new Map<string, TopicInfo>();
   if (patterns.length === 0) return matches;
   const expressions = patterns.map((pattern) => new RegExp(pattern));
-  for (const [topic, { leaders, isInternal }] of await client.topics([]))
-    if (!isInternal && expressions.some((expression) => expression.test(topic))) matches.set(topic, leaders.length);
+  for (const [topic, info] of await client.topics([]))
+    if (!info.isInternal && expressions.some((expression) => expression.test(topic))) matches.set(topic, info);
   return matches;
 }

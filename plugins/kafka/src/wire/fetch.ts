@@ -1,7 +1,7 @@
 import { type AbortedTransaction, readOffset } from "./record-reader.ts";
 
 export const FETCH = 1;
-/** The preferred version, and the fallback for older brokers. */
+/** The preferred version of a fetch by topic name, and the fallback for older brokers. */
 export const FETCH_VERSIONS = [11, 4] as const;
 
 export interface FetchLimits {
@@ -23,12 +23,16 @@ export interface FetchedPartition {
   readonly end: number;
 }
 
+/** The offsets to fetch, by topic. */
+export type FetchTargets = ReadonlyMap<string, readonly { readonly partition: number; readonly offset: number }[]>;
+
+export interface FetchResponse {
+  readonly error: number;
+  readonly partitions: readonly FetchedPartition[];
+}
+
 /** Encodes a fetch request. */
-export function fetchRequest(
-  topics: ReadonlyMap<string, readonly { readonly partition: number; readonly offset: number }[]>,
-  limits: FetchLimits,
-  version: number,
-): Buffer {
+export function fetchRequest(topics: FetchTargets, limits: FetchLimits, version: number): Buffer {
   const isV11 = version >= 11;
   let size = 64;
   for (const [topic, partitions] of topics) size += 6 + 3 * topic.length + 40 * partitions.length;
@@ -63,10 +67,7 @@ export function fetchRequest(
 }
 
 /** Parses a fetch response, or returns its top-level error code. */
-export function parseFetched(
-  bytes: Buffer,
-  version: number,
-): { readonly error: number; readonly partitions: FetchedPartition[] } {
+export function parseFetched(bytes: Buffer, version: number): FetchResponse {
   const isV11 = version >= 11;
   const partitions: FetchedPartition[] = [];
   const error = isV11 ? bytes.readInt16BE(4) : 0;

@@ -15,6 +15,8 @@ export interface FieldOptions {
   readonly addsSourceMetadata: boolean;
   /** Adds the position as `mqb.kafka.*`. */
   readonly exposesPositions: boolean;
+  /** Adds `mqb.src.kafka_topic_id`. */
+  readonly addsTopicId?: boolean;
   /** Called with the record's location when its headers exceed the limits of the exact form. */
   readonly onInexactHeaders: (record: string) => void;
 }
@@ -24,10 +26,12 @@ export class RecordFields {
   private readonly topic: string;
   private readonly partition: number;
   private readonly options: FieldOptions;
+  private readonly topicId: string | undefined;
   private idPrefix: bigint | undefined;
 
-  constructor(topic: string, partition: number, options: FieldOptions) {
+  constructor(topic: string, partition: number, options: FieldOptions, topicId?: string) {
     this.topic = topic;
+    this.topicId = topicId;
     this.partition = partition;
     this.options = options;
   }
@@ -46,8 +50,11 @@ export class RecordFields {
       const id = parseId(bytes.toString("latin1", value, value + size));
       if (id !== undefined) return id;
     }
-    this.idPrefix ??= createHash("sha256").update(`${this.topic}/${this.partition}`).digest().readBigUInt64BE();
-    // The timestamp distinguishes a recreated topic, or one with the same name on another cluster.
+    this.idPrefix ??= createHash("sha256")
+      .update(`${this.topicId ?? this.topic}/${this.partition}`)
+      .digest()
+      .readBigUInt64BE();
+    // The timestamp distinguishes records that reuse an offset: in a truncated log, or in a recreated topic without an id.
     const high = BigInt.asUintN(64, this.idPrefix ^ BigInt(timestamps[at]!));
     return idFromBigInt((high << 64n) | BigInt(offsets[at]!));
   }
@@ -64,6 +71,8 @@ export class RecordFields {
       const value = text(cursor);
       // A producer must not be able to forge this metadata: a tombstone marker would erase the value in the next topic.
       if (isReserved(name) || name === EXACT_HEADERS || name === TOMBSTONE) continue;
+      // mq-bridge repeats the id header when it forwards a record. The first one is the id.
+      if (name === ID_HEADER && metadata.has(name)) continue;
       if (name !== ID_HEADER)
         isLossless &&= value !== undefined && !(name + value).includes("\ufffd") && !metadata.has(name);
       metadata.set(name, value ?? "");
@@ -75,6 +84,7 @@ export class RecordFields {
     else setKey(metadata, bytes.subarray(keys[at], keyEnds[at]));
     if (timestamps[at]! >= 0) metadata.set(RECORD.timestamp, `${timestamps[at]}`);
     if (options.addsSourceMetadata) this.setPosition(metadata, SOURCE, offsets[at]!);
+    if (options.addsTopicId && this.topicId !== undefined) metadata.set(SOURCE.topicId, this.topicId);
     if (options.exposesPositions) this.setPosition(metadata, RECORD, offsets[at]!);
     return metadata;
   }

@@ -36,6 +36,8 @@ export const SOURCE = {
   topic: `${SOURCE_PREFIX}kafka_topic`,
   partition: `${SOURCE_PREFIX}kafka_partition`,
   offset: `${SOURCE_PREFIX}kafka_offset`,
+  /** Only for an output that names files by position, and if the broker has topic ids. */
+  topicId: `${SOURCE_PREFIX}kafka_topic_id`,
 } as const;
 
 /** Whether `serializeHeaders` omits a header, because it is written separately or not at all. */

@@ -51,7 +51,9 @@ export class RecordWriter {
     else this.out.byte(NULL_LENGTH);
     if (payload) this.lengthAndBytes(payload);
     else this.out.byte(NULL_LENGTH);
-    const headers = metadata.size === 0 ? NO_HEADERS : (restoreHeaders(metadata) ?? [...metadata].filter(isHeader));
+    let headers = metadata.size === 0 ? NO_HEADERS : (restoreHeaders(metadata) ?? [...metadata].filter(isHeader));
+    // A record that mqb wrote has its id in the metadata too.
+    if (id && metadata.has(ID_HEADER)) headers = headers.filter(([name]) => name !== ID_HEADER);
     this.varint(headers.length + (id ? 1 : 0));
     if (id) this.idHeader(id, idAt);
     for (const [name, value] of headers) this.header(name, value);

@@ -16,7 +16,10 @@ export function txnOffsetsRequest(
   transactionalId: string,
   producer: ProducerIdentity,
   { groupId, memberId, generation }: TxnMember,
-  topics: ReadonlyMap<string, readonly { readonly partition: number; readonly offset: number }[]>,
+  topics: ReadonlyMap<
+    string,
+    readonly { readonly partition: number; readonly offset: number; readonly tag?: string | undefined }[]
+  >,
 ): Buffer {
   const numbers = Buffer.allocUnsafe(14);
   numbers.writeBigInt64BE(producer.id, 0);
@@ -27,13 +30,12 @@ export function txnOffsetsRequest(
   parts.push(uvarint(0), uvarint(topics.size + 1));
   for (const [topic, offsets] of topics) {
     parts.push(compactString(topic), uvarint(offsets.length + 1));
-    for (const { partition, offset } of offsets) {
+    for (const { partition, offset, tag } of offsets) {
       const location = Buffer.allocUnsafe(16);
       location.writeInt32BE(partition, 0);
       location.writeBigInt64BE(BigInt(offset), 4);
       location.writeInt32BE(-1, 12);
-      // No metadata.
-      parts.push(location, uvarint(1), NO_TAGS);
+      parts.push(location, compactString(tag ?? ""), NO_TAGS);
     }
     parts.push(NO_TAGS);
   }

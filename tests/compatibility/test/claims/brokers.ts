@@ -17,16 +17,6 @@ const withConsumerOption = (name: string, value: string) => async (lab: Lab) => 
 
 export const brokers = [
   claim(
-    "kafka: group.instance.id",
-    { mqBridge: ["ends", "a"], mqb: ["fails"], log: "static membership" },
-    withConsumerOption("group.instance.id", "one"),
-  ),
-  claim(
-    "kafka: client.rack",
-    { mqBridge: ["ends", "a"], mqb: ["fails"], log: "client.rack" },
-    withConsumerOption("client.rack", "one"),
-  ),
-  claim(
     "kafka: cooperative-sticky",
     { mqBridge: ["ends", "a"], mqb: ["fails"], log: "cooperative-sticky" },
     withConsumerOption("partition.assignment.strategy", "cooperative-sticky"),

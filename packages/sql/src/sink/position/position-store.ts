@@ -201,7 +201,8 @@ export class PositionStore {
     if (!partition.isShared) await table.acquire(id, signal);
     if (partition.compare && !partition.isShared) {
       const text = await connection.atomically(() => table.lock(connection, id), signal);
-      const { offsets } = new Coverage(partition, text);
+      const { offsets, isReplaced } = new Coverage(partition, text);
+      if (isReplaced) throw this.replaced(partition, `it has a new id, ${partition.streamId}`);
       const relation = offsets ? await partition.compare(offsets) : "same";
       if (relation === "replaced") throw this.replaced(partition, "its log ends before the stored position");
       if (relation === "reset") {
