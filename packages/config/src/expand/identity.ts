@@ -8,7 +8,7 @@ import { resolve } from "node:path";
 import { isMap, isSecretName, type JsonSchema, jsonSchemaOf } from "@mqb/core/plugin";
 import { copyPositionName } from "@mqb/sdk/unstable";
 import { exactJson } from "../exact.ts";
-import { redactUri } from "../redact/uri.ts";
+import { redactUnambiguous } from "../redact/uri.ts";
 import { effectsOf } from "./declarations.ts";
 import { replaceAt } from "./long-form.ts";
 import { type Endpoint, type RouteTree, type Scope, type Step, stepsOf } from "./tree.ts";
@@ -68,7 +68,7 @@ function writtenOptions({ definition, config, children }: Endpoint | Step, baseD
 }
 
 function withoutSecrets(value: unknown, schema: JsonSchema | undefined): unknown {
-  if (typeof value === "string") return redactUri(value);
+  if (typeof value === "string") return redactUnambiguous(value);
   if (Array.isArray(value)) return value.map((item) => withoutSecrets(item, undefined));
   if (!isMap(value)) return value;
 

@@ -1,9 +1,11 @@
-import { maskTokens, percentDecode } from "@mqb/core/plugin";
+import { maskTokens, percentDecode, stripCredentials } from "@mqb/core/plugin";
 import { replaceParams } from "./params.ts";
 import { isFieldTemplate, isSecretName, isSecretPair } from "./secret-names.ts";
 import { userInfos } from "./user-info.ts";
 
 const MASK = "***";
+/** Only in these is `key` a credential rather than an option. */
+const WEB_URL = /(?<![\w+.-])(?:https?|wss?):\/\/[^\s|"]+/gi;
 /** A connection string pair: `Server=x;Password=a b`. After a semicolon, the value extends to the next one. */
 const PAIR = /(^|[\s"])([\w.:-]{1,64})=([^;"\s&|?]*)|;([^;=\n"]{1,64})=([^;"\n]*)/g;
 
@@ -12,6 +14,17 @@ const PAIR = /(^|[\s"])([\w.:-]{1,64})=([^;"\s&|?]*)|;([^;=\n"]{1,64})=([^;"\n]*
  * masking too much, because a password may contain an unencoded `/`, `?`, `#` or `@`.
  */
 export function redactUri(text: string): string {
+  return redactUnambiguous(text).replace(WEB_URL, (url) =>
+    replaceParams(url, ({ name, value }) => {
+      // A template is no secret, and a nested URL has already lost its own.
+      const isOpaque = !/\$\{|\*{3}/.test(value);
+      return isOpaque && stripCredentials("query", `${name}=${value}`) === "" ? MASK : undefined;
+    }),
+  );
+}
+
+/** Like {@link redactUri}, but keeps parameters such as `key` and `code`, which may also select the data to read. */
+export function redactUnambiguous(text: string): string {
   const parts: string[] = [];
   let at = 0;
   for (const { start, user, end } of userInfos(text)) {
@@ -25,6 +38,14 @@ export function redactUri(text: string): string {
 /** The passwords and bare tokens in the user info of all URLs in a string. */
 export function passwordsIn(text: string): string[] {
   return userInfos(text).map(({ password }) => password);
+}
+
+/** The secret parameters of a single URI that contain a character that would end a URL embedded in text. */
+export function nonStandardParams(uri: string): string[] {
+  if (!/^[a-z][\w+.-]*:[^\s"?]*\?/i.test(uri)) return [];
+  return [...uri.matchAll(/[?&#]([^=&?|#\s]{1,200})=([^&|]*)/g)].flatMap(([, name = "", value = ""]) =>
+    isSecretParam(percentDecode(name)) && /^(?![[{]).*?[\s"]/s.test(value) ? [value] : [],
+  );
 }
 
 function redactParams(text: string): string {
