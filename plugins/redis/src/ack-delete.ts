@@ -1,4 +1,4 @@
-import type { Redis } from "ioredis";
+import type { Client } from "./connection.ts";
 import { ignore } from "./errors.ts";
 
 /** XACKDEL with ACKED, for servers before Redis 8.2. Ids are compared as padded strings, because Lua has only doubles. */
@@ -22,7 +22,7 @@ for i = 2, #ARGV do
 end`;
 
 /** Returns a function that acknowledges entries, and deletes those that every group of the stream has acknowledged. */
-export function ackAndDelete(client: Redis, stream: string, group: string): (ids: readonly string[]) => Promise<void> {
+export function ackAndDelete(client: Client, stream: string, group: string): (ids: readonly string[]) => Promise<void> {
   let hasCommand = true;
   return async (ids) => {
     if (hasCommand) {

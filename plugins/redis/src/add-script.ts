@@ -1,5 +1,5 @@
 import { type OpenContext, sessionKey } from "@mqb/sdk";
-import type { Redis } from "ioredis";
+import { type Client, isCluster } from "./connection.ts";
 import type { Value } from "./convert.ts";
 
 /** The arguments of one XADD. */
@@ -25,6 +25,7 @@ const MAX_ARGUMENTS = 32_768;
 const MAX_ENTRY_VALUES = 1000;
 /** Copying a larger entry into Lua costs more than a command of its own. */
 const MAX_ENTRY_LENGTH = 8192;
+const UNAVAILABLE = /^(?:NOPERM|ERR|NOSCRIPT)/;
 const UNSUPPORTED = sessionKey("redis scripts unsupported");
 
 /**
@@ -33,7 +34,7 @@ const UNSUPPORTED = sessionKey("redis scripts unsupported");
  * @param options The arguments between the key and the id.
  */
 export function addWithScript(
-  client: Redis,
+  client: Client,
   options: readonly string[],
   { log, session }: Pick<OpenContext, "log" | "session">,
 ): (additions: readonly Addition[]) => Promise<number> {
@@ -55,6 +56,8 @@ export function addWithScript(
       hasWorked = true;
       return added;
     } catch (error) {
+      // A failover is not a reason to do without scripts, on which the speed of a cluster depends.
+      if (isCluster(client) && !UNAVAILABLE.test((error as Error).message)) throw error;
       isUsable = false;
       // Remembered across reconnects, because a proxy may respond to EVAL by closing the connection.
       if (!hasWorked) session.set(UNSUPPORTED, true);

@@ -10,19 +10,24 @@ import {
   pushSource,
   sessionKey,
 } from "@mqb/sdk";
-import type { Redis } from "ioredis";
+import type { Cluster, Redis } from "ioredis";
 import type { Config } from "./config.ts";
+import { type Client, isCluster } from "./connection.ts";
 
 interface Publication {
   readonly channel: string;
   readonly payload: Buffer;
 }
 
+type Results = [error: Error | null, receivers: unknown][];
+
 const CHANNEL = "mqb.src.redis_channel";
 const WARNED = sessionKey("redis channel without subscribers");
+const WARNED_UNCERTAIN = sessionKey("redis subscribers unknown");
+const COUNTED = sessionKey("redis subscribers counted");
 
 /** Subscribes to a Pub/Sub channel, or to a pattern of channels. */
-export const channelSource = pushSource<Config, Redis, Publication>({
+export const channelSource = pushSource<Config, Client, Publication>({
   capabilities: () => ({
     redelivery: "none",
     orderedCommit: false,
@@ -32,7 +37,9 @@ export const channelSource = pushSource<Config, Redis, Publication>({
   }),
   readOnly: true,
   toMessage: ({ channel, payload }) => new Message(payload, { [CHANNEL]: channel }),
-  async subscribe({ client, config }, inbox) {
+  async subscribe({ client: connection, config }, inbox) {
+    // A subscriber is connected to one node, also in a cluster.
+    const client = connection as Redis;
     const name = config.channel!;
     const isPattern = /[*?[]/.test(name);
     const push = (channel: Buffer, payload: Buffer): void => inbox.push({ channel: channel.toString(), payload });
@@ -49,21 +56,45 @@ export const channelSource = pushSource<Config, Redis, Publication>({
 });
 
 /** Publishes each payload to a channel. */
-export const channelSink = batchSink<Config, Redis, Publication>({
+export const channelSink = batchSink<Config, Client, Publication>({
   capabilities: () => ({ confirms: false }),
   open(context) {
     const { client, config, log, session, target } = context;
     const channels = new Destination(config.channel!, context, (name) => (name === "" ? "it is empty" : undefined));
     const omitted = new OmittedMetadata(context);
+    // A cluster keeps the order of the messages that one node publishes.
+    const node = isCluster(client) ? client.nodes("master")[0]! : client;
+
+    /** PUBLISH counts only the subscribers of its own node. */
+    async function countInCluster(
+      cluster: Cluster,
+      results: Results,
+      records: readonly Publication[],
+    ): Promise<Results> {
+      const names = [...new Set(records.filter((_, i) => results[i]![1] === 0).map(({ channel }) => channel))];
+      if (names.length === 0) return results;
+      // Without the option, the count serves only for one warning.
+      if (!config.require_subscriber && !session.first(COUNTED)) return results.map(([error]) => [error, 1]);
+
+      const counts = await countSubscribers(cluster, node, names);
+      if (counts.isUncertain && config.require_subscriber && session.first(WARNED_UNCERTAIN))
+        log.warn(
+          `require_subscriber cannot be verified for ${target}: another node has pattern subscribers, is down, or denies PUBSUB`,
+        );
+      const isHeard = (i: number) => counts.isUncertain || counts.subscribed.has(records[i]!.channel);
+      return results.map(([error, receivers], i) => [error, isHeard(i) ? 1 : receivers]);
+    }
+
     return {
       toRecord(batch, index) {
         omitted.reportAll(batch.metadata(index), "a channel carries only payloads");
         return { channel: channels.resolve(batch, index), payload: asBuffer(batch.payload(index)) };
       },
       async write(records) {
-        const pipeline = client.pipeline();
+        const pipeline = node.pipeline();
         for (const { channel, payload } of records) pipeline.publish(channel, payload);
-        const results = (await pipeline.exec())!;
+        let results = (await pipeline.exec())!;
+        if (isCluster(client)) results = await countInCluster(client, results, records);
         const isRequired = config.require_subscriber;
         if (!isRequired && results.some(([, receivers]) => receivers === 0) && session.first(WARNED))
           log.warn(`${target} has no subscribers; Redis discards such messages`);
@@ -77,3 +108,16 @@ export const channelSink = batchSink<Config, Redis, Publication>({
     };
   },
 });
+
+/** Finds the channels that have a subscriber on a node other than `publisher`. Redis does not list subscribed patterns. */
+async function countSubscribers(cluster: Cluster, publisher: Client, channels: readonly string[]) {
+  const subscribed = new Set<string>();
+  const inspect = async (node: Redis): Promise<boolean> => {
+    const counts = await node.pubsub("NUMSUB", ...channels);
+    for (const [i, channel] of channels.entries()) if (counts[2 * i + 1] !== 0) subscribed.add(channel);
+    return (await node.call("pubsub", "NUMPAT")) !== 0;
+  };
+  const others = cluster.nodes().filter((node) => node !== publisher);
+  const mayMatch = await Promise.all(others.map((node) => inspect(node).catch(() => true)));
+  return { subscribed, isUncertain: mayMatch.includes(true) && subscribed.size < channels.length };
+}

@@ -28,7 +28,8 @@ const startPosition = z.union([z.string(), z.int()]).transform((value, context) 
 
 const options = z.strictObject({
   url: z.string().meta({
-    description: "`redis://[user:password@]host[:port][/db]`, `rediss://…` for TLS, or `redis+unix:///path[?db=1]`.",
+    description:
+      "`redis://[user:password@]host[:port][/db]`, `rediss://…` for TLS, or `redis+unix:///path[?db=1]`. For a cluster, one or more of its nodes, separated by commas. For Sentinel, `redis+sentinel://[user:password@]host1,host2/NAME[/db][?sentinel_password=…]` or `rediss+sentinel://…`.",
     examples: ["redis://localhost:6379"],
   }),
   stream: name.meta({

@@ -3,7 +3,6 @@ import { type Classifier, type ErrorCode, errors } from "@mqb/sdk";
 import { isError } from "@mqb/sdk/unstable";
 
 const TOO_LARGE = /^ERR (?:Protocol error: invalid bulk length|Elements are too large)/;
-const NO_CLUSTER = "Redis Cluster is not supported; connect to a standalone server or a cluster proxy";
 
 /** By the start of the error message. Any other error is an environment fault. */
 const ERRORS: readonly (readonly [RegExp, ErrorCode, hint?: string])[] = [
@@ -15,30 +14,41 @@ const ERRORS: readonly (readonly [RegExp, ErrorCode, hint?: string])[] = [
   ],
   [/^(?:NOGROUP|UNBLOCKED)/, "UNAVAILABLE", "the group is created again when the route reconnects"],
   [/^WRONGTYPE/, "UNAVAILABLE", "delete or rename the key, or configure another one"],
-  [/^READONLY/, "UNAVAILABLE", "connect to the primary instead of a replica"],
+  [/^READONLY/, "UNAVAILABLE", "connect to the primary; a redis+sentinel:// URL follows a failover"],
   [/^OOM/, "UNAVAILABLE", "raise maxmemory, or trim the streams"],
-  [/^(?:MOVED|ASK|CROSSSLOT)/, "UNAVAILABLE", NO_CLUSTER],
+  [/^(?:MOVED|ASK|CROSSSLOT)/, "UNAVAILABLE", "connect to a node of the cluster, and not through a TCP proxy"],
+  [/^Too many Cluster redirections/, "UNAVAILABLE", "grant +asking, and run redis-cli --cluster check"],
+  [/^CLUSTERDOWN/, "UNAVAILABLE", "wait for the failover, or run redis-cli --cluster check"],
+  [/^ERR SELECT is not allowed/, "INVALID_URL", "a cluster has only database 0; remove the number from the URL"],
   [/^ERR DB index/, "INVALID_URL", "use a database number that the server has"],
   [TOO_LARGE, "MESSAGE_TOO_LARGE"],
-  [/^(?:Connection is closed|Stream isn't writeable|Command aborted)/, "CONNECTION_LOST"],
+  [
+    /^(?:Connection is closed|Stream isn't writeable|Command aborted|Cluster is (?:ended|disconnect))/,
+    "CONNECTION_LOST",
+  ],
 ];
 
 export const classify: Classifier = (error, target) => {
   if (!isError(error)) return undefined;
   const match = ERRORS.find(([pattern]) => pattern.test(error.message));
-  if (!match && error.name !== "ReplyError") return tlsFailure(error, target);
+  if (!match && !isReply(error)) return tlsFailure(error, target);
   const [, code = "UNAVAILABLE", hint] = match ?? [];
   // The original error holds the command's arguments, which include passwords and payloads.
   const cause = new Error(error.message.replace(/, with args beginning.*/s, ""));
   return errors[code]({ target }, { cause, ...(hint && { hint }) });
 };
 
-/** Returns a rejection handler that resolves with `undefined` if the server's error starts with `prefix`. */
-export function ignore(prefix: string): (error: unknown) => undefined {
+/** Returns a rejection handler that resolves with `undefined` if the server's error starts with one of `prefixes`. */
+export function ignore(...prefixes: string[]): (error: unknown) => undefined {
   return (error) => {
-    if (isError(error) && error.message.startsWith(prefix)) return undefined;
+    if (isError(error) && prefixes.some((prefix) => error.message.startsWith(prefix))) return undefined;
     throw error;
   };
+}
+
+/** Whether the server has rejected a command, as opposed to a failure of the connection. */
+export function isReply(error: unknown): error is Error & { readonly name: "ReplyError" } {
+  return isError(error) && error.name === "ReplyError";
 }
 
 export function isTooLarge(error: Error): boolean {

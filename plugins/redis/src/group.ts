@@ -1,16 +1,16 @@
 import { randomBytes } from "node:crypto";
 import { type ConnectorContext, type PendingMessages, type Poller, sessionKey } from "@mqb/sdk";
 import { logStart } from "@mqb/sdk/unstable";
-import type { Redis } from "ioredis";
 import { ackAndDelete } from "./ack-delete.ts";
 import { groupInfo } from "./client.ts";
 import { type Config, groupOf, streamOf } from "./config.ts";
+import type { Client } from "./connection.ts";
 import type { Entry } from "./convert.ts";
 import { ignore } from "./errors.ts";
 import { compareIds, newestId, START, startPosition, timeOfId } from "./position.ts";
 import { type RawEntry, Readers, read } from "./reader.ts";
 
-type Context = ConnectorContext<Config, Redis>;
+type Context = ConnectorContext<Config, Client>;
 
 /** The state that survives reconnects. */
 interface GroupState {
@@ -89,7 +89,7 @@ class GroupConsumer implements Poller<Entry> {
   readonly lease: Poller<Entry>["lease"];
   readonly pendingMessages: PendingMessages<Entry>;
   private readonly context: Context;
-  private readonly client: Redis;
+  private readonly client: Client;
   private readonly readers: Readers;
   private readonly session: GroupState;
   private readonly stream: string;
@@ -274,7 +274,7 @@ class GroupConsumer implements Poller<Entry> {
     if (!this.context.config.consumer_name) await client.eval(DELETE_IDLE_CONSUMER, 1, stream, group, consumer);
   }
 
-  private readGroup(client: Redis, count: number, from: string, blockMs?: number): Promise<readonly RawEntry[]> {
+  private readGroup(client: Client, count: number, from: string, blockMs?: number): Promise<readonly RawEntry[]> {
     const options = ["COUNT", count, ...(blockMs === undefined ? [] : ["BLOCK", blockMs])];
     const args = ["GROUP", this.group, this.session.consumer, ...options, "STREAMS", this.stream, from];
     return read(client, "xreadgroup", args);

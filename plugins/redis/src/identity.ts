@@ -1,9 +1,13 @@
 import { addressOf, type EndpointIdentity, type RawConfig } from "@mqb/sdk/commands";
 import type { Config } from "./config.ts";
+import { isSentinelUrl } from "./url.ts";
 
 export function identity({ url, stream, list, channel, key, hash }: Config): EndpointIdentity {
-  const { server, path } = addressOf(url, 6379);
-  return { server, database: path || "0", stream, list, channel, key, hash };
+  // With Sentinel, the path begins with the primary's name. Which server is the primary does not matter.
+  const isSentinel = isSentinelUrl(url);
+  const { server, path } = addressOf(url, isSentinel ? 26379 : 6379);
+  const database = isSentinel ? path.replace(/\/0$/, "") : path || "0";
+  return { server, database, stream, list, channel, key, hash };
 }
 
 export function restartWarning(written: RawConfig): string | undefined {

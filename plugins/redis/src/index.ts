@@ -10,9 +10,8 @@ import {
   type Sink,
   type Source,
 } from "@mqb/sdk";
-import type { Redis } from "ioredis";
 import { channelSink, channelSource } from "./channel.ts";
-import { close, connect } from "./client.ts";
+import { connectEndpoint } from "./client.ts";
 import {
   type Config,
   check,
@@ -24,6 +23,7 @@ import {
   schema,
   streamOf,
 } from "./config.ts";
+import { type Client, close } from "./connection.ts";
 import { copy, examples } from "./copy.ts";
 import { classify } from "./errors.ts";
 import { identity, restartWarning } from "./identity.ts";
@@ -32,7 +32,7 @@ import { keysSource } from "./keys.ts";
 import { listSink, listSource } from "./list.ts";
 import { probe } from "./probe.ts";
 import { sink } from "./sink.ts";
-import { source, backlog } from "./source.ts";
+import { backlog, source } from "./source.ts";
 import { store } from "./store.ts";
 import { configOfUri, parseUrl, URL_PARAMETERS } from "./url.ts";
 
@@ -59,26 +59,26 @@ declare module "@mqb/core/plugin" {
   }
 }
 
-const SOURCES: Partial<Record<Kind, Source<Config, Redis>>> = {
+const SOURCES: Partial<Record<Kind, Source<Config, Client>>> = {
   list: listSource,
   channel: channelSource,
   keys: keysSource,
 };
-const SINKS: Partial<Record<Kind, Sink<Config, Redis>>> = {
+const SINKS: Partial<Record<Kind, Sink<Config, Client>>> = {
   list: listSink,
   channel: channelSink,
   key: keySink,
   hash: keySink,
 };
-const sourceOf = (config: Config): Source<Config, Redis> => SOURCES[kindOf(config)] ?? source;
-const sinkOf = (config: Config): Sink<Config, Redis> => SINKS[kindOf(config)] ?? sink;
+const sourceOf = (config: Config): Source<Config, Client> => SOURCES[kindOf(config)] ?? source;
+const sinkOf = (config: Config): Sink<Config, Client> => SINKS[kindOf(config)] ?? sink;
 
-/** The `redis_streams` endpoint and the `redis:` and `rediss:` state stores. */
+/** The `redis_streams` endpoint and the Redis state store. */
 const plugin: Plugin = definePlugin({
   name: "@mqb/redis",
   apiVersion: API_VERSION,
   controlMetadata,
-  ...defineConnector<Config, Redis>({
+  ...defineConnector<Config, Client>({
     name: "redis_streams",
     aliases: ["redis"],
     description: "Redis Streams with consumer groups, lists, Pub/Sub channels and keys",
@@ -91,7 +91,17 @@ const plugin: Plugin = definePlugin({
     },
     check,
     uri: {
-      schemes: ["redis", "rediss", "redis_streams", "redis+unix", "valkey", "valkeys", "valkey+unix"],
+      schemes: [
+        "redis",
+        "rediss",
+        "redis_streams",
+        "redis+unix",
+        "redis+sentinel",
+        "rediss+sentinel",
+        "valkey",
+        "valkeys",
+        "valkey+unix",
+      ],
       driverParams: "url",
       driverParamNames: () => URL_PARAMETERS,
       config: configOfUri,
@@ -101,7 +111,7 @@ const plugin: Plugin = definePlugin({
       const name = `${kind} "${config[kind] ?? streamOf(config, context)}"`;
       return `Redis ${name} at ${parseUrl(config.url).label}`;
     },
-    client: { connect: (config, context) => connect(parseUrl(config.url), config, context), close },
+    client: { connect: connectEndpoint, close },
     classify,
     backlog,
     source: {
@@ -128,6 +138,6 @@ const plugin: Plugin = definePlugin({
       probe,
     },
   }),
-  stores: { redis: store, rediss: store },
+  stores: { redis: store, rediss: store, "redis+sentinel": store, "rediss+sentinel": store },
 });
 export default plugin;

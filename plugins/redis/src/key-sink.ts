@@ -12,8 +12,9 @@ import {
 } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { MessageOption } from "@mqb/sdk/unstable";
-import type { Redis } from "ioredis";
+import { inKeyOrder } from "./cluster.ts";
 import type { Config } from "./config.ts";
+import type { Client } from "./connection.ts";
 import type { Value } from "./convert.ts";
 
 /** A string's value, or the fields of a hash. A null field is removed. */
@@ -25,10 +26,10 @@ interface Write {
 }
 
 /** Writes each message to a key of its own, as a string (`key`) or a hash (`hash`). */
-export const keySink = batchSink<Config, Redis, Write>({
+export const keySink = batchSink<Config, Client, Write>({
   capabilities: () => ({ confirms: true, keepsOrder: "replaces values by key" }),
   open(context) {
-    const { config, target } = context;
+    const { client, config, target } = context;
     const keys = new Destination(config.key ?? config.hash!, context, (name) => (name ? undefined : "it is empty"));
     const values = config.value == null ? undefined : new MessageOption("value", config.value, context);
     const omitted = new OmittedMetadata(context);
@@ -50,13 +51,21 @@ export const keySink = batchSink<Config, Redis, Write>({
         if (content === undefined) throw reject("the value is null", "filter out such messages");
         return { key, content };
       },
-      write: (records) => Promise.all(records.map((record) => write(context, record))),
+      async write(records) {
+        const outcomes = await inKeyOrder(client, records, keyOf, (record) => write(context, record));
+        await client.awaitReplicas?.();
+        return outcomes;
+      },
     };
   },
 });
 
+function keyOf({ key }: Write): string {
+  return key;
+}
+
 /** Sends the commands that change the value before it awaits, so that the writes to one key keep their order. */
-async function write({ client, config, target }: ConnectorContext<Config, Redis>, record: Write): Promise<Outcome> {
+async function write({ client, config, target }: ConnectorContext<Config, Client>, record: Write): Promise<Outcome> {
   const { key, content } = record;
   if (typeof content === "string" || Buffer.isBuffer(content)) {
     await (config.ttl == null ? client.set(key, content) : client.set(key, content, "EX", config.ttl));

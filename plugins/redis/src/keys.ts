@@ -1,19 +1,19 @@
 import { type ConnectorContext, errors, Message, pollSource, sessionKey } from "@mqb/sdk";
-import type { Redis } from "ioredis";
 import type { Config } from "./config.ts";
+import type { Client } from "./connection.ts";
 import { fieldsToJson, type Pair, textOrBytes, valueToJson } from "./convert.ts";
+import { scanKeys } from "./shards.ts";
 
-type Context = ConnectorContext<Config, Redis>;
+type Context = ConnectorContext<Config, Client>;
 
 /** Not `key`, which is a common field of hashes. */
 const KEY_FIELD = "redis_key";
-const SCAN_COUNT = 1000;
 
 /** The keys that were read, as Latin-1 strings. SCAN can return a key twice, and starts again after a reconnect. */
 const SEEN = sessionKey<Set<string>>("redis keys that were read");
 
 /** Reads each key that matches a pattern once, as a JSON object with its name and value. */
-export const keysSource = pollSource<Config, Redis, string>({
+export const keysSource = pollSource<Config, Client, string>({
   capabilities: () => ({
     redelivery: "in-process",
     orderedCommit: false,
@@ -24,27 +24,26 @@ export const keysSource = pollSource<Config, Redis, string>({
   readOnly: true,
   toMessage: (row) => new Message(row),
   async open(context) {
-    const { client, config, draining, readOnly, session, target } = context;
+    const { config, draining, readOnly, session, target } = context;
     if (!draining && !readOnly)
       throw errors.INVALID_CONFIG({ target, reason: "keys cannot be followed" }, { hint: "set exit_on_empty: true" });
     const seen = session.get(SEEN) ?? new Set<string>();
     session.set(SEEN, seen);
-    let cursor: string | undefined = "0";
+    let pages: AsyncGenerator<Buffer[]> | undefined;
     return {
       keepsItems: true,
       locate: (row) => `key ${JSON.stringify((JSON.parse(row) as Record<string, unknown>)[KEY_FIELD])}`,
       async poll(_max, signal) {
+        pages ??= scanKeys(context, config.keys!, signal);
         // An empty result ends the drain, so pages without a match are skipped here.
-        while (cursor !== undefined && !signal.aborted) {
-          const page: [Buffer, Buffer[]] = await client.scanBuffer(cursor, "MATCH", config.keys!, "COUNT", SCAN_COUNT);
-          const keys = new Map(page[1].map((key) => [key.toString("latin1"), key]));
+        for (let page = await pages.next(); !page.done; page = await pages.next()) {
+          const keys = new Map(page.value.map((key) => [key.toString("latin1"), key]));
           const unread = [...keys].filter(([name]) => !seen.has(name));
           const rows = await Promise.all(unread.map(([, key]) => readKey(context, key)));
           for (const [name] of unread) seen.add(name);
-          cursor = page[0].toString() === "0" ? undefined : page[0].toString();
-          if (rows.some((row) => row !== undefined)) return rows.filter((row) => row !== undefined);
+          if (signal.aborted || rows.some((row) => row !== undefined)) return rows.filter((row) => row !== undefined);
         }
-        if (cursor !== undefined || seen.size > 0) return [];
+        if (seen.size > 0) return [];
         throw errors.NOT_FOUND(
           { target, reason: "no key matches" },
           { hint: "check the pattern, such as user:*, and the database number" },

@@ -12,10 +12,10 @@ import {
   sessionKey,
 } from "@mqb/sdk";
 import { groupBy } from "@mqb/sdk/unstable";
-import type { Redis } from "ioredis";
 import type { Config } from "./config.ts";
+import type { Client } from "./connection.ts";
 
-type Context = ConnectorContext<Config, Redis>;
+type Context = ConnectorContext<Config, Client>;
 
 interface Element {
   readonly value: Buffer;
@@ -28,7 +28,7 @@ const ACK_WAIT_MS = 100;
 const WAS_READ = sessionKey("redis list was read");
 
 /** Reads a list from its head. */
-export const listSource = pollSource<Config, Redis, Element>({
+export const listSource = pollSource<Config, Client, Element>({
   capabilities: ({ delete_acked }) => ({
     redelivery: delete_acked ? "durable" : "in-process",
     orderedCommit: false,
@@ -65,7 +65,7 @@ async function openSnapshot({
     const hint = "set exit_on_empty: true to read it once, or delete_acked: true to take its elements as they arrive";
     throw errors.INVALID_CONFIG({ target, reason: "a list has no position from which to follow it" }, { hint });
   }
-  if (!session.has(WAS_READ) && (await client.llen(config.list!)) === 0)
+  if (!session.has(WAS_READ) && (await client.lrangeBuffer(config.list!, 0, 0)).length === 0)
     throw errors.NOT_FOUND(
       { target, reason: "the key does not exist" },
       { hint: "check its name and the database number" },
@@ -124,7 +124,7 @@ function openQueue({ client, config, clock }: Context): Poller<Element> {
 }
 
 /** Appends each payload to a list. */
-export const listSink = batchSink<Config, Redis, { readonly list: string; readonly element: Buffer }>({
+export const listSink = batchSink<Config, Client, { readonly list: string; readonly element: Buffer }>({
   capabilities: () => ({ confirms: true }),
   async open(context) {
     const lists = new Destination(context.config.list!, context, (name) => (name === "" ? "it is empty" : undefined));
@@ -137,14 +137,17 @@ export const listSink = batchSink<Config, Redis, { readonly list: string; readon
         omitted.reportAll(batch.metadata(index), "a list has only payloads");
         return { list: lists.resolve(batch, index), element: asBuffer(batch.payload(index)) };
       },
-      write: async (records) =>
-        void (await context.client.rpush(records[0]!.list, ...records.map(({ element }) => element))),
+      async write(records) {
+        await context.client.rpush(records[0]!.list, ...records.map(({ element }) => element));
+        await context.client.awaitReplicas?.();
+      },
     };
   },
 });
 
 async function requireList({ client, target }: Context, list: string): Promise<void> {
   await client.llen(list).catch((error: Error) => {
+    if (error.message.startsWith("NOPERM")) return;
     if (!error.message.startsWith("WRONGTYPE")) throw error;
     throw errors.INVALID_CONFIG(
       { target, reason: "the key is not a list" },

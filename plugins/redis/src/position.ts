@@ -1,5 +1,5 @@
-import type { Redis } from "ioredis";
 import type { Config } from "./config.ts";
+import type { Client } from "./connection.ts";
 
 /** The position before every entry. */
 export const START = "0-0";
@@ -8,13 +8,13 @@ const MAX_SEQUENCE = 2n ** 64n - 1n;
 const PAGE_SIZE = 128;
 
 /** Returns the id of the stream's newest entry, or `START` if it has none. */
-export async function newestId(client: Redis, stream: string): Promise<string> {
+export async function newestId(client: Client, stream: string): Promise<string> {
   const [newest] = await client.xrevrange(stream, "+", "-", "COUNT", 1);
   return newest?.[0] ?? START;
 }
 
 /** Returns the id after which a new group or a subscriber starts. */
-export async function startPosition(client: Redis, stream: string, config: Config, newest: string): Promise<string> {
+export async function startPosition(client: Client, stream: string, config: Config, newest: string): Promise<string> {
   const start = config.start_from;
   if (start == null) return config.read_from_start ? START : newest;
   if (typeof start === "string") return predecessor(start);

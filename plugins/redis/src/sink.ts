@@ -10,10 +10,10 @@ import {
   type MessageBatch,
   type Outcome,
 } from "@mqb/sdk";
-import { messageEditor, MessageOption, type ValueFormat } from "@mqb/sdk/unstable";
-import type { Redis } from "ioredis";
+import { groupBy, MessageOption, messageEditor, type ValueFormat } from "@mqb/sdk/unstable";
 import { type Addition, addWithScript } from "./add-script.ts";
 import { type Config, streamOf } from "./config.ts";
+import { type Client, isCluster } from "./connection.ts";
 import { ENTRY_ID, FIELDS_AS_PAYLOAD, toFields, type Value } from "./convert.ts";
 import { isTooLarge } from "./errors.ts";
 import { toPlainFields } from "./plain.ts";
@@ -28,7 +28,7 @@ const MIB = 1024 * 1024;
 /** The default `proto-max-bulk-len`. The server closes the connection on a larger value. */
 const MAX_VALUE_BYTES = 512 * MIB;
 
-export const sink = batchSink<Config, Redis, Addition>({
+export const sink = batchSink<Config, Client, Addition>({
   capabilities: () => ({ confirms: true }),
   async open(context) {
     const { client, config, target } = context;
@@ -61,6 +61,66 @@ export const sink = batchSink<Config, Redis, Addition>({
       throw errors.INVALID_CONFIG({ target, reason: "the message has no entry id to keep" }, { hint });
     };
     const addLeading = addWithScript(client, options, context);
+    const argsOf = ({ stream, id, fields }: Addition): Value[] => [stream, ...options, id, ...fields];
+
+    async function writePipeline(all: readonly Addition[], signal: AbortSignal): Promise<Outcome[] | undefined> {
+      const added = await addLeading(all);
+      if (added === all.length) return undefined;
+      // After an abort the payloads may have been recycled.
+      signal.throwIfAborted();
+      const records = all.slice(added);
+      // A transaction, because an entry that overtook a failed one would make its id unusable.
+      const pipeline = config.keep_entry_ids || ids ? client.multi() : client.pipeline();
+      for (const record of records) pipeline.call("xadd", argsOf(record));
+      const results = (await pipeline.exec())!;
+      if (results.every(([error]) => !error)) return undefined;
+      // Entries that overtook a failed one are sent again, so that each stream ends in the original order.
+      const failures = new Map<string, Error>();
+      const outcomes = results.map(async ([ownError], i) => {
+        const { stream } = records[i]!;
+        if (ownError?.message.startsWith(ID_TOO_SMALL)) return compareWithStored(client, records[i]!, target, remedy);
+        const error = ownError ?? failures.get(stream);
+        if (error && !isTooLarge(error)) failures.set(stream, error);
+        return error ? failed(error) : ACCEPTED;
+      });
+      return [...new Array<Outcome>(added).fill(ACCEPTED), ...(await Promise.all(outcomes))];
+    }
+
+    /** Each stream has one command in flight, because a command that is redirected could arrive after a later one. */
+    async function writeCluster(all: readonly Addition[], signal: AbortSignal): Promise<Outcome[]> {
+      const outcomes = new Array<Outcome>(all.length).fill(ACCEPTED);
+      const writeStream = async (indices: readonly number[]): Promise<void> => {
+        const records = indices.map((index) => all[index]!);
+        let next = 0;
+        try {
+          while (next < records.length) {
+            signal.throwIfAborted();
+            next += await addLeading(records.slice(next));
+            if (next === records.length) return;
+            signal.throwIfAborted();
+            outcomes[indices[next]!] = await addOne(records[next]!);
+            next += 1;
+          }
+        } catch (error) {
+          for (const index of indices.slice(next)) outcomes[index] = failed(error as Error);
+        }
+      };
+      const streams = groupBy(all.keys(), (index) => all[index]!.stream);
+      await Promise.all([...streams.values()].map(writeStream));
+      return outcomes;
+    }
+
+    function addOne(record: Addition): Promise<Outcome> {
+      return client.call("xadd", argsOf(record)).then(
+        () => ACCEPTED,
+        (error: Error) => {
+          if (error.message.startsWith(ID_TOO_SMALL)) return compareWithStored(client, record, target, remedy);
+          if (isTooLarge(error)) return failed(error);
+          throw error;
+        },
+      );
+    }
+
     return {
       edit: messageEditor(context),
       limits: { bytes: 16 * MIB, messageBytes: MAX_VALUE_BYTES },
@@ -69,27 +129,10 @@ export const sink = batchSink<Config, Redis, Addition>({
         id: idOf(batch, index),
         fields: fieldsOf(batch, index),
       }),
-      async write(all, signal) {
-        const added = await addLeading(all);
-        if (added === all.length) return undefined;
-        // After an abort the payloads may have been recycled.
-        signal.throwIfAborted();
-        const records = all.slice(added);
-        // A transaction, because an entry that overtook a failed one would make its id unusable.
-        const pipeline = config.keep_entry_ids || ids ? client.multi() : client.pipeline();
-        for (const { stream, id, fields } of records) pipeline.call("xadd", [stream, ...options, id, ...fields]);
-        const results = (await pipeline.exec())!;
-        if (results.every(([error]) => !error)) return undefined;
-        // Entries that overtook a failed one are sent again, so that each stream ends in the original order.
-        const failures = new Map<string, Error>();
-        const outcomes = results.map(async ([ownError], i) => {
-          const { stream } = records[i]!;
-          if (ownError?.message.startsWith(ID_TOO_SMALL)) return compareWithStored(client, records[i]!, target, remedy);
-          const error = ownError ?? failures.get(stream);
-          if (error && !isTooLarge(error)) failures.set(stream, error);
-          return error ? failed(error) : ACCEPTED;
-        });
-        return [...new Array<Outcome>(added).fill(ACCEPTED), ...(await Promise.all(outcomes))];
+      async write(records, signal) {
+        const outcomes = await (isCluster(client) ? writeCluster : writePipeline)(records, signal);
+        await client.awaitReplicas?.();
+        return outcomes;
       },
     };
   },
@@ -97,7 +140,7 @@ export const sink = batchSink<Config, Redis, Addition>({
 
 /** Redis accepts only increasing ids, so an older entry is either there already or cannot be added. */
 async function compareWithStored(
-  client: Redis,
+  client: Client,
   { stream, id, fields }: Addition,
   target: string,
   hint: string,

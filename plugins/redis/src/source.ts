@@ -1,32 +1,34 @@
 import {
+  type BacklogContext,
   type ConnectorContext,
   errors,
   type Poller,
   pollSource,
   type Source,
-  sessionKey,
-  type BacklogContext,
   type SourceBacklog,
+  sessionKey,
 } from "@mqb/sdk";
-import type { Redis } from "ioredis";
 import { groupInfo } from "./client.ts";
-import { type Config, groupOf, joinsGroup, streamOf, kindOf } from "./config.ts";
+import { type Config, groupOf, joinsGroup, kindOf, streamOf } from "./config.ts";
+import type { Client } from "./connection.ts";
 import { type Entry, toMessage } from "./convert.ts";
+import { ignore } from "./errors.ts";
 import { DRAIN_POLL_MS, openGroup } from "./group.ts";
-import { compareIds, newestId, predecessor, startPosition, timeOfId } from "./position.ts";
+import { compareIds, newestId, predecessor, START, startPosition, timeOfId } from "./position.ts";
 import { Readers, read } from "./reader.ts";
+import { ReadHistory } from "./rollback.ts";
 import { streamExists } from "./stream-key.ts";
 
-/** The entries after `position`, up to `end` if the drain ends at the backlog. */
+/** The entries after the position, up to `end` if the drain ends at the backlog. */
 interface Range {
-  position: string;
+  readonly history: ReadHistory;
   readonly end: string | undefined;
 }
 
 const RANGE_KEY = sessionKey<Range>("redis range");
 
-export const source: Source<Config, Redis> = {
-  ...pollSource<Config, Redis, Entry>({
+export const source: Source<Config, Client> = {
+  ...pollSource<Config, Client, Entry>({
     capabilities: (config) => ({
       redelivery: joinsGroup(config) ? "durable" : "in-process",
       orderedCommit: false,
@@ -73,14 +75,18 @@ export const source: Source<Config, Redis> = {
 };
 
 /** Counts the undelivered and pending entries of a consumer group, or those that it will start with. */
-export async function backlog(context: BacklogContext<Config, Redis>): Promise<SourceBacklog | undefined> {
+export async function backlog(context: BacklogContext<Config, Client>): Promise<SourceBacklog | undefined> {
   const { config } = context;
   if (kindOf(config) !== "stream" || !joinsGroup(config)) return undefined;
   const { client } = await context.connect();
   const stream = streamOf(config, context);
-  const group = await groupInfo(client, stream, groupOf(config, context));
-  if (group) return group.lag === undefined ? undefined : { messages: group.lag + group.pending };
-  return config.start_from == null ? { messages: config.read_from_start ? await client.xlen(stream) : 0 } : undefined;
+  const measure = async (): Promise<SourceBacklog | undefined> => {
+    const group = await groupInfo(client, stream, groupOf(config, context));
+    if (group) return group.lag === undefined ? undefined : { messages: group.lag + group.pending };
+    if (config.start_from != null) return undefined;
+    return { messages: config.read_from_start ? await client.xlen(stream) : 0 };
+  };
+  return measure().catch(ignore("NOPERM"));
 }
 
 /** Whether the source can start before the end of the stream. */
@@ -88,10 +94,11 @@ function hasBacklog({ subscriber_mode, read_from_start, start_from }: Config): b
   return !subscriber_mode || read_from_start || start_from != null;
 }
 
-async function findRange(context: ConnectorContext<Config, Redis>): Promise<Range> {
+async function findRange(context: ConnectorContext<Config, Client>): Promise<Range> {
   const { client, config } = context;
   const stream = streamOf(config, context);
-  const newest = await newestId(client, stream);
+  const isRelative = config.start_from == null ? !config.read_from_start : typeof config.start_from === "number";
+  const newest = isRelative || context.endsAtBacklog ? await newestId(client, stream) : START;
   const group = config.subscriber_mode ? undefined : await groupInfo(client, stream, groupOf(config, context));
   const until = config.until == null ? newest : predecessor(`${Math.max(0, Date.parse(config.until))}`);
   if (config.until != null && !context.endsAtBacklog) {
@@ -103,31 +110,42 @@ async function findRange(context: ConnectorContext<Config, Redis>): Promise<Rang
   }
   const end = compareIds(until, newest) < 0 ? until : newest;
   return {
-    position: group?.lastDelivered ?? (await startPosition(client, stream, config, newest)),
+    history: new ReadHistory(group?.lastDelivered ?? (await startPosition(client, stream, config, newest))),
     end: context.endsAtBacklog ? end : undefined,
   };
 }
 
 /** Reads without joining a group. The position is an entry id rather than `$`, so that a reconnect skips nothing. */
-async function openSubscriber(context: ConnectorContext<Config, Redis>): Promise<Poller<Entry>> {
-  const { config, session } = context;
+async function openSubscriber(context: ConnectorContext<Config, Client>): Promise<Poller<Entry>> {
+  const { config, log, session, target } = context;
   const stream = streamOf(config, context);
   const range = session.get(RANGE_KEY) ?? (await findRange(context));
   session.set(RANGE_KEY, range);
-  const { end } = range;
+  const { end, history } = range;
   const readers = await Readers.open(context, 1);
+  try {
+    // On the connection that reads, so that no failover comes between the two.
+    if (await history.rewind(readers.clients[0]!, stream))
+      log.warn(
+        `${target} has lost entries that were already read, as in a failover; reading again after ${history.position}`,
+      );
+  } catch (error) {
+    await readers.close();
+    throw error;
+  }
+
   // A drain of the whole stream ends after an empty read, which must not block.
   const isBounded = end !== undefined || (context.draining && hasBacklog(config));
   const block = isBounded ? [] : ["BLOCK", readers.blockMs];
   return {
     intervalMs: isBounded ? DRAIN_POLL_MS : 0,
     async poll(max, signal) {
-      if (end !== undefined && compareIds(range.position, end) >= 0) return [];
+      if (end !== undefined && compareIds(history.position, end) >= 0) return [];
       readers.interruptOn(signal);
-      const args = ["COUNT", readers.count(max), ...block, "STREAMS", stream, range.position];
+      const args = ["COUNT", readers.count(max), ...block, "STREAMS", stream, history.position];
       const entries = readers.toEntries(await read(readers.clients[0]!, "xread", args));
-      range.position = entries.at(-1)?.id ?? range.position;
-      if (end === undefined || compareIds(range.position, end) <= 0) return entries;
+      if (entries.length > 0) history.advance(entries.at(-1)!);
+      if (end === undefined || compareIds(history.position, end) <= 0) return entries;
       return entries.filter(({ id }) => compareIds(id, end) <= 0);
     },
     locate: ({ id }) => `entry ${id} of stream ${stream}`,

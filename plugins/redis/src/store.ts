@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import type { Address } from "@mqb/net";
 import {
   classifyError,
   errors,
@@ -12,8 +13,9 @@ import {
   type WriteResult,
 } from "@mqb/sdk";
 import { failedProbe } from "@mqb/sdk/commands";
-import type { Redis } from "ioredis";
-import { close, connect, disconnect } from "./client.ts";
+import { connect } from "./client.ts";
+import { inKeyOrder } from "./cluster.ts";
+import { type Client, type ConnectOptions, close, disconnect } from "./connection.ts";
 import { classify } from "./errors.ts";
 import { probeWritable } from "./probe.ts";
 import { parseUrl, type RedisUrl } from "./url.ts";
@@ -62,7 +64,7 @@ export const store: StoreDefinition = {
   },
   commands: {
     async probe(url, context) {
-      let client: Redis | undefined;
+      let client: Client | undefined;
       let target = "Redis";
       try {
         const parsed = parseStoreUrl(url);
@@ -87,16 +89,20 @@ const EVICTION_HINT = "set maxmemory-policy to noeviction";
 const parseStoreUrl = (url: string): RedisUrl => parseUrl(url, ["prefix", ...TLS_PARAMS]);
 const targetOf = (url: RedisUrl): string => `the Redis store at ${url.label}`;
 
-function connectStore(url: RedisUrl, { baseDir, clock }: Pick<StoreContext, "baseDir" | "clock">): Promise<Redis> {
+function connectStore(
+  url: RedisUrl,
+  { baseDir, clock, log }: Pick<StoreContext, "baseDir" | "clock"> & Partial<Pick<StoreContext, "log">>,
+  options?: Pick<ConnectOptions, "knownNodes" | "purpose">,
+): Promise<Client> {
   const files = [...url.params].filter(([name]) => TLS_PARAMS.includes(name));
   return connect(
     url,
     { tls: { ...Object.fromEntries(files), required: files.length > 0 } },
-    { baseDir, clock, path: "store" },
+    { ...options, baseDir, clock, log, path: "store" },
   );
 }
 
-async function evictionRisk(client: Redis): Promise<string | undefined> {
+async function evictionRisk(client: Client): Promise<string | undefined> {
   const info = (await client.info("memory").catch(() => undefined)) ?? "";
   const policy = /^maxmemory_policy:(\S+)/m.exec(info)?.[1] ?? "noeviction";
   if (policy === "noeviction" || /^maxmemory:0\b/m.test(info)) return undefined;
@@ -112,8 +118,9 @@ class RedisStore implements StateStore {
   private readonly context: StoreContext;
   private readonly prefix: string;
   private readonly versionPrefix = randomBytes(9).toString("base64url");
+  private readonly knownNodes = new Map<string, Address>();
   private writes = 0;
-  private connection: Promise<Redis> | undefined;
+  private connection: Promise<Client> | undefined;
   private closed = false;
 
   constructor(url: RedisUrl, context: StoreContext, options: StoreOptions | undefined) {
@@ -124,7 +131,7 @@ class RedisStore implements StateStore {
   }
 
   getMany(keys: readonly string[]): Promise<(StateEntry | undefined)[]> {
-    return this.inChunks(keys, async (client, chunk) => {
+    return this.inChunks(keys, "read", async (client, chunk) => {
       const values = await client.mgetBuffer(chunk.map((key) => this.prefix + key));
       const now = this.context.clock.now();
       const entries = values.map((value, i) => (value ? this.decode(chunk[i]!, value) : undefined));
@@ -133,7 +140,7 @@ class RedisStore implements StateStore {
   }
 
   putMany(writes: readonly StateWrite[]): Promise<WriteResult[]> {
-    return this.inChunks(writes, async (client, chunk) => {
+    return this.inChunks(writes, "write", async (client, chunk) => {
       const now = Math.floor(this.context.clock.now());
       const versions = chunk.map(() => this.versionPrefix + (this.writes++).toString(36));
       const args = chunk.flatMap(({ value, expectedVersion, expiresAt }, i) => {
@@ -154,7 +161,9 @@ class RedisStore implements StateStore {
   }
 
   async deleteMany(keys: readonly string[]): Promise<void> {
-    await this.inChunks(keys, async (client, chunk) => [await client.del(chunk.map((key) => this.prefix + key))]);
+    await this.inChunks(keys, "write", async (client, chunk) => [
+      await client.del(chunk.map((key) => this.prefix + key)),
+    ]);
   }
 
   readonly close = once(async () => {
@@ -163,11 +172,14 @@ class RedisStore implements StateStore {
   });
 
   /** Runs commands on the connection. After a failure the next call reconnects, which also follows a failover. */
-  async run<T>(commands: (client: Redis) => Promise<T>): Promise<T> {
+  async run<T>(commands: (client: Client) => Promise<T>): Promise<T> {
     const target = targetOf(this.url);
     if (this.closed) throw errors.CLOSED({ target });
-    const connection = (this.connection ??= connectStore(this.url, this.context));
-    let client: Redis | undefined;
+    const connection = (this.connection ??= connectStore(this.url, this.context, {
+      purpose: "write",
+      knownNodes: this.knownNodes,
+    }));
+    let client: Client | undefined;
     try {
       client = await connection;
       if (client.status !== "end") return await commands(client);
@@ -181,13 +193,21 @@ class RedisStore implements StateStore {
     return this.run(commands);
   }
 
-  private inChunks<T, R>(items: readonly T[], command: (client: Redis, chunk: T[]) => Promise<R[]>): Promise<R[]> {
+  private inChunks<T extends string | StateWrite, R>(
+    items: readonly T[],
+    access: "read" | "write",
+    command: (client: Client, chunk: T[]) => Promise<R[]>,
+  ): Promise<R[]> {
     return this.run(async (client) => {
-      const replies: Promise<R[]>[] = [];
-      for (let i = 0; i < items.length; i += KEYS_PER_COMMAND) {
-        replies.push(command(client, items.slice(i, i + KEYS_PER_COMMAND)));
-      }
-      return (await Promise.all(replies)).flat();
+      // A hash tag would allow longer commands, but put all keys on one shard, and block them while their slot migrates.
+      const size = client.hasSlots ? 1 : KEYS_PER_COMMAND;
+      const chunks: T[][] = [];
+      for (let i = 0; i < items.length; i += size) chunks.push(items.slice(i, i + size));
+
+      const keyOf = ([item]: readonly (string | StateWrite)[]) => (typeof item === "string" ? item : item!.key);
+      const replies = await inKeyOrder(client, chunks, keyOf, (chunk) => command(client, chunk));
+      if (access === "write") await client.awaitReplicas?.();
+      return replies.flat();
     });
   }
 

@@ -1,6 +1,6 @@
 import { type ConnectorContext, errors } from "@mqb/sdk";
-import type { Redis } from "ioredis";
 import { type Config, streamOf } from "./config.ts";
+import type { Client } from "./connection.ts";
 import { ignore } from "./errors.ts";
 
 /**
@@ -8,7 +8,7 @@ import { ignore } from "./errors.ts";
  * @param isFinal Another type is a `config` error instead of a `connection` error, which the route retries.
  * @throws If the key has another type.
  */
-export async function streamExists(context: ConnectorContext<Config, Redis>, isFinal: boolean): Promise<boolean> {
+export async function streamExists(context: ConnectorContext<Config, Client>, isFinal: boolean): Promise<boolean> {
   const { client, config, target } = context;
   const stream = streamOf(config, context);
   try {

@@ -13,7 +13,7 @@ interface UserInfo {
 const MAX_SCHEME_LENGTH = 32;
 /** Schemes in which user info without a password is a user name. In others, such as `nats:`, it may be a token. */
 const USER_ONLY_SCHEMES =
-  /^(?:(?:postgres(?:ql)?|mysql|mariadb)(?:-cdc)?|pgcdc|mongodb(?:\+srv)?|rediss?|valkeys?|redis_streams|amqps?|rabbitmqs?|clickhouses?|sftp|ssh|abfss?)$/i;
+  /^(?:(?:postgres(?:ql)?|mysql|mariadb)(?:-cdc)?|pgcdc|mongodb(?:\+srv)?|rediss?(?:\+sentinel)?|valkeys?|redis_streams|amqps?|rabbitmqs?|clickhouses?|sftp|ssh|abfss?)$/i;
 
 /**
  * Finds the user info of all URLs in a string, in linear time. A password may contain unencoded delimiters, so it

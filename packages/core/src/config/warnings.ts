@@ -16,6 +16,7 @@ const PLAIN: Readonly<Record<string, string>> = {
   mqtt: "mqtts:// or tls.required",
   nats: "tls:// or tls.required",
   redis: "rediss:// or tls.required",
+  "redis+sentinel": "rediss+sentinel:// or tls.required",
   valkey: "valkeys:// or tls.required",
   http: "https://",
   meilisearch: "meilisearch+https://",
