@@ -3244,6 +3244,9 @@ importers:
       kafkajs:
         specifier: 'catalog:'
         version: 2.2.4
+      mongodb:
+        specifier: 'catalog:'
+        version: 7.9.0(snappy@7.4.3)(socks@2.8.11)
       mysql2:
         specifier: 'catalog:'
         version: 3.24.6(@types/node@20.19.43)

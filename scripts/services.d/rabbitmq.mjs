@@ -35,6 +35,7 @@ const main = {
   env: (runtime) => ({
     MQB_TEST_RABBITMQ_URL: `amqp://mqb:${PASSWORD}@127.0.0.1:${runtime.ports["main"]}`,
     MQB_TEST_RABBITMQ_TLS_URL: `amqps://mqb:${PASSWORD}@localhost:${runtime.ports["tls"]}`,
+    MQB_TEST_RABBITMQ_CALL: call(runtime),
     MQB_TEST_CA_FILE: runtime.ca,
   }),
 };
@@ -46,12 +47,19 @@ const spare = {
   ports: { main: 25675, epmd: 25676, distribution: 25677 },
   env: (runtime) => ({
     MQB_TEST_RABBITMQ_SPARE_URL: `amqp://mqb:${PASSWORD}@127.0.0.1:${runtime.ports["main"]}`,
-    // Followed by `-a "MODULE FUNCTION [ARGUMENTS]"`, this command calls a function in the server.
-    MQB_TEST_RABBITMQ_SPARE_CALL: `${runtime.prefix}/lib/erlang/bin/erl_call -c ${COOKIE} -address 127.0.0.1:${runtime.ports["distribution"]}`,
+    MQB_TEST_RABBITMQ_SPARE_CALL: call(runtime),
   }),
 };
 
 export default [main, spare];
+
+/**
+ * Followed by `-a "MODULE FUNCTION [ARGUMENTS]"`, this command calls a function in the server.
+ * @param {Runtime} runtime
+ */
+function call(runtime) {
+  return `${runtime.prefix}/lib/erlang/bin/erl_call -c ${COOKIE} -address 127.0.0.1:${runtime.ports["distribution"]}`;
+}
 
 /** @param {string} name */
 function common(name) {

@@ -1,8 +1,8 @@
 import { fileURLToPath } from "node:url";
 import { serveStatic } from "@hono/node-server/serve-static";
-import { exactJson } from "@mqb/config";
+import { exactJson, withoutComments } from "@mqb/config";
 import { kindOf, type Logger } from "@mqb/core/plugin";
-import type { Host, Operation, operations } from "@mqb/host";
+import type { Host, Operation, OutputOf, operations } from "@mqb/host";
 import { type Context, Hono } from "hono";
 import { secureHeaders } from "hono/secure-headers";
 import { streamSSE } from "hono/streaming";
@@ -82,6 +82,13 @@ export function createApp(
       c.var.readOnly ? reject(c, 403, adminErrors.READ_ONLY({ operation: name })) : await next(),
     );
   }
+  app.use(`${API}/config_source`, async (c, next) => {
+    await next();
+    if (!c.var.readOnly || !c.res.ok) return;
+    const source = (await c.res.json()) as OutputOf<typeof operations.configSource>;
+    const document = withoutComments(source.document);
+    c.res = c.json({ ...source, document, masked: source.masked || document !== source.document });
+  });
   app.use(`${API}/*`, async (c, next) => {
     const replica = c.req.query("replica");
     if (replica === undefined) return await next();

@@ -98,6 +98,14 @@ describe("access", () => {
     await expect(startAdminServer(host, same)).rejects.toThrow("equals the token");
   });
 
+  it("hides the comments of the configuration from the read-only token", async () => {
+    const { send } = await start({ token: "full", readToken: "read" });
+    const source = async (token: string) =>
+      JSON.parse((await send("/api/v1/config_source", { authorization: `Bearer ${token}` })).body);
+    expect(await source("full")).toMatchObject({ document: expect.stringMatching(/^# Orders/), masked: false });
+    expect(await source("read")).toMatchObject({ document: expect.stringMatching(/^# \*{3}\nroutes/), masked: true });
+  });
+
   it("requires the read-only token on loopback if it is the only one", async () => {
     const { call } = await start({ readToken: "read" });
     expect((await call("route_pause", { name: "orders" })).status).toBe(401);

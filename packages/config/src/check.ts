@@ -7,6 +7,7 @@ import { type DocumentProblem, inDocumentOrder } from "./document/problem.ts";
 import { documentPath, type RawRoute } from "./document/routes.ts";
 import { atOption, unsetVariables, withShownPaths } from "./document/short-route.ts";
 import {
+  entriesOf,
   isText,
   locate,
   nearestNode,
@@ -15,11 +16,13 @@ import {
   type SourceNode,
   valueAt,
 } from "./document/source-map.ts";
+import { unmarkText } from "./document/verbatim.ts";
 import { configErrors } from "./errors.ts";
 import { type Expansion, expandRoute } from "./expand/expand.ts";
 import { type CoercedRoute, coerceRoute, keyOfPath } from "./fields/coerce.ts";
 import { explainInvalidValue, routeOptionHint } from "./fields/explain.ts";
 import { unknownFieldHint, withoutFollowUps } from "./fields/unknown-field.ts";
+import { resolveMarks } from "./fields/marks.ts";
 import { createSchemas, type Schemas } from "./fields/schemas.ts";
 import { type VisitedValue, walkRoute } from "./fields/walk.ts";
 import {
@@ -31,8 +34,9 @@ import {
   type ValueOrigins,
 } from "./lint/index.ts";
 import { type Install, isNotInstalled, onePerPackage, withInstall } from "./missing-packages.ts";
+import { findEscaped } from "./redact/forms.ts";
 import { secretText } from "./redact/secret-names.ts";
-import { maskSubstitutions } from "./redact/substitutions.ts";
+import { maskFragments, maskSubstitutions } from "./redact/substitutions.ts";
 import { redactUri } from "./redact/uri.ts";
 import { withoutFileParams } from "./uri/file-params.ts";
 
@@ -154,7 +158,7 @@ class ConfigurationChecker {
         config: { output: publisher.endpoint },
       };
       const { config } = this.coerce({ ...route, sides: { output: publisher.path } });
-      endpoints[publisher.name] = (config as { readonly output: unknown }).output;
+      endpoints[publisher.name] = (resolveMarks(config, this.registry) as { readonly output: unknown }).output;
     }
     this.endpoints = endpoints;
     this.references = { get: (name) => endpoints[name], names: () => Object.keys(endpoints) };
@@ -188,12 +192,13 @@ class ConfigurationChecker {
     return { ...checked, expansion, problems: [...unexpanded.problems, ...checked.problems] };
   }
 
-  private longRoute(route: RawRoute, { config: written, omitted }: CoercedRoute): ConfiguredRoute {
+  private longRoute(route: RawRoute, { config: marked, omitted }: CoercedRoute): ConfiguredRoute {
+    const written = resolveMarks(marked, this.registry);
     const { config, checked } = checkWithDefaults(this.registry, route.name, written, this.defaults, this.references);
     const { name } = route;
     const { plan } = checked;
     const isExpanded = route.expansion !== undefined;
-    const valid = plan && { name, config, plan, isExpanded };
+    const valid = plan && { name, config: route.expansion?.linted ?? marked, plan, isExpanded };
     const lintContext = valid && createLintContext(valid, this.schemas);
     if (lintContext) this.lintContexts.set(name, lintContext);
     const linted = lintContext ? runRouteLints(lintContext, this.originsOf(route)) : [];
@@ -339,7 +344,8 @@ class ConfigurationChecker {
     const { sourceMap: root } = this.configuration;
     const path = documentPath(route, problem.path);
     const at = locate(root, this.textPath(route, problem.path), problem.code === "MQB_CONFIG_VALUE" ? "value" : "key");
-    const masked = this.maskVariables(withoutSecrets(problem, visited), path, related, visited);
+    const withReferences = this.maskVariables(withoutSecrets(problem, visited), path, related, visited);
+    const masked = this.maskSecretParts(withReferences, valueAt(config, problem.path));
     const explained = {
       ...masked,
       ...this.explain(masked, route, path, visited, omitted),
@@ -347,6 +353,23 @@ class ConfigurationChecker {
       at,
     };
     return withInstall(inWrittenForm(explained, route), config, problem.path, this.registry, this.options.install);
+  }
+
+  /** The parser of an expression or a schedule quotes only a part of a value, which the redactor would not recognize. */
+  private maskSecretParts(problem: Problem, value: unknown): Problem {
+    const texts = typeof value === "string" ? [value] : entriesOf(value).map(([, member]) => member);
+    const secrets = texts.flatMap((text) => (typeof text === "string" ? this.secretsIn(text) : []));
+    if (secrets.length === 0) return problem;
+
+    // Further lines are an excerpt of the expression.
+    const message = maskFragments(problem.message.split("\n")[0]!, secrets);
+    return { ...problem, message, ...asHint(problem.hint && maskFragments(problem.hint, secrets)) };
+  }
+
+  /** The known secrets that a value contains, also if they are encoded for a URL or escaped for a template. */
+  private secretsIn(value: string): string[] {
+    const texts = [unmarkText(value), value.replaceAll("$${", "${")];
+    return this.configuration.secrets.filter((secret) => texts.some((text) => findEscaped(text, secret).length > 0));
   }
 
   /** Replaces substituted values that a plugin's message quotes with their variable references. */
@@ -416,7 +439,7 @@ class ConfigurationChecker {
       : { variables: [] };
     // The redactor would not recognize a secret once it is truncated.
     const { value } = entry;
-    const hasSecret = typeof value === "string" && this.configuration.secrets.some((one) => value.includes(one));
+    const hasSecret = typeof value === "string" && this.secretsIn(value).length > 0;
     const shown = hasSecret ? { ...entry, isSecret: true } : entry;
     const explained = explainInvalidValue(shown, origin);
     return explained ?? asHint(routeOptionHint(shown, origin));

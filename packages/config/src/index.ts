@@ -7,6 +7,7 @@ export {
   checkConfiguration,
   concernsOneRoute,
 } from "./check.ts";
+export { interpolate } from "./document/interpolate.ts";
 export { type Configuration, loadConfiguration, readSource } from "./document/load.ts";
 export { type DocumentProblem, type Excerpt, inDocumentOrder } from "./document/problem.ts";
 export type { NamedEndpoint } from "./document/publishers.ts";
@@ -23,10 +24,11 @@ export {
   type SourceVariable,
   type SubstitutedValue,
 } from "./document/source-map.ts";
+export { mapStrings } from "./document/verbatim.ts";
 export type { Install } from "./missing-packages.ts";
 export { namesInRoutes } from "./names.ts";
 export { isSecretName } from "./redact/secret-names.ts";
-export { type MaskedSource, maskSource } from "./redact/source-text.ts";
+export { type MaskedSource, maskSource, withoutComments } from "./redact/source-text.ts";
 export { secretParts, uriSecrets } from "./redact/variable-secrets.ts";
 export { type RenderOptions, renderProblem } from "./render.ts";
 export { configurationSchema } from "./schema/configuration.ts";

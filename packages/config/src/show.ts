@@ -12,12 +12,14 @@ import {
   pathAsWritten,
   type SourceNode,
 } from "./document/source-map.ts";
+import { unmarkText } from "./document/verbatim.ts";
 import { keyOfPath } from "./fields/coerce.ts";
 import { type Field, memberOf, membersOf } from "./fields/field.ts";
 import { createSchemas } from "./fields/schemas.ts";
 import { type VisitedValue, walkRoute } from "./fields/walk.ts";
+import { escapedMasker } from "./redact/forms.ts";
 import { isSecretName, mayBeSecretName, secretText } from "./redact/secret-names.ts";
-import { redactUri } from "./redact/uri.ts";
+import { nonStandardParams, redactUri } from "./redact/uri.ts";
 
 /** One value of a resolved configuration, with secrets masked. */
 export interface ShownValue {
@@ -59,6 +61,9 @@ class ValueLister {
   private readonly options = new Map<string, readonly (readonly [string, unknown])[]>();
   /** Strings that are secret in any field are masked in all fields. */
   private readonly secrets: Set<string>;
+  private maskers: readonly ((text: string) => string)[] = [];
+  /** The values that variables have provided, as `NAME=value`. */
+  private readonly usedVariables: ReadonlySet<string>;
   private readonly routes: ReadonlySet<string>;
   /** Names that are never masked. */
   private readonly names: ReadonlySet<string>;
@@ -66,6 +71,7 @@ class ValueLister {
   constructor(configuration: Configuration, checked: CheckedConfiguration) {
     this.configuration = configuration;
     this.secrets = new Set(configuration.secrets);
+    this.usedVariables = new Set(variablesIn(configuration.sourceMap));
     this.routes = new Set(configuration.routes.map((route) => keyOfPath(route.path)));
     const { registry } = checked;
     const own = [...registry.names("endpoint"), ...registry.names("middleware")];
@@ -90,6 +96,10 @@ class ValueLister {
 
   list(): readonly ShownValue[] {
     const { document } = this.configuration;
+    // Longest first, because one secret may contain another.
+    const secrets = [...this.secrets].map(unmarkText).sort((a, b) => b.length - a.length);
+    this.maskers = secrets.map(escapedMasker);
+
     this.walk(document, [], false);
     for (const [key, value] of SETTINGS) {
       if (!isMap(document) || document[key] === undefined) this.add([key], value, "default", false);
@@ -128,7 +138,7 @@ class ValueLister {
       typeof name === "string" &&
       !this.routes.has(keyOfPath(path)) &&
       (isSecretName(name) || (!info?.field && mayBeSecretName(name)));
-    const isSecret = inherited || isNamed || (info?.isSecret ?? false);
+    const isSecret = inherited || isNamed || (info?.isSecret ?? false) || this.isUnusedVariable(path, written);
     if (isMap(written) || Array.isArray(written)) {
       const entries = entriesOf(written);
       for (const [key, value] of entries) this.walk(value, [...path, key], isSecret);
@@ -139,6 +149,12 @@ class ValueLister {
     // Show the coerced value of a substituted string.
     const value = info && typeof info.value !== "object" ? info.value : written;
     this.add(path, value ?? null, originOf(this.configuration, path), isSecret);
+  }
+
+  /** Only the fields that use a variable tell whether it is a secret. */
+  private isUnusedVariable(path: Path, value: unknown): boolean {
+    const isVariable = path.length === 2 && (path[0] === "env_vars" || path[0] === "envVars");
+    return isVariable && !this.usedVariables.has(`${path[1]}=${String(value)}`);
   }
 
   private defaults(written: Record<string, unknown>, path: Path, field: Field | undefined, isSecret: boolean): void {
@@ -162,10 +178,17 @@ class ValueLister {
 
   private redact(value: unknown): unknown {
     if (typeof value !== "string") return value;
-    let text = redactUri(value);
-    for (const secret of this.secrets) text = text.replaceAll(secret, MASK);
-    return text;
+    // Known secrets come first, because `redactUri` would leave the part of one that follows a quote or a space.
+    let text = unmarkText(value);
+    for (const secret of nonStandardParams(text)) text = text.replace(`=${secret}`, `=${MASK}`);
+    for (const mask of this.maskers) text = mask(text);
+    return redactUri(text);
   }
+}
+
+function variablesIn({ substitution, keySubstitution, children }: SourceNode): string[] {
+  const parts = [...(substitution?.parts ?? []), ...(keySubstitution?.parts ?? [])];
+  return [...parts.map(({ name, text }) => `${name}=${text}`), ...[...children.values()].flatMap(variablesIn)];
 }
 
 /** The route options defaulted by the host and core. */

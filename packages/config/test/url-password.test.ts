@@ -47,9 +47,9 @@ describe("a URL password with unencoded delimiters", () => {
     expect(lines.join()).not.toContain("URL_PASSWORD");
   });
 
-  it("is detected in the value of a variable", () => {
-    const lines = routeLines('input: {memory: {topic: a}}, output: {my_broker: {url: "amqp://u:${PW}@h"}}', {
-      PW: "a/b",
+  it("is detected in a variable that holds the whole URL", () => {
+    const lines = routeLines('input: {memory: {topic: a}}, output: {my_broker: {url: "${URL}"}}', {
+      URL: "amqp://u:a/b@h",
     });
     expect(lines).toContainEqual(expect.stringContaining("MQB_LINT_URL_PASSWORD"));
   });

@@ -1,9 +1,11 @@
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { loadConfiguration } from "@mqb/config";
 import { recordingLogger } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
+import { environmentOfUris, withSecretFiles } from "../src/configuration/references.ts";
 import { createHost, operations } from "../src/index.ts";
-import { installation, scratchFolder } from "./support.ts";
+import { installation, scratchFolder, testContext } from "./support.ts";
 
 const input = { file: { path: "in.txt", format: "raw", mode: "group_subscribe", group_id: "g" } };
 
@@ -140,4 +142,36 @@ it("reads no file for an escaped reference or a disabled route", async () => {
 it("rejects a file that is not text", async () => {
   const { host } = setUp({ routes: { r: { input: { static: "${file:secret}" } } } }, Buffer.from([0xff]));
   await expect(host.execute(operations.check, {})).rejects.toThrow("it is not UTF-8 text");
+});
+
+it.each([
+  { steps: [{ filter: "a == ${file:secret}" }] },
+  { steps: [{ filter: "${file:secret}" }] },
+  { schedule: "${file:secret}" },
+  { schedule: "0 ${file:secret} *" },
+])("quotes no part of a secret in the syntax error of %j", async (options) => {
+  const { host } = setUp({ routes: { r: { from: "in.txt", to: "out.txt", ...options } } }, "zebra7 qx ) walrus");
+  const report = await host.execute(operations.check, {});
+  expect(report.ok).toBe(false);
+  expect(JSON.stringify(report.problems.map(({ message, hint }) => [message, hint]))).not.toMatch(/zebra|qx|walrus/i);
+});
+
+it("leaves only the keys of a URI with encryption to their plugin", () => {
+  const to = "${file:secret}.out?encryption.key=${file:key}|encryption?key_id=${file:secret}&key=${file:key}";
+  const { cwd } = setUp({});
+  const configuration = loadConfiguration([{ name: "c", value: { routes: { r: { from: "in.txt", to } } } }], {});
+  expect(withSecretFiles(configuration, cwd).routes[0]!.config).toMatchObject({
+    to: to.replaceAll("${file:secret}", "first-secret"),
+  });
+});
+
+it("resolves a secret file in the URI of a copy, unless callers are remote", async () => {
+  const { host, cwd, write } = setUp({}, "a#b?c");
+  write("in.jsonl", '{"id":1}\n');
+  const copy = { source: "in.jsonl", target: "file:${file:secret}.jsonl" };
+  await host.execute(operations.copy, copy);
+  expect(readdirSync(cwd)).toContain("a#b?c.jsonl");
+
+  const remote = testContext({ cwd, remoteCallers: true });
+  expect(environmentOfUris(copy, remote)).toEqual({});
 });

@@ -1,4 +1,5 @@
 import { parseInteger } from "../exact.ts";
+import { isSecretName } from "../redact/secret-names.ts";
 import type { DeferredText } from "./deferred.ts";
 import type { TextMap, TextNode, TextPair } from "./nodes.ts";
 import type { DocumentProblem } from "./problem.ts";
@@ -13,10 +14,13 @@ import {
   type Substitution,
 } from "./source-map.ts";
 import { substitute, withoutDefaults } from "./substitute.ts";
+import { unmarkText } from "./verbatim.ts";
 
 export interface ConvertOptions {
   /** Returns the value of a variable. */
   readonly lookup: (name: string) => string | undefined;
+  /** Whether a variable comes from `env_vars`. */
+  readonly isInDocument: (name: string) => boolean;
   /** Set if variable references were replaced by placeholders before parsing. */
   readonly deferred?: DeferredText;
 }
@@ -119,7 +123,7 @@ class Conversion {
     const substitution = {
       plain: node.isPlain,
       variables,
-      expanded: text,
+      expanded: unmarkText(text),
       written: withoutDefaults(written),
       parts: used,
     };
@@ -226,7 +230,7 @@ class Conversion {
       return undefined;
     }
     const { text, used, written } = this.expand(node.text, offset, path);
-    const key = text || (node.value === null ? "null" : node.text);
+    const key = unmarkText(text) || (node.value === null ? "null" : node.text);
     if (key !== "__proto__")
       return used.length === 0
         ? { key }
@@ -240,10 +244,11 @@ class Conversion {
     offset: number,
     path: Path,
   ): { text: string; used: readonly Substitution[]; written: string } {
-    const { deferred, lookup } = this.options;
+    const { deferred, lookup, isInDocument } = this.options;
     const written = deferred?.restore(text) ?? text;
     if (!written.includes("$")) return { text: written, used: [], written };
-    const { text: result, used, unknown } = substitute(written, lookup);
+    const isSecret = isSecretName(String(path.findLast((key) => typeof key === "string")));
+    const { text: result, used, unknown } = substitute(written, lookup, { isSecret, isInDocument });
     for (const { name } of used) this.variables.add(name);
     for (const name of unknown) {
       this.variables.add(name);

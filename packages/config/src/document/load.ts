@@ -20,6 +20,7 @@ import {
   type SourceValue,
 } from "./source-map.ts";
 import type { Environment } from "./substitute.ts";
+import { unmark } from "./verbatim.ts";
 
 /** A parsed configuration with variables substituted. Its routes are not validated yet. */
 export interface Configuration {
@@ -87,13 +88,15 @@ export function loadConfiguration(
     document = overlay(document, { value: parsed.value ?? undefined, sourceNode: parsed.sourceNode });
   }
   const overridden = override(document, environment, referenced);
-  const { value, sourceNode } = overridden;
-  const app = readApp(value, sourceNode);
+  const { sourceNode } = overridden;
+  const app = readApp(overridden.value, sourceNode);
+  // Only routes and named endpoints keep their marks, until their schemas are known.
+  const value = unmark(overridden.value);
   const located = app.problems.map((problem) => ({ ...problem, at: locate(sourceNode, problem.path) }));
   const all = [...sources, ...overridden.sources];
   const found = inDocumentOrder([...problems, ...overridden.problems, ...located], all);
   return {
-    settings: app.settings,
+    settings: unmark(app.settings),
     routes: app.routes,
     publishers: app.publishers,
     document: value,

@@ -42,10 +42,11 @@ export function parseText(input: SourceText, environment: Environment): ParsedTe
   if (input.text.length > MAX_TEXT) return tooLong(input);
   const source = indexLines(input);
   const fromProcess = (name: string): string | undefined => environment[name];
+  const isInDocument = (name: string): boolean => environment[name] === undefined;
   const initial = parseYaml(source.text, source);
   if (initial.errors.length === 0) {
     const documentVars = envVars(initial.root, fromProcess);
-    return finish(initial.root, source, { lookup: (name) => fromProcess(name) ?? documentVars[name] });
+    return finish(initial.root, source, { lookup: (name) => fromProcess(name) ?? documentVars[name], isInDocument });
   }
   if (source.format === "json") return failed(source, initial.errors);
 
@@ -56,7 +57,11 @@ export function parseText(input: SourceText, environment: Environment): ParsedTe
   const retried = parseYaml(deferred.text, source, deferred);
   if (retried.errors.length > 0) return failed(source, retried.errors);
   const documentVars = envVars(retried.root, fromProcess, deferred);
-  return finish(retried.root, source, { lookup: (name) => fromProcess(name) ?? documentVars[name], deferred });
+  return finish(retried.root, source, {
+    lookup: (name) => fromProcess(name) ?? documentVars[name],
+    isInDocument,
+    deferred,
+  });
 }
 
 interface Parsed {

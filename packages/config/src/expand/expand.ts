@@ -3,6 +3,7 @@ import { type InputCapabilities, isMap, type MqbError, type References, type Sid
 import type { CopySource, RawConfig } from "@mqb/sdk/commands";
 import type { Environment } from "../document/substitute.ts";
 import { configErrors } from "../errors.ts";
+import { resolveMarks } from "../fields/marks.ts";
 import { capabilitiesOf } from "./declarations.ts";
 import { sourceDefaults, stepDefaults, targetDefaults, withFieldWatch, withRowSplit } from "./defaults.ts";
 import {
@@ -45,6 +46,8 @@ export interface ExpandOptions {
 export interface Expansion {
   /** The long form, not yet validated. Absent after an error. */
   readonly config?: Record<string, unknown>;
+  /** `config` for lints, in which the `${` of a secret does not look like a template. */
+  readonly linted?: Record<string, unknown>;
   /** The error that ended the expansion. It is also in `problems`. */
   readonly error?: MqbError;
   /** Their paths are those of the short form. */
@@ -165,9 +168,11 @@ function runStages(
     dead_letter: tree.deadLetter && longForm(tree.deadLetter),
   };
   const settings = [endpoints, defaults, options].flatMap((part) => Object.entries(part));
+  const marked = Object.fromEntries(settings.filter(([, value]) => value != null));
 
   return {
-    config: Object.fromEntries(settings.filter(([, value]) => value != null)),
+    config: resolveMarks(marked, scope.registry),
+    linted: marked,
     problems: restartWarnings(tree, written, { ...flags, drain: draining }, described, scope),
     notices: described?.notice === undefined ? notices : [described.notice, ...notices],
     source: described,

@@ -3,6 +3,7 @@ import { type EndpointUri, isMap, isMqbError, type Side } from "@mqb/core/plugin
 import type { Environment } from "../document/substitute.ts";
 import { configErrors } from "../errors.ts";
 import { exactJson } from "../exact.ts";
+import { resolveMarks } from "../fields/marks.ts";
 import { overlay, UriReader, withOptions } from "../uri/endpoint.ts";
 import { rejectLiteralMistakes } from "../uri/literal-mistakes.ts";
 import { listChildren } from "../uri/nested.ts";
@@ -76,7 +77,8 @@ export function endpointFromUri(
 ): Record<string, unknown> {
   try {
     const parser = new Parser(registry, { environment, routeDefaults: true });
-    return longForm(parser.endpoint(uri, { side, path: [], depth: 0, keepsEnvelopes: false }));
+    const endpoint = longForm(parser.endpoint(uri, { side, path: [], depth: 0, keepsEnvelopes: false }));
+    return resolveMarks({ [side]: endpoint }, registry)[side]!;
   } catch (error) {
     throw error instanceof LocatedError ? error.cause : error;
   }

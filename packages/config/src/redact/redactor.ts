@@ -1,5 +1,9 @@
+import { isMap } from "@mqb/core/plugin";
+import { unmarkText } from "../document/verbatim.ts";
+import { decode } from "../uri/encoding.ts";
+import { base64Forms, escapedMasker, MIN_BASE64_SECRET_LENGTH, maskBase64 } from "./forms.ts";
 import { isFieldTemplate, isSecretName, isSecretPair, secretText } from "./secret-names.ts";
-import { redactUri } from "./uri.ts";
+import { nonStandardParams, redactUri } from "./uri.ts";
 import { nonStandardPasswords, userInfos } from "./user-info.ts";
 
 /** Masks secrets in output. Create one per process and apply it immediately before writing. */
@@ -18,6 +22,8 @@ export interface Redactor {
   json<T>(value: T): T;
 }
 
+type Masker = (text: string) => string;
+
 const MIN_SECRET_LENGTH = 4;
 /** A string in place of this map is probably the key itself. */
 const KEY_MAP = "encryption";
@@ -25,15 +31,15 @@ const KEY_MAP = "encryption";
 const SIGNATURE_FORMAT = /^webhook_signature\.(?:scheme|header|algorithm|encoding|tolerance_ms)$/;
 
 export function createRedactor(): Redactor {
-  const secrets = new Set<string>();
+  const secrets = new Map<string, Masker>();
   let deferred: (() => readonly string[])[] = [];
-  let ordered: readonly string[] | undefined = [];
+  let ordered: readonly Masker[] | undefined = [];
   const add = (secret: string): void => {
     // A reference to a secret is not a secret, and diagnostics have to quote it.
     if (/^\$\{env:\w+\}$/.test(secret) || isFieldTemplate(secret)) return;
     for (const form of formsOf(secret)) {
       if (form.length < MIN_SECRET_LENGTH || secrets.has(form)) continue;
-      secrets.add(form);
+      secrets.set(form, maskerOf(form));
       ordered = undefined;
     }
   };
@@ -45,9 +51,9 @@ export function createRedactor(): Redactor {
   const text = (text: string): string => {
     resolveDeferred();
     // Longest first, because one secret may contain another.
-    ordered ??= [...secrets].sort((a, b) => b.length - a.length);
+    ordered ??= [...secrets].sort(([a], [b]) => b.length - a.length).map(([, masker]) => masker);
     let redacted = text;
-    for (const secret of ordered) if (redacted.includes(secret)) redacted = maskSecret(redacted, secret);
+    for (const mask of ordered) redacted = mask(redacted);
     return redactUri(redacted);
   };
   const json = (value: unknown): unknown => {
@@ -86,17 +92,34 @@ function secretsIn(value: unknown, name: string): string[] {
     const paired = isSecretPair(value) ? secretsIn(value[1], "secret") : [];
     const inherited = isSecretName(name) ? name : undefined;
     const members = Object.entries(value).filter(([key]) => !SIGNATURE_FORMAT.test(`${name}.${key}`));
-    return [...paired, ...members.flatMap(([key, member]) => secretsIn(member, inherited ?? key))];
+    return [
+      ...paired,
+      ...loginsIn(value, name),
+      ...members.flatMap(([key, member]) => secretsIn(member, inherited ?? key)),
+    ];
   }
   const secret = isSecretName(name) || name === KEY_MAP ? secretText(value, name) : undefined;
-  const inUrls = typeof value === "string" && value.includes("://") ? secretsInUrls(value) : [];
+  const inUrls = typeof value === "string" && /:\/\/|\?/.test(value) ? secretsInUrls(value) : [];
   return secret === undefined ? inUrls : [secret, ...inUrls];
+}
+
+/** `user:password`, as Basic authentication encodes it. The Base64 form of a short password alone is not recognized. */
+function loginsIn(value: object, name: string): string[] {
+  if (!isMap(value) && name !== "basic_auth") return [];
+  const [user, password] = isMap(value) ? [value["username"], value["password"]] : Object.values(value);
+  return typeof user === "string" && typeof password === "string" ? shortLogin(user, password) : [];
+}
+
+function shortLogin(user: string, password: string): string[] {
+  if (password === "" || (password.length >= MIN_BASE64_SECRET_LENGTH && !COMMON_WORDS.has(password.toLowerCase())))
+    return [];
+  return [Buffer.from(`${user}:${password}`).toString("base64")];
 }
 
 function secretsInUrls(text: string): string[] {
   const secrets: string[] = [];
   for (const { user, password } of userInfos(text)) {
-    secrets.push(password);
+    secrets.push(password, ...shortLogin(decode(user ?? ""), decode(password)));
     // A URL parser splits such a password into a port, a host and a path, and errors quote these separately.
     const [head, ...tail] = password.split(/[/?#]/);
     if (tail.length > 0)
@@ -105,34 +128,24 @@ function secretsInUrls(text: string): string[] {
     if (password.length < MIN_SECRET_LENGTH) secrets.push(`:${password}@`);
   }
   for (const { from, to } of nonStandardPasswords(text)) secrets.push(text.slice(from, to));
-  return secrets;
+  return [...secrets, ...nonStandardParams(text)];
 }
 
-/** The forms in which a secret may appear: raw, percent-encoded, or escaped as in JavaScript and JSON. */
+/** A secret as it is written, decoded as a part of a URL, and escaped for a template. */
 function formsOf(secret: string): string[] {
-  const plain = [secret, tryConvert(decodeURIComponent, secret)];
-  const quoted = plain.flatMap((text) => {
-    const escaped = JSON.stringify(text).slice(1, -1);
-    return [escaped, escaped.replaceAll('\\"', '"'), escaped.replaceAll('\\"', '"').replaceAll("'", "\\'")];
-  });
-  const asParameter = new URLSearchParams({ "": secret }).toString().slice(1);
-  const asPath = new URL(`x://host/${secret.replace(/[?#]/g, encodeURIComponent)}`).pathname.slice(1);
-  const encoded = [tryConvert(encodeURIComponent, secret), tryConvert(encodeURI, secret), asParameter, asPath];
-  return [
-    ...plain,
-    ...quoted,
-    ...encoded,
-    ...encoded.map((text) => text.replace(/%../g, (code) => code.toLowerCase())),
-  ];
+  const written = unmarkText(secret);
+  return [written, decode(written)].flatMap((text) => [text, text.replaceAll("${", () => "$${")]);
 }
 
-/** Returns the input unchanged if it cannot be encoded or decoded, such as a lone surrogate. */
-function tryConvert(change: (text: string) => string, text: string): string {
-  try {
-    return change(text);
-  } catch {
-    return text;
-  }
+function maskerOf(secret: string): Masker {
+  const mask: Masker = /[^a-z\d]/i.test(secret) ? escapedMasker(secret) : (text) => maskSecret(text, secret);
+  const encoded = COMMON_WORDS.has(secret.toLowerCase()) ? [] : base64Forms(secret);
+
+  return (text) => {
+    let masked = mask(text);
+    for (const form of encoded) masked = maskBase64(masked, form);
+    return masked;
+  };
 }
 
 const MASK = "***";
@@ -150,6 +163,7 @@ const COMMON_WORDS = new Set(
  * the password, so a short word is not masked inside a longer word, and a common word is not masked in a sentence.
  */
 function maskSecret(text: string, secret: string): string {
+  if (!text.includes(secret)) return text;
   if (!SHORT_WORD.test(secret)) return text.replaceAll(secret, MASK);
   const isCommon = COMMON_WORDS.has(secret.toLowerCase());
   return text.replaceAll(secret, (_, at: number) => {

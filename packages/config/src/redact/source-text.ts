@@ -1,3 +1,4 @@
+import { CST, Lexer } from "yaml";
 import type { CheckedConfiguration } from "../check.ts";
 import { textLeaves } from "../document/excerpt.ts";
 import type { Configuration } from "../document/load.ts";
@@ -65,6 +66,19 @@ export function maskSource(
   }
   text += maskBetweenValues(original.slice(from), redactor);
   return { text, isMasked: text !== original, variables: variablesOf(scalars) };
+}
+
+/** Masks the comments of a YAML text and keeps its lines. No rule can recognize a secret in prose. */
+export function withoutComments(text: string): string {
+  const markers: readonly string[] = [CST.DOCUMENT, CST.FLOW_END, CST.SCALAR];
+  let result = "";
+  let previous = "";
+  for (const token of new Lexer().lex(text)) {
+    if (previous !== CST.SCALAR && token.startsWith("#")) result += `# ${MASK}`;
+    else if (!markers.includes(token)) result += token;
+    previous = token;
+  }
+  return result;
 }
 
 function scalarsOf(

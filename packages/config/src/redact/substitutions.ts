@@ -1,4 +1,5 @@
 import type { SourceNode } from "../document/source-map.ts";
+import { escapedMasker } from "./forms.ts";
 
 /** A substituted string and the reference to show instead. */
 interface Replacement {
@@ -43,6 +44,20 @@ export function maskSubstitutions(
   if (patterns.length === 0) return message;
   const any = patterns.sort((a, b) => b.length - a.length).map(({ pattern }) => pattern);
   return message.replace(new RegExp(any.join("|"), "g"), (text) => references.get(text)!);
+}
+
+/** Masks the parts of secrets that a message quotes: quoted text of any length, and unquoted words. */
+export function maskFragments(message: string, secrets: readonly string[]): string {
+  const known = secrets.map((secret) => secret.toLowerCase());
+  const words = new Set(known.flatMap((secret) => secret.split(/[^\p{L}\d]+/u)));
+  const isPart = (text: string): boolean => known.some((secret) => secret.includes(text.toLowerCase()));
+
+  return secrets
+    .reduce((masked, secret) => escapedMasker(secret)(masked), message)
+    .replace(/(["'`])(.+?)\1/g, (quoted, quote: string, text: string) =>
+      isPart(text) ? `${quote}***${quote}` : quoted,
+    )
+    .replace(/[\p{L}\d]+/gu, (word) => (word.length >= MIN_LENGTH && words.has(word.toLowerCase()) ? "***" : word));
 }
 
 function replacementsIn(sourceNode: SourceNode): Replacement[] {

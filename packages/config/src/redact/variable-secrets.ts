@@ -1,6 +1,7 @@
 import { isMap } from "@mqb/core/plugin";
 import { entriesOf, type SourceNode } from "../document/source-map.ts";
 import type { Environment } from "../document/substitute.ts";
+import { decode } from "../uri/encoding.ts";
 import { isSecretName, isSecretPair, isSecretVariable } from "./secret-names.ts";
 import { passwordsIn } from "./uri.ts";
 
@@ -12,11 +13,11 @@ export function variableSecrets(document: unknown, root: SourceNode, environment
   const own = ownVariables(document);
   const secrets = new Set<string>();
   const collect = (value: string, variables: Iterable<string>, isSecret: boolean): void => {
-    const passwords = isSecret ? [value] : passwordsIn(value);
+    const passwords = isSecret ? [value] : passwordsIn(value).flatMap((password) => [password, decode(password)]);
     for (const name of variables) {
       const text = environment[name] ?? own[name];
       if (text === undefined || text === "") continue;
-      if (passwords.some((entry) => entry.includes(text))) secrets.add(text);
+      if (passwords.some((entry) => entry.includes(text) || entry.includes(decode(text)))) secrets.add(text);
       else if (isSecretVariable(name)) for (const part of secretParts(text)) secrets.add(part);
     }
   };

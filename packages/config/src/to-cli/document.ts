@@ -2,6 +2,7 @@ import type { Registry } from "@mqb/core";
 import type { CheckedConfiguration } from "../check.ts";
 import type { Configuration } from "../document/load.ts";
 import type { Environment } from "../document/substitute.ts";
+import { unmark } from "../document/verbatim.ts";
 import { replaceAt } from "../expand/long-form.ts";
 import { createSchemas, type Schemas } from "../fields/schemas.ts";
 import { walkRoute } from "../fields/walk.ts";
@@ -41,7 +42,7 @@ export function toDocument(
 
   const { settings } = configuration;
   const routes = configuration.routes.map(({ name, enabled, config }) => {
-    const written = checked.routes.find((route) => route.name === name)?.config ?? config;
+    const written = checked.routes.find((route) => route.name === name)?.config ?? unmark(config);
     const masked = hide(name, written as object);
     return [name, enabled ? masked : { enabled: false, ...masked }];
   });

@@ -4,6 +4,7 @@ import { type Environment, substitute } from "../document/substitute.ts";
 import { keyOfPath } from "../fields/coerce.ts";
 import type { Schemas } from "../fields/schemas.ts";
 import { walkRoute } from "../fields/walk.ts";
+import { findEscaped } from "../redact/forms.ts";
 import { isSecretName, mayBeSecretName } from "../redact/secret-names.ts";
 import { redactUri } from "../redact/uri.ts";
 import { nonStandardPasswords, type Range, userInfos } from "../redact/user-info.ts";
@@ -71,7 +72,10 @@ export class SecretVariables {
     let at = 0;
     for (const { name, from, to } of secretsIn(text, this.known)) {
       if (from < at) continue;
-      parts.push(text.slice(at, from), replace(this.variable([...path, name], text.slice(from, to))));
+      // A variable was encoded when it was inserted, and will be again.
+      const written = text.slice(from, to);
+      const value = this.names.has(percentDecode(written)) ? percentDecode(written) : written;
+      parts.push(text.slice(at, from), replace(this.variable([...path, name], value)));
       at = to;
     }
     return parts.join("") + text.slice(at);
@@ -129,11 +133,7 @@ function literalHasSecret(param: string, text: string): boolean {
 
 /** Short secrets are omitted, because they would match ordinary words. */
 function occurrences(text: string, secret: string): Range[] {
-  const ranges: Range[] = [];
-  if (secret.length < 4) return ranges;
-  for (let from = text.indexOf(secret); from >= 0; from = text.indexOf(secret, from + secret.length))
-    ranges.push({ from, to: from + secret.length });
-  return ranges;
+  return secret.length < 4 ? [] : findEscaped(text, secret);
 }
 
 /**

@@ -1,7 +1,9 @@
-import { type EndpointUri, percentDecode } from "@mqb/core/plugin";
-import type { Environment } from "../document/substitute.ts";
+import type { EndpointUri } from "@mqb/core/plugin";
+import { type Insertion, interpolate } from "../document/interpolate.ts";
+import { type Environment, variableInsertion } from "../document/substitute.ts";
 import { configErrors } from "../errors.ts";
 import { isAmbiguous } from "../redact/user-info.ts";
+import { decode, isSqlParam, isUnencodedSql } from "./encoding.ts";
 import { maskUri, withoutSecretsOf } from "./secrets.ts";
 
 /** One `|name?…` of a URI. */
@@ -41,7 +43,8 @@ const PATH = /^[^?]*[./]/;
 export function parseUri(written: string, side: "input" | "output", environment?: Environment): ParsedUri {
   const shown = maskUri(written);
   const text = environment ? expandVariables(written, shown, environment) : written;
-  if (isAmbiguous(text)) throw configErrors.URI_PASSWORD({ uri: shown });
+  // The end of such a password is unknown, so everything up to the last `@` is masked.
+  if (isAmbiguous(text)) throw configErrors.URI_PASSWORD({ uri: shown.replace(/:\*{3}@.*@/s, ":***@") });
   return withoutSecretsOf(text, () => splitEndpoint(text, shown, side));
 }
 
@@ -100,20 +103,8 @@ function parseQuery(query: string | undefined): [string, string][] {
       const at = pair.indexOf("=");
       if (at < 0) return [decode(pair), ""];
       const [name, value] = [decode(pair.slice(0, at)), pair.slice(at + 1)];
-      return [name, (name === "query" || name === "where") && isUnencodedSql(value) ? value : decode(value)];
+      return [name, isSqlParam(name) && isUnencodedSql(value) ? value : decode(value)];
     });
-}
-
-/** Detects a `%` that is a wildcard, as in `like '%2024%'`: the text has spaces, and the `%` escapes nothing that needs it. */
-function isUnencodedSql(value: string): boolean {
-  // In `like '%12'` or `like '%24'`, a wildcard is more likely than an escaped control character or sign.
-  if (/like +'%(?:[01][0-9a-f]|2[346b]')/i.test(value)) return true;
-  return value.includes(" ") && /%(?!2[3-6b]|7[cf]|[01][0-9a-f])/i.test(value);
-}
-
-/** Percent-decodes, but preserves `+` and a `%` without hex digits, because expressions and timestamps contain them. */
-function decode(text: string): string {
-  return text.replace(/(?:%[0-9a-f]{2})+/gi, percentDecode);
 }
 
 /** The name of a JSON member, as in `{"$gt":1}`, is not a reference. */
@@ -126,26 +117,33 @@ const NAME = /^([A-Za-z_]\w*)(?::-(.*))?$/s;
 
 /**
  * Substitutes environment variables before a URI is parsed, so a variable may contain any part of it. Unlike in a file,
- * an unset variable is an error.
+ * an unset variable is an error. `${file:PATH}` is replaced if the caller has read the file into the entry `file:PATH`.
  */
 function expandVariables(uri: string, shown: string, environment: Environment): string {
   const queries = [...uri.matchAll(OPERATORS)];
-  return uri.replace(REFERENCE, (written: string, braced: string | undefined, bare: string | undefined, at: number) => {
-    if (written === "$$") return written;
-    const isInQuery = queries.some(({ 0: text, index }) => at > index && at < index + text.length);
-    if (isInQuery && bare !== undefined && /[a-z]/.test(bare)) return written;
-    const [, name, fallback] = bare === undefined ? (NAME.exec(braced ?? "") ?? []) : [bare, bare];
-    if (name === undefined) {
-      // Message templates pass through. `${env:…}` in another field would be used literally.
-      if (!braced?.startsWith("env:")) return written;
-      throw configErrors.URI_TEMPLATE({ token: written, escaped: `$%7B${braced}%7D` });
-    }
-    const value = environment[name];
-    if (fallback !== undefined && (value === undefined || value === "")) return fallback;
-    if (value !== undefined) return value;
-    if (DOLLAR_PARAMETER.test(uri.slice(at - 1))) return written;
-    // In a masked part of the URI, `$name` may be part of a password.
-    const isSecret = bare !== undefined && !shown.match(REFERENCE)?.includes(written);
-    throw configErrors.URI_VARIABLE({ name: isSecret ? "after a $ in a secret" : name, uri: shown });
-  });
+  return interpolate(
+    uri,
+    uri.matchAll(REFERENCE),
+    ({ 0: written, 1: braced, 2: bare, index: at }): Insertion | undefined => {
+      if (written === "$$") return undefined;
+      const isInQuery = queries.some(({ 0: text, index }) => at > index && at < index + text.length);
+      if (isInQuery && bare !== undefined && /[a-z]/.test(bare)) return undefined;
+      const [, name, fallback] = bare === undefined ? (NAME.exec(braced ?? "") ?? []) : [bare, bare];
+      if (name === undefined) return tokenInsertion(braced ?? "", environment);
+
+      const insertion = variableInsertion(name, environment[name], fallback);
+      if (insertion || DOLLAR_PARAMETER.test(uri.slice(at - 1))) return insertion;
+      // In a masked part of the URI, `$name` may be part of a password.
+      const isSecret = bare !== undefined && !shown.match(REFERENCE)?.includes(written);
+      throw configErrors.URI_VARIABLE({ name: isSecret ? "after a $ in a secret" : name, uri: shown });
+    },
+  );
+}
+
+/** Message templates pass through. `${env:…}` in another field would be used literally. */
+function tokenInsertion(token: string, environment: Environment): Insertion | undefined {
+  if (token.startsWith("env:")) throw configErrors.URI_TEMPLATE({ token: `\${${token}}`, escaped: `$%7B${token}%7D` });
+
+  const text = token.startsWith("file:") ? environment[token] : undefined;
+  return text === undefined ? undefined : { text, kind: "secret" };
 }

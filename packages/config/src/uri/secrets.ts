@@ -1,6 +1,6 @@
 import { isMqbError, MqbError, percentDecode } from "@mqb/core/plugin";
 import { isFieldTemplate, isSecretName, isSecretPair, secretText } from "../redact/secret-names.ts";
-import { redactUri } from "../redact/uri.ts";
+import { nonStandardParams, redactUri } from "../redact/uri.ts";
 import { nonStandardPasswords, userPasswords } from "../redact/user-info.ts";
 import { parseLiteral } from "./literal.ts";
 
@@ -32,7 +32,8 @@ export function maskUri(uri: string): string {
     parts.push(uri.slice(at, from), MASK);
     at = to;
   }
-  const current = parts.join("") + uri.slice(at);
+  let current = parts.join("") + uri.slice(at);
+  for (const value of nonStandardParams(current)) current = current.replace(`=${value}`, `=${MASK}`);
   // Credentials without a scheme.
   return redactUri(current.replace(/^(\/\/[^:@/?#]*|[a-z]):(?!\/\/)[^@]*@/i, `$1:${MASK}@`));
 }

@@ -118,7 +118,8 @@ function countValues(value: unknown): number {
 function readsServer(value: unknown): boolean {
   if (typeof value === "object" && value !== null) return Object.entries(value).flat().some(readsServer);
   if (typeof value !== "string") return false;
-  return /\$\{(?:env|file):|[?&](?:body|config)[_-]file=/i.test(withoutEscapes(value));
+  // The brace is optional, because a noncharacter can stand for it until the route is expanded.
+  return /\$\{?(?:env|file):|[?&](?:body|config)[_-]file=/i.test(withoutEscapes(value));
 }
 
 /**

@@ -1,8 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { type Configuration, secretParts } from "@mqb/config";
-import { formatPath, isMap } from "@mqb/core";
+import { type Configuration, type Environment, interpolate, mapStrings, secretParts } from "@mqb/config";
+import { formatPath, isMap, type Path } from "@mqb/core";
 import { describeError, percentDecode } from "@mqb/core/plugin";
 import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
@@ -16,8 +16,11 @@ const FILE_PARAM = /[?&](?:body|config)_file=([^&|]+)/g;
 const TOKEN = /\$\{(env|file):([^{}]+)\}/g;
 /** `$$` is matched so that it is skipped: it escapes a reference. */
 const FILE_REFERENCE = /\$\$|\$\{file:([^{}]+)\}/g;
-/** The options or the middleware of that name in a URI. */
-const ENCRYPTION_IN_URI = /[?&|]encryption\b/;
+/** The path of an encryption key, with dots. */
+const KEY_OPTION = /\.encryption\.(?:key$|decrypt_keys\.)/;
+/** The last parameter of a URI, if it holds encryption keys. */
+const KEY_PARAM =
+  /(?:[?&#]encryption(?:\.(?:key|decrypt_keys[^=&|]*))?|\|\s*encryption\?(?:[^|]*&)?(?:key|decrypt_keys[^=&|]*))=[^&|]*$/;
 const MAX_SECRET_FILE_BYTES = 64 * 1024;
 
 /**
@@ -41,37 +44,61 @@ export function registerReferences(document: unknown, context: HostContext): voi
 /**
  * Replaces each `${file:…}` in the enabled routes and the named endpoints of a trusted configuration with the text of the
  * file, without its final line break, and adds that text to its `secrets`. Encryption keys are left to their plugin, because
- * they can be binary.
+ * they can be binary, and `check` must work on a machine that does not have them.
  * @throws A `config` error if a file cannot be read or is empty, as it can be while it is replaced.
  */
 export function withSecretFiles(configuration: Configuration, cwd: string): Configuration {
   const secrets = new Set(configuration.secrets);
-  const visit = (value: unknown, path: readonly (string | number)[]): unknown => {
-    if (/^encryption(?:$|\.)/.test(String(path.at(-1)))) return value;
-    if (typeof value === "string" && !ENCRYPTION_IN_URI.test(value))
-      return value.replace(FILE_REFERENCE, (written, file?: string) => {
-        try {
-          if (file === undefined) return written;
-          const text = readText(resolve(cwd, file));
-          for (const part of secretParts(text.trim())) secrets.add(part);
-          return text;
-        } catch (error) {
-          throw hostErrors.SECRET_FILE({ file: file!, field: formatPath(path), reason: describeError(error) });
-        }
-      });
-    if (!Array.isArray(value) && !isMap(value)) return value;
-    const members: [string | number, unknown][] = Array.isArray(value) ? [...value.entries()] : Object.entries(value);
-    const resolved = members.map(([key, member]) => [key, visit(member, [...path, key])] as const);
-    // A module can export objects of its own classes, which a copy would change.
-    if (resolved.every(([, member], index) => member === members[index]![1])) return value;
-    return Array.isArray(value) ? resolved.map(([, member]) => member) : Object.fromEntries(resolved);
-  };
+  const visit = (config: unknown, at: Path): unknown =>
+    mapStrings(config, (text, path) =>
+      interpolate(text, KEY_OPTION.test(`.${path.join(".")}`) ? [] : fileReferences(text), ([, file]) => {
+        const secret = readReferenced(file!, cwd, formatPath([...at, ...path]));
+        for (const part of secretParts(secret.trim())) secrets.add(part);
+        return { text: secret, kind: "secret" };
+      }),
+    );
   return {
     ...configuration,
     routes: configuration.routes.map((one) => (one.enabled ? { ...one, config: visit(one.config, one.path) } : one)),
     publishers: configuration.publishers.map((one) => ({ ...one, endpoint: visit(one.endpoint, one.path) })),
     secrets: [...secrets],
   };
+}
+
+/**
+ * The variables for the URIs of a command, with an entry `file:PATH` for each `${file:PATH}` in them. The text of those files is
+ * registered as secret. Remote callers get none, because they could send any file of this machine to a server.
+ * @param uris By the names of the arguments.
+ * @throws A `config` error if a file cannot be read or is empty.
+ */
+export function environmentOfUris(uris: Readonly<Record<string, string>>, context: HostContext): Environment {
+  const { environment, redactor, cwd, remoteCallers } = context;
+  if (remoteCallers) return environment;
+
+  const files: Record<string, string> = {};
+  for (const [argument, uri] of Object.entries(uris)) {
+    for (const [, file] of fileReferences(uri)) {
+      const secret = readReferenced(file!, cwd, `the ${argument}`);
+      for (const part of secretParts(secret.trim())) redactor.add(part);
+      redactor.learn([secret]);
+      files[`file:${file}`] = secret;
+    }
+  }
+  return { ...environment, ...files };
+}
+
+/** The `${file:…}` references of a text, except those of encryption keys in a URI. */
+function fileReferences(text: string): RegExpExecArray[] {
+  const references = [...text.matchAll(FILE_REFERENCE)];
+  return references.filter(({ 1: file, index }) => file !== undefined && !KEY_PARAM.test(text.slice(0, index)));
+}
+
+function readReferenced(file: string, cwd: string, field: string): string {
+  try {
+    return readText(resolve(cwd, file));
+  } catch (error) {
+    throw hostErrors.SECRET_FILE({ file, field, reason: describeError(error) });
+  }
 }
 
 /** A pipe is rejected, because each reload reads the file again. */

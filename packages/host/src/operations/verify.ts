@@ -1,6 +1,7 @@
 import { endpointFromUri, namesInUri, parseUri, uriSecrets } from "@mqb/config";
 import { systemClock } from "@mqb/core/plugin";
 import * as z from "zod";
+import { environmentOfUris } from "../configuration/references.ts";
 import { defineOperation, type OperationContext } from "../operation.ts";
 import { discoverPlugins } from "../plugins/discover.ts";
 import { loadRegistry } from "../plugins/load.ts";
@@ -67,9 +68,10 @@ export const verifyRepair = defineOperation({
 
 async function compare(input: z.output<typeof verifyInput>, repair: boolean, context: OperationContext) {
   const verifyTables = await loadCommand("verify", context);
-  const { environment, redactor, cwd: baseDir, signal } = context;
+  const { redactor, cwd: baseDir, signal } = context;
   redactor.learn([input.source, input.target]);
-  redactor.addLater(() => uriSecrets(`${input.source} ${input.target}`, environment));
+  redactor.addLater(() => uriSecrets(`${input.source} ${input.target}`, context.environment));
+  const environment = environmentOfUris({ source: input.source, target: input.target }, context);
   // Only CDC endpoints have this option, but any database URI may use it here.
   const patterns = Array.from(input.source.matchAll(TABLES_PARAMETER), ([, list]) => decodeURIComponent(list!));
   const uris = [input.source.replace(TABLES_PARAMETER, "").replace(/[?&]$/, ""), input.target];

@@ -16,6 +16,7 @@ import {
 import { formatPath, type Problem, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
 import type { CopySource } from "@mqb/sdk/commands";
 import { checkStdio, rejectCode } from "../../configuration/isolation.ts";
+import { environmentOfUris } from "../../configuration/references.ts";
 import type { HostContext } from "../../context.ts";
 import { hostErrors } from "../../errors.ts";
 import type { Notice } from "../../operation.ts";
@@ -59,9 +60,10 @@ export interface PreparedCopy {
  * @throws A `config` error.
  */
 export async function prepareCopy(input: CopyInput, context: HostContext): Promise<PreparedCopy> {
-  const { environment, redactor, cwd } = context;
+  const { redactor, cwd } = context;
   redactor.learn([input.source, input.target]);
-  redactor.addLater(() => uriSecrets(`${input.source} ${input.target}`, environment));
+  redactor.addLater(() => uriSecrets(`${input.source} ${input.target}`, context.environment));
+  const environment = environmentOfUris({ source: input.source, target: input.target }, context);
 
   const flags = flagsOf(input);
   const source = parseUri(input.source, "input", environment);
@@ -142,7 +144,7 @@ function validate(
   const isExpanded = !input.route_defaults;
   const { config, checked } = checkWithDefaults(registry, COPY_ROUTE, expansion.config, DEFAULTS);
   const { plan } = checked;
-  const lints = plan ? lintRoute({ name: COPY_ROUTE, config, plan, isExpanded }) : [];
+  const lints = plan ? lintRoute({ name: COPY_ROUTE, config: expansion.linted, plan, isExpanded }) : [];
   const errors = [...checked.problems, ...lints].filter(
     (problem) => problem.level === "error" || (isExpanded && isIgnoredOption(problem)),
   );
