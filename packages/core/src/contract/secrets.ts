@@ -132,7 +132,7 @@ function stripUrl(text: string, depth: number): string {
   if (!url.includes("=")) return url;
 
   // OAuth also puts tokens in the fragment.
-  return url.replace(/([?#])([^#]*)/g, (_, mark: string, query: string) => mark + stripParameters(query, depth));
+  return url.replace(/\?[^#]*|#.*/gs, (part) => part.charAt(0) + stripParameters(part.slice(1), depth));
 }
 
 function stripParameters(query: string, depth: number): string {
