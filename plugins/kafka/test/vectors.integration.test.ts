@@ -101,7 +101,10 @@ function expectation(text: string): unknown {
     if (record?.value === null && record.headers?.some(([, text]) => text === TOMBSTONE_WITH_PAYLOAD))
       record.value = toRecordedBytes(Buffer.from("tomb"));
     if (key === "headers" && Array.isArray(value)) {
-      const pairs = value as [string, string][];
+      // The metadata of one message has another id, which mq-bridge writes as a second header.
+      const all = value as [string, string][];
+      const hasTwoIds = all.filter(([name]) => name === ID_HEADER).length > 1;
+      const pairs = all.filter(([name, text]) => !hasTwoIds || name !== ID_HEADER || text !== "f".repeat(32));
       if (pairs.some(([name, text]) => name === "r" && text === "2")) pairs.push(["r", "1"]);
       return pairs.sort((a, b) => (a[0] + a[1] < b[0] + b[1] ? -1 : 1));
     }

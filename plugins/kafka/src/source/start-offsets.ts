@@ -63,18 +63,7 @@ export async function findStartOffsets(
   settings: StartOffsetSettings,
 ): Promise<StartOffset[]> {
   const { groupId, start, readsCommitted, signal } = settings;
-  const committed = settings.hasGroup ? await committedOffsets(client, groupId, locations, signal) : undefined;
-  const positions = new Map<string, number>();
-  const recreated: TopicPartition[] = [];
-  for (const location of locations) {
-    const key = partitionKey(location.topic, location.partition);
-    const stored = committed?.get(key);
-    const isStale = isStaleTag(stored?.tag, settings.incarnations?.get(location.topic));
-    const position = settings.known?.get(key) ?? (isStale ? undefined : stored?.offset);
-    if (position !== undefined) positions.set(key, position);
-    else if (isStale || settings.isRecreated?.(location.topic)) recreated.push(location);
-  }
-
+  const { positions, recreated } = await findPositions(client, locations, settings);
   const unknown = locations.filter(({ topic, partition }) => !positions.has(partitionKey(topic, partition)));
   const [first] = unknown;
   if (first && start === "error")
@@ -107,6 +96,28 @@ export async function findStartOffsets(
     const incarnation = settings.incarnations?.get(topic);
     return { topic, partition, position, end: ends?.get(key), isNew: known === undefined, incarnation };
   });
+}
+
+/** Returns the known or committed offsets by key, and the partitions that have none because their topic was recreated. */
+async function findPositions(
+  client: KafkaClient,
+  locations: readonly TopicPartition[],
+  settings: StartOffsetSettings,
+): Promise<{ readonly positions: ReadonlyMap<string, number>; readonly recreated: readonly TopicPartition[] }> {
+  const { groupId, hasGroup, signal } = settings;
+  const committed = hasGroup ? await committedOffsets(client, groupId, locations, signal) : undefined;
+
+  const positions = new Map<string, number>();
+  const recreated: TopicPartition[] = [];
+  for (const location of locations) {
+    const key = partitionKey(location.topic, location.partition);
+    const stored = committed?.get(key);
+    const isStale = isStaleTag(stored?.tag, settings.incarnations?.get(location.topic));
+    const position = settings.known?.get(key) ?? (isStale ? undefined : stored?.offset);
+    if (position !== undefined) positions.set(key, position);
+    else if (isStale || settings.isRecreated?.(location.topic)) recreated.push(location);
+  }
+  return { positions, recreated };
 }
 
 /** Resets a partition whose offset is out of range, as configured, and returns the new offset. */
