@@ -18,6 +18,7 @@ const cluster = {
   description: "A Redis Cluster of three primaries with one replica each",
   ports: { ...portRange("node", 26400, 6), ...portRange("tls", 26406, 6), ...portRange("bus", 26412, 6) },
   async start(runtime) {
+    const spawnRedis = await spawnerFor(runtime);
     for (const n of SIX) {
       const ports = [`port ${portOf(runtime, "node", n)}`, `tls-port ${portOf(runtime, "tls", n)}`];
       const settings = [
@@ -25,7 +26,7 @@ const cluster = {
         `cluster-port ${portOf(runtime, "bus", n)}`,
         "cluster-node-timeout 4000",
       ];
-      await spawnRedis(runtime, `node${n}`, [...ports, ...settings, ...dataSettings()]);
+      await spawnRedis(`node${n}`, [...ports, ...settings, ...dataSettings()]);
     }
   },
   async ready(runtime) {
@@ -61,21 +62,22 @@ const sentinel = {
   description: "Three Sentinels for a Redis primary with two replicas, and one with TLS for another primary",
   ports: { ...portRange("node", 26420, 3), ...portRange("sentinel", 26423, 3), tls0: 26426, tls1: 26427 },
   async start(runtime) {
+    const spawnRedis = await spawnerFor(runtime);
     const primary = `127.0.0.1 ${portOf(runtime, "node", 0)}`;
     for (const n of THREE) {
       const role = n === 0 ? [] : [`replicaof ${primary}`];
-      await spawnRedis(runtime, `node${n}`, [`port ${portOf(runtime, "node", n)}`, ...role, ...dataSettings()]);
+      await spawnRedis(`node${n}`, [`port ${portOf(runtime, "node", n)}`, ...role, ...dataSettings()]);
     }
     for (const n of THREE) {
       const settings = [`port ${portOf(runtime, "sentinel", n)}`, ...sentinelSettings(primary, 2)];
-      await spawnRedis(runtime, `sentinel${n}`, settings, "--sentinel");
+      await spawnRedis(`sentinel${n}`, settings, "--sentinel");
     }
 
     // A Sentinel announces only one port of a server, so TLS needs servers of its own.
     const [securePrimary, secureSentinel] = [portOf(runtime, "tls", 0), portOf(runtime, "tls", 1)];
-    await spawnRedis(runtime, "tls0", ["port 0", `tls-port ${securePrimary}`, ...dataSettings()]);
+    await spawnRedis("tls0", ["port 0", `tls-port ${securePrimary}`, ...dataSettings()]);
     const ports = ["port 0", `tls-port ${secureSentinel}`, "tls-replication yes"];
-    await spawnRedis(runtime, "tls1", [...ports, ...sentinelSettings(`127.0.0.1 ${securePrimary}`, 1)], "--sentinel");
+    await spawnRedis("tls1", [...ports, ...sentinelSettings(`127.0.0.1 ${securePrimary}`, 1)], "--sentinel");
   },
   async ready(runtime) {
     for (const n of THREE) {
@@ -152,29 +154,25 @@ function sentinelSettings(primary, quorum) {
 }
 
 /**
- * An existing configuration file is kept, because a failover writes the new roles to it.
+ * Returns the function that starts one process. It keeps an existing configuration file, because a failover writes the new
+ * roles to it. The certificates are copied once, because a starting process may be reading them.
  * @param {Runtime} runtime
- * @param {string} role
- * @param {readonly string[]} settings
- * @param {string[]} flags
+ * @returns {Promise<(role: string, settings: readonly string[], ...flags: string[]) => Promise<void>>}
  */
-async function spawnRedis(runtime, role, settings, ...flags) {
+async function spawnerFor(runtime) {
   const { ca, certificate, key } = await runtime.certificates();
-  const folder = join(runtime.data, role);
-  const file = join(folder, "redis.conf");
-  if (!existsSync(file)) {
-    const tls = [
-      `tls-ca-cert-file ${ca}`,
-      `tls-cert-file ${certificate}`,
-      `tls-key-file ${key}`,
-      "tls-auth-clients no",
-    ];
-    mkdirSync(folder, { recursive: true });
-    writeFileSync(file, ["bind 127.0.0.1", `dir ${folder}`, ...tls, ...settings, ""].join("\n"));
-    runtime.chown(folder);
-    runtime.chown(file);
-  }
-  await runtime.spawn(["redis-server", file, ...flags], { role });
+  const tls = [`tls-ca-cert-file ${ca}`, `tls-cert-file ${certificate}`, `tls-key-file ${key}`, "tls-auth-clients no"];
+  return (role, settings, ...flags) => {
+    const folder = join(runtime.data, role);
+    const file = join(folder, "redis.conf");
+    if (!existsSync(file)) {
+      mkdirSync(folder, { recursive: true });
+      writeFileSync(file, ["bind 127.0.0.1", `dir ${folder}`, ...tls, ...settings, ""].join("\n"));
+      runtime.chown(folder);
+      runtime.chown(file);
+    }
+    return runtime.spawn(["redis-server", file, ...flags], { role });
+  };
 }
 
 /**

@@ -125,7 +125,8 @@ async function checkSentinel(settings: Settings, { name, username, password }: S
     throw errors.UNAVAILABLE({ target, reason: `it monitors no primary named "${name}"` }, { hint });
   } catch (error) {
     if (!isReply(error) || !/^(?:NOAUTH|WRONGPASS)/.test(error.message)) throw error;
-    const hint = "a Sentinel has its own login; add ?sentinel_password=… and, for an ACL user, &sentinel_username=…";
+    const hint =
+      "a Sentinel has its own login; set the URL parameter sentinel_password, and sentinel_username for an ACL user";
     throw errors.AUTH_FAILED({ target, reason: error.message }, { hint });
   } finally {
     if (client) disconnect(client);
