@@ -62,7 +62,8 @@ export function variableInsertion(
   { isSecret = false, isInDocument }: Context = {},
 ): Insertion | undefined {
   if (fallback !== undefined && !value) return { text: fallback, kind: "written" };
-  if (value === undefined) return undefined;
+  // A name such as `__proto__` finds a member of the prototype.
+  if (typeof value !== "string") return undefined;
   if (isInDocument?.(name) && SECRET_REFERENCE.test(value)) return { text: value, kind: "written" };
 
   // A variable such as `CACHE_KEY` or `WEBHOOK_URL` is redacted to be safe, but is just as likely to hold a template.

@@ -122,7 +122,8 @@ async function createScramUser(user: string, password: string): Promise<void> {
     retry: { retries: 0 },
     logLevel: logLevel.NOTHING,
   }).admin();
-  await expect.poll(() => admin.connect().finally(() => admin.disconnect())).toBeUndefined();
+  await expect.poll(() => admin.connect()).toBeUndefined();
+  await admin.disconnect();
 }
 
 async function privateFolder(): Promise<TempDir> {
