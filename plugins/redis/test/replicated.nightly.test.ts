@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { Console } from "node:console";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -196,7 +197,8 @@ it.each([
 
 describe("under live traffic", () => {
   const report: object[] = [];
-  afterAll(() => console.table(report));
+  // Vitest hides the global console of tests that pass.
+  afterAll(() => new Console(process.stdout).table(report));
 
   /**
    * Writes numbers to a stream through a route, and to another stream with ioredis alone, while a group and a subscriber read
