@@ -8,3 +8,10 @@ it.each([
 ])("masks what a listener withholds, but no option, in %s", (uri, masked) => {
   expect(redactUri(uri)).toBe(masked ?? uri);
 });
+
+it.each([
+  ["nats://u:first@a:4222,nats://v:second@b", "nats://u:***@a:4222,nats://v:***@b"],
+  ["ws://u:first@a/m?token=one,ws://u:second@b/m?token=two", "ws://u:***@a/m?token=***"],
+])("masks each login of the list %s", (uri, masked) => {
+  expect(redactUri(uri)).toBe(masked);
+});

@@ -11,6 +11,8 @@ interface UserInfo {
 }
 
 const MAX_SCHEME_LENGTH = 32;
+/** After an `@`, this starts the next URL of a list, which can have its own login. */
+const NEXT_URL = /,\s?[a-z][a-z0-9+._-]{0,31}:\/\//i;
 /** Schemes in which user info without a password is a user name. In others, such as `nats:`, it may be a token. */
 const USER_ONLY_SCHEMES =
   /^(?:(?:postgres(?:ql)?|mysql|mariadb)(?:-cdc)?|pgcdc|mongodb(?:\+srv)?|rediss?(?:\+sentinel)?|valkeys?|redis_streams|amqps?|rabbitmqs?|clickhouses?|sftp|ssh|abfss?)$/i;
@@ -45,6 +47,7 @@ function userInfoReader(text: string): (scheme: string, start: number) => UserIn
   const endOfUser = nextMatchFinder(text, /[:@/?#]/);
   const endOfUrl = nextMatchFinder(text, /[\s"|]/);
   const beginOfNested = nextMatchFinder(text, /[?&][\w.-]+=[a-z][a-z0-9+._-]*:/i);
+  const beginOfNext = nextMatchFinder(text, NEXT_URL);
   const nextAt = nextMatchFinder(text, /@/);
   const last = lastAtSignFinder(text);
   const param = paramStartFinder(text);
@@ -54,7 +57,7 @@ function userInfoReader(text: string): (scheme: string, start: number) => UserIn
     return port !== null && param(colon, nextAt(colon)) > colon + port[0].length;
   };
   return (scheme, start) => {
-    const limit = Math.min(endOfUrl(start), beginOfNested(start));
+    const limit = Math.min(endOfUrl(start), beginOfNested(start), beginOfNext(nextAt(start)));
     const end = last(start, limit);
     const userEnd = endOfUser(start);
     if (end < 0 || userEnd > end) return undefined;
@@ -77,6 +80,7 @@ export interface Range {
 export function userPasswords(text: string): Range[] {
   const found: Range[] = [];
   const nested = nextMatchFinder(text, /[?&][\w.-]+=[a-z][a-z0-9+._-]{0,31}:/i);
+  const beginOfNext = nextMatchFinder(text, NEXT_URL);
   const nextPipe = nextMatchFinder(text, /\|/);
   const nextAt = nextMatchFinder(text, /@/);
   const last = lastAtSignFinder(text);
@@ -85,7 +89,7 @@ export function userPasswords(text: string): Range[] {
     const from = index + start.length;
     // Skip matches inside the previous password.
     if (from <= (found.at(-1)?.to ?? -1)) continue;
-    const end = nested(from);
+    const end = Math.min(nested(from), beginOfNext(nextAt(from)));
     const pipe = nextPipe(from);
     // An `@` after the first `|` belongs to a middleware if the preceding text looks like a host.
     const isHost = /^\d{1,5}(?:[/?|]|$)/.test(text.slice(from, Math.min(end, from + 6)));
