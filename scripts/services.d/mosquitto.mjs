@@ -86,7 +86,7 @@ const websocket = {
   // The build of conda-forge has no WebSocket support.
   packages: ["mosquitto"],
   user: "nobody",
-  ports: { main: 26480, ws: 26481, wss: 26482 },
+  ports: { main: 26483, ws: 26481, wss: 26482 },
   async start(runtime) {
     const { ca, certificate, key } = await runtime.certificates();
     const passwords = join(runtime.data, "passwords");
