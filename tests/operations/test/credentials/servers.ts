@@ -208,7 +208,7 @@ export const SERVERS: Readonly<Record<string, CreateAccount>> = {
       `--user=${user}`,
       `--pass=${password}`,
     );
-    const host = /127\S+/.exec(await server.line(/Listening for client connections/))![0];
+    const host = /127\.0\.0\.1:\d+/.exec(await server.line(/Listening for client connections/))![0];
     await server.line(/Server is ready/);
     return {
       uri: (login) => `nats://${login}${host}/log?no_jetstream=true`,
