@@ -67,7 +67,7 @@ describe("an unknown parameter", () => {
     ["postgres://h/d?tls=true", "input", "tls.required=true"],
     ["kafka://h/t?drain=true", "input", "pass --drain"],
     ["kafka://h/t?groupid=g", "output", '"group_id" is similar, but applies only to a source'],
-    ["kafka://h/t?retries=3", "output", "see `mqb describe retry`"],
+    ["nats://h/t?retries=3", "output", "see `mqb describe retry`"],
     ["null:|transform?rename.price=amount&drop=note", "output", 'the middleware "edit"'],
     ["null:|rename?a=b", "output", 'the middleware "edit"'],
     ["null:|drop?a,b", "output", 'the middleware "edit"'],
@@ -110,7 +110,7 @@ describe("an unknown parameter", () => {
     const bodies: Record<string, string> = { file: "a", arn: "aws:sns:eu-west-1:123456789012:t", sns: "" };
     const hints = schemes.map((name) => [name, hintOf(`${name}:${bodies[name] ?? "//h"}?zzzzzz=1`, "output")] as const);
     const silent = hints.filter(([name, hint]) => !hint?.endsWith(`\`mqb describe ${name}\``));
-    expect(silent.map(([name]) => name).sort()).toEqual(["http", "https", "ws", "wss"]);
+    expect(silent.map(([name]) => name).sort()).toEqual(["http", "https", "mqtt+ws", "mqtt+wss", "ws", "wss"]);
   });
 });
 
