@@ -142,6 +142,17 @@ describe("an output with credentials", () => {
     expect(identityIn(backend.requests[1]!.headers)).toEqual([]);
   });
 
+  it("returns no session token, but lets a jar capture it", async () => {
+    await using backend = await httpStub(() => ({ body: "{}", headers: { "x-auth-token": "t", "x-page-token": "2" } }));
+    const cookie_jar = { capture_metadata_keys: ["x-auth-token"], inject_metadata: { "x-auth-token": "x-auth-token" } };
+    await using server = await listening({}, { http: { url: backend.url, basic_auth }, middlewares: [{ cookie_jar }] });
+    for (let i = 0; i < 2; i++) {
+      const { headers } = await sendRequest(server.url, { body: "{}" });
+      expect([headers["x-auth-token"], headers["x-page-token"]]).toEqual([undefined, "2"]);
+    }
+    expect(backend.requests[1]!.headers["x-auth-token"]).toBe("t");
+  });
+
   it("still fills a cookie jar", async () => {
     await using backend = await sessionServer();
     const output = { http: { url: backend.url, basic_auth }, middlewares: [{ cookie_jar: {} }] };

@@ -135,6 +135,10 @@ class CookieSession {
     const withheld = message.metadata.get(WITHHELD_PREFIX + key);
     if (withheld !== undefined) this.jar.setCookies(withheld, maxEntries);
     this.capture(message.metadata);
+    for (const name of this.settings.capture_metadata_keys) {
+      const token = message.metadata.get(WITHHELD_PREFIX + name);
+      if (token !== undefined) this.jar.setValue(name, token, maxEntries);
+    }
 
     const changes: (readonly [string, string | undefined])[] = this.exported();
     const cookies = message.metadata.get(key);

@@ -6,7 +6,7 @@ const CREDENTIAL_NAME = new RegExp(
     "password|passwd|passphrase|token|secret|credential|authorization|cookie|signature|apikey|api_keys?$",
     "(?:^|_)(?:sig|pwd|auth|jwt|jwt_assertion|client_assertion|bearer|hmac|hmac_sha\\d+|oidc_data)$",
     "(?:^|_)(?:access|auth|secret|private|shared|account|subscription|functions|encryption|decrypt)_?keys?$",
-    "(?:^|_)(?:app|application|admin|master|license)_?key$",
+    "(?:^|_)(?:app|application|admin|master|license|sas|webhook)_?key$",
   ].join("|"),
 );
 
@@ -18,7 +18,7 @@ const ORDINARY_DATA =
   /(?:^|_|\$)(?:page|paging|pagination|next|continuation|cursor|resume|sync|delta|skip|idempotency|fencing)_?token$|(?:max|input|output|total|prompt|completion|limit|remaining|reset)_tokens$|token_(?:count|type)$/;
 
 /** In a message, these identify a login. In a configuration, they are options such as `clean_session`. */
-const SESSION_NAME = /(?:^|_)session(?:_key)?$|sess(?:ion)?_?id$|(?:^|_)authentication$/;
+const SESSION_NAME = /(?:^|_)session(?:_key)?$|sess(?:ion)?_?id$|(?:^|_)(?:authentication|auth_pass|saml_?response)$/;
 
 function toWords(name: string): string {
   return name
@@ -43,7 +43,8 @@ export function isCredentialName(name: string): boolean {
   const known = classifiedNames.get(name);
   if (known !== undefined) return known;
 
-  const words = toWords(name).replaceAll(".", "_").replace(ORDINARY_DATA, "");
+  // Forms nest their fields, as in `user[api_key]`.
+  const words = toWords(name).replaceAll("]", "").replace(/[.[]/g, "_").replace(ORDINARY_DATA, "");
   const isCredential = CREDENTIAL_NAME.test(words) || SESSION_NAME.test(words);
   if (classifiedNames.size >= MAX_CLASSIFIED_NAMES) classifiedNames.clear();
   if (name.length <= MAX_CLASSIFIED_LENGTH) classifiedNames.set(name, isCredential);
@@ -104,6 +105,8 @@ const BEARER_VALUE = /^bearer [\w.~+/=-]+$/i;
 /** Google's API keys and the codes of OAuth and Azure Functions use these names, but so does data such as `?code=DE`. */
 const AMBIGUOUS_PARAMETER = /^(?:key|code|pass)$/i;
 const MIN_AMBIGUOUS_LENGTH = 8;
+/** A word and a number, as in `?key=order-1234`, name a record. Without it, a proxied request would mean something else. */
+const RECORD_ID = /^(?:key|code)=[a-z]{1,16}[-_:/.]\d{1,12}$/i;
 /** No known token or webhook URL is shorter. */
 const MIN_TOKEN_LENGTH = 16;
 /** How many levels of URLs within parameters are inspected, as in `?next=%2Fa%3Ftoken%3D…`. */
@@ -146,7 +149,8 @@ function isCredentialParameter(parameter: string, depth: number): boolean {
   const [[name, value] = ["", ""]] = new URLSearchParams(parameter);
   if (value === "") return false;
   if (isCredentialName(name) || hasToken(value)) return true;
-  if (AMBIGUOUS_PARAMETER.test(name)) return value.length >= MIN_AMBIGUOUS_LENGTH;
+  if (AMBIGUOUS_PARAMETER.test(name))
+    return value.length >= MIN_AMBIGUOUS_LENGTH && !RECORD_ID.test(`${name}=${value}`);
   return depth < MAX_URL_DEPTH && stripUrl(value, depth + 1) !== value;
 }
 

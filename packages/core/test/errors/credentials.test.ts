@@ -15,6 +15,8 @@ it.each([
   "X-RapidAPI-Key",
   "X-Shopify-Hmac-Sha256",
   "Ocp-Apim-Subscription-Key",
+  "aeg-sas-key",
+  "X-Webhook-Key",
 ])("%s is a credential in a message and in a configuration", (name) => {
   expect(stripCredentials(name, "x")).toBeUndefined();
   expect(isSecretName(name)).toBe(true);
@@ -39,6 +41,8 @@ it.each([
   ["http_query", "code=DE&key=42&%24skiptoken=x&q=a+b%20c&", "code=DE&key=42&%24skiptoken=x&q=a+b%20c&"],
   ["http_query", `state=${JWT}&next=%2Fa%3Ftoken%3Dx&a=1`, "a=1"],
   ["referer", "https://u:p@host/a?api_key=x&b=1#access_token=x&c=2", "https://u@host/a?b=1#c=2"],
+  ["http_query", "user[api_key]=x&user%5Bpwd%5D=x&SAMLResponse=x&page[next_token]=2", "page[next_token]=2"],
+  ["http_query", "key=order-1234&code=SKU%3A123456&pass=summer-2024", "key=order-1234&code=SKU%3A123456"],
   ["x-upstream", "Bearer abc", undefined],
   ["x-identity", JWT, undefined],
   ["x-session-id", "x", undefined],

@@ -272,7 +272,7 @@ class BatchSend {
         index,
         stream,
         signal,
-        withholdsCookies: this.withholdsCookies(call, head),
+        sessionHeaders: this.sessionHeaders(call, head),
       });
       return streamed.push;
     };
@@ -332,14 +332,14 @@ class BatchSend {
         { target: target.display, reason: `the response reports a failure: ${failure}` },
         { hint: "check_response=false accepts every 2xx response" },
       );
-    const withholdsCookies = this.withholdsCookies(call, response);
-    const request = { batch: this.batch, index: call.index, dropped, trustsMetadata, withholdsCookies };
+    const sessionHeaders = this.sessionHeaders(call, response);
+    const request = { batch: this.batch, index: call.index, dropped, trustsMetadata, sessionHeaders };
     return replied(new ReplySource(request, response.status, response.headers, body, decoded !== undefined).message());
   }
 
-  private withholdsCookies({ metadata }: Call, { headers }: ResponseHead): boolean {
+  private sessionHeaders({ metadata }: Call, { headers }: ResponseHead): string[] {
     const { settings } = this;
-    return settings.repliesToSenders && "set-cookie" in headers && settings.headers.ownsCookies(metadata);
+    return settings.repliesToSenders ? settings.headers.sessionHeaders(metadata, Object.keys(headers)) : [];
   }
 
   /** The code of an error reply. With `pass_through_status`, a status that shows the failure is passed on like any other. */

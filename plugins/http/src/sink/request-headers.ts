@@ -139,9 +139,10 @@ export class RequestHeaders {
     return false;
   }
 
-  /** Whether the cookies of the response belong to the route's session rather than to the sender's. */
-  ownsCookies(metadata: Metadata): boolean {
-    return !this.forwarded?.includes("set-cookie") && this.isAuthenticated(metadata);
+  /** The headers of a response, such as `set-cookie`, that hold the route's session rather than the sender's. */
+  sessionHeaders(metadata: Metadata, names: readonly string[]): string[] {
+    const credentials = names.filter((name) => isCredentialName(name) && !this.forwarded?.includes(name));
+    return credentials.length > 0 && this.isAuthenticated(metadata) ? credentials : [];
   }
 
   /** Restores the credentials that a listener withheld, if `forward_headers` names them exactly. */

@@ -8,8 +8,8 @@ import { type DroppedHeaders, OWN_KEYS, STATUS, VERSION } from "../wire/headers.
 export interface ResponseOptions {
   readonly dropped: DroppedHeaders;
   readonly trustsMetadata: boolean;
-  /** The cookies are the route's session, so the reply has them only under `WITHHELD_PREFIX`. */
-  readonly withholdsCookies: boolean;
+  /** The headers that hold the route's session. The reply has them only under `WITHHELD_PREFIX`. */
+  readonly sessionHeaders: readonly string[];
 }
 
 /** A response as a message with the id of its request. The metadata is created on first access. */
@@ -64,7 +64,7 @@ export class ReplySource implements MessageSource {
 export function responseMetadata(
   status: number,
   headers: IncomingHttpHeaders,
-  { dropped, trustsMetadata, withholdsCookies }: ResponseOptions,
+  { dropped, trustsMetadata, sessionHeaders }: ResponseOptions,
 ): Map<string, string> {
   const received = new Map<string, string>();
   for (const [name, value] of Object.entries(headers)) {
@@ -79,10 +79,11 @@ export function responseMetadata(
   for (const key of OWN_KEYS) metadata.delete(key);
   // Only `pass_through_status` gets here with an error reply, which must then remain a response.
   metadata.delete(ERROR_REPLY_KEY);
-  const cookies = metadata.get("set-cookie");
-  if (withholdsCookies && cookies !== undefined) {
-    metadata.delete("set-cookie");
-    metadata.set(`${WITHHELD_PREFIX}set-cookie`, cookies);
+  for (const name of sessionHeaders) {
+    const value = metadata.get(name);
+    if (value === undefined) continue;
+    metadata.delete(name);
+    metadata.set(WITHHELD_PREFIX + name, value);
   }
   metadata.set(VERSION, "HTTP/1.1");
   metadata.set(STATUS, String(status));
