@@ -1,5 +1,5 @@
 import { type ConnectorContext, errors, Notifier, once, sessionKey, sleep, withTimeout } from "@mqb/sdk";
-import type { Client } from "./client.ts";
+import { Client } from "./client.ts";
 import { type Config, ephemeralSetting, leavesSubscription, topicOf } from "./config.ts";
 import { identity } from "./identity.ts";
 
@@ -7,6 +7,7 @@ import { identity } from "./identity.ts";
 const QUIET_MS = 100;
 /** The route gives a source 900 ms to close. */
 const CLOSE_TIMEOUT_MS = 800;
+const RETIRE_TIMEOUT_MS = 10_000;
 const MEMBERSHIP = sessionKey<AsyncDisposable>("mqtt membership");
 
 /**
@@ -127,6 +128,36 @@ export class Membership implements AsyncDisposable {
       log.info(`left ${target}; the broker discards its messages unless another replica is subscribed`);
     }
   }
+}
+
+/**
+ * Unsubscribes the session that has the route's id without a replica's suffix. A drain of the route or mq-bridge leaves it
+ * behind, and it would take a share of the messages that no process reads.
+ */
+export async function retireRouteSession(context: ConnectorContext<Config, Client>): Promise<void> {
+  const { config, clock, log, target } = context;
+  let client: Client | undefined;
+  try {
+    const asDrain = { ...context, draining: true, fail: () => {} };
+    const connected = await Client.connect(config, asDrain);
+    client = connected;
+    if (!connected.sessionPresent) return;
+
+    // Its messages stay unacknowledged. The round trip counts those that were in transit.
+    connected.resume();
+    const leaving = connected.unsubscribe(topicOf(config, context)).then(() => connected.roundTrip());
+    await withTimeout(clock, RETIRE_TIMEOUT_MS, leaving, () => errors.TIMEOUT({ target }));
+  } catch (error) {
+    // The broker may restrict client ids, or another replica that starts has taken over.
+    log.debug(`cannot unsubscribe the session that a drain of ${target} uses`, { error });
+  } finally {
+    client?.destroy();
+  }
+
+  if (!client?.counts.ignored) return;
+  const session = `the session "${client.mqtt.options.clientId}" of an earlier drain or of mq-bridge`;
+  const remedy = "before it expires, drain this route once with keep_subscription: false";
+  log.warn(`at least ${client.counts.ignored} messages of ${target} remain in ${session}; ${remedy}`);
 }
 
 /** The settings that select the session and its subscription. */

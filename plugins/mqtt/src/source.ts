@@ -32,7 +32,7 @@ import {
 import { Drain } from "./drain.ts";
 import { identity } from "./identity.ts";
 import { TrailReader } from "./loops.ts";
-import { Membership } from "./membership.ts";
+import { Membership, retireRouteSession } from "./membership.ts";
 import { filterPattern, isShared, topicProblem } from "./topic.ts";
 
 type Context = ConnectorContext<Config, Client>;
@@ -115,6 +115,9 @@ export const source = pushSource<Config, Client, Received>({
       },
       context.endsAtBacklog,
     );
+    // After subscribing, so that the group always has a member.
+    if (!session.has(SUBSCRIBED) && !context.readOnly && derivesReplicaId(config, context))
+      await retireRouteSession(context);
     session.set(SUBSCRIBED, true);
     const closing = new AbortController();
     if (context.endsAtBacklog) drain?.watch(closing.signal).catch(inbox.fail);

@@ -138,8 +138,12 @@ describe("sessions", () => {
       const config = endpoint.commands!.resume!({ url: broker.url, topic: `$share/g/${randomUUID()}` }, "mqb-route-r");
       await openSource(config);
       await openSource(config);
-      expect(new Set(clientIds(broker)).size).toBe(2);
-      expect(broker.received("connect")).toMatchObject(
+      // Each also connects with the route's own id, to unsubscribe the session of a drain.
+      const ids = clientIds(broker);
+      expect([ids[1], ids[3]]).toEqual(["mqb-route-r", "mqb-route-r"]);
+      expect(ids[0]).not.toBe(ids[2]);
+      const [first, , second] = broker.received("connect");
+      expect([first, second]).toMatchObject(
         Array(2).fill({ clean: false, properties: { sessionExpiryInterval: 3600 } }),
       );
     },

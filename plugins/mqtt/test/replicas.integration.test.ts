@@ -8,9 +8,11 @@ import { testBridge } from "./routes.ts";
 const GRACEFUL: StopOptions = { graceMs: 60_000 };
 
 async function replica(topic: string, settings: object = {}, options: object = {}) {
+  // Default client ids contain the name, and must not collide with those of other tests.
+  const name = topic.replace(/\W/g, "-");
   const { sink, log, start } = testBridge();
   const mqtt = { ...main, topic: `$share/g/${topic}`, ...settings };
-  const route = await start("r", { input: { mqtt }, ...options });
+  const route = await start(name, { input: { mqtt }, ...options });
   return { route, sink, log, texts: () => sink.messages.map((message) => message.text()) };
 }
 
@@ -112,6 +114,21 @@ describe("the only replica", () => {
     expect(log.text()).toContain("the broker discards messages while no replica runs");
     expect(route.plan.guarantee.reason).toContain("the share of a killed replica");
   });
+});
+
+it.each(["v5", "v3"])("a replica gets the share of an earlier drain, and reports its queue (%s)", async (protocol) => {
+  const topic = unique();
+  await (await replica(topic, { protocol }, { exit_on_empty: true })).route.done;
+  await publish(topic, numbers(5));
+
+  const running = await replica(topic, { protocol });
+  await publish(topic, numbers(20, 5));
+  await running.sink.collected(20);
+  expect(running.log.text()).toMatch(/at least 5 messages .* drain this route once with keep_subscription: false/);
+
+  const drain = await replica(topic, { protocol, keep_subscription: false }, { exit_on_empty: true });
+  await drain.route.done;
+  expect(drain.texts()).toEqual(numbers(5));
 });
 
 it.runIf(process.platform === "linux")(
