@@ -110,8 +110,13 @@ function checkLogin(config: KafkaConfig, options: ConnectionOptions, side: Side,
   }
 }
 
-function checkPem({ tls }: KafkaConfig, { tlsOptions }: ConnectionOptions, error: ReportError): void {
-  const { ca, cert, key } = tlsOptions;
+function checkPem(config: KafkaConfig, options: ConnectionOptions, error: ReportError): void {
+  const { tls } = config;
+  const { ca, cert, key } = options.tlsOptions;
+  if ((ca || cert) && !securityOf(config, options).tls && options.protocol === undefined) {
+    const message = "a PEM certificate is set, but the connection would not use TLS";
+    error("tls", message, 'set "security.protocol" to "ssl"');
+  }
   if (ca && tls?.ca_file) error("tls", '"ssl.ca.pem" and `tls.ca_file` cannot be combined');
   if ((cert || key) && tls?.cert_file) error("tls", "a client certificate is set both as files and as PEM values");
   else if (Boolean(cert) !== Boolean(key)) error("tls", '"ssl.certificate.pem" and "ssl.key.pem" must be set together');

@@ -1,10 +1,11 @@
 import { isPlainScheme, type Problem } from "@mqb/core";
-import { isMap } from "@mqb/core/plugin";
+import { isMap, jsonSchemaOf } from "@mqb/core/plugin";
 import { type EndpointComponent, type LintContext, settingOf } from "./context.ts";
 import { problem } from "./lint.ts";
 
 const HTTP = ["http", "ws"];
 const FILES = ["ca_file", "cert_file", "key_file"];
+const LOGINS = ["username", "oauth2", "token_provider"];
 
 /** Reports a `tls` block that is inconsistent, contradicts the URL, or is not enabled. */
 export function tls({ endpoints }: LintContext): Problem[] {
@@ -34,13 +35,23 @@ function keyWithoutCertificate({ name, path }: EndpointComponent, block: Block):
   ];
 }
 
-function notEnabled({ name, path, config }: EndpointComponent, block: Block): Problem[] {
+function notEnabled(endpoint: EndpointComponent, block: Block): Problem[] {
+  const { name, path, config } = endpoint;
   const written = FILES.find((field) => typeof block[field] === "string");
   const scheme = schemeOf(config);
   const isOff = block["required"] !== true && (scheme === undefined || isPlainScheme(scheme));
-  if (written === undefined || !isOff) return [];
+  if (written === undefined || !isOff || impliesTls(endpoint)) return [];
   const message = `tls.${written} of "${name}" has no effect: TLS is not enabled`;
   return [problem("warning", "MQB_LINT_TLS", [...path, "tls", written], message, "set tls.required: true")];
+}
+
+/** Whether client properties such as Kafka's `security.protocol`, or else credentials, enable TLS. */
+function impliesTls({ config, endpoint }: EndpointComponent): boolean {
+  if (!isMap(config) || !jsonSchemaOf(endpoint.definition.schema)?.["x-mqb-credentials-imply-tls"]) return false;
+
+  const properties = Object.values(config).flatMap((value: unknown) => (Array.isArray(value) ? value.map(String) : []));
+  const protocol = properties.findLast((pair) => pair.startsWith("security.protocol,"));
+  return protocol === undefined ? LOGINS.some((field) => config[field] != null) : /ssl$/i.test(protocol);
 }
 
 /** The scheme of the URL of a configuration, without the colon. */

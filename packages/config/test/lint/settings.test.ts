@@ -50,6 +50,15 @@ describe("a setting without effect", () => {
     expect(kafka("ca_file: ca.pem, required: true")).toEqual([]);
     expect(routeLines('input: {mqtt: {url: "mqtts://h", tls: {ca_file: ca.pem}}}')).toEqual([]);
   });
+
+  it.each([
+    ["consumer_options: [[security.protocol, SSL], [ssl.ca.location, ca.pem]]", false],
+    ["username: u, password: p, tls: {ca_file: ca.pem}", false],
+    ["username: u, password: p, tls: {ca_file: ca.pem}, consumer_options: [[security.protocol, sasl_plaintext]]", true],
+  ])("is enabled as Kafka's settings imply: %s", (settings, warns) => {
+    const lines = routeLines(`input: {kafka: {url: "h:1", topic: t, ${settings}}}`);
+    expect(lines.some((line) => line.includes("TLS is not enabled"))).toBe(warns);
+  });
 });
 
 describe("a component that requires ordering", () => {
