@@ -45,7 +45,7 @@ export async function connectPrimary(settings: Settings, sentinel: SentinelUrl):
   if (settings.purpose !== "write") return client;
 
   try {
-    return Object.assign(client, await watchReplicas(client, open, settings));
+    return Object.assign(client, await watchReplicas(client, open, settings, sentinel));
   } catch (error) {
     disconnect(client);
     throw error;
@@ -59,8 +59,10 @@ export async function connectPrimary(settings: Settings, sentinel: SentinelUrl):
 async function watchReplicas(
   client: Redis,
   openPrimary: () => Promise<Redis>,
-  { clock, log, url }: Settings,
+  settings: Settings,
+  sentinel: SentinelUrl,
 ): Promise<Pick<Client, "awaitReplicas">> {
+  const { clock, log, url } = settings;
   const target = `Redis at ${url.label}`;
   // A connection that has written nothing gets the number of all connected replicas.
   const connected = await client.wait(0, RECOUNT_TIMEOUT_MS).catch(ignore("NOPERM", "ERR unknown command"));
@@ -69,7 +71,8 @@ async function watchReplicas(
     return {};
   }
 
-  let replicas = connected;
+  // A replica that was promoted just before the count is no longer connected, but must be waited for all the same.
+  let replicas = (await isBeingReplaced(client, settings, sentinel)) ? connected + 1 : connected;
   const recount = async (): Promise<void> => {
     const count = await client.wait(replicas + 1, RECOUNT_TIMEOUT_MS).catch(() => 0);
     replicas = Math.max(replicas, count);
@@ -99,6 +102,35 @@ async function watchReplicas(
   };
 }
 
+/** Whether a failover away from `primary` has begun. Until it is announced, only the Sentinel that leads it knows. */
+async function isBeingReplaced(primary: Redis, settings: Settings, sentinel: SentinelUrl): Promise<boolean> {
+  const { log, url } = settings;
+  const { remoteAddress, remotePort } = primary.stream;
+  const isLeading = async (server: Address): Promise<boolean> => {
+    const client = await openSentinel(settings, sentinel, server);
+    const reply = client.call("sentinel", "master", sentinel.name).finally(() => disconnect(client));
+    const fields = (await reply) as string[];
+    const field = (name: string) => fields[fields.indexOf(name) + 1];
+    if (!field("flags")?.includes("failover_in_progress")) return false;
+
+    // In this state the new primary has been announced, while `ip` and `port` still name the old one.
+    const isAnnounced = field("failover-state") === "reconf_slaves";
+    return !isAnnounced || (field("ip") === remoteAddress && Number(field("port")) === remotePort);
+  };
+
+  const results = await Promise.allSettled(url.servers.map((server) => isLeading(server as Address)));
+  const failures = results.flatMap((result) => (result.status === "rejected" ? [result.reason] : []));
+  if (failures.some((error) => isReply(error) && error.message.startsWith("NOPERM")))
+    log?.warn(
+      `writes to Redis at ${url.label} can be lost if it connects during a failover; grant +sentinel|master on the Sentinels`,
+    );
+  return results.some((result) => result.status === "fulfilled" && result.value);
+}
+
+function openSentinel(settings: Settings, { username, password }: SentinelUrl, server: Address): Promise<Redis> {
+  return openServer({ ...settings, timeoutMs: SENTINEL_TIMEOUT_MS }, server, { username, password });
+}
+
 /** Throws the reason why the Sentinels named no primary, which ioredis does not report. */
 async function explainFailure(settings: Settings, sentinel: SentinelUrl): Promise<void> {
   const results = await Promise.allSettled(
@@ -109,11 +141,12 @@ async function explainFailure(settings: Settings, sentinel: SentinelUrl): Promis
   if (failures.length > 0) throw failures.find((failure) => !("syscall" in failure)) ?? failures[0];
 }
 
-async function checkSentinel(settings: Settings, { name, username, password }: SentinelUrl, server: Address) {
+async function checkSentinel(settings: Settings, sentinel: SentinelUrl, server: Address) {
+  const { name } = sentinel;
   const target = `the Redis Sentinel at ${formatAddress(server)}`;
   let client: Redis | undefined;
   try {
-    client = await openServer({ ...settings, timeoutMs: SENTINEL_TIMEOUT_MS }, server, { username, password });
+    client = await openSentinel(settings, sentinel, server);
     if ((await modeOf(client)) !== "sentinel") {
       const hint = "list the Sentinels, whose usual port is 26379, or use a redis:// URL";
       throw errors.UNAVAILABLE({ target, reason: "the server is not a Sentinel" }, { hint });

@@ -177,22 +177,23 @@ it("the documented permissions are enough for a cluster", async () => {
 });
 
 it.each([
-  ["+wait", []],
-  ["-wait", [expect.stringContaining("grant +wait")]],
-])("the documented permissions are enough for Sentinel, with %s", async (rule, warnings) => {
+  ["+wait", "+sentinel|master", []],
+  ["-wait", "+sentinel|master", [expect.stringContaining("grant +wait")]],
+  ["+wait", "-sentinel|master", [expect.stringContaining("grant +sentinel|master")]],
+])("the documented permissions are enough for Sentinel, with %s and %s", async (rule, sentinelRule, warnings) => {
   const user = uniqueName();
   const primary = sentinelClient();
   await primary.call("acl", ["SETUSER", user, "on", ">s3cret", `~${user}`, "+xadd", rule]);
   const first = sentinels[0] as Address;
   const rules = ["on", ">other", "+sentinel|get-master-addr-by-name", "+subscribe", "&+switch-master"];
-  await firstSentinel().call("acl", ["SETUSER", user, ...rules]);
+  await firstSentinel().call("acl", ["SETUSER", user, ...rules, sentinelRule]);
 
   const params = `sentinel_username=${user}&sentinel_password=other`;
   const url = `redis+sentinel://${user}:s3cret@${first.host}:${first.port}/${sentinel!.name}?${params}`;
   const { drain, log } = testBridge();
   await drain({ input: await rowsInput(numbers(20)), output: { redis: { url, stream: user } } });
   expect(await primary.xlen(user)).toBe(20);
-  expect(log.at("warn").filter((text) => text.includes("WAIT"))).toEqual(warnings);
+  expect(log.at("warn").filter((text) => text.includes("grant +"))).toEqual(warnings);
 });
 
 describe("under live traffic", () => {
@@ -310,6 +311,26 @@ describe("under live traffic", () => {
       await expect.poll(() => old.info("replication")).toContain("master_link_status:up");
     });
     expect(lost).toBe(0);
+  });
+
+  it("a sink that connects during a Sentinel failover loses nothing", async () => {
+    const old = nodeAt(await primaryPort());
+    await expect.poll(() => replicasOf(old)).toBe(2);
+    const [stream, rows] = [uniqueName(), numbers(20)];
+    const { redis: queue } = await rowsInput(rows);
+    const client = firstSentinel();
+    await expect.poll(() => client.call("sentinel", "failover", sentinel!.name)).toBe("OK");
+    // The promoted replica leaves about a second before Sentinel announces it.
+    await expect.poll(() => replicasOf(old), { interval: 10 }).not.toBe(2);
+
+    await testBridge().start({
+      input: { redis: { ...queue, delete_acked: true } },
+      output: { redis: { url: SENTINEL_URL, stream } },
+    });
+    await expect.poll(() => standalone.llen(queue.list)).toBe(0);
+    await expect.poll(() => old.info("replication")).toContain("master_link_status:up");
+    const entries = await sentinelClient().xrange(stream, "-", "+");
+    expect([...new Set(entries.map(([, fields]) => fields[1]))]).toEqual(rows);
   });
 
   it("a forced Sentinel failover loses nothing", async () => {
