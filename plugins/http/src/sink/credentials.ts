@@ -1,5 +1,5 @@
 import type { Target } from "@mqb/net/http-client";
-import { configuredValue, displayUrl, type Metadata } from "@mqb/sdk";
+import { configuredValue, displayUrl, type Metadata, type OpenContext } from "@mqb/sdk";
 import { stripCredentials } from "@mqb/sdk/unstable";
 import type { HttpConfig } from "../config.ts";
 import { urlOf } from "./target.ts";
@@ -14,14 +14,16 @@ export function hasLogin(config: HttpConfig, { login }: Target): boolean {
 }
 
 /** Whether every request of the output has a credential of any kind. */
-export function hasCredentials(config: HttpConfig, target: Target): boolean {
+export function hasCredentials(config: HttpConfig, target: Target, { redact }: OpenContext): boolean {
   const hasSecretHeader = Object.keys(config.custom_headers ?? {}).some((name) => !PUBLIC_HEADER.test(name));
-  return hasLogin(config, target) || hasSecretHeader || isSecretUrl(urlOf(config));
+  return hasLogin(config, target) || hasSecretHeader || isSecretUrl(urlOf(config), redact);
 }
 
 /** Whether a URL has a credential in its query, or a path segment that may be one, as a webhook does. */
-function isSecretUrl(template: string): boolean {
+function isSecretUrl(template: string, redact: OpenContext["redact"]): boolean {
   const url = template.replace(TEMPLATE_TOKEN, "template");
+  // The value of a secret file or variable is a credential, whatever its parameter is called.
+  if (redact && redact(url) !== url) return true;
   return stripCredentials("url", url) !== url || displayUrl(new URL(url)).includes("***");
 }
 

@@ -46,7 +46,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
       hasToken: config.oauth2 != null,
       forwarded: forwardedHeaders(config),
       forwardsAll: config.forward_headers === true,
-      hasCredentials: hasCredentials(config, target),
+      hasCredentials: hasCredentials(config, target, context),
     },
     dropped,
     new HeaderEncoder(context),

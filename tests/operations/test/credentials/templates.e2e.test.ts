@@ -45,3 +45,22 @@ it("an HTTP server receives a secret in a path, a query and a header as it is", 
   expect([decodeURIComponent(pathname), searchParams.get("q")]).toEqual([`/${SECRET}/1`, SECRET]);
   expect(headers.authorization).toBe(`Bearer ${SECRET}`);
 });
+
+it.each([
+  ["${file:secret}", undefined],
+  ["public", "root"],
+])("an HTTP output with ?k=%s forwards a sender's Sudo header as %s", async (value, sudo) => {
+  await using server = await httpStub(() => ({}));
+  const { folder, run } = await createWorkspace();
+  await folder.write("secret", "q8Zr/Tk2+Lm9xW==");
+  const route = {
+    input: { file: { path: "in.jsonl" } },
+    output: { http: { url: `${server.url}/hook?k=${value}` } },
+  };
+  await folder.write("in.jsonl", `${JSON.stringify({ message_id: "1", payload: "{}", metadata: { sudo: "root" } })}\n`);
+  await folder.write("config.yml", JSON.stringify({ routes: { r: route } }));
+
+  const { code, output } = await run(["run", "--drain", "--no-metrics"]);
+  expect(code, output).toBe(0);
+  expect(server.requests[0]!.headers["sudo"]).toBe(sudo);
+});
