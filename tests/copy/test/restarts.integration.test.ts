@@ -70,7 +70,8 @@ it("continues each source after a restart with another target", { timeout: 600_0
       { from: SOURCES[source]![0], to: `${source}-${run}.jsonl`, startup_timeout_ms: 120_000 },
     ]);
     await shell.dir.write("routes.json", JSON.stringify({ routes: Object.fromEntries(routes) }));
-    return shell.start("mqb run -c routes.json");
+    // Another process may hold the default metrics port, and the warning about that names flags.
+    return shell.start("mqb run -c routes.json --no-metrics");
   }
 
   async function expectOnly(id: number, running: Awaited<ReturnType<typeof start>>): Promise<string> {
@@ -106,7 +107,8 @@ it("continues each source after a restart with another target", { timeout: 600_0
     expect(firstLog).toMatch(new RegExp(`no stored position.*"mqb.route.${name}_${source}"`));
     expect(secondLog).toMatch(new RegExp(`resuming.*"mqb.route.${name}_${source}"`));
   }
-  expect(firstLog + secondLog).not.toMatch(/this copy| --[a-z]/);
+  const linesAboutCopies = (firstLog + secondLog).split("\n").filter((line) => /this copy| --[a-z]/.test(line));
+  expect(linesAboutCopies).toEqual([]);
 });
 
 it("stops a copy that is stored under another host name, and shows both ways forward", async () => {
