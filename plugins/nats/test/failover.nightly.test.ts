@@ -82,16 +82,14 @@ await withServer("nats-node2", SURVIVOR, () => {
     const [source, target, reference] = [await create(), await create(), await create()];
     const core = freshName();
 
-    const [coreSink, eagerSink] = [new CollectingPublisher(), new CollectingPublisher()];
-    const sinks = fakePlugin({ sink: { publisher: () => coreSink }, eager: { publisher: () => eagerSink } });
-    const registry = createRegistry([plugin, sinks]);
+    const coreSink = new CollectingPublisher();
+    const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => coreSink } })]);
     const bridge = createBridge({ registry, log: recordingLogger() });
     const stream = (name: string) => ({ nats: { url: DOOMED, stream: name, subject: name } });
     const subscriber = { nats: { url: DOOMED, subject: core, no_jetstream: true, subscriber_mode: true } };
     for (const [name, config] of Object.entries({
       stream: { input: stream(source), output: stream(target) },
       core: { input: subscriber, output: { sink: {} } },
-      eager: { input: subscriber, output: { eager: {} }, reconnect_interval_ms: 100 },
     })) {
       const route = bridge.route(name, { ...config, startup_timeout_ms: 60_000 });
       onTestFinished(async () => void (await route.stop({ graceMs: 0 })));
@@ -136,10 +134,7 @@ await withServer("nats-node2", SURVIVOR, () => {
       return Math.round(performance.now() - killedAt);
     };
     const readCore = () => coreSink.messages.map((message) => message.text());
-    const readEager = () => eagerSink.messages.map((message) => message.text());
-    const resumedMs = await Promise.all(
-      [readTarget, readReference, readCore, readEager, () => coreReference].map(resumed),
-    );
+    const resumedMs = await Promise.all([readTarget, readReference, readCore, () => coreReference].map(resumed));
     await vi.waitFor(() => expect(confirmed.length).toBeGreaterThan(confirmedBefore + PHASE_MESSAGES), PATIENTLY);
     traffic.abort();
     await producing;
@@ -152,8 +147,7 @@ await withServer("nats-node2", SURVIVOR, () => {
       "JetStream, mqb": { ...compare(confirmed, await readTarget()), resumedMs: resumedMs[0] },
       "JetStream, nats.js": { ...compare(confirmed, await readReference()), resumedMs: resumedMs[1] },
       "core, mqb": { ...compare(published, readCore()), resumedMs: resumedMs[2] },
-      "core, mqb, reconnect_interval_ms 100": { ...compare(published, readEager()), resumedMs: resumedMs[3] },
-      "core, nats.js": { ...compare(published, coreReference), resumedMs: resumedMs[4] },
+      "core, nats.js": { ...compare(published, coreReference), resumedMs: resumedMs[3] },
     };
     console.table(results);
     expect(results["JetStream, mqb"].lost).toBe(0);

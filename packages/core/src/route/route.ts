@@ -77,6 +77,8 @@ const MAX_DRAIN_RECONNECTS = 10;
 /** Bounds for the retry interval during startup. */
 const START_BACKOFF_MS = { min: 10, max: 250 };
 const DEFAULT_GRACE_MS = 5000;
+/** A connection that ends sooner is followed by the backoff, however short `reconnect_interval_ms` is. */
+const MIN_STABLE_CONNECTION_MS = 1000;
 
 /**
  * A route outlives the call that starts it. In that call's async context, every handler would see its active span or its
@@ -109,6 +111,8 @@ export class RouteRun {
   private current: RouteState = "idle";
   private connection: Connection | undefined;
   private wasConnected = false;
+  /** The monotonic time at which the latest attempt connected, or `undefined` if it has not. */
+  private connectedAt: number | undefined;
   private readonly failIfStuck: boolean;
   private limitsRetries: boolean;
   private isPaused = false;
@@ -364,8 +368,8 @@ export class RouteRun {
         end = { reason: "failed", error: final };
         break;
       }
-      const delayMs = starting ? Math.max(0, Math.min(startPause, deadline - clock.monotonic())) : this.backoff.next();
-      await this.waitToReconnect(error, delayMs);
+      const startDelayMs = Math.max(0, Math.min(startPause, deadline - clock.monotonic()));
+      await this.waitToReconnect(error, starting ? startDelayMs : this.nextReconnectDelayMs());
     }
     if (this.plan.load && end.reason === "stopped")
       end = { reason: "failed", error: coreErrors.LOAD_DISCARDED({ reason: "the route was stopped" }) };
@@ -374,6 +378,20 @@ export class RouteRun {
     this.finish(end, reportStart);
     // A startup failure is reported to the caller of `start` instead.
     if (end.reason === "failed" && !starting) this.logFailure(end.error);
+  }
+
+  /**
+   * A source that is not durable, such as a core NATS subject, misses the messages that are sent while it is disconnected.
+   * Its first attempt after a stable connection is therefore immediate, because another node may be available.
+   */
+  private nextReconnectDelayMs(): number {
+    const { input, options } = this.plan;
+    const uptimeMs = this.connectedAt === undefined ? 0 : this.bridge.clock.monotonic() - this.connectedAt;
+    const wasStable = uptimeMs >= Math.max(MIN_STABLE_CONNECTION_MS, options.reconnectIntervalMs);
+
+    // The attempts of a drain are limited, and an immediate one would use up one of them.
+    if (wasStable && input.input!.redelivery !== "durable" && !this.limitsRetries) return 0;
+    return this.backoff.next();
   }
 
   private async waitToReconnect(error: unknown, delayMs: number): Promise<void> {
@@ -401,6 +419,7 @@ export class RouteRun {
   private async connectOnce(openMs: number, opened: (state: "running" | "standby") => void): Promise<PumpEnd> {
     const connection = new Connection(this.settings);
     this.connection = connection;
+    this.connectedAt = undefined;
     let end: PumpEnd;
     try {
       await connection.open(openMs, this.lastError, (reason) => {
@@ -413,6 +432,7 @@ export class RouteRun {
       });
       if (this.current === "standby") this.bridge.log.info(`route ${this.name} has taken over`);
       this.wasConnected = true;
+      this.connectedAt = this.bridge.clock.monotonic();
       this.limitsRetries ||= this.failIfStuck && connection.hasFiniteInput;
       this.settings.health.connected();
       this.lastError = undefined;

@@ -57,6 +57,35 @@ describe("a route that lost its connection", () => {
     await clock.run(route.stop());
   });
 
+  it.each([
+    { redelivery: "none", intervalMs: 5000, uptimeMs: 5000, pauses: ["0", "5000", "10000"] },
+    { redelivery: "in-process", intervalMs: 5000, uptimeMs: 5000, pauses: ["0", "5000", "10000"] },
+    { redelivery: "none", intervalMs: 5000, uptimeMs: 4999, pauses: ["5000", "10000", "10000"] },
+    { redelivery: "none", intervalMs: 100, uptimeMs: 999, pauses: ["100", "200", "400"] },
+    { redelivery: "durable", intervalMs: 5000, uptimeMs: 60_000, pauses: ["5000", "10000", "10000"] },
+  ] as const)(
+    "pauses for $pauses ms with redelivery $redelivery after a connection that lasted $uptimeMs ms",
+    async ({ redelivery, intervalMs, uptimeMs, pauses }) => {
+      vi.spyOn(Math, "random").mockReturnValue(0);
+      let disconnect = () => {};
+      const lasting = () => new Promise<never>((_, reject) => (disconnect = () => reject(outage)));
+      const { consumer } = connections([lasting], [outage], [outage]);
+      const { route, clock, log } = harness({
+        consumer,
+        input: { redelivery },
+        route: { reconnect_interval_ms: intervalMs },
+      });
+      await route.start();
+
+      await clock.advance(uptimeMs);
+      disconnect();
+      await clock.advance(60_000);
+
+      expect(log.at("warn").map((line) => /retrying in (\d+) ms/.exec(line)?.[1])).toEqual(pauses);
+      await clock.run(route.stop());
+    },
+  );
+
   it("logs the hint of an error that interrupts a running route", async () => {
     const limit = new MqbError("X", "connection", "too many", { hint: "raise the limit" });
     const { consumer } = connections([["a"], limit]);

@@ -116,6 +116,7 @@ function longForm(
 function explainPlan(plan: RoutePlan, { expansion }: ConfiguredRoute, now: number): z.input<typeof explanationSchema> {
   const { options, input, guarantee } = plan;
   const durable = input.input!.redelivery === "durable";
+  const firstAttempt = durable || options.exitOnEmpty ? "" : " (at once, if the connection was stable)";
   const { scaling = "independent" } = input.hints;
   return {
     description: options.description,
@@ -140,7 +141,7 @@ function explainPlan(plan: RoutePlan, { expansion }: ConfiguredRoute, now: numbe
       `A signal stops reading. Batches in flight get 5 s to finish, then the output is flushed and both endpoints close. Unfinished messages are ${durable ? "redelivered" : "lost"}.`,
     ],
     reconnect: [
-      `After a connection failure both endpoints are reopened, with a backoff that doubles from ${options.reconnectIntervalMs} ms to 10 s. Unacknowledged messages are ${durable ? "" : "not "}redelivered.`,
+      `After a connection failure both endpoints are reopened${firstAttempt}, with a backoff that doubles from ${options.reconnectIntervalMs} ms to 10 s. Unacknowledged messages are ${durable ? "" : "not "}redelivered.`,
     ],
   };
 }
