@@ -39,7 +39,7 @@ export async function openLake(
       prefix: options.prefix ?? "lake",
       isLocal: false,
       target: "the lake",
-      mode: "rolling",
+      mode: options.name_by === "source_position" ? "source_position" : "rolling",
       options: { format: "raw", extension: "jsonl", name_by: "auto", compression: "none", ...options },
       classify: (error) => classifyError(error, "the lake"),
     },

@@ -279,12 +279,20 @@ describe("stored positions", () => {
   });
 
   it.each([
-    ["the same id, whatever the timestamps", "1", 6, "dda"],
+    ["the same id", "1", 5, "dda"],
+    ["the same id and a log that was truncated and has grown again", "1", 6, "aaa"],
     ["another id and older timestamps", "2", 4, "aaa"],
   ])("recognize a stream with %s", async (_name, streamId, time, expected) => {
     const store = new MemoryStore();
     await write(store, at(partitionOf({ streamId: "1", latestTime: 5 }), [0, 1], 5));
     expect(await write(store, at(partitionOf({ streamId }), [0, 1, 2], time))).toBe(expected);
+  });
+
+  it("accept any timestamp at an offset that was never read from a stream with an id", async () => {
+    const store = new MemoryStore();
+    const partition = () => partitionOf({ streamId: "1", latestTime: 5 });
+    await write(store, at(partition(), [1, 2], 5));
+    expect(await write(store, [...at(partition(), [0], 9), ...at(partition(), [1, 2], 5)])).toBe("add");
   });
 
   it("skip a redelivery of a message in an open file", async () => {

@@ -49,7 +49,7 @@ export interface SourcePosition {
   readonly offset: bigint;
   /** The offset of the preceding message, if it is known that no message can appear between the two. */
   readonly previous?: bigint | undefined;
-  /** A timestamp that the source stores with the message. Without a `streamId`, a later one at a known offset reveals a recreated stream. */
+  /** A timestamp that the source stores with the message. A later one at a known offset reveals that the offset was reused. */
   readonly time?: number | undefined;
   /** For a change event: the table, if the result depends on the order of its changes. */
   readonly table?: string | undefined;

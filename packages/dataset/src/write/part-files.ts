@@ -11,7 +11,7 @@ import { DEDUPLICATED, errors, failed, freshId, hasTokens, type MessageBatch, ty
 import { statusOf } from "../status.ts";
 import { writeFile } from "./batch-files.ts";
 import { type FileSet, type Group, inParallel, type Output } from "./output.ts";
-import { TopicMarkers } from "./topic-markers.ts";
+import { TopicMarkers, withTopicId } from "./topic-markers.ts";
 
 /** The messages of one group while they are written. The indices of a `PartPlan` refer to `batch`. */
 interface Upload {
@@ -69,7 +69,8 @@ export class PartFiles implements FileSet {
       settle(upload, plan.covered, DEDUPLICATED);
       settle(upload, plan.withoutPosition, failed(formatErrors.POSITION_MISSING({})));
       const done = inParallel(plan.parts, async (part) => {
-        if (await this.writeFile(upload, partName(part, this.output.extension), part.indices)) this.covered.add(part);
+        const range = this.isListingDenied ? withTopicId(part, upload.batch.metadata(part.indices[0]!)) : part;
+        if (await this.writeFile(upload, partName(range, this.output.extension), part.indices)) this.covered.add(part);
         else this.listing = undefined;
       });
       this.uploading.set(done, plan.parts);

@@ -1,5 +1,5 @@
-import { nameHash } from "@mqb/formats";
-import { errors, type MessageBatch } from "@mqb/sdk";
+import { nameHash, type PartRange } from "@mqb/formats";
+import { errors, type MessageBatch, type Metadata } from "@mqb/sdk";
 import { STATE_FOLDER } from "../bucket.ts";
 import type { Storage } from "./storage.ts";
 
@@ -62,4 +62,14 @@ export class TopicMarkers {
     }
     this.keys.add(key);
   }
+}
+
+/**
+ * Adds the topic's id to the name of a part. An output that may not list its folder cannot find the markers, and would
+ * otherwise take the part of an earlier topic for its own.
+ * @param metadata That of one of the part's messages.
+ */
+export function withTopicId(range: PartRange, metadata: Metadata): PartRange {
+  const id = metadata.get(TOPIC_ID);
+  return id === undefined ? range : { ...range, topic: `${range.topic}-${nameHash(id)}` };
 }

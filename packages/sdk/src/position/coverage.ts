@@ -76,6 +76,10 @@ export class Coverage {
   /** Whether a message has an offset that was passed, but is newer than all that had been read by then. */
   contradicts({ offset, time }: SourcePosition): boolean {
     if (time === undefined || this.latestTime === undefined || time <= this.latestTime) return false;
+
+    // An id rules out a recreation, but not a log that lost its end and reused the offsets, as after an unclean leader
+    // election. Only the offsets that were read prove that, because timestamps need not ascend.
+    if (this.partition.streamId !== undefined) return this.hasAny(offset, offset + 1n);
     return this.end !== undefined && offset < this.end;
   }
 
@@ -130,8 +134,7 @@ export class Coverage {
     return JSON.stringify({
       incarnation,
       streamId,
-      // An id identifies the stream exactly, so the guess from timestamps ends once one is stored.
-      latestTime: streamId === undefined ? this.latestTime : undefined,
+      latestTime: this.latestTime,
       settledEnd: this.settledEnd?.toString(),
       settled: this.settled.toJSON(),
       written: Array.from(this.written, ([split, offsets]) => [split, offsets.toJSON()]),

@@ -48,7 +48,7 @@ export class SourcePositions {
   }
 }
 
-/** A sink recognizes a recreated topic by its id. Timestamps serve for brokers without ids, and for positions stored without one. */
+/** A sink recognizes a recreated topic by its id. Timestamps reveal a truncated log, and serve for brokers without ids. */
 class Assignment implements SourcePartition {
   readonly id: string;
   readonly streamId: string | undefined;
