@@ -92,7 +92,9 @@ async function redisCommand(...words: string[]): Promise<void> {
 
 async function rabbitmqCall(call: string): Promise<void> {
   const [command, ...options] = requiredEnv("MQB_TEST_RABBITMQ_CALL").split(" ");
-  const running = run(command!, [...options, "-e"]);
+  // By default, every erl_call has the node name c17. It cannot connect until the server has noticed the exit of the previous one.
+  const nodeName = `test_${randomBytes(8).toString("hex")}`;
+  const running = run(command!, [...options, "-h", nodeName, "-e"]);
   running.child.stdin!.end(`rabbit_auth_backend_internal:${call}.\n`);
   expect((await running).stdout.trim()).toBe("{ok, ok}");
 }
