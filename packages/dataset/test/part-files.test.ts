@@ -28,6 +28,14 @@ describe("part files of a recreated topic", () => {
     await expect(archive(store, "second", "new")).rejects.toThrow("the topic was recreated");
   });
 
+  it("are still rejected after a run that could not list the folder", async () => {
+    const store = new MemoryStore();
+    await archive(store, "first", "old");
+    await archive(store, "second", "new", denyListing);
+
+    await expect(archive(store, "second", "new")).rejects.toThrow("the topic was recreated");
+  });
+
   it("get names of their own if the folder cannot be listed, and a replay is still skipped", async () => {
     const store = new MemoryStore();
     await archive(store, "first", "old", denyListing);

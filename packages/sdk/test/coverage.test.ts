@@ -1,6 +1,6 @@
-import type { OffsetRange, SourcePosition } from "@mqb/core/plugin";
+import type { OffsetRange, SourcePartition, SourcePosition } from "@mqb/core/plugin";
 import { integer, randomFrom } from "@mqb/testkit";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Coverage } from "../src/position/coverage.ts";
 import { OffsetSet } from "../src/position/offset-set.ts";
 
@@ -76,4 +76,42 @@ it("uncovers the later messages of a sequence when an earlier one is written lat
     false,
     true,
   ]);
+});
+
+describe("a log that lost its end and has grown again", () => {
+  /** A reader that began at offset 0, has acked up to `settledEnd`, and has read a message with `latestTime`. */
+  function readerAt(settledEnd: bigint, latestTime: number): SourcePartition {
+    return { id: "p", streamId: "topic", latestTime, settled: { from: 0n, to: settledEnd } };
+  }
+
+  it("is noticed after a replayed batch was stored while newer messages were read ahead", () => {
+    const original = new Coverage(readerAt(100n, 5), undefined).serialize();
+
+    const partition = readerAt(50n, 9);
+    const afterReplay = new Coverage(partition, original).serialize();
+
+    expect(new Coverage(partition, afterReplay).contradicts({ partition, offset: 90n, time: 9 })).toBe(true);
+  });
+
+  it("is not suspected because of a newer message that was acked without a write", () => {
+    const original = new Coverage(readerAt(100n, 5), undefined).serialize();
+
+    const partition = readerAt(101n, 9);
+    const afterFilter = new Coverage(partition, original).serialize();
+
+    expect(new Coverage(partition, afterFilter).contradicts({ partition, offset: 100n, time: 9 })).toBe(false);
+  });
+
+  it.each(["add", "merge"] as const)("is not suspected because of a newer message that %s has covered", (method) => {
+    const original = new Coverage(readerAt(100n, 5), undefined).serialize();
+
+    const partition = readerAt(100n, 9);
+    const position = { partition, offset: 100n, time: 9 };
+    const coverage = new Coverage(partition, original);
+    const written = method === "add" ? coverage : new Coverage(partition, undefined);
+    written.add(position, undefined);
+    if (method === "merge") coverage.merge(written);
+
+    expect(new Coverage(partition, coverage.serialize()).contradicts(position)).toBe(false);
+  });
 });

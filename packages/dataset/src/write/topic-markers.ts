@@ -46,14 +46,15 @@ export class TopicMarkers {
     // Other outputs may archive a topic with this name below the same root.
     const stem = `${this.prefix}${nameHash(`${prefix.slice(root.length)} ${extension} ${topic}`)}-`;
     const key = stem + encodeURIComponent(id);
-    if (this.keys.has(key)) return;
 
-    const other = [...this.keys].find((known) => known.startsWith(stem));
+    // A run that could not list the folder may have added this topic's marker next to that of an earlier one.
+    const other = [...this.keys].find((known) => known !== key && known.startsWith(stem));
     if (other !== undefined) {
       const reason = `its part files are of another topic named "${topic}", which had the same offsets; the topic was recreated, or is on another cluster`;
       const hint = `write to another folder, or move that topic's part files away and delete ${other.slice(root.length)}`;
       throw errors.INVALID_CONFIG({ target, reason }, { hint });
     }
+    if (this.keys.has(key)) return;
 
     try {
       await bucket.write(key, Buffer.alloc(0), null, signal);

@@ -1,4 +1,4 @@
-import type { SourcePartition, SourcePosition, StoredOffsets } from "@mqb/core/plugin";
+import type { OffsetRange, SourcePartition, SourcePosition, StoredOffsets } from "@mqb/core/plugin";
 import { OffsetSet } from "./offset-set.ts";
 
 /** The stored form of a `Coverage`. */
@@ -38,7 +38,9 @@ export class Coverage {
   /** The end of all offsets that were stored. */
   private readonly end: bigint | undefined;
   private settledEnd: bigint | undefined;
+  /** No covered message has a later timestamp. */
   private latestTime: number | undefined;
+  private hasNewWrites = false;
 
   /** @param text The result of `serialize`. It is ignored if it belongs to another incarnation. */
   constructor(partition: SourcePartition, text: string | undefined) {
@@ -90,6 +92,7 @@ export class Coverage {
     if (part) written.add(partKey(offset, part.index), partKey(offset, part.index + 1));
     else written.add(previous === undefined ? offset : previous + 1n, offset + 1n);
     if (sequence !== undefined) this.last.set(sequence, offset);
+    this.hasNewWrites = true;
   }
 
   /** Whether this covers any message that `other` has as written. */
@@ -110,13 +113,20 @@ export class Coverage {
       const written = this.written.get(split) ?? new OffsetSet();
       this.written.set(split, written);
       for (const { from, to } of offsets.ranges()) written.add(from, to);
+      this.hasNewWrites = true;
     }
   }
 
   /** Takes over the acked prefix of the source. */
   advance(): void {
     const { latestTime, settled } = this.partition;
-    if (latestTime !== undefined) this.latestTime = Math.max(latestTime, this.latestTime ?? latestTime);
+
+    // The source reads ahead, so during a replay its time can be that of a message at a reused offset. Storing that time
+    // would hide the message from `contradicts`, so the time only moves when more messages are covered.
+    if (latestTime !== undefined && (this.hasNewWrites || (settled && !this.covers(settled)))) {
+      this.latestTime = Math.max(latestTime, this.latestTime ?? latestTime);
+    }
+
     if (settled) {
       // An earlier reader has settled what it wrote before this one's first offset.
       const earlier = this.writtenSpan();
@@ -140,6 +150,15 @@ export class Coverage {
       written: Array.from(this.written, ([split, offsets]) => [split, offsets.toJSON()]),
       last: Array.from(this.last, ([sequence, offset]) => [sequence, `${offset}`]),
     } satisfies Stored);
+  }
+
+  /** Whether every offset of a range is settled or written. */
+  private covers(range: OffsetRange): boolean {
+    const uncovered = new OffsetSet();
+    uncovered.add(range.from, range.to);
+    for (const { from, to } of this.settled.ranges()) uncovered.delete(from, to);
+    for (const { from, to } of this.written.get(WHOLE)?.ranges() ?? []) uncovered.delete(from, to);
+    return uncovered.span === undefined;
   }
 
   private settle(from: bigint, to: bigint): void {
