@@ -204,6 +204,16 @@ await withKafka(() => {
       expect(await drain(topic)).toEqual(["d"]);
     });
 
+    it("continues at the oldest record when its offset is past the end of the log", LONG, async () => {
+      const topic = await topicOf(["a", "b"]);
+      await withAdmin((admin) =>
+        admin.setOffsets({ groupId: topic, topic, partitions: [{ partition: 0, offset: "5" }] }),
+      );
+
+      expect(await drain(topic)).toEqual(["a", "b"]);
+      expect(await committedTotal(topic)).toBe(2);
+    });
+
     it("reads several topics in one group", LONG, async () => {
       const [one, two] = [await topicOf(["a"]), await topicOf(["b"])];
       const received = await receiveAll(

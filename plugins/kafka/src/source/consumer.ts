@@ -1,5 +1,3 @@
-import { isError, logStart } from "@mqb/sdk/unstable";
-import { ASSIGNED } from "./backlog.ts";
 import {
   type Consumer,
   type Delivery,
@@ -11,15 +9,17 @@ import {
   type OpenContext,
   sessionKey,
 } from "@mqb/sdk";
+import { isError, logStart } from "@mqb/sdk/unstable";
 import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { OUTPUT_TOPICS } from "../output-topics.ts";
-import { type TransactionLink, TRANSACTION_LINK } from "../transaction-source.ts";
+import { TRANSACTION_LINK, type TransactionLink } from "../transaction-source.ts";
 import { Codecs } from "../wire/codecs.ts";
 import type { FieldOptions } from "../wire/fields.ts";
 import { TOMBSTONE } from "../wire/names.ts";
 import { AssignedPartitions, toBatch } from "./assigned.ts";
+import { ASSIGNED } from "./backlog.ts";
 import { type Commits, MemberCommits } from "./commits.ts";
 import { Fetcher, type FetchHost, pollHighWatermarks } from "./fetcher.ts";
 import { type ConsumerSettings, Generations } from "./generations.ts";
@@ -142,6 +142,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       subscription: this.subscription,
       signal: stopping.signal,
       isStopped: () => this.isStopped,
+      outOfRange: (partition) => this.outOfRange(partition),
       onStart(offsets) {
         if (!settings.startsAtGroupOffsets || offsets.length === 0) return;
         const resumes = offsets.every(({ isNew }) => isNew) ? undefined : "at the committed offsets";

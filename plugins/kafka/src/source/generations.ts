@@ -9,7 +9,7 @@ import type { GenerationEnd, Joined } from "./group.ts";
 import { offsetTag } from "./incarnation.ts";
 import type { Membership } from "./membership.ts";
 import { findNewest } from "./newest.ts";
-import type { TopicPartition } from "./offsets.ts";
+import { LATEST, listOffsets, type TopicPartition } from "./offsets.ts";
 import { Partition } from "./partition.ts";
 import { findStartOffsets, isMovingStart, type Start, type StartOffset } from "./start-offsets.ts";
 import type { Subscription } from "./subscription.ts";
@@ -54,6 +54,8 @@ export interface GenerationsHost {
   readonly isStopped: () => boolean;
   /** Called with the offsets at which newly assigned partitions start. */
   readonly onStart?: (offsets: readonly StartOffset[]) => void;
+  /** Resets a partition whose offset does not exist. */
+  readonly outOfRange: (partition: Partition) => Promise<void>;
   /** Called when partitions are assigned. */
   readonly onAssigned: () => void;
   /** Called when a rebalance starts. Nothing is delivered until `onAssigned`. */
@@ -232,19 +234,41 @@ export class Generations {
     const { settings, draining, assigned, subscriberPositions, commits } = this.host;
     const newestEnds = await this.startAtNewest(locations);
     const startOffsets = await this.startOffsetsOf(locations);
-    if (this.host.isStopped()) return;
+    const pastEnd = await this.findPastEnd(startOffsets);
     for (const { topic, partition: number, position, end, isNew, incarnation } of startOffsets) {
       const partition = new Partition(topic, number, position, incarnation);
+      const isPastEnd = pastEnd.has(partition.key);
+      if (isPastEnd) await this.host.outOfRange(partition);
+      if (this.host.isStopped()) return;
+
       if (draining) partition.end = newestEnds?.get(partition.key) ?? end;
       partition.omitsNewer = settings.isReadOnly || newestEnds !== undefined;
       assigned.add(partition);
       if (subscriberPositions) subscriberPositions.set(partition.key, partition.settled);
-      else if (isNew && isMovingStart(settings.start) && !settings.isReadOnly) {
+      else if ((isPastEnd || (isNew && isMovingStart(settings.start))) && !settings.isReadOnly) {
         // Commit the start offset, or a restart would skip the records that arrive before the first commit.
         partition.committed = -1;
         commits.add(partition);
       }
     }
+  }
+
+  /**
+   * Returns the keys of a drain's partitions that would start after the end of their log, which has then lost records. A drain
+   * does not fetch such a partition, so the broker would never report that its offset is out of range.
+   */
+  private async findPastEnd(startOffsets: readonly StartOffset[]): Promise<ReadonlySet<string>> {
+    const pastEnd = new Set<string>();
+    const suspects = startOffsets.filter(({ position, end }) => end !== undefined && position > end);
+    if (suspects.length === 0) return pastEnd;
+
+    // `until` and open transactions end a drain before the end of the log.
+    const logEnds = await listOffsets(this.host.client, suspects, LATEST, false, this.host.signal);
+    for (const { topic, partition, position } of suspects) {
+      const key = partitionKey(topic, partition);
+      if (position > (logEnds.get(key) ?? position)) pastEnd.add(key);
+    }
+    return pastEnd;
   }
 
   private async startOffsetsOf(locations: readonly TopicPartition[]): Promise<StartOffset[]> {
