@@ -2403,6 +2403,9 @@ importers:
 
   plugins/verify:
     dependencies:
+      '@mqb/cdc':
+        specifier: workspace:*
+        version: link:../../packages/cdc
       '@mqb/host':
         specifier: workspace:*
         version: link:../../packages/host

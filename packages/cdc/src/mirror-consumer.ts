@@ -12,12 +12,13 @@ import {
   once,
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
-import { compareTables, MIRROR_TARGETS, sourceTableName } from "@mqb/sql";
+import { compareTables, sourceTableName } from "@mqb/sql";
 import { DEFAULT_REFRESH_INTERVAL_MS } from "./config.ts";
 import { cdcErrors } from "./errors.ts";
 import type { ChangeFilter } from "./log-consumer.ts";
 import { type MirrorContext, MirrorCopy } from "./mirror-copy.ts";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
+import { mirrorTargets, skipsReplays } from "./sink/target.ts";
 import type { SnapshotConsumer, SnapshotReader } from "./snapshot-consumer.ts";
 import type { StreamConsumer } from "./stream-consumer.ts";
 
@@ -166,7 +167,7 @@ export class MirrorConsumer implements Consumer {
 
   private async start(): Promise<void> {
     const { source, state, context } = this.setup;
-    for (const target of MIRROR_TARGETS.of(context)) {
+    for (const target of mirrorTargets(context)) {
       target.origin = this.setup.origin;
       target.onStale = () => this.scheduleRefresh(STALE_REFRESH_MS);
       target.mayBeReplayed = (name) => state.mayOverlap(name, this.stream?.log.confirmed ?? 0n);
@@ -254,16 +255,10 @@ export class MirrorConsumer implements Consumer {
     };
   }
 
-  /** Whether the sinks skip a replayed change, so that it cannot duplicate a row that has no key. */
-  private get skipsReplays(): boolean {
-    const targets = [...MIRROR_TARGETS.of(this.setup.context)];
-    return targets.length > 0 && targets.every(({ storesPositions }) => storesPositions);
-  }
-
   /** A batch that was written after a nack is redelivered, which would duplicate rows that have no key. */
   private async invalidateKeylessTables(): Promise<void> {
     const keyless = this.tables.filter(({ hasKey }) => !hasKey);
-    if (keyless.length === 0 || (this.stream && this.skipsReplays)) return;
+    if (keyless.length === 0 || (this.stream && skipsReplays(this.setup.context))) return;
     for (const table of keyless) this.setup.state.invalidate(table, "it has no key, and a batch overtook a failed one");
     await this.setup.state.save();
     throw new Error("a batch overtook a failed one, so the tables without a key are copied again");
@@ -343,12 +338,12 @@ export class MirrorConsumer implements Consumer {
   }
 
   private async openStream(): Promise<void> {
-    const { source, state } = this.setup;
-    const { skipsReplays } = this;
+    const { source, state, context } = this.setup;
+    const sinksSkipReplays = skipsReplays(context);
     const transaction = { position: -1n, keylessEvents: new Map<string, number>() };
     const skips: ChangeFilter = (table, position) => {
       if (state.includes(table, position)) return (this.hasSkipped = true);
-      if (skipsReplays || table.keyColumns.length > 0) return false;
+      if (sinksSkipReplays || table.keyColumns.length > 0) return false;
       // A restart replays a transaction from its start, which duplicates keyless rows unless the sink recognizes them.
       if (transaction.position !== position) transaction.keylessEvents.clear();
       transaction.position = position;
@@ -367,11 +362,11 @@ export class MirrorConsumer implements Consumer {
     return this.refreshes.run(async () => {
       this.tables = (await source.listTables()).toSorted(compareTables);
       for (const table of state.reconcile(this.tables)) {
-        for (const target of MIRROR_TARGETS.of(context)) await target.addColumns(sourceTableName(table));
+        for (const target of mirrorTargets(context)) await target.addColumns(sourceTableName(table));
         state.accept(table);
       }
       const complete = new Map(this.tables.filter((t) => state.isComplete(t)).map((t) => [sourceTableName(t), t]));
-      for (const target of MIRROR_TARGETS.of(context))
+      for (const target of mirrorTargets(context))
         for (const [name, reason] of await target.staleTables([...complete.keys()]))
           state.invalidate(complete.get(name)!, reason);
       await state.save();

@@ -1,7 +1,8 @@
 import type { OpenContext } from "@mqb/sdk";
-import { MIRROR_TARGETS, sourceTableName } from "@mqb/sql";
+import { sourceTableName } from "@mqb/sql";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
 import { CopyPartition } from "./partition.ts";
+import { mirrorTargets } from "./sink/target.ts";
 import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
 
 export type MirrorContext = Pick<OpenContext, "clock" | "deferredAcks" | "log" | "local" | "route">;
@@ -58,7 +59,7 @@ export class MirrorCopy {
     else context.log.warn(`copying ${name} again: ${reason}`);
     // Rows from two snapshots could not be reconciled with one stream.
     const truncate = !isFirst;
-    for (const target of MIRROR_TARGETS.of(context)) await target.beginCopy(name, isFirst);
+    for (const target of mirrorTargets(context)) await target.beginCopy(name, isFirst);
     state.invalidate(table, "its copy was interrupted");
     await state.save();
     const consumer = new SnapshotConsumer({
@@ -77,7 +78,7 @@ export class MirrorCopy {
 
   private async commit(table: MirrorTable): Promise<void> {
     const { reader, state, context } = this;
-    for (const target of MIRROR_TARGETS.of(context)) await target.commitCopy();
+    for (const target of mirrorTargets(context)) await target.commitCopy();
     state.complete(table, reader.position, reader.upperBound);
     await state.save();
     this.copied.push(sourceTableName(table));

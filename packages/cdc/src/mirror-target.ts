@@ -6,10 +6,10 @@ import {
   findSwitchover,
   MARKER_TABLE,
   mirrorName,
-  MIRROR_TARGETS,
   quoteString,
   type SourceTable,
   sourceTableName,
+  TABLE_SINKS,
 } from "@mqb/sql";
 import type { CaptureConfig } from "./config.ts";
 import { cdcErrors } from "./errors.ts";
@@ -41,8 +41,8 @@ export async function rejectSelfMirror(
   await execute(lock.take(id));
   const names = tables.map(sourceTableName);
   const folded = new Set(names.map((name) => name.toLowerCase()));
-  for (const target of MIRROR_TARGETS.of(context)) {
-    const [row] = target.dialect === lock.dialect ? await target.database.execute(lock.probe(id), []) : [];
+  for (const target of TABLE_SINKS.of(context)) {
+    const [row] = target.database.dialect === lock.dialect ? await target.database.execute(lock.probe(id), []) : [];
     if (!row) continue;
     for (const { schema = String(row[0]), table } of names.map(target.tableFor))
       if (folded.has(`${schema}.${table}`.toLowerCase())) throw cdcErrors.SELF_MIRROR({ table: `${schema}.${table}` });
@@ -61,7 +61,7 @@ export async function rejectSwitchedOver(
   tables: readonly SourceTable[] = [],
 ): Promise<void> {
   const mirror = mirrorName(owner, target);
-  for (const { database, tableFor } of MIRROR_TARGETS.of(context)) {
+  for (const { database, tableFor } of TABLE_SINKS.of(context)) {
     const marker = await findSwitchover(database, mirror, tables.map(sourceTableName).map(tableFor));
     if (!marker) continue;
     const error = cdcErrors.SWITCHED_OVER(

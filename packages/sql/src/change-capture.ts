@@ -1,13 +1,12 @@
 import { hash } from "node:crypto";
 import type { FindService } from "@mqb/core/plugin";
-import { type InputCapabilities, routeKey } from "@mqb/sdk";
+import type { InputCapabilities } from "@mqb/sdk";
 import { isRoutePosition } from "@mqb/sdk/commands";
 import { SOURCE_SNAPSHOT } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "./config.ts";
-import type { ChangeCapture, ChangeSettings, Dialect, SqlDatabase, SqlDriver } from "./contract.ts";
+import type { ChangeCapture, ChangeSettings, SqlDriver } from "./contract.ts";
 import { driverFor } from "./database.ts";
 import { invalidConfig } from "./errors.ts";
-import type { TableName } from "./table-name.ts";
 
 /** The capabilities of a change source, which may read a snapshot first. */
 export function changeCapabilities({ hasSnapshot }: { readonly hasSnapshot: boolean }): Partial<InputCapabilities> {
@@ -76,41 +75,3 @@ export function slotFor(id: string): string {
   const isUnchanged = /^mqb-route-[a-z0-9_]{1,45}$/.test(id);
   return isUnchanged ? sanitized : `${sanitized.slice(0, 46)}_${hash("sha256", id).slice(0, 8)}`;
 }
-
-/**
- * An open SQL sink, as the mirror source of the same route sees it. Source tables are named as in `mqb.change.table`.
- * `beginCopy` and `commitCopy` are called only while no message is in flight. The other methods may overlap a send.
- */
-export interface MirrorTarget {
-  readonly database: SqlDatabase;
-  readonly dialect: Dialect;
-  /** Returns the table that receives the changes of a source table. */
-  readonly tableFor: (source: string) => TableName;
-  /** The sink skips replayed changes by their position, so they cannot duplicate rows that have no key. */
-  readonly storesPositions: boolean;
-  /**
-   * Returns, with the reason, those of `sources` that need a new copy: the target table is missing, a change showed that
-   * it has diverged, or a repair was requested. A table stays listed, also after a restart, until a copy is committed.
-   */
-  staleTables(sources: readonly string[]): Promise<ReadonlyMap<string, string>>;
-  /** Set by the source: its server and database, without credentials. It tells two mirrors into one table apart. */
-  origin?: string | undefined;
-  /** Set by the source. The sink calls it when it has marked a table as stale. */
-  onStale?: (() => void) | undefined;
-  /** Set by the source. Whether the copy of a table may already include the changes in flight, so that they prove no divergence. */
-  mayBeReplayed?: ((source: string) => boolean) | undefined;
-  /**
-   * Announces that all messages until `commitCopy` belong to a copy of this table: a truncate event if one is needed, and
-   * then its rows. The description of the input is stable meanwhile. If a `switch` or filter sends the sink none of them,
-   * it changes its table only if that holds an earlier copy. Another `beginCopy`, or closing the sink, discards the copy.
-   * @param isFirst This mirror has never started a copy of the table.
-   */
-  beginCopy(source: string, isFirst: boolean): Promise<void>;
-  /** Replaces the table's rows with the copy, atomically. */
-  commitCopy(): Promise<void>;
-  /** The source table has gained columns that are NULL in all rows. Adds them, or marks the table as stale. */
-  addColumns(source: string): Promise<void>;
-}
-
-/** The SQL sinks of a route. Each registers itself while it is open, which begins before the source opens. */
-export const MIRROR_TARGETS = routeKey<Set<MirrorTarget>>("@mqb/sql mirror targets", () => new Set());

@@ -6,7 +6,7 @@ import { codeOf, resumeCursor } from "@mqb/sdk";
 import { isRoutePosition, type RawConfig, type RetainedLog, withLoadMode } from "@mqb/sdk/commands";
 import { CHANGE_METADATA, JSON_NULLS } from "@mqb/sdk/tables";
 import { changeCapabilities, changesOf, slotFor } from "./change-capture.ts";
-import { check } from "./check.ts";
+import { check } from "./check/check.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 import { copy, traits } from "./copy.ts";
 import { errors, invalidConfig } from "./errors.ts";
@@ -16,7 +16,7 @@ import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
 import { ROUTE_SOURCE } from "./route-source.ts";
 import { replayCapabilities } from "./sink/idempotence.ts";
-import { changeModeOf, isLoad, isMirror, isTemplated, storedPositionsOf } from "./sink/mode.ts";
+import { changeModeOf, isLoad, followsSourceTables, isTemplated, storedPositionsOf } from "./sink/mode.ts";
 import { STATE_TABLE } from "./state/state-store.ts";
 import { isOutbox, isQueue } from "./statement/select.ts";
 import { outputDefaults } from "./uri.ts";
@@ -50,7 +50,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
       messaging: { destination: config.table },
       batchedReplies: config.lookup_query != null,
       // Each batch is one transaction.
-      ...((config.columns === "detect" || isMirror(config)) && { defaultBatchSize: 8192 }),
+      ...((config.columns === "detect" || followsSourceTables(config)) && { defaultBatchSize: 8192 }),
     }),
     open: openOutput,
   },
@@ -166,7 +166,10 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
   // With `exactly_once`, `idempotent` names the position, and so does not reveal that rows are replaced.
   const hidesKey = config.exactly_once && isUpsert(config);
   const isSequential =
-    (storesPositions ?? load) !== undefined || appliesChanges || config.columns === "detect" || isMirror(config);
+    (storesPositions ?? load) !== undefined ||
+    appliesChanges ||
+    config.columns === "detect" ||
+    followsSourceTables(config);
   return {
     appliesChanges,
     confirms: true,

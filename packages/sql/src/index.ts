@@ -1,8 +1,8 @@
-export { changeCapabilities, DEFAULT_SLOT, MIRROR_TARGETS, slotEffect, slotFor } from "./change-capture.ts";
-export { type SqlxConfig, type SqlxOptions, sqlxSchema } from "./config.ts";
+export { changeCapabilities, DEFAULT_SLOT, slotEffect, slotFor } from "./change-capture.ts";
+export { keyNames, type SqlxConfig, type SqlxOptions, sqlxSchema } from "./config.ts";
 export type * from "./contract.ts";
 export { requireFilePerTable } from "./copy.ts";
-export { CopyBatch, copyColumnOf, isCopyPipeOffered, linesOf } from "./copy-pipe.ts";
+export { CopyBatch, changeMetadata, copyColumnOf, copyLinesOf, isCopyPipeOffered, linesOf } from "./copy-pipe.ts";
 export { driverFor, requiringTable, settingsOf, toDescription } from "./database.ts";
 export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors, invalidConfig, rejected, rejectedStatement } from "./errors.ts";
@@ -12,12 +12,27 @@ export { afterGrace, endPool, IDLE_LEASE_SECONDS, poolTimeout, unavailable } fro
 export { IDLE_TRANSACTION_SECONDS, Reservation } from "./reservation.ts";
 export { type ConnectionWatch, type RowQuery, type ServerSession, SessionMonitor } from "./sessions.ts";
 export { storageOf } from "./sink/cast.ts";
-export type { ForeignKey, LoadPlan, TableChanges } from "./sink/load/contract.ts";
+export { ColumnMap, UNNAMED_COLUMN } from "./sink/column-map.ts";
+export type { ForeignKey, LoadPlan, TableChanges, TableLoad } from "./sink/load/contract.ts";
 export type { LoadJob } from "./sink/load/load-job.ts";
-export { TableRegistry } from "./sink/mirror/registry.ts";
+export { beginLoad } from "./sink/load/table-load.ts";
+export { followsSourceTables } from "./sink/mode.ts";
+export type { TableSetup } from "./sink/open-table.ts";
 export { PositionTable } from "./sink/position/position-table.ts";
+export { writeUncovered } from "./sink/position/positioned-write.ts";
 export { copyVerbatim, isInteger } from "./sink/row-text.ts";
-export { OWNER_MARK } from "./sink/schema/ddl.ts";
+export { OWNER_MARK, TableDdl, type TableDefinition } from "./sink/schema/ddl.ts";
+export { hasUniqueKey, sameNames } from "./sink/schema/keys.ts";
+export { ColumnNames } from "./sink/schema/names.ts";
+export { type TableRecord, TableRegistry } from "./sink/schema/registry.ts";
+export { TableSchema } from "./sink/schema/table-schema.ts";
+export {
+  type ChangeSink,
+  type ManagedTable,
+  type SinkController,
+  TABLE_SINKS,
+  type TableSink,
+} from "./sink/table-sink.ts";
 export { type Conversion, type Conversions, conversionsOf, convertValue } from "./sink/unstorable.ts";
 export { readText, wellFormed } from "./sink/values.ts";
 export { claimMethods, queueTypes, retryOnDeadlock } from "./source/claims.ts";

@@ -10,7 +10,6 @@ import {
   wrapPublisher,
 } from "@mqb/sdk";
 import { CHANGE_METADATA, type ChangeMode, changeToApply, declareEmptiness, declareUpserts } from "@mqb/sdk/tables";
-import { type MirrorTarget, MIRROR_TARGETS } from "./change-capture.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { SchemaDialect } from "./contract.ts";
 import { changeMetadata, offerCopyPipe } from "./copy-pipe.ts";
@@ -20,15 +19,15 @@ import { tableLocation } from "./identity.ts";
 import { ROUTE_SOURCE } from "./route-source.ts";
 import { lacksRows } from "./sink/emptiness.ts";
 import { loadedTable, openLoad } from "./sink/load/load-publisher.ts";
-import { MirrorSink, passiveTarget } from "./sink/mirror/mirror-sink.ts";
-import { TableRegistry } from "./sink/mirror/registry.ts";
-import { changeModeOf, isLoad, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
+import { changeModeOf, isLoad, followsSourceTables, isTemplated, writesColumns } from "./sink/mode.ts";
 import { openTable, type TableState, upsertsRows } from "./sink/open-table.ts";
 import { offersCopyPipe } from "./sink/pipe.ts";
 import { PositionStore } from "./sink/position/position-store.ts";
 import { RoutingPublisher, type RoutingSetup } from "./sink/routing-publisher.ts";
 import { nameProblem } from "./sink/schema/names.ts";
+import { TableRegistry } from "./sink/schema/registry.ts";
 import { reconcileSequences } from "./sink/sequences.ts";
+import { ChangeSink, TABLE_SINKS, type TableSink } from "./sink/table-sink.ts";
 import { mirrorTableName, parseTableName, type TableName, tryParseTableName } from "./table-name.ts";
 
 const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
@@ -61,22 +60,23 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     throw error;
   });
   const database = positions?.connection ?? shared.value;
-  let mirror: MirrorSink | undefined;
-  let registered: MirrorTarget | undefined;
+  let changes: ChangeSink | undefined;
+  let registered: TableSink | undefined;
   const sequenceTables = new Map<string, TableName>();
   const release = async (): Promise<void> => {
-    if (registered) MIRROR_TARGETS.of(context).delete(registered);
+    if (registered) TABLE_SINKS.of(context).delete(registered);
     await positions?.close();
-    // Also after a failure, because the earlier batches are committed. The sequences of a mirror are set by its switchover.
-    if (!mirror || config.advance_sequences)
+    // Also after a failure, because the earlier batches are committed. A table that follows changes gets its sequences at the switchover.
+    if (!changes || config.advance_sequences)
       for (const table of sequenceTables.values()) await reconcileSequences(shared.value, table, config, context);
     return shared.release();
   };
   const open = (table: TableName) => {
-    if (config.advance_sequences && (isMirror(config) || isTemplated(config))) sequenceTables.set(table.written, table);
+    if (config.advance_sequences && (followsSourceTables(config) || isTemplated(config)))
+      sequenceTables.set(table.written, table);
     const setup = { config, context, database, pool: shared.value, dialect, table, release };
     return openTable(
-      { ...setup, target: `${target} ${table.written}`.trim(), mirrored: mirror?.mirrored(table) },
+      { ...setup, target: `${target} ${table.written}`.trim(), managed: changes?.controller?.manage(table) },
       states,
     );
   };
@@ -86,15 +86,15 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
       config.table == null ? { table: "", written: "" } : parseTableName(config.table, "table");
     let openTables: () => Publisher;
     let tables: Publisher;
-    if (isMirror(config) || isTemplated(config)) {
+    if (followsSourceTables(config) || isTemplated(config)) {
       const stopsAtFailure = context.stopsAtFailure === true;
       const validate = tableValidator(await shared.value.schemaDialect());
-      const routing = isMirror(config)
+      const routing = followsSourceTables(config)
         ? bySourceTable(context, mode, TableRegistry.forWrites(database, shared.value), dialect, target, validate)
         : byTemplate(config.table!, context, target, validate);
       const isRepeatable = mode === "apply" || config.key != null;
-      // Only a copy creates the table of a mirror.
-      const expected = async () => (mirror?.onStale ? [] : await routing.expected());
+      // A controller creates the tables itself.
+      const expected = async () => (changes?.controller ? [] : await routing.expected());
       tableFor = routing.tableOf ?? tableFor;
       openTables = () =>
         new RoutingPublisher({ ...routing, target, open, release, stopsAtFailure, isRepeatable, expected });
@@ -116,11 +116,11 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     const isTarget = writesColumns(config) && !isTemplated(config);
     if (isTarget && positions && mode === "apply") {
       const forget = ({ written }: TableName): void => void states.delete(written);
-      mirror = new MirrorSink({ config, context, database: shared.value, positions, tableFor, forget });
+      changes = new ChangeSink({ config, context, positions, tables, openTables, forget });
     }
-    if (isTarget) MIRROR_TARGETS.of(context).add((registered = mirror ?? passiveTarget(shared.value, tableFor)));
+    if (isTarget) TABLE_SINKS.of(context).add((registered = { database: shared.value, tableFor, changes }));
     if (!positions) return sequentialIfStopping(tables, context, target);
-    return mirror ? mirror.wrap(tables, openTables) : positions.wrap(tables);
+    return changes?.publisher ?? positions.wrap(tables);
   } catch (error) {
     await release();
     throw error;

@@ -1,6 +1,6 @@
 import type { CheckContext } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { check } from "../src/check.ts";
+import { check } from "../src/check/check.ts";
 import type { SqlxConfig } from "../src/config.ts";
 
 function codes(

@@ -3,7 +3,7 @@ import { type ChangeMode, changeMode } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 
 /** Whether the sink writes each change event to the table that the event names. */
-export function isMirror(config: SqlxConfig): boolean {
+export function followsSourceTables(config: SqlxConfig): boolean {
   return config.table == null && config.insert_query == null && config.lookup_query == null;
 }
 
@@ -14,7 +14,7 @@ export function isTemplated({ table }: SqlxConfig): boolean {
 
 /** Whether the sink may write fields to columns. */
 export function writesColumns(config: SqlxConfig): boolean {
-  return config.columns != null || isMirror(config);
+  return config.columns != null || followsSourceTables(config);
 }
 
 /** What the sink does with a change event. Only a sink that writes columns can apply one, by `key` or the primary key. */

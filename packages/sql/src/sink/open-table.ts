@@ -18,18 +18,19 @@ import { parseStatement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
 import { valueOptionsOf } from "../value-format.ts";
 import { type BatchWriter, rowWriter } from "./attempt.ts";
+import { ChangeWriter, hasChangeEvents } from "./changes/writer.ts";
 import { ColumnMap } from "./column-map.ts";
 import { ColumnRows } from "./column-rows.ts";
 import type { FieldTypes } from "./convert.ts";
 import { keyTokens } from "./idempotence.ts";
 import { lookupWriter } from "./lookup.ts";
-import { hasUniqueKey } from "./mirror/definition.ts";
-import { ChangeWriter, hasChangeEvents } from "./mirror/writer.ts";
 import { changeModeOf, isOneTimeCopy, storedPositionsOf, writesColumns } from "./mode.ts";
 import { allowsCopyPipe, CopyPipe } from "./pipe.ts";
 import { SqlPublisher } from "./publisher.ts";
 import { payloadRows } from "./rows.ts";
-import { type SchemaSetup, type SchemaState, TableSchema } from "./schema/table-schema.ts";
+import { hasUniqueKey } from "./schema/keys.ts";
+import type { SchemaSetup, SchemaState } from "./schema/setup.ts";
+import { TableSchema } from "./schema/table-schema.ts";
 import { type Loaded, SchemaCache } from "./schema-cache.ts";
 import { TokenValues, templateRows } from "./token-values.ts";
 import { conversionsOf, explainingRejections } from "./unstorable.ts";
@@ -103,14 +104,14 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
       describeInput: async () =>
         writesColumns(config) && config.auto_create_table && !state.schemaState.writes ? context.describeInput() : [],
       hasForeignKeys: async () =>
-        !setup.mirrored && (foreignKeys ??= (await database.describe(table))?.hasForeignKeys === true),
+        !setup.managed && (foreignKeys ??= (await database.describe(table))?.hasForeignKeys === true),
     },
   });
 }
 
-function isDuplicateWithoutKey({ config, mode, schemaState, mirrored }: Sink, error: unknown): boolean {
-  // A mirror's rows are distinct in the source, so an update would lose one.
-  if (mirrored || config.key != null || mode === "apply" || schemaState.writes !== "columns") return false;
+function isDuplicateWithoutKey({ config, mode, schemaState, managed }: Sink, error: unknown): boolean {
+  // A managed table's rows are distinct in the source, so an update would lose one.
+  if (managed || config.key != null || mode === "apply" || schemaState.writes !== "columns") return false;
   return codeOf(error) === commonErrors.REJECTED.code && DUPLICATE_ROW.test(describeError(error));
 }
 
@@ -265,18 +266,17 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     return async (batch, attempt) => ((await pipe.write(batch, attempt)) ? undefined : writeRows(batch, attempt));
   }
   const { route, log } = context;
-  const { mirrored } = sink;
-  const sourceKey = mirrored?.record.isDescribed ? mirrored.record.key : undefined;
-  const rowKey = key.length > 0 ? key : (sourceKey ?? info.primaryKey ?? []);
+  const { managed } = sink;
+  const rowKey = key.length > 0 ? key : (managed?.key ?? info.primaryKey ?? []);
   const table = database.keyedTable(info, rowKey);
   const changes = new ChangeWriter({
     ...setup,
     key: rowKey,
     database,
     name: sink.table,
-    // A mirror writes as a replica, which no foreign key observes.
-    info: mirrored ? { ...info, hasForeignKeys: false } : info,
-    mirrored,
+    // A controller writes as a replica, which no foreign key observes.
+    info: managed ? { ...info, hasForeignKeys: false } : info,
+    managed,
     table,
     sourceTables,
     isForwarded: context.routeInput?.forwardsChanges,

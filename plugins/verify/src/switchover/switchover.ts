@@ -1,3 +1,4 @@
+import { isMirrored } from "@mqb/cdc";
 import type { SwitchoverOptions, SwitchoverReport } from "@mqb/host";
 import { sleep } from "@mqb/sdk";
 import {
@@ -8,7 +9,6 @@ import {
   mirrorName,
   splitTableList,
   type SwitchoverMarker,
-  TableRegistry,
   writeMarker,
 } from "@mqb/sql";
 import { errors } from "../errors.ts";
@@ -144,8 +144,7 @@ class Switchover {
       throw errors.SWITCHOVER({
         reason: `the mirror ${other.mirror} was switched over to these tables at ${other.time}`,
       });
-    for (const name of names)
-      if ((await TableRegistry.isMirrored(database, name)) && (await this.control.exists())) return;
+    for (const name of names) if ((await isMirrored(database, name)) && (await this.control.exists())) return;
     throw errors.SWITCHOVER(
       { reason: `no mirror ${this.control.owner} writes to ${database.target}` },
       {

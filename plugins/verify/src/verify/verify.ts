@@ -1,5 +1,6 @@
+import { isMirrored, requestCopy } from "@mqb/cdc";
 import type { TableReport, VerifyOptions } from "@mqb/host";
-import { type TableInfo, TableRegistry } from "@mqb/sql";
+import type { TableInfo } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { type CompareOptions, compareTable, type OpenTable } from "./compare-table.ts";
 import { type Side, textRows, withSides } from "./databases.ts";
@@ -19,9 +20,7 @@ export function verifyTables(options: VerifyOptions): Promise<TableReport[]> {
       else {
         const reason = "mqb verify --repair found differences";
         const isRequested =
-          !pair.skipReason &&
-          "database" in target &&
-          (await TableRegistry.requestCopy(target.database, pair.target, reason));
+          !pair.skipReason && "database" in target && (await requestCopy(target.database, pair.target, reason));
         reports.push({ ...report, repair: isRequested ? "requested" : "no_mirror" });
       }
     }
@@ -37,8 +36,7 @@ export async function verifyPair(
 ): Promise<TableReport> {
   const { sourceInfo, targetInfo, skipReason } = pair;
   // A copy of one table includes the rows of the tables that inherit from it. A mirror copies each of them on its own.
-  const isOwnRowsOnly =
-    !source.table || ("database" in target && (await TableRegistry.isMirrored(target.database, pair.target)));
+  const isOwnRowsOnly = !source.table || ("database" in target && (await isMirrored(target.database, pair.target)));
   const comparison = await compareTable(
     await openTable(source, sourceInfo, isOwnRowsOnly),
     targetInfo && (await openTable(target, targetInfo, isOwnRowsOnly)),

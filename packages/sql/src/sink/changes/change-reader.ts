@@ -6,7 +6,7 @@ import { errors } from "../../errors.ts";
 import type { Mapping } from "../column-map.ts";
 import { RecordReader, type RecordSetup } from "../record-reader.ts";
 import { EncodedRow } from "../rows.ts";
-import type { MirroredTable } from "./mirrored-table.ts";
+import type { ManagedTable } from "../table-sink.ts";
 
 /** Encoded values by column. */
 export type Row = ReadonlyMap<ColumnInfo, Bound>;
@@ -35,7 +35,7 @@ export type Change = (
   | { readonly type: "remove"; readonly row: Row }
   | { readonly type: "truncate" }
 ) & {
-  /** See `MirroredTable.isInStep`. */
+  /** See `ManagedTable.isInStep`. */
   isInStep?: boolean;
   /** Identifies the event in the journal; absent if it has no log position. */
   readonly digest?: string;
@@ -47,7 +47,7 @@ export interface ChangeSetup extends RecordSetup {
   readonly table: KeyedTable;
   /** The first two source tables seen by this sink. */
   readonly sourceTables: Set<string>;
-  readonly mirrored?: MirroredTable | undefined;
+  readonly managed?: ManagedTable | undefined;
   /** No stored position recognizes a replay. */
   readonly usesJournal: boolean;
   /** The input reads events that its senders have written. */
@@ -86,7 +86,7 @@ export class ChangeReader {
     else if (event && this.keyColumns.length === 0) change = await this.readKeyless(batch, index, event, verifySchema);
     else if (event?.operation === "delete") change = { type: "delete", key: this.deletedKey(batch, index, event) };
     else change = await this.readWrite(batch, index, event, verifySchema);
-    change.isInStep = this.setup.mirrored?.isInStep(event?.table, event?.position) === true;
+    change.isInStep = this.setup.managed?.isInStep(event?.table, event?.position) === true;
     if (event?.position === undefined || !this.setup.usesJournal) return change;
     // An event counts as new if it is replayed through another transform or into a table with more columns.
     const identity = `${event.table}\0${event.position}\0${change.type === "write" ? change.row.size : 0}\0`;

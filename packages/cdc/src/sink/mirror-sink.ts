@@ -1,90 +1,85 @@
-import { codeOf, Mutex, type OpenContext, type Publisher, wrapPublisher } from "@mqb/sdk";
-import type { MirrorTarget } from "../../change-capture.ts";
-import type { SqlxConfig } from "../../config.ts";
-import type { Dialect, SqlDatabase } from "../../contract.ts";
-import { errors } from "../../errors.ts";
-import type { TableName } from "../../table-name.ts";
-import type { PositionStore } from "../position/position-store.ts";
+import { codeOf, Mutex, type MessageBatch, type OpenContext, type Outcome, type Publisher } from "@mqb/sdk";
+import {
+  type ChangeSink,
+  type SinkController,
+  type SqlDatabase,
+  sqlErrors as errors,
+  type SqlxConfig,
+  type TableName,
+  type TableSink,
+} from "@mqb/sql";
 import { isSame } from "./copy-plan.ts";
 import { MirroredTable, type TableOwner } from "./mirrored-table.ts";
 import { sendChanges } from "./send-changes.ts";
 import { TableCopy } from "./table-copy.ts";
-
-interface MirrorSinkSetup {
-  readonly config: SqlxConfig;
-  readonly context: OpenContext;
-  readonly database: SqlDatabase;
-  readonly positions: PositionStore;
-  readonly tableFor: (source: string) => TableName;
-  /** Discards what the sink has learned about a table. */
-  readonly forget: (table: TableName) => void;
-}
+import type { MirrorTarget } from "./target.ts";
 
 /**
- * The target side of a mirror. It passes messages through until a mirror source sets `onStale`.
+ * The target side of a mirror. It controls one SQL sink, from the start of the source until the sink closes.
  *
  * States: streaming ↔ copying (`copy`). Batches and the calls of the source run one at a time, so only `sendChanges`
  * runs while a transaction is open on the connection.
  */
-export class MirrorSink implements MirrorTarget, TableOwner {
+export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
   readonly config: SqlxConfig;
   readonly context: OpenContext;
   readonly database: SqlDatabase;
-  readonly dialect: Dialect;
   readonly storesPositions: boolean;
   readonly tableFor: (source: string) => TableName;
   origin: string | undefined;
   onStale: MirrorTarget["onStale"];
   mayBeReplayed: MirrorTarget["mayBeReplayed"];
   replicaError: unknown;
-  private readonly setup: MirrorSinkSetup;
+  private readonly sink: ChangeSink;
   private readonly tables = new Map<string, MirroredTable>();
   /** The stale tables that the source knows of. */
   private readonly reported = new Set<MirroredTable>();
   private readonly mutex = new Mutex();
   private isActive = false;
-  private stream!: Publisher;
-  private reopen: () => void = () => {};
   private copy: TableCopy | undefined;
 
-  constructor(setup: MirrorSinkSetup) {
-    this.setup = setup;
-    this.config = setup.config;
-    this.context = setup.context;
-    this.database = setup.database;
-    this.dialect = setup.database.dialect;
-    this.storesPositions = setup.positions.skipsReplays;
-    this.tableFor = setup.tableFor;
+  constructor(sink: ChangeSink, { database, tableFor }: TableSink) {
+    this.sink = sink;
+    this.config = sink.config;
+    this.context = sink.context;
+    this.database = database;
+    this.storesPositions = sink.positions.skipsReplays;
+    this.tableFor = tableFor;
   }
 
-  /** Returns the table's state, or `undefined` if the route's input is not a mirror. */
-  mirrored(name: TableName): MirroredTable | undefined {
-    return this.isActive ? this.tableNamed(name) : undefined;
+  send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    return this.run(() => (this.copy ?? this.sink.stream).send(batch, signal)).finally(() => this.report());
   }
 
-  /**
-   * Returns the sink's publisher.
-   * @param first Writes the tables on the connection of `positions`.
-   * @param open Replaces `first` after each copy, which may have changed a table.
-   */
-  wrap(first: Publisher, open: () => Publisher): Publisher {
-    const stream = (this.stream = this.setup.positions.wrap(this.wrapTables(first, open)));
-    return wrapPublisher(stream, {
-      send: (batch, signal) => {
-        if (!this.onStale || batch.length === 0) return stream.send(batch, signal);
-        return this.run(() => (this.copy ?? stream).send(batch, signal)).finally(() => this.report());
-      },
-      close: async () => {
-        await this.copy?.close();
-        await stream.close();
-      },
-    });
+  sendInTransaction(
+    tables: Publisher,
+    batch: MessageBatch,
+    signal: AbortSignal,
+  ): Promise<readonly Outcome[] | undefined> {
+    if (!this.isActive || this.copy) return tables.send(batch, signal);
+
+    const setup = {
+      database: this.sink.positions.connection,
+      tableFor: (source: string) => this.manage(this.tableFor(source)),
+      stopsAtFailure: this.context.stopsAtFailure === true,
+    };
+    return sendChanges(setup, tables, batch, signal);
+  }
+
+  manage(name: TableName): MirroredTable {
+    let table = this.tables.get(name.written);
+    if (!table) this.tables.set(name.written, (table = new MirroredTable(this, name)));
+    return table;
+  }
+
+  async close(): Promise<void> {
+    await this.copy?.close();
   }
 
   async staleTables(sources: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const stale = new Map<string, string>();
     for (const source of sources) {
-      const table = this.tableNamed(this.tableFor(source));
+      const table = this.manage(this.tableFor(source));
       const reason = await this.run(async () => {
         const found = await table.findStale(this.database, source);
         if (found !== undefined || !table.record.needsColumns) return found;
@@ -98,7 +93,7 @@ export class MirrorSink implements MirrorTarget, TableOwner {
 
   addColumns(source: string): Promise<void> {
     return this.run(async () => {
-      const table = this.tableNamed(this.tableFor(source));
+      const table = this.manage(this.tableFor(source));
       await table.load(this.database);
       // In a table without a description, the first change with the new field adds its column.
       if (!table.record.isDescribed || !table.record.sources?.some((other) => other.table === source)) return;
@@ -110,8 +105,8 @@ export class MirrorSink implements MirrorTarget, TableOwner {
   beginCopy(name: string, isFirst: boolean): Promise<void> {
     return this.run(async () => {
       await this.copy?.close();
-      const { config, context, database, stream } = this;
-      const table = this.tableNamed(this.tableFor(name));
+      const { config, context, database } = this;
+      const table = this.manage(this.tableFor(name));
       const source = { origin: this.origin ?? context.route, table: name };
       await table.load(database);
       const { sources = [], known = [] } = table.record;
@@ -126,12 +121,12 @@ export class MirrorSink implements MirrorTarget, TableOwner {
         database,
         table,
         source,
-        stream,
+        stream: this.sink.stream,
         asReplica,
-        guard: this.setup.positions.guard,
+        guard: this.sink.positions.guard,
       });
       if (isFirst) await this.copy.markKnown();
-      this.forget(table);
+      this.sink.forget(table.name);
     });
   }
 
@@ -145,27 +140,8 @@ export class MirrorSink implements MirrorTarget, TableOwner {
       }
       this.copy = undefined;
       this.reported.clear();
-      this.reopen();
+      this.sink.reopen();
     });
-  }
-
-  /** Returns the layer that runs within the transaction of a batch. */
-  private wrapTables(first: Publisher, open: () => Publisher): Publisher {
-    let inner: Publisher | undefined = first;
-    const current = (): Publisher => (inner ??= open());
-    this.reopen = () => (inner = undefined);
-    const setup = {
-      database: this.setup.positions.connection,
-      tableFor: (source: string) => this.tableNamed(this.tableFor(source)),
-      stopsAtFailure: this.context.stopsAtFailure === true,
-    };
-    return {
-      send: (batch, signal) =>
-        this.isActive && !this.copy ? sendChanges(setup, current(), batch, signal) : current().send(batch, signal),
-      flush: async () => (this.isActive ? undefined : current().flush?.()),
-      status: () => current().status!(),
-      close: () => first.close(),
-    };
   }
 
   private run<T>(work: () => Promise<T>): Promise<T> {
@@ -177,12 +153,12 @@ export class MirrorSink implements MirrorTarget, TableOwner {
 
   /** Acts as a replica even if no table needs it yet, so that a trigger that is added later never fires. */
   private async activate(): Promise<void> {
-    await this.setup.positions.connection.actAsReplica().catch((error: unknown) => {
+    await this.sink.positions.connection.actAsReplica().catch((error: unknown) => {
       if (codeOf(error) !== errors.ENVIRONMENT.code) throw error;
       this.replicaError = error;
     });
     this.isActive = true;
-    this.reopen();
+    this.sink.reopen();
   }
 
   /** The source has no description while it opens, so this is repeated until it succeeds. */
@@ -192,12 +168,7 @@ export class MirrorSink implements MirrorTarget, TableOwner {
     await table.addColumns(this.database, description);
     if (table.stale !== undefined) await table.saveStale(this.database);
     await table.update(this.database, { needsColumns: false });
-    this.reopen();
-  }
-
-  private forget({ name }: MirroredTable): void {
-    this.setup.forget(name);
-    this.reopen();
+    this.sink.reopen();
   }
 
   private report(): void {
@@ -207,25 +178,4 @@ export class MirrorSink implements MirrorTarget, TableOwner {
       this.onStale?.();
     }
   }
-
-  private tableNamed(name: TableName): MirroredTable {
-    let table = this.tables.get(name.written);
-    if (!table) this.tables.set(name.written, (table = new MirroredTable(this, name)));
-    return table;
-  }
-}
-
-/** A sink that appends change events as rows. It takes no part in copies. */
-export function passiveTarget(database: SqlDatabase, tableFor: MirrorTarget["tableFor"]): MirrorTarget {
-  const nothing = async (): Promise<void> => {};
-  return {
-    database,
-    dialect: database.dialect,
-    tableFor,
-    storesPositions: false,
-    staleTables: async () => new Map(),
-    beginCopy: nothing,
-    commitCopy: nothing,
-    addColumns: nothing,
-  };
 }

@@ -54,7 +54,7 @@ export class ChangeWriter {
         if (changes.length > 1 || change.type !== "write" || !change.isFromDatabase || !table.isUniqueViolation(error))
           throw error;
         if (change.isInStep)
-          return this.setup.mirrored!.markStale("a change conflicts with a row in a unique index of the target");
+          return this.setup.managed!.markStale("a change conflicts with a row in a unique index of the target");
         // The source had no such conflict, so the other row is from another point in time. A later event restores it.
         await attempt.verifySchema();
         await this.commit(journal, changes, signal, change);
@@ -78,7 +78,7 @@ export class ChangeWriter {
     const { table, info } = this.setup;
     await table.transaction(async (transaction) => {
       const statements = new ChangeStatements(transaction, info, table, (reason) =>
-        this.setup.mirrored?.markStale(reason),
+        this.setup.managed?.markStale(reason),
       );
       if (conflicting) await statements.deleteConflicts(conflicting);
       await statements.apply(changes);

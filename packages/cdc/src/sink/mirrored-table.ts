@@ -1,18 +1,26 @@
 import { describeError, type OpenContext } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import type { MirrorTarget } from "../../change-capture.ts";
-import type { SqlxConfig } from "../../config.ts";
-import type { SqlDatabase, TableTraits } from "../../contract.ts";
-import type { TableName } from "../../table-name.ts";
-import { TableDdl } from "../schema/ddl.ts";
-import { ColumnNames } from "../schema/names.ts";
+import {
+  ColumnNames,
+  type ManagedTable,
+  type SqlDatabase,
+  type SqlxConfig,
+  TableDdl,
+  type TableName,
+  TableRegistry,
+  type TableTraits,
+} from "@mqb/sql";
 import { declaredColumns, matchColumns } from "./definition.ts";
-import { type TableRecord, TableRegistry } from "./registry.ts";
+import type { MirrorRecord } from "./record.ts";
+import type { MirrorTarget } from "./target.ts";
 
 const CHECK_INTERVAL_MS = 1000;
 
 /** The sink, as each of its tables sees it. */
-export interface TableOwner extends Pick<MirrorTarget, "origin" | "mayBeReplayed" | "storesPositions" | "database"> {
+export interface TableOwner extends Pick<MirrorTarget, "origin" | "mayBeReplayed"> {
+  readonly database: SqlDatabase;
+  /** The sink skips replayed changes by their position. */
+  readonly storesPositions: boolean;
   readonly config: SqlxConfig;
   readonly context: OpenContext;
   /** Why the sink cannot write as a replica. */
@@ -26,11 +34,11 @@ export interface TableOwner extends Pick<MirrorTarget, "origin" | "mayBeReplayed
  * Invariant: `stale` is cleared only by a committed copy, and no transaction accepts an event without applying it unless
  * `saveStale` has run in it or before it.
  */
-export class MirroredTable {
+export class MirroredTable implements ManagedTable {
   readonly name: TableName;
   /** The database and the table, for messages. */
   readonly target: string;
-  record: TableRecord = {};
+  record: MirrorRecord = {};
   traits: TableTraits | undefined;
   /** Why the table needs a new copy. */
   stale: string | undefined;
@@ -45,7 +53,19 @@ export class MirroredTable {
     this.target = `${owner.database.target} ${name.written}`;
   }
 
-  /** mqb created the table, and may alter it. */
+  /** The changes alone must not replace a table that was dropped. */
+  get isNew(): boolean {
+    return !this.record.columns?.length;
+  }
+
+  get isDescribed(): boolean {
+    return this.record.isDescribed === true;
+  }
+
+  get key(): readonly string[] | undefined {
+    return this.isDescribed ? this.record.key : undefined;
+  }
+
   get isOwned(): boolean {
     const isAllowed = this.owner.config.auto_create_table === true;
     return isAllowed && this.record.isCreated === true && this.traits?.isMarked === true;
@@ -58,7 +78,6 @@ export class MirroredTable {
     return record.id === undefined ? record.isCreated === true && !traits.isMarked : record.id !== traits.id;
   }
 
-  /** The configuration asks to omit the fields that have no column. */
   get omitsFields(): boolean {
     const { columns, auto_create_table: createsTables } = this.owner.config;
     return columns === "auto" && !createsTables;
@@ -89,13 +108,13 @@ export class MirroredTable {
   }
 
   async load(database: SqlDatabase): Promise<void> {
-    const entry = await new TableRegistry(database).read(this.name);
+    const entry = await new TableRegistry<MirrorRecord>(database).read(this.name);
     this.record = entry?.record ?? {};
     this.stale ??= entry?.stale;
     this.traits = await database.traits(this.name);
   }
 
-  async update(database: SqlDatabase, fields: TableRecord): Promise<void> {
+  async update(database: SqlDatabase, fields: MirrorRecord): Promise<void> {
     this.record = await this.registry(database).update(this.name, fields);
   }
 
@@ -124,7 +143,6 @@ export class MirroredTable {
       await this.update(database, { sources: [...sources, { origin, table: source }], hasOtherRows: true });
   }
 
-  /** Reports evidence that the table differs from its source. */
   markStale(reason: string): void {
     this.stale ??= reason;
   }
@@ -133,7 +151,6 @@ export class MirroredTable {
     await this.registry(database).setStale(this.name, this.stale);
   }
 
-  /** Whether the table must be in exactly the state that this change of the source found. */
   isInStep(source: string | undefined, position: string | undefined): boolean {
     const { context, storesPositions, mayBeReplayed } = this.owner;
     const { isDescribed, hasGaps } = this.record;
@@ -182,7 +199,7 @@ export class MirroredTable {
     return lost ? `the target table has lost the column ${lost[0]}` : this.obstacle?.reason;
   }
 
-  private registry(database: SqlDatabase): TableRegistry {
+  private registry(database: SqlDatabase): TableRegistry<MirrorRecord> {
     return TableRegistry.forWrites(database, this.owner.database);
   }
 }

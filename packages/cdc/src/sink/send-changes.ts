@@ -8,8 +8,7 @@ import {
   type Publisher,
 } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
-import type { SqlDatabase } from "../../contract.ts";
-import { errors } from "../../errors.ts";
+import { type SqlDatabase, sqlErrors as errors } from "@mqb/sql";
 import type { MirroredTable } from "./mirrored-table.ts";
 import { isRejection, withTable } from "./table-copy.ts";
 

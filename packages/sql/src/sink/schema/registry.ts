@@ -9,51 +9,26 @@ const TABLE = "mqb_tables";
 /** MySQL's TEXT holds only 64 KiB, which the record of a wide table can exceed. */
 const LONG_TEXT: ColumnType = { kind: "string" };
 
-/** A table of a mirror's source. */
-export interface SourceId {
-  /** See `MirrorTarget.origin`. */
-  readonly origin: string;
-  readonly table: string;
-}
-
-/** What mqb knows about one target table. */
+/** What the sink knows about one target table. A `SinkController` adds its own fields. */
 export interface TableRecord {
   /** mqb has begun to create the table. It is mqb's own only if it also has `OWNER_MARK`. */
   readonly isCreated?: boolean | undefined;
-  /** `TableTraits.id` at the last copy. */
-  readonly id?: string | undefined;
-  /** The source tables whose copies the table holds. */
-  readonly sources?: readonly SourceId[] | undefined;
-  /** The source tables whose first copy has begun. A `switch` or filter may have sent none of their rows here. */
-  readonly known?: readonly SourceId[] | undefined;
-  /** The source tables whose rows another source has replaced. */
-  readonly displaced?: readonly SourceId[] | undefined;
-  /** The table has the columns and the key of its source, because the route does not reshape the rows. */
-  readonly isDescribed?: boolean | undefined;
-  /** The columns that a mirror writes, each with the type that mqb declared or else an empty string. */
+  /** The written columns of a `ManagedTable`, each with the type that mqb declared or else an empty string. */
   readonly columns?: readonly (readonly [name: string, type: string])[] | undefined;
-  /** The source may have columns that are not in `columns` yet. */
-  readonly needsColumns?: boolean | undefined;
-  /** The source's key at the last copy. With `isDescribed`, the names are those of the target's columns. */
-  readonly key?: readonly string[] | undefined;
-  /** The table has rows that did not come from its copy. */
-  readonly hasOtherRows?: boolean | undefined;
-  /** A row was dropped or dead-lettered since the last copy, so a missing row proves nothing. */
-  readonly hasGaps?: boolean | undefined;
   /** The source table whose forwarded change events the table receives. */
   readonly receives?: string | undefined;
   /** The columns whose types mqb inferred from values. */
   readonly inferred?: readonly string[] | undefined;
 }
 
-interface RegistryEntry {
-  readonly record: TableRecord;
+interface RegistryEntry<Fields> {
+  readonly record: Partial<Fields>;
   /** Why the table needs a new copy. */
   readonly stale?: string | undefined;
 }
 
 /** The table `mqb_tables` of a target database. On a `SqlConnection`, every method joins the open transaction. */
-export class TableRegistry {
+export class TableRegistry<Fields extends TableRecord = TableRecord> {
   private readonly database: SqlDatabase;
   private isKnownToExist = false;
 
@@ -65,23 +40,11 @@ export class TableRegistry {
    * Returns the registry for writes that must not be lost if the open transaction of `database` has an effect. DDL on
    * MySQL survives a rollback, so there they go through `pool` and are committed at once.
    */
-  static forWrites(database: SqlDatabase, pool: SqlDatabase): TableRegistry {
-    return new TableRegistry((database as Partial<SqlConnection>).hasTransactionalDdl ? database : pool);
-  }
-
-  /**
-   * Makes the mirror that writes this table copy it again, at its next check or start.
-   * @returns `false` if no mirror has copied the table. Nothing is changed then.
-   */
-  static async requestCopy(database: SqlDatabase, table: TableName, reason: string): Promise<boolean> {
-    if (!(await TableRegistry.isMirrored(database, table))) return false;
-    await new TableRegistry(database).setStale(table, reason);
-    return true;
-  }
-
-  /** Whether a mirror has copied the table. Creates nothing. */
-  static async isMirrored(database: SqlDatabase, table: TableName): Promise<boolean> {
-    return Boolean((await new TableRegistry(database).read(table))?.record.sources?.length);
+  static forWrites<Fields extends TableRecord = TableRecord>(
+    database: SqlDatabase,
+    pool: SqlDatabase,
+  ): TableRegistry<Fields> {
+    return new TableRegistry<Fields>((database as Partial<SqlConnection>).hasTransactionalDdl ? database : pool);
   }
 
   /** Deletes the table's record, so that it counts as the user's from now on. */
@@ -100,17 +63,17 @@ export class TableRegistry {
     );
   }
 
-  async read(table: TableName): Promise<RegistryEntry | undefined> {
+  async read(table: TableName): Promise<RegistryEntry<Fields> | undefined> {
     if (!(await this.exists())) return undefined;
     const [row] = await this.database.execute(`SELECT record, stale FROM ${TABLE} WHERE id = ?`, [idOf(table)]);
-    return row && { record: JSON.parse(String(row[0])) as TableRecord, stale: row[1]?.toString() };
+    return row && { record: JSON.parse(String(row[0])) as Fields, stale: row[1]?.toString() };
   }
 
   /** Replaces the given fields of the table's record, and returns the result. */
-  async update(table: TableName, fields: TableRecord): Promise<TableRecord> {
+  async update(table: TableName, fields: Partial<Fields> | TableRecord): Promise<Partial<Fields>> {
     await this.create();
     const entry = await this.read(table);
-    const record = { ...entry?.record, ...fields };
+    const record = { ...entry?.record, ...fields } as Partial<Fields>;
     await this.database.execute(
       entry
         ? `UPDATE ${TABLE} SET record = ?, table_name = ? WHERE id = ?`

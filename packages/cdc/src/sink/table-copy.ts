@@ -10,17 +10,21 @@ import {
 } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { Coverage } from "@mqb/sdk/unstable";
-import type { SqlConnection } from "../../contract.ts";
-import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
-import { errors } from "../../errors.ts";
-import type { TableLoad } from "../load/contract.ts";
-import { beginLoad } from "../load/table-load.ts";
-import { isMirror } from "../mode.ts";
-import type { TableSetup } from "../open-table.ts";
-import { writeUncovered } from "../position/positioned-write.ts";
-import { TableSchema } from "../schema/table-schema.ts";
+import {
+  beginLoad,
+  changeMetadata,
+  copyLinesOf,
+  followsSourceTables,
+  type SqlConnection,
+  sqlErrors as errors,
+  type TableLoad,
+  TableRegistry,
+  TableSchema,
+  type TableSetup,
+  writeUncovered,
+} from "@mqb/sql";
 import { type CopyPlan, type CopyRequest, isSame, OVERWRITE_HINT, planCopy, refusal } from "./copy-plan.ts";
-import { TableRegistry } from "./registry.ts";
+import type { MirrorRecord } from "./record.ts";
 
 interface CopySetup extends CopyRequest {
   /** Throws in a transaction of a former leader. */
@@ -71,7 +75,8 @@ export class TableCopy {
   async commit(): Promise<void> {
     const { config, context, database, source, table } = this.setup;
     const isFed = table.record.sources?.some((other) => isSame(other, source));
-    const isExpected = context.receivesAll || isFed || (isMirror(config) && !table.traits && config.auto_create_table);
+    const isExpected =
+      context.receivesAll || isFed || (followsSourceTables(config) && !table.traits && config.auto_create_table);
     if (!this.plan && isExpected) await this.start(undefined);
     if (this.load) await this.load.commit(context.signal);
     else if (this.plan) await this.finish(database);
@@ -156,7 +161,7 @@ export class TableCopy {
     await previous?.restore(database);
     const traits = await database.traits(name);
     const columns = record.isDescribed ? record.columns : traits?.columns.map((column) => [column, ""] as const);
-    const registry = new TableRegistry(database);
+    const registry = new TableRegistry<MirrorRecord>(database);
     await registry.update(name, { ...record, columns, id: traits?.id, hasGaps: this.hasGaps });
     await registry.setStale(name, undefined);
   }
@@ -194,7 +199,7 @@ export class TableCopy {
       dialect: database.dialect,
       table: name,
       target,
-      mirrored: table,
+      managed: table,
       pool: database,
       release,
     };

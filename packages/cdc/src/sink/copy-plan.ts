@@ -1,16 +1,24 @@
 import type { OpenContext } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { keyNames, type SqlxConfig } from "../../config.ts";
-import type { ColumnInfo, SqlDatabase, TableInfo } from "../../contract.ts";
-import { errors } from "../../errors.ts";
-import { ColumnMap } from "../column-map.ts";
-import { isMirror } from "../mode.ts";
-import { TableDdl, type TableDefinition } from "../schema/ddl.ts";
-import { ColumnNames } from "../schema/names.ts";
-import { declaredColumns, hasUniqueKey, matchColumns, sameNames } from "./definition.ts";
+import {
+  type ColumnInfo,
+  ColumnMap,
+  ColumnNames,
+  hasUniqueKey,
+  followsSourceTables,
+  keyNames,
+  sameNames,
+  type SqlDatabase,
+  sqlErrors as errors,
+  type SqlxConfig,
+  TableDdl,
+  type TableDefinition,
+  type TableInfo,
+} from "@mqb/sql";
+import { declaredColumns, matchColumns } from "./definition.ts";
 import type { MirroredTable } from "./mirrored-table.ts";
 import { PreviousRows } from "./previous-rows.ts";
-import type { SourceId, TableRecord } from "./registry.ts";
+import type { SourceId, MirrorRecord } from "./record.ts";
 
 export interface CopyRequest {
   readonly config: SqlxConfig;
@@ -31,11 +39,11 @@ export interface CopyPlan {
   /** The table's rows are not the mirror's, so the copy must have all of their keys. */
   readonly keepsKeys?: boolean;
   /** Stored with the rows. */
-  readonly record: TableRecord;
+  readonly record: MirrorRecord;
 }
 
 type Shape = Pick<CopyPlan, "definition" | "key"> & {
-  readonly columns: TableRecord["columns"];
+  readonly columns: MirrorRecord["columns"];
   /** The columns that the user added, and that no source fills. */
   readonly kept: readonly ColumnInfo[];
 };
@@ -63,7 +71,7 @@ export async function planCopy(request: CopyRequest, eventKey: readonly string[]
   else if (table.isOwned && !(appends && hasRows)) shape = await ownedShape(request, ddl, info, description);
   else shape = preparedShape(request, info, description);
   const { definition, key, columns, kept } = shape;
-  const record: TableRecord = {
+  const record: MirrorRecord = {
     ...withSources(table, [...(appends ? others : []), source]),
     isCreated: table.record.isCreated === true && table.traits?.isMarked === true,
     isDescribed: description !== undefined,
@@ -73,7 +81,8 @@ export async function planCopy(request: CopyRequest, eventKey: readonly string[]
   };
   if (appends && hasRows) return { mode: "append", key, record };
 
-  const keepsKeys = hasRows && isMirror(config) && !isOwn && config.load_mode !== "replace" && !record.isCreated;
+  const keepsKeys =
+    hasRows && followsSourceTables(config) && !isOwn && config.load_mode !== "replace" && !record.isCreated;
   if (keepsKeys && key.length === 0)
     throw refusal(request, "it already has rows, and no key to compare them by", OVERWRITE_HINT);
   const needsPrevious = keepsKeys || (hasRows && key.length > 0 && kept.length > 0);
@@ -92,7 +101,7 @@ function claimRows(request: CopyRequest): { others: readonly SourceId[]; isOwn: 
   const isOwn = others.length < sources.length;
   const overwrites = config.load_mode === "replace";
   // With a fixed table, the first copies of several source tables add up.
-  const appends = !isMirror(config) && !isOwn && !replacesFirst(request, others);
+  const appends = !followsSourceTables(config) && !isOwn && !replacesFirst(request, others);
   if (!appends && others.length > 0 && (!overwrites || table.hasCopied))
     throw refusal(
       request,
@@ -110,7 +119,7 @@ export function refusal({ table, source }: CopyRequest, reason: string, hint: st
   return errors.MIRROR({ source: source.table, target: table.target, reason, hint });
 }
 
-function withSources({ record }: MirroredTable, sources: readonly SourceId[]): TableRecord {
+function withSources({ record }: MirroredTable, sources: readonly SourceId[]): MirrorRecord {
   const before = [...(record.displaced ?? []), ...(record.sources ?? [])];
   return { sources, displaced: before.filter((old) => !sources.some((source) => isSame(old, source))) };
 }
@@ -141,7 +150,7 @@ async function planCreation(
   if (!config.auto_create_table) throw errors.NO_TABLE({ target: table.target });
   const description = await describeSource(request);
   const key = description?.primaryKey ?? [];
-  const record: TableRecord = {
+  const record: MirrorRecord = {
     ...withSources(table, [source]),
     isCreated: true,
     isDescribed: description !== undefined,

@@ -1,4 +1,4 @@
-import type { ColumnInfo, SqlDatabase, TableInfo } from "../../contract.ts";
+import type { ColumnInfo, SqlDatabase, TableInfo } from "@mqb/sql";
 
 /** Holds the keys of a table's rows, and the columns that no source fills, while a transaction replaces those rows. */
 export class PreviousRows {

@@ -1,7 +1,5 @@
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
-import type { ColumnInfo, TableInfo } from "../../contract.ts";
-import { ColumnMap, UNNAMED_COLUMN } from "../column-map.ts";
-import type { TableDdl } from "../schema/ddl.ts";
+import { type ColumnInfo, ColumnMap, type TableDdl, type TableInfo, UNNAMED_COLUMN } from "@mqb/sql";
 
 interface ColumnMatch {
   /** The target's column for each source column that has one. */
@@ -29,12 +27,4 @@ export function declaredColumns(
   key: readonly string[] = [],
 ): [name: string, type: string][] {
   return columns.map((column) => [column.name || UNNAMED_COLUMN, ddl.typeOf(column, key)]);
-}
-
-export function sameNames(a: readonly string[], b: readonly string[]): boolean {
-  return a.length === b.length && a.every((name) => b.includes(name));
-}
-
-export function hasUniqueKey({ uniqueKeys }: TableInfo, key: readonly string[]): boolean {
-  return uniqueKeys.some((unique) => sameNames(unique, key));
 }

@@ -1,0 +1,47 @@
+import { checkTls } from "@mqb/net";
+import type { CheckContext, Diagnostic } from "@mqb/sdk";
+import type { SqlxConfig } from "../config.ts";
+import { driverFor } from "../database.ts";
+import { invalidConfig } from "../errors.ts";
+import { checkInput } from "./input.ts";
+import { inputModeOf, outputModeOf } from "./mode.ts";
+import { checkOutput } from "./output.ts";
+import { type Option, Report, valueOptions } from "./report.ts";
+
+/** Validates the rules that the schema cannot express, without connecting. */
+export function check(config: SqlxConfig, context: CheckContext): readonly Diagnostic[] {
+  const report = new Report(config);
+  report.diagnostics.push(...checkTls(config.tls, ["tls"], "client"));
+  const driver = report.attempt("url", () => driverFor(config.url, context.service));
+  const reason = driver?.validateUrl(config.url);
+  if (reason !== undefined) report.error("url", invalidConfig(`url: ${reason}`));
+  for (const option of (driver?.unused ?? []) as readonly Option[])
+    if (config[option] != null) report.unused(option, driver!.dialect);
+  // Without a pool, it is the lock timeout, which may be 0.
+  if (config.acquire_timeout_ms === 0 && driver && !driver.unused.includes("max_connections"))
+    report.needs("acquire_timeout_ms", "more than 0, because it includes the time to connect");
+  if (driver?.dialect === "sqlite")
+    for (const option of valueOptions(config)) report.unsupported(option, "SQLite returns values as they were stored");
+
+  if (reportMistakenOption(config, context, report)) return report.diagnostics;
+  if (context.side === "output") checkOutput(outputModeOf(config, context), config, driver, report, context);
+  else checkInput(inputModeOf(config), config, driver, report);
+  return report.diagnostics;
+}
+
+/** Reports an option that was written in place of a similar one. Further checks would only report the consequences. */
+function reportMistakenOption(config: SqlxConfig, { side }: CheckContext, report: Report): boolean {
+  if (side === "output" && config.query != null) {
+    const hint = "a lookup takes lookup_query, and a target insert_query";
+    report.error("query", invalidConfig("query applies only to a source", { hint }));
+    return true;
+  }
+
+  const namesSeveralTables = /^[\w.]*[*,][\w.*,]*$/.test(config.table ?? "");
+  if (side === "input" && namesSeveralTables && config.publication == null) {
+    const hint = "for a pattern or a list, write tables= in the source's URI";
+    report.error("table", invalidConfig("table names a single table", { hint }));
+    return true;
+  }
+  return false;
+}

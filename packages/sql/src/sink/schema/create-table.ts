@@ -1,0 +1,145 @@
+import type { MessageBatch } from "@mqb/sdk";
+import { type ColumnDescription, readChangeEvent, type TableDescription } from "@mqb/sdk/tables";
+import { creationLog } from "@mqb/sdk/unstable";
+import { keyNames } from "../../config.ts";
+import { errors } from "../../errors.ts";
+import { allowingNulls } from "../unstorable.ts";
+import { isConnectWrapper } from "./connect-wrapper.ts";
+import type { TableDdl } from "./ddl.ts";
+import type { TableFields } from "./fields.ts";
+import { groupByFields, type RecordGroup } from "./infer.ts";
+import { ColumnNames } from "./names.ts";
+import type { TableOwnership } from "./ownership.ts";
+import type { SchemaSetup, SchemaState } from "./setup.ts";
+
+const NOT_COPIED =
+  "; the source's defaults, sequences, other indexes and constraints are not copied: to have them, create the table first";
+
+/** Creates a missing table from the input's description, or from the first batch. */
+export class TableCreator {
+  private readonly setup: SchemaSetup;
+  private readonly state: SchemaState;
+  private readonly fields: TableFields;
+  private readonly ownership: TableOwnership;
+
+  constructor(setup: SchemaSetup, fields: TableFields, ownership: TableOwnership) {
+    this.setup = setup;
+    this.state = setup.schemaState;
+    this.fields = fields;
+    this.ownership = ownership;
+  }
+
+  /** Creates nothing if no column is known yet. Otherwise it sets `SchemaState.writes`. */
+  async create(batch: MessageBatch | undefined): Promise<void> {
+    const ddl = await this.fields.ddl();
+    const primaryKey = this.primaryKey(batch);
+    const groups = batch ? groupByFields(batch).filter((group) => !isConnectWrapper(batch, group)) : [];
+    const textFields = this.fields.findOverflows(batch, primaryKey);
+    // The server has limits that depend on the types. If the whole batch exceeds one, the first valid message defines the table.
+    const attempts = groups.length > 1 ? [groups, ...groups.map((group) => [group])] : [groups];
+    for (const candidates of attempts) {
+      const columns = this.initialColumns(ddl, batch, candidates, primaryKey);
+      if (columns.length === 0) continue;
+      const inferred = columns
+        .map(({ name }) => name)
+        .filter((name) => this.state.samples.has(name) && !this.fields.isDescribed(name));
+      try {
+        await this.createWith(ddl, { columns, primaryKey });
+        for (const name of textFields) this.fields.warnOfText(name);
+        return;
+      } catch (error) {
+        if (inferred.length === 0 || !ddl.dialect.rejectsColumns?.(error)) throw error;
+        if (candidates.length === 1) this.fields.recordRefusal(inferred, error);
+      }
+    }
+  }
+
+  primaryKey(batch: MessageBatch | undefined): readonly string[] {
+    const { config, mode } = this.setup;
+    if (config.key != null) return keyNames(config.key);
+    // A change log has many rows per key.
+    if (this.fields.hasChanges && mode !== "apply") return [];
+    if (this.fields.source && (this.fields.source.primaryKey.length > 0 || !this.fields.source.partial))
+      return this.fields.source.primaryKey;
+    for (let index = 0; batch && this.fields.hasChanges && index < batch.length; index++) {
+      const key = keyOf(batch, index);
+      if (key !== undefined) return Object.keys(JSON.parse(key) as object);
+    }
+    return [];
+  }
+
+  private async createWith(ddl: TableDdl, description: TableDescription): Promise<void> {
+    const { config, context, database, mode, table, target } = this.setup;
+    if ((config.on_conflict ?? "fail") !== "fail" && mode !== "apply" && description.primaryKey.length === 0)
+      throw errors.DEFINITION({ target, reason: "on_conflict needs a key, so add key=COLUMN" });
+    if (table.schema !== undefined && (await database.createSchema?.(table.schema)))
+      creationLog(context.log).info(`created the schema ${table.schema} for ${target}`);
+    await this.ownership.recordInferred(description.columns, true);
+    const definition = { ...allowingNulls(description, this.setup.config), isMarked: this.ownership.isRecorded };
+    // A copy of several tables reports this once.
+    const omitted = this.fields.source?.primaryKey.length && !this.fields.hasChanges ? NOT_COPIED : "";
+    creationLog(context.log).info(`created the table ${target} ${await ddl.create(definition)}${omitted}`);
+    for (const column of description.columns) this.fields.remember(column);
+    this.state.writes = "columns";
+    this.state.isCreated = true;
+  }
+
+  /** Returns no columns if neither the input's description nor one of these messages can define the table. */
+  private initialColumns(
+    { dialect }: TableDdl,
+    batch: MessageBatch | undefined,
+    groups: readonly RecordGroup[],
+    primaryKey: readonly string[],
+  ): ColumnDescription[] {
+    const { config, target } = this.setup;
+    const { describedFields } = this.fields;
+    const names = new ColumnNames(dialect, []);
+    const fields = new Set<string>();
+    const admitted: RecordGroup[] = [];
+    this.fields.addDescribed(names, describedFields);
+    for (const group of groups) {
+      if (!primaryKey.every((name) => group.fields.includes(name) || this.fields.isDescribed(name))) continue;
+      // Where the database distinguishes them, names that differ in case get a column each.
+      let added = dialect.foldName
+        ? names.unmapped(group.fields)
+        : group.fields.filter((name) => !fields.has(name) && !this.fields.isDescribed(name));
+      if (config.extra_column != null) added = names.usable(added);
+      if (!this.fields.admits(names, added)) continue;
+      names.add(added);
+      admitted.push(group);
+      for (const name of group.fields) if (this.fields.isDescribed(name) || added.includes(name)) fields.add(name);
+    }
+    const untypedFields = batch ? [] : this.fields.untypedFields;
+    // Without rows, a header still defines a table of strings, but the type of a computed field is unknown.
+    if (untypedFields.length > 0 && !this.fields.source!.untyped) return [];
+    this.fields.addDescribed(names, untypedFields);
+    for (const name of untypedFields) fields.add(name);
+    this.state.samples.clear();
+    this.fields.sample(batch, admitted, fields);
+    const columns = this.inOrder(fields).map((name) => this.fields.columnOf(name));
+    const missing = primaryKey.find((key) => !columns.some(({ name }) => name === key));
+    if (missing !== undefined && describedFields.length > 0 && !this.fields.source!.partial)
+      throw errors.DEFINITION({ target, reason: `the input has no field for the key column ${missing}` });
+    if (missing !== undefined || columns.length === 0) return [];
+    const { extra_column: extra } = config;
+    if (extra != null && !columns.some(({ name }) => name === extra))
+      columns.push({ name: extra, type: { kind: "json" }, nullable: true });
+    return columns;
+  }
+
+  /** Adds the described fields. The order is that of the description, or of the messages if it does not list them all. */
+  private inOrder(fields: ReadonlySet<string>): string[] {
+    const listed = this.fields.source?.fields?.filter((name) => fields.has(name) || this.fields.isDescribed(name));
+    const hasOthers = [...fields].some((name) => !this.fields.isDescribed(name));
+    return [...new Set([...(listed ?? (hasOthers ? fields : [])), ...this.fields.describedFields, ...fields])];
+  }
+}
+
+/** Returns `undefined` for a malformed event, which fails when it is written. */
+function keyOf(batch: MessageBatch, index: number): string | undefined {
+  try {
+    return readChangeEvent(batch.metadata(index))?.key;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,126 @@
+import { hash } from "node:crypto";
+import { describeError, type MessageBatch } from "@mqb/sdk";
+import { type ColumnDescription, InferredType, type TableDescription } from "@mqb/sdk/tables";
+import { errors } from "../../errors.ts";
+import { MAX_NAME_LENGTH } from "../record-reader.ts";
+import { TableDdl } from "./ddl.ts";
+import { type RecordGroup, sampleFields } from "./infer.ts";
+import type { ColumnNames, FieldProblem } from "./names.ts";
+import { asText, hasNanoseconds, overflowingColumns } from "./overflow.ts";
+import type { SchemaSetup, SchemaState } from "./setup.ts";
+
+/** Payloads control the field names, so the number of remembered problems is bounded. */
+const MAX_PROBLEMS = 10_000;
+
+/**
+ * The fields of a table's messages, and the column that each would get. A field is *described* if the input states its
+ * type. The type of any other field is inferred from its values.
+ */
+export class TableFields {
+  /** The input's description, if it has one. */
+  source: TableDescription | undefined;
+  /** The messages are change events. */
+  hasChanges = false;
+  private readonly setup: SchemaSetup;
+  private readonly state: SchemaState;
+  /** Why the new fields of a message got no columns, by `digestOf` those fields. */
+  private readonly problems = new Map<string, FieldProblem>();
+
+  constructor(setup: SchemaSetup) {
+    this.setup = setup;
+    this.state = setup.schemaState;
+  }
+
+  get describedFields(): string[] {
+    return this.source?.columns.map(({ name }) => name) ?? [];
+  }
+
+  get untypedFields(): string[] {
+    return this.source?.fields?.filter((name) => !this.isDescribed(name)) ?? [];
+  }
+
+  isDescribed(field: string): boolean {
+    return this.source?.columns.some(({ name }) => name === field) ?? false;
+  }
+
+  /** The described column, or one of the inferred type. */
+  columnOf(name: string): ColumnDescription {
+    let described = this.source?.columns.find((column) => column.name === name);
+    if (described && this.state.textFields?.has(name))
+      described = { ...described, type: asText(described.type), native: undefined };
+    // Delete events omit columns, and the source may relax its constraints later.
+    if (described) return this.hasChanges ? { ...described, nullable: true } : described;
+    const { type } = this.state.samples.get(name)!;
+    // Without a scale, PostgreSQL keeps each number as it was written.
+    const native = type.kind === "decimal" ? { system: "postgres", type: "numeric" } : undefined;
+    return { name, type, nullable: true, native };
+  }
+
+  /** Infers the types of `added`, and widens those of the fields that already have a sample. */
+  sample(batch: MessageBatch | undefined, groups: readonly RecordGroup[], added: Iterable<string>): void {
+    const { samples } = this.state;
+    for (const name of added)
+      if (!samples.has(name)) samples.set(name, new InferredType(this.source?.untyped === true));
+    if (batch) sampleFields(batch, groups, samples);
+  }
+
+  remember({ name, type }: ColumnDescription): void {
+    const sample = this.state.samples.get(name);
+    if (!sample || this.isDescribed(name)) return;
+    sample.settle();
+    this.state.inferred.set(name, type);
+  }
+
+  /** Records and returns the fields that need a text column from now on. A managed table's columns follow only its source. */
+  findOverflows(batch: MessageBatch | undefined, key: readonly string[]): string[] {
+    const { dialect, managed } = this.setup;
+    const columns = managed ? [] : (this.source?.columns ?? []);
+    const found = batch ? overflowingColumns(batch, columns, dialect) : new Set<string>();
+    for (const { name, type } of columns) if (key.includes(name) && hasNanoseconds(type, dialect)) found.add(name);
+    this.state.textFields = new Set([...(this.state.textFields ?? []), ...found]);
+    return [...found];
+  }
+
+  warnOfText(name: string): void {
+    this.setup.context.log.warn(
+      `the column ${name} of ${this.setup.target} stores text, because no other type of the database has enough digits for its values; to round times instead, create the table first and set columns=auto`,
+    );
+  }
+
+  /** Every message has the described fields, so a problem with one of them is not the fault of a message. */
+  addDescribed(names: ColumnNames, fields: readonly string[]): void {
+    const problem = names.problem(fields);
+    if (problem) throw errors.DEFINITION({ target: this.setup.target, reason: errors.FIELD_NAME(problem).message });
+    names.add(fields);
+  }
+
+  admits(names: ColumnNames, fields: readonly string[]): boolean {
+    const problem = names.problem(fields);
+    if (problem) this.recordProblem(fields, problem);
+    return problem === undefined;
+  }
+
+  /** The server does not report which of the columns exceeded its limit, so the last one is named. */
+  recordRefusal(fields: readonly string[], error: unknown): void {
+    this.recordProblem(fields, { field: fields.at(-1)!, reason: describeError((error as Error).cause) });
+  }
+
+  rejectionOf(fields: readonly string[]): unknown {
+    const problem = this.problems.get(digestOf(fields));
+    return problem ? errors.FIELD_NAME(problem) : errors.UNKNOWN_FIELDS({ fields: fields.slice(0, 20) });
+  }
+
+  private recordProblem(fields: readonly string[], { field, reason }: FieldProblem): void {
+    if (this.problems.size >= MAX_PROBLEMS) this.problems.clear();
+    this.problems.set(digestOf(fields), { field: field.slice(0, MAX_NAME_LENGTH), reason });
+  }
+
+  async ddl(): Promise<TableDdl> {
+    const { database, dialect, table, target } = this.setup;
+    return new TableDdl(database, await database.schemaDialect(), dialect, table, target);
+  }
+}
+
+function digestOf(fields: readonly string[]): string {
+  return hash("sha256", JSON.stringify(fields.map((name) => name.slice(0, MAX_NAME_LENGTH))));
+}

@@ -1,0 +1,39 @@
+import type { OpenContext } from "@mqb/sdk";
+import type { ChangeMode, ColumnType, InferredType } from "@mqb/sdk/tables";
+import type { SqlxConfig } from "../../config.ts";
+import type { Dialect, SqlDatabase } from "../../contract.ts";
+import type { TableName } from "../../table-name.ts";
+import type { ManagedTable } from "../table-sink.ts";
+
+/** What a sink has learned about its table. It survives reconnects. */
+export interface SchemaState {
+  /** Decided once, so that a table or column that is dropped later is an environment fault. */
+  writes?: "columns" | "payload";
+  /** This route created the table. */
+  isCreated?: boolean;
+  /** The inference for each field that has a column. */
+  readonly samples: Map<string, InferredType>;
+  /** The current types of the columns that were created from `samples`. */
+  readonly inferred: Map<string, ColumnType>;
+  /** The numeric columns whose `samples` lack the values that an earlier run stored. */
+  unmeasured?: string[];
+  /** The described fields that need a text column. See `overflowingColumns`. */
+  textFields?: Set<string>;
+}
+
+export interface SchemaSetup {
+  readonly config: SqlxConfig;
+  readonly context: Pick<OpenContext, "describeInput" | "log">;
+  /** See `isOneTimeCopy`. */
+  readonly isOneTime?: boolean;
+  readonly database: SqlDatabase;
+  readonly dialect: Dialect;
+  readonly table: TableName;
+  readonly target: string;
+  readonly mode: ChangeMode;
+  readonly schemaState: SchemaState;
+  /** The pool, if `database` is a reserved connection. */
+  readonly pool?: SqlDatabase | undefined;
+  /** Set if the sink has a controller. */
+  readonly managed?: ManagedTable | undefined;
+}

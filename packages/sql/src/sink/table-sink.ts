@@ -1,0 +1,126 @@
+import { type MessageBatch, type OpenContext, type Outcome, type Publisher, routeKey, wrapPublisher } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
+import type { SqlxConfig } from "../config.ts";
+import type { SqlDatabase } from "../contract.ts";
+import type { TableName } from "../table-name.ts";
+import type { PositionStore } from "./position/position-store.ts";
+
+/**
+ * The hook by which the source of a route takes control of a SQL sink. `@mqb/cdc` implements it, in order to copy whole
+ * tables between the changes. Without a controller, the sink writes each batch as it arrives.
+ */
+export interface SinkController {
+  /** Receives each batch that is not empty, instead of `TableSink.stream`. */
+  send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
+  /** Receives each batch of `TableSink.stream` within its transaction, and writes it to `tables`. */
+  sendInTransaction(
+    tables: Publisher,
+    batch: MessageBatch,
+    signal: AbortSignal,
+  ): Promise<readonly Outcome[] | undefined>;
+  manage(table: TableName): ManagedTable;
+  /** Called before the sink closes. */
+  close(): Promise<void>;
+}
+
+/**
+ * A table that a `SinkController` keeps equal to a table of the source. The sink rounds no value in it, changes no type
+ * because of a value, and leaves triggers and foreign keys to the controller.
+ */
+export interface ManagedTable {
+  /** The table has never existed, so the sink may create it from the first messages. */
+  readonly isNew: boolean;
+  /** mqb created the table, and may alter it. */
+  readonly isOwned: boolean;
+  /** The columns follow the source's description, and are not inferred from messages. */
+  readonly isDescribed: boolean;
+  /** The columns that identify a row, if `isDescribed`. */
+  readonly key: readonly string[] | undefined;
+  /** The configuration asks to omit the fields that have no column. */
+  readonly omitsFields: boolean;
+  /** Called if `isDescribed` and a message has a field without a column. */
+  addColumns(database: SqlDatabase, description: TableDescription): Promise<void>;
+  /** Whether the table must be in exactly the state that this change of the source found. */
+  isInStep(source: string | undefined, position: string | undefined): boolean;
+  /** Reports evidence that the table differs from its source. */
+  markStale(reason: string): void;
+}
+
+/** An open SQL sink that writes fields to columns, as the source of the same route sees it. */
+export interface TableSink {
+  /** The pool. */
+  readonly database: SqlDatabase;
+  /** Returns the table that receives a source table, which is named as in `mqb.change.table`. */
+  readonly tableFor: (source: string) => TableName;
+  /** `undefined` if the sink appends change events as rows. */
+  readonly changes: ChangeSink | undefined;
+}
+
+/** The SQL sinks of a route. Each registers itself while it is open, which begins before the source opens. */
+export const TABLE_SINKS = routeKey<Set<TableSink>>("@mqb/sql table sinks", () => new Set());
+
+interface ChangeSinkSetup {
+  readonly config: SqlxConfig;
+  readonly context: OpenContext;
+  readonly positions: PositionStore;
+  /** Writes the tables on the connection of `positions`. Closing it closes the sink. */
+  readonly tables: Publisher;
+  /** Returns a publisher like `tables`, which has not read any table's definition yet. */
+  readonly openTables: () => Publisher;
+  /** Discards what the sink has learned about a table. */
+  readonly forget: (table: TableName) => void;
+}
+
+/** A sink that applies each batch of changes in one transaction with its position. */
+export class ChangeSink {
+  readonly config: SqlxConfig;
+  readonly context: OpenContext;
+  readonly positions: PositionStore;
+  /** Writes a batch in a transaction. */
+  readonly stream: Publisher;
+  /** The publisher of the route. */
+  readonly publisher: Publisher;
+  /** Set at most once, before the first batch. */
+  controller: SinkController | undefined;
+  private readonly setup: ChangeSinkSetup;
+  private tables: Publisher | undefined;
+
+  constructor(setup: ChangeSinkSetup) {
+    this.setup = setup;
+    this.config = setup.config;
+    this.context = setup.context;
+    this.positions = setup.positions;
+    this.tables = setup.tables;
+
+    this.stream = setup.positions.wrap({
+      send: (batch, signal) =>
+        this.controller?.sendInTransaction(this.current(), batch, signal) ?? this.current().send(batch, signal),
+      flush: async () => (this.controller ? undefined : this.current().flush?.()),
+      status: () => this.current().status!(),
+      close: () => setup.tables.close(),
+    });
+    this.publisher = wrapPublisher(this.stream, {
+      send: (batch, signal) =>
+        (batch.length > 0 && this.controller ? this.controller : this.stream).send(batch, signal),
+      close: async () => {
+        await this.controller?.close();
+        await this.stream.close();
+      },
+    });
+  }
+
+  /** Makes the next batch read the definitions of its tables again. */
+  reopen(): void {
+    this.tables = undefined;
+  }
+
+  /** Like `reopen`, and also discards what the sink has inferred for a table. */
+  forget(table: TableName): void {
+    this.setup.forget(table);
+    this.reopen();
+  }
+
+  private current(): Publisher {
+    return (this.tables ??= this.setup.openTables());
+  }
+}
