@@ -3,12 +3,15 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 
 const VERSION = "2.19.6";
-const LIBRARY = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), `mqb-services/opensearch-${VERSION}`);
+const CACHE = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
+/** The name changes with the plugins, so that an earlier installation is not reused. */
+const LIBRARY = join(CACHE, `mqb-services/opensearch-${VERSION}-reindex-join`);
 
 const DEPENDENCIES = [
   ["org.opensearch", "opensearch", VERSION],
   ["org.opensearch.plugin", "transport-netty4-client", VERSION],
   ["org.opensearch.plugin", "reindex-client", VERSION],
+  ["org.opensearch.plugin", "parent-join-client", VERSION],
   ["org.apache.logging.log4j", "log4j-core", "2.25.4"],
 ].map(
   ([group, artifact, version]) =>
@@ -27,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import org.opensearch.common.settings.Settings;
 import org.opensearch.index.reindex.ReindexPlugin;
+import org.opensearch.join.ParentJoinPlugin;
 import org.opensearch.node.InternalSettingsPreparer;
 import org.opensearch.node.Node;
 import org.opensearch.transport.Netty4Plugin;
@@ -35,7 +39,7 @@ public class Launcher extends Node {
   Launcher(Settings settings) {
     super(
         InternalSettingsPreparer.prepareEnvironment(settings, Map.of(), Path.of("config"), () -> "test"),
-        List.of(Netty4Plugin.class, ReindexPlugin.class),
+        List.of(Netty4Plugin.class, ReindexPlugin.class, ParentJoinPlugin.class),
         false);
   }
 
