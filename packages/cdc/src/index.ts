@@ -1,7 +1,7 @@
 export { collectRows } from "./batches.ts";
 export { ChangeIds, Fnv128 } from "./change-id.ts";
 export { ChangeCheckpoint, checkpointValue } from "./checkpoint.ts";
-export { type ChangedTable, changedTable, DELETE, INSERT, type PipedRows, UPDATE } from "./chunk.ts";
+export { type ChangedTable, changedTable, DELETE, INSERT, type PipedRows, TRUNCATE, UPDATE } from "./chunk.ts";
 export {
   CONSUME_MODES,
   captureCapabilities,
@@ -19,7 +19,7 @@ export { ChangeLog } from "./log.ts";
 export type { ChangeFilter } from "./log-consumer.ts";
 export { MirrorConsumer, type MirrorSource } from "./mirror-consumer.ts";
 export { isRewritten, MirrorState, type MirrorTable, type TablePart } from "./mirror-state.ts";
-export { rejectSelfMirror, rejectSwitchedOver, type SessionLock } from "./mirror-target.ts";
+export { checkTargetNames, rejectSelfMirror, rejectSwitchedOver, type SessionLock } from "./mirror-target.ts";
 export type { PartialProgress } from "./phased-consumer.ts";
 export {
   labelOf,

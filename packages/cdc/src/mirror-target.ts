@@ -49,6 +49,12 @@ export async function rejectSelfMirror(
   }
 }
 
+/** Throws if a table has no unambiguous name in a target. Call it before anything is created. */
+export async function checkTargetNames(context: Context, tables: readonly SourceTable[]): Promise<void> {
+  for (const { checkNames, tableFor } of TABLE_SINKS.of(context))
+    await checkNames(tables.map(sourceTableName).map(tableFor));
+}
+
 /** Set once the route has found its target without a switchover. */
 const HAS_STARTED = sessionKey("started before a switchover");
 

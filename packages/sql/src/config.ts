@@ -27,6 +27,12 @@ export const sqlxSchema = z
         'The table, as `table` or `schema.table`; put `"quotes"` around a part that contains a dot. In an output it may contain `${metadata:…}` and `${payload:…}`, and without it each change event is applied to the table that it came from. With `publication` it is the table that `create_publication` publishes, and does not filter.',
       examples: ["orders"],
     }),
+    schema: text.meta({
+      ...output,
+      description:
+        "PostgreSQL, without `table`: the schema for the tables of a mirror or of a copy of several tables. Default: the schema of each source table, or the name of its MySQL database. In a URI with `table`, or of a source, it qualifies the table names.",
+      examples: ["public"],
+    }),
     insert_query: text.meta({
       ...output,
       "x-mqb-template": true,
@@ -113,6 +119,14 @@ export const sqlxSchema = z
         default: "reject",
         description:
           "Converts the NUL characters in text, JSON and arrays, which PostgreSQL cannot store. `remove`: omit them. `replace`: write U+FFFD instead. `reject`: fail the message if the database cannot store it.",
+      }),
+    interval_unit: z
+      .enum(["seconds", "milliseconds", "microseconds"])
+      .nullish()
+      .meta({
+        ...output,
+        description:
+          "PostgreSQL: the unit of a number that is written to an `interval` column. Django stores a `DurationField` in MySQL and SQLite as `microseconds`. Without it, a number from a numeric column is rejected.",
       }),
     extra_column: text.meta({
       ...output,
@@ -233,7 +247,7 @@ export const sqlxSchema = z
         ...input,
         default: "snapshot",
         description:
-          "Cursor mode: how to handle a row that is committed after a greater value was read. `snapshot`: deliver rows once no open transaction can add a smaller value. If the server cannot ensure that, as on a replica, the default logs a warning and an explicit `snapshot` is rejected. `lag`: deliver rows after `cursor_lag_ms`. `none`: skip the late row.",
+          "Cursor mode: how to handle a row that is committed after a greater value was read. `snapshot`: deliver rows once no open transaction can add a smaller value. If the server cannot ensure that, as on a replica, the default logs a warning and an explicit `snapshot` is rejected. `lag`: deliver rows after `cursor_lag_ms`. `none`: skip the late row. Unless this is set, a time column also reads its last 30 seconds again if the output upserts, and logs a warning if it does not.",
       }),
     cursor_lag_ms: millis.meta({
       ...input,
@@ -336,7 +350,7 @@ export const sqlxSchema = z
         "cursor_nulls cursor_safety cursor_lag_ms cursor_wait_ms cursor_id checkpoint_store restart_if_empty polling_interval_ms max_polling_interval_ms",
       "source as a queue": "delete_after_read outbox_order peek select_query",
       "source of changes (CDC)": "publication slot_name create_publication",
-      "target of changes (CDC)": "apply_changes exactly_once",
+      "target of changes (CDC)": "schema apply_changes exactly_once",
       lookup: "lookup_query",
     },
     "x-mqb-option-hints": {
@@ -344,7 +358,6 @@ export const sqlxSchema = z
 
       extended_json: "copy from MongoDB itself, which gives a table plain values",
       "db database": "the database is the path of the URL, as in postgres://HOST/DATABASE",
-      schema: "write it before the table: table=SCHEMA.TABLE",
       "upsert mode if_exists ignore":
         "rows are appended by default; for an upsert name the key, as in key=id; to keep existing rows write on_conflict=skip; to replace all rows write load_mode=replace",
       "server_timezone use_unicode allow_public_key_retrieval auto_reconnect rewrite_batched_statements parse_time pgbouncer connection_limit":

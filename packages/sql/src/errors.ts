@@ -56,6 +56,12 @@ export const errors = defineErrors("MQB_SQL", {
       `cannot add columns to ${p.target} while another query, possibly that of the source, uses the table`,
     hint: (p) => `run this first: ${p.sql}`,
   }),
+  BLOCKS_SOURCE: errorRow<{ target: string; waiter: string }>({
+    kind: "connection",
+    message: (p) =>
+      `stopped reading ${p.target} to release its locks: the target is stalled, and ${p.waiter} needs them`,
+    hint: "a mirror or snapshot continues by itself; run any other copy again when the target accepts rows",
+  }),
   LOAD: errorRow<DatabaseFailure>({
     kind: "config",
     message: (p) => `cannot load ${p.target}: ${p.reason}`,
@@ -142,6 +148,13 @@ export const errors = defineErrors("MQB_SQL", {
     kind: "config",
     message: (p) => `cannot mirror ${p.source} into ${p.target}: ${p.reason}`,
     hint: (p) => p.hint,
+  }),
+  SHADOWED_TABLE: errorRow<{ target: string; schema: string; table: string; visibleSchema: string }>({
+    kind: "config",
+    message: (p) =>
+      `the rows would go to a new table ${p.schema}.${p.table}, although ${p.target} already has ${p.visibleSchema}.${p.table}; choose with the option schema`,
+    hint: (p) =>
+      `to fill the existing tables, add schema=${p.visibleSchema} to the target; for separate ones, add schema=${p.schema}, or create ${p.schema}.${p.table} first`,
   }),
   SCHEMA_CHANGED: errorRow<{ target: string }>({
     kind: "retryable",

@@ -68,6 +68,7 @@ export function identity(config: SqlxConfig, { baseDir }: { readonly baseDir: st
   return {
     ...databaseIdentity(url, baseDir),
     table: table && plainTable(table, url),
+    tableSchema: config.schema ?? undefined,
     cursor_column,
     publication,
     where: selectionTokens(config.where),

@@ -7,13 +7,16 @@ export { driverFor, requiringTable, settingsOf, toDescription } from "./database
 export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors, invalidConfig, rejected, rejectedStatement } from "./errors.ts";
 export { countEscapes, writeEscaped, writeEscapedByte } from "./json-escape.ts";
+export { DDL_LOCK_TIMEOUT_SECS, type LockWatch } from "./locks.ts";
 export { SQL_CONTROL_KEYS } from "./metadata.ts";
 export { afterGrace, endPool, IDLE_LEASE_SECONDS, poolTimeout, unavailable } from "./pool.ts";
 export { IDLE_TRANSACTION_SECONDS, Reservation } from "./reservation.ts";
 export { type ConnectionWatch, type RowQuery, type ServerSession, SessionMonitor } from "./sessions.ts";
+export { findShadowedTables } from "./shadowed-tables.ts";
 export { storageOf } from "./sink/cast.ts";
 export { ColumnMap, UNNAMED_COLUMN } from "./sink/column-map.ts";
 export type { ForeignKey, LoadPlan, TableChanges, TableLoad } from "./sink/load/contract.ts";
+export { checkForeignKeys } from "./sink/load/foreign-keys.ts";
 export type { LoadJob } from "./sink/load/load-job.ts";
 export { beginLoad } from "./sink/load/table-load.ts";
 export { followsSourceTables } from "./sink/mode.ts";
@@ -33,7 +36,14 @@ export {
   TABLE_SINKS,
   type TableSink,
 } from "./sink/table-sink.ts";
-export { type Conversion, type Conversions, conversionsOf, convertValue } from "./sink/unstorable.ts";
+export { TableVersions } from "./sink/table-versions.ts";
+export {
+  CONVERSION_OPTIONS,
+  type Conversion,
+  type Conversions,
+  conversionsOf,
+  convertValue,
+} from "./sink/unstorable.ts";
 export { readText, wellFormed } from "./sink/values.ts";
 export { claimMethods, queueTypes, retryOnDeadlock } from "./source/claims.ts";
 export { followColumns } from "./source/follow-columns.ts";
@@ -59,6 +69,7 @@ export {
 } from "./switchover/marker.ts";
 export { dropIfEmpty } from "./switchover/drop-if-empty.ts";
 export {
+  isAmong,
   mirrorTableName,
   parseTableName,
   qualifiedName,

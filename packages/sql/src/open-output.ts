@@ -9,25 +9,31 @@ import {
   sessionKey,
   wrapPublisher,
 } from "@mqb/sdk";
-import { CHANGE_METADATA, type ChangeMode, changeToApply, declareEmptiness, declareUpserts } from "@mqb/sdk/tables";
+import { CHANGE_METADATA, changeToApply, declareEmptiness, declareUpserts, isOneTimeCopy } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "./config.ts";
-import type { SchemaDialect } from "./contract.ts";
+import type { SchemaDialect, SqlDatabase } from "./contract.ts";
 import { changeMetadata, offerCopyPipe } from "./copy-pipe.ts";
 import { driverFor, openDatabase } from "./database.ts";
 import { errors, invalidConfig, rejected } from "./errors.ts";
 import { tableLocation } from "./identity.ts";
 import { ROUTE_SOURCE } from "./route-source.ts";
+import { rejectShadowedTables } from "./shadowed-tables.ts";
 import { lacksRows } from "./sink/emptiness.ts";
-import { loadedTable, openLoad } from "./sink/load/load-publisher.ts";
+import { DatabaseLoad } from "./sink/load/database-load.ts";
+import { loadedTable, loadPublisher, openLoad } from "./sink/load/load-publisher.ts";
+import { reportingLockWaits } from "./sink/lock-status.ts";
 import { changeModeOf, isLoad, followsSourceTables, isTemplated, writesColumns } from "./sink/mode.ts";
 import { openTable, type TableState, upsertsRows } from "./sink/open-table.ts";
 import { offersCopyPipe } from "./sink/pipe.ts";
 import { PositionStore } from "./sink/position/position-store.ts";
+import { rejectRepeatedCopy, warnOfRepeatedCopy } from "./sink/repeated-copy.ts";
+import type { SqlPublisher } from "./sink/publisher.ts";
 import { RoutingPublisher, type RoutingSetup } from "./sink/routing-publisher.ts";
 import { nameProblem } from "./sink/schema/names.ts";
 import { TableRegistry } from "./sink/schema/registry.ts";
 import { reconcileSequences } from "./sink/sequences.ts";
 import { ChangeSink, TABLE_SINKS, type TableSink } from "./sink/table-sink.ts";
+import { TableVersions } from "./sink/table-versions.ts";
 import { mirrorTableName, parseTableName, type TableName, tryParseTableName } from "./table-name.ts";
 
 const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
@@ -51,7 +57,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   const driver = driverFor(config.url, context.service);
   const { dialect } = driver;
   if (offersCopyPipe(config, context, dialect)) offerCopyPipe(context);
-  if (isLoad(config, context)) return openLoad(config, context);
+  if (isLoad(config, context) && !followsSourceTables(config)) return openLoad(config, context);
   const target = driver.target(config.url);
   const states = context.session.ensure(TABLE_STATES, () => new Map());
   const shared = await openDatabase(driver, config, context);
@@ -71,12 +77,21 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
       for (const table of sequenceTables.values()) await reconcileSequences(shared.value, table, config, context);
     return shared.release();
   };
-  const open = (table: TableName) => {
+  const versions =
+    followsSourceTables(config) || isTemplated(config)
+      ? new TableVersions((tables, signal) => database.schemaVersions(tables, signal), context.clock)
+      : undefined;
+  const open = (table: TableName, connection: SqlDatabase = database) => {
     if (config.advance_sequences && (followsSourceTables(config) || isTemplated(config)))
       sequenceTables.set(table.written, table);
-    const setup = { config, context, database, pool: shared.value, dialect, table, release };
+    const setup = { config, context, database: connection, pool: shared.value, dialect, table, release };
     return openTable(
-      { ...setup, target: `${target} ${table.written}`.trim(), managed: changes?.controller?.manage(table) },
+      {
+        ...setup,
+        versions: connection === database ? versions : undefined,
+        target: `${target} ${table.written}`.trim(),
+        managed: changes?.controller?.manage(table),
+      },
       states,
     );
   };
@@ -84,21 +99,31 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     const mode = changeModeOf(config, context);
     let tableFor = (_source: string): TableName =>
       config.table == null ? { table: "", written: "" } : parseTableName(config.table, "table");
+    // With `schema` or `table`, the user has chosen the names.
+    const checkNames = async (names: readonly TableName[]): Promise<void> => {
+      if (config.schema == null && followsSourceTables(config)) await rejectShadowedTables(shared.value, names);
+    };
     let openTables: () => Publisher;
     let tables: Publisher;
     if (followsSourceTables(config) || isTemplated(config)) {
       const stopsAtFailure = context.stopsAtFailure === true;
       const validate = tableValidator(await shared.value.schemaDialect());
       const routing = followsSourceTables(config)
-        ? bySourceTable(context, mode, TableRegistry.forWrites(database, shared.value), dialect, target, validate)
-        : byTemplate(config.table!, context, target, validate);
+        ? bySourceTable(config, context, TableRegistry.forWrites(database, shared.value), dialect, target, validate)
+        : byTemplate(config, context, shared.value, validate);
       const isRepeatable = mode === "apply" || config.key != null;
-      // A controller creates the tables itself.
-      const expected = async () => (changes?.controller ? [] : await routing.expected());
+      const expected: Routing["expected"] = async () => {
+        // A controller creates the tables itself.
+        const described = changes?.controller ? [] : await routing.expected();
+        const names = described.map(([name]) => name);
+        await checkNames(names);
+        await rejectRepeatedCopy({ config, context, database: shared.value }, names);
+        return described;
+      };
       tableFor = routing.tableOf ?? tableFor;
-      openTables = () =>
-        new RoutingPublisher({ ...routing, target, open, release, stopsAtFailure, isRepeatable, expected });
-      tables = openTables();
+      const setup = { ...routing, target, open, release, stopsAtFailure, isRepeatable, expected };
+      openTables = () => new RoutingPublisher(setup);
+      tables = isLoad(config, context) ? loadOfTables(config, context, shared.value, setup, open) : openTables();
     } else {
       const table = tableFor("");
       const publisher = open(table);
@@ -118,13 +143,33 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
       const forget = ({ written }: TableName): void => void states.delete(written);
       changes = new ChangeSink({ config, context, positions, tables, openTables, forget });
     }
-    if (isTarget) TABLE_SINKS.of(context).add((registered = { database: shared.value, tableFor, changes }));
-    if (!positions) return sequentialIfStopping(tables, context, target);
-    return changes?.publisher ?? positions.wrap(tables);
+    if (isTarget) TABLE_SINKS.of(context).add((registered = { database: shared.value, tableFor, checkNames, changes }));
+    const publisher = changes?.publisher ?? positions?.wrap(tables) ?? sequentialIfStopping(tables, context, target);
+    return reportingLockWaits(publisher, shared.value, context);
   } catch (error) {
     await release();
     throw error;
   }
+}
+
+/** Returns the sink of `load_mode` for all tables of the input. */
+function loadOfTables(
+  config: SqlxConfig,
+  context: OpenContext,
+  database: SqlDatabase,
+  routing: RoutingSetup,
+  open: (table: TableName, connection: SqlDatabase) => SqlPublisher,
+): Publisher {
+  const load = new DatabaseLoad({
+    config,
+    database,
+    tables: async () => (await routing.expected()).map(([table]) => table),
+    createTables: () => new RoutingPublisher(routing).flush(),
+    // The transaction may have locked the tables, so nothing else must look at them.
+    openTables: (connection) =>
+      new RoutingPublisher({ ...routing, open: (table) => open(table, connection), expected: async () => [] }),
+  });
+  return loadPublisher(load, { config, context, target: database.target, release: routing.release });
 }
 
 function tableValidator(dialect: SchemaDialect): TableValidator {
@@ -135,13 +180,15 @@ function tableValidator(dialect: SchemaDialect): TableValidator {
 }
 
 function bySourceTable(
+  config: SqlxConfig,
   context: OpenContext,
-  mode: ChangeMode,
   registry: TableRegistry,
   dialect: string,
   target: string,
   validate: TableValidator,
 ): Routing {
+  const mode = changeModeOf(config, context);
+  const hasSchemas = dialect === "postgres" && config.schema == null;
   const tables = new Map<string, TableName>();
   const sources = new Map<string, string>();
   // The tables of a CDC input are part of the configuration. With any other input, a sender chooses them.
@@ -152,7 +199,7 @@ function bySourceTable(
     for (let index = 0; index < batch.length; index++) {
       const source = batch.metadata(index).get(CHANGE_METADATA.table);
       if (source === undefined || tables.has(source)) continue;
-      const table = mirrorTableName(source, dialect);
+      const table = mirrorTableName(source, dialect, config.schema);
       const key = keyOf(table);
       if (sources.has(key) || validate(table) !== undefined) continue;
       sources.set(key, await registry.claim({ ...table, table: key }, source));
@@ -162,7 +209,7 @@ function bySourceTable(
     if (source === undefined) throw errors.NO_DESTINATION({ target });
     let table = tables.get(source);
     if (table) return table;
-    table = mirrorTableName(source, dialect);
+    table = mirrorTableName(source, dialect, config.schema);
     const reason = isForwarded ? validate(table) : undefined;
     if (reason) throw invalidDestination(target, reason);
     const key = keyOf(table);
@@ -174,7 +221,10 @@ function bySourceTable(
       );
     if (other !== source)
       throw invalidConfig(`${other} and ${source} would both be written to the table ${table.written} of ${target}`, {
-        hint: "mirror each schema into a database of its own",
+        hint:
+          config.schema == null
+            ? "mirror each schema into a database of its own"
+            : "remove schema from the target, or exclude one of the tables, as in tables=*.*,!SCHEMA.TABLE",
       });
     sources.set(key, source);
     tables.set(source, table);
@@ -182,7 +232,7 @@ function bySourceTable(
   };
   return {
     tableOf,
-    prepare: isForwarded && mode === "apply" && dialect !== "postgres" ? claimTables : undefined,
+    prepare: isForwarded && mode === "apply" && !hasSchemas ? claimTables : undefined,
     resolve(batch, index) {
       const metadata = changeMetadata(batch, index);
       if (mode === "reject") changeToApply(metadata, mode);
@@ -199,7 +249,14 @@ function invalidDestination(target: string, reason: string): Error {
   return rejected(`the message names no valid table of ${target}: ${reason}`);
 }
 
-function byTemplate(template: string, context: OpenContext, target: string, validate: TableValidator): Routing {
+function byTemplate(
+  config: SqlxConfig,
+  context: OpenContext,
+  database: SqlDatabase,
+  validate: TableValidator,
+): Routing {
+  const template = config.table ?? "";
+  const { target } = database;
   const literal = template.replace(/\$\{[^}]*\}/g, "x");
   // The name of a source table includes its schema. Any other value must stay within the schema of the template.
   const mayQualify = template.includes(`\${metadata:${CHANGE_METADATA.table}}`) || literal.includes(".");
@@ -208,8 +265,12 @@ function byTemplate(template: string, context: OpenContext, target: string, vali
     if (!table || (table.schema !== undefined && !mayQualify)) return "a value contains a dot or a quote";
     return validate(table);
   });
+  const resolve: Routing["resolve"] = (batch, index) => parseTableName(destination.resolve(batch, index), "table");
   return {
-    resolve: (batch, index) => parseTableName(destination.resolve(batch, index), "table"),
+    resolve,
+    prepare: isOneTimeCopy(context)
+      ? (batch) => warnOfRepeatedCopy({ config, context, database }, batch, resolve)
+      : undefined,
     expected: async () => [],
   };
 }

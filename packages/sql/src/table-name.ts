@@ -43,14 +43,16 @@ export function parsePlainTableName(written: string, field: string): TableName {
  * Returns the table that mirrors a source table. PostgreSQL keeps the source's schema, or a MySQL database as a schema.
  * MySQL and SQLite put every table into the database of their URL.
  * @param source A name as in `mqb.change.table`.
+ * @param targetSchema The target's option `schema`, which replaces that of the source.
  */
-export function mirrorTableName(source: string, dialect: string): TableName {
+export function mirrorTableName(source: string, dialect: string, targetSchema?: string | null): TableName {
   const dot = source.indexOf(".");
   const parsed = source.startsWith('"') ? tryParseTableName(source) : undefined;
-  const { schema, table } = parsed ?? {
+  const { schema: sourceSchema, table } = parsed ?? {
     schema: dot < 0 ? undefined : source.slice(0, dot),
     table: source.slice(dot + 1),
   };
+  const schema = targetSchema ?? sourceSchema;
   return dialect === "postgres" && schema !== undefined
     ? { schema, table, written: `${schema}.${table}`, exact: true }
     : { table, written: table, exact: true };
@@ -74,4 +76,13 @@ export function quoteString(text: string): string {
 /** Returns the table's name for use in a statement. */
 export function qualifiedName({ schema, table }: TableName, quote: (name: string) => string = quoteIdentifier): string {
   return schema === undefined ? quote(table) : `${quote(schema)}.${quote(table)}`;
+}
+
+/** Whether a name from the catalog is one of `names`. A missing schema matches any, and only PostgreSQL tells case apart. */
+export function isAmong(name: TableName, names: readonly TableName[], dialect: string): boolean {
+  const fold = (text: string): string => (dialect === "postgres" ? text : text.toLowerCase());
+  return names.some(
+    ({ schema, table }) =>
+      fold(table) === fold(name.table) && (schema === undefined || name.schema === undefined || schema === name.schema),
+  );
 }

@@ -27,7 +27,10 @@ export function sqlScheme(scheme: string, urlParams: readonly string[]): SchemeD
   };
 }
 
-/** Accepts `/DATABASE/TABLE` and `schema`. On a server, `tables` selects a snapshot of the CDC endpoint. */
+/**
+ * Accepts `/DATABASE/TABLE`, and `schema` as the qualifier of the named tables. For a target that names none, `schema` is
+ * an option. On a server, `tables` selects a snapshot of the CDC endpoint.
+ */
 function rewriteUri(uri: EndpointUri, side: Side): EndpointUri {
   const paramOf = (wanted: string): string | undefined => uri.params.find(([name]) => name === wanted)?.[1];
   let params = [...uri.params];
@@ -44,6 +47,7 @@ function rewriteUri(uri: EndpointUri, side: Side): EndpointUri {
     return { ...uri, body: database ?? uri.body, params };
   }
   const tables = paramOf("tables") ?? (schema !== undefined && params.length === 1 ? "*" : undefined);
+  if (side === "output" && schema !== undefined) replace(["schema", schema]);
   if (side === "output" || tables === undefined) return { ...uri, params };
   replace(["tables", tables.split(",").map(qualified).join()]);
   if (paramOf("consume") === undefined) params.push(["consume", "snapshot"]);

@@ -6,6 +6,8 @@ import { quoteName, textLiteral } from "./literal.ts";
 const NO_SUCH_TABLE = 1146;
 const UNSIGNED_FLAG = 32;
 const ENUM_OR_SET_FLAGS = 256 | 2048;
+/** The session's settings decide how the column's name is quoted. */
+const JSON_CHECK = /^json_valid\((?:`((?:[^`]|``)+)`|"((?:[^"]|"")+)"|([^\s()]+))\)$/;
 
 export interface MysqlColumn extends ColumnInfo {
   readonly base: string;
@@ -28,7 +30,8 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
   const jsons = session.isMariaDb ? await jsonColumns(session, name) : new Set();
   const columns = described.rows.map((row): MysqlColumn => {
     const [column = "", type = "", collation = "", nullable, , , extra = ""] = row.map(String);
-    const base = jsons.has(column) ? "json" : /^[a-z0-9_]+/i.exec(type)![0].toLowerCase();
+    const declared = /^[a-z0-9_]+/i.exec(type)![0].toLowerCase();
+    const base = jsons.has(column.toLowerCase()) && /text|char/.test(declared) ? "json" : declared;
     return {
       name: column,
       type,
@@ -43,6 +46,16 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
     };
   });
   return { sql, ...(await propertiesOf(session, name)), columns, ...(await keysOf(session, sql)) };
+}
+
+export async function exists(session: Session, name: TableName): Promise<boolean> {
+  try {
+    await session.query(`SELECT 1 FROM ${nameOf(name)} LIMIT 0`);
+    return true;
+  } catch (error) {
+    if ((error as { readonly errno?: unknown }).errno === NO_SUCH_TABLE) return false;
+    throw error;
+  }
 }
 
 /** Describes a column of a query's result. */
@@ -96,15 +109,23 @@ async function propertiesOf(
   return { hasForeignKeys: hasKey !== null, ...(name != null && { nonTransactionalEngine: String(name) }) };
 }
 
-/** MariaDB stores JSON as text with a CHECK constraint. */
-async function jsonColumns(session: Session, { schema, table }: TableName): Promise<Set<unknown>> {
+/**
+ * Returns the names in lower case. MariaDB stores JSON as text with a CHECK constraint, which keeps its own name when the
+ * column is renamed, so only its clause identifies the column.
+ */
+async function jsonColumns(session: Session, { schema, table }: TableName): Promise<Set<string>> {
   const where = schema === undefined ? "DATABASE()" : textLiteral(schema);
   const { rows } = await session.query(
-    `SELECT CONSTRAINT_NAME, CHECK_CLAUSE FROM information_schema.CHECK_CONSTRAINTS WHERE CONSTRAINT_SCHEMA = ${where} AND TABLE_NAME = ${textLiteral(table)}`,
+    `SELECT CHECK_CLAUSE FROM information_schema.CHECK_CONSTRAINTS WHERE CONSTRAINT_SCHEMA = ${where} AND TABLE_NAME = ${textLiteral(table)}`,
   );
-  return new Set(
-    rows.filter(([name, clause]) => String(clause) === `json_valid(${quoteName(String(name))})`).map(([name]) => name),
-  );
+
+  const names = new Set<string>();
+  for (const [clause] of rows) {
+    const [, backticked, quoted, bare] = JSON_CHECK.exec(String(clause)) ?? [];
+    const name = backticked?.replaceAll("``", "`") ?? quoted?.replaceAll('""', '"') ?? bare;
+    if (name !== undefined) names.add(name.toLowerCase());
+  }
+  return names;
 }
 
 /** Lists the unique indexes, the primary key first. A part that is a prefix or an expression has an empty name. */

@@ -5,11 +5,15 @@ import { EXIT } from "../exit.ts";
 import { indent } from "../format.ts";
 import { renderTable } from "./verify.ts";
 
-export const switchover = defineCommand<{ readonly route?: string; readonly quietSecs?: number }>({
+export const switchover = defineCommand<{
+  readonly route?: string;
+  readonly quietSecs?: number;
+  readonly allowIncomplete?: true;
+}>({
   name: "switchover",
   summary: "End a database mirror, so that the application can use its target",
   description:
-    "Needs the package @mqb/verify. Stop the application first; the mirror may keep running. The command catches up, compares all rows, checks the target's foreign keys, advances its sequences and auto-increment counters, and removes the mirror's replication slot, publications and state. It exits with 1 and changes nothing if the source still changes, a table differs, a foreign key is violated or a privilege is missing. It can be run again after an interruption.",
+    "Needs the package @mqb/verify. Stop the application first; the mirror may keep running. The command catches up, compares all rows, checks the target's foreign keys, advances its sequences and auto-increment counters, and removes the mirror's replication slot, publications and state. It exits with 1 and changes nothing if the target lacks a part of the source's schema, such as a default or a sequence, the source still changes, a table differs, a foreign key is violated or a privilege is missing. It can be run again after an interruption.",
   arguments: [
     new Argument("[source]", "the source of the mirror, exactly as for `mqb copy`"),
     new Argument("[target]", "the target of the mirror"),
@@ -17,6 +21,7 @@ export const switchover = defineCommand<{ readonly route?: string; readonly quie
   options: [
     new Option("--route <name>", "the mirror's route in the configuration, instead of the arguments"),
     integerOption("--quiet-secs <n>", "how long the source must be unchanged beforehand (default: 3)", 0, 86_400),
+    new Option("--allow-incomplete", "switch over although the target lacks parts of the source's schema"),
     new Option("-v, --verbose", "log at the info level"),
     ...CONFIG_OPTIONS,
     JSON_OPTION,
@@ -26,7 +31,8 @@ export const switchover = defineCommand<{ readonly route?: string; readonly quie
     "mqb switchover -c mqb.yaml --route shop",
   ],
   async run({ args: [source, target], options, host, output, runtime }) {
-    const input = { source, target, route: options.route, quiet_secs: options.quietSecs };
+    const { route, quietSecs, allowIncomplete } = options;
+    const input = { source, target, route, quiet_secs: quietSecs, allow_incomplete: allowIncomplete };
     const report = await host.execute(operations.switchover, input, { signal: runtime.stop });
     output.print(report, render);
     return report.outcome === "refused" ? EXIT.failed : EXIT.ok;
@@ -34,12 +40,13 @@ export const switchover = defineCommand<{ readonly route?: string; readonly quie
 });
 
 function render(report: OutputOf<typeof operations.switchover>): string[] {
-  const { outcome, tables, problems } = report;
+  const { outcome, tables, problems, statements } = report;
   if (outcome === "refused")
     return [
       ...tables.filter(({ equal }) => !equal).flatMap(renderTable),
       "not switched over; the mirror is intact, and nothing else was changed:",
       ...indent(problems),
+      ...(statements.length > 0 ? ["review these statements, and run them in the target:", ...indent(statements)] : []),
     ];
   const rows = tables.reduce((sum, table) => sum + table.source_rows, 0);
   const verified = [`tables: ${tables.length} equal (${rows} rows)`, `foreign keys: ${report.foreign_keys} valid`];

@@ -37,9 +37,11 @@ export const verify = defineCommand<{ readonly examples?: number; readonly repai
 
 function render({ tables }: Report): string[] {
   const differing = tables.filter(({ equal }) => !equal).length;
+  const lacking = tables.flatMap((table) => table.missing_generated_columns).length;
+  const caveat = lacking > 0 ? `; generated columns that the target lacks: ${lacking}` : "";
   return [
     ...tables.flatMap(renderTable),
-    `tables: ${tables.length - differing} equal, ${differing} different`,
+    `tables: ${tables.length - differing} equal, ${differing} different${caveat}`,
     ...renderRepairs(tables),
   ];
 }
@@ -69,6 +71,9 @@ export function renderTable(table: Report["tables"][number]): string[] {
     `${source}: ${result} (${table.source_rows} source rows)`,
     ...skipped,
     ...indent(missingColumns.map((name) => `the target has no column ${name}`)),
+    ...indent(
+      table.missing_generated_columns.map((name) => `not compared: the target lacks the generated column ${name}`),
+    ),
     ...indent(
       table.examples.map(
         ({ kind, key, columns }) => `${kind} ${key}${columns.length > 0 ? `: ${columns.join(", ")}` : ""}`,

@@ -21,6 +21,7 @@ const input = z.strictObject({
   source: z.string().optional().describe("Instead of `route`: the source URI of the mirror's copy"),
   target: z.string().optional().describe("The target URI of that copy"),
   quiet_secs: z.int().min(0).max(86_400).default(3).describe("How long the source must be unchanged beforehand"),
+  allow_incomplete: z.boolean().default(false).describe("Switch over although the target lacks parts of the schema"),
 });
 
 export const switchover = defineOperation({
@@ -34,6 +35,7 @@ export const switchover = defineOperation({
       .enum(["switched", "resumed", "refused"])
       .describe("`resumed`: an earlier call has switched over, and this one completed the removal of the mirror"),
     problems: z.array(z.string()).describe("The reasons for a refusal"),
+    statements: z.array(z.string()).describe("SQL that adds the missing parts of the schema to the target"),
     tables: z.array(tableReport),
     foreign_keys: z.number().describe("The number of foreign keys that were checked"),
     counters: z.array(z.object({ name: z.string(), next: z.string() })).describe("The sequences that were advanced"),
@@ -56,6 +58,7 @@ export const switchover = defineOperation({
       signal: context.signal,
       log,
       quietMs: selection.quiet_secs * 1000,
+      allowIncomplete: selection.allow_incomplete,
       catchUp: () => catchUp(mirror, log, context),
     });
     return { ...report, tables: tables.map(toTableReport), foreign_keys: foreignKeys };

@@ -21,6 +21,7 @@ export const tableReport = z.object({
   extra: z.number().describe("Rows that are only in the target"),
   changed: z.number(),
   missing_columns: z.array(z.string()).describe("Columns that the target lacks"),
+  missing_generated_columns: z.array(z.string()).describe("Generated columns that the target lacks; no difference"),
   examples: z.array(
     z.object({ kind: z.enum(["missing", "extra", "changed"]), key: z.string(), columns: z.array(z.string()) }),
   ),
@@ -35,6 +36,7 @@ export function toTableReport(report: TableReport): z.input<typeof tableReport> 
     source_rows: report.sourceRows,
     target_rows: report.targetRows,
     missing_columns: report.missingColumns,
+    missing_generated_columns: report.missingGeneratedColumns,
     skip_reason: report.skipReason,
   };
 }

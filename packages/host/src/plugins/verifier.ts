@@ -11,7 +11,7 @@ declare module "@mqb/core/plugin" {
 }
 
 export interface DatabasePair {
-  /** The options of an `sqlx` or CDC endpoint. Only `table`, the conversions and the connection settings are used. */
+  /** The options of an `sqlx` or CDC endpoint. Only `table`, `schema`, the conversions and the connection settings are used. */
   readonly source: Readonly<Record<string, unknown>>;
   readonly target: Readonly<Record<string, unknown>>;
   readonly service: FindService;
@@ -38,6 +38,8 @@ export interface TableComparison {
   readonly changed: number;
   /** The target lacks these columns. Rows are compared as if they were NULL there. */
   readonly missingColumns: string[];
+  /** The target lacks these generated columns. They hold no data of their own, so they are no difference. */
+  readonly missingGeneratedColumns: string[];
   readonly examples: RowDifference[];
 }
 
@@ -66,6 +68,8 @@ export interface TableReport extends TableComparison {
 export interface SwitchoverOptions extends CheckpointContext, Pick<DatabasePair, "source" | "target" | "signal"> {
   /** How long the source must be unchanged before the mirror is caught up. */
   readonly quietMs: number;
+  /** Report the parts of the schema that the target lacks as notes, instead of refusing. */
+  readonly allowIncomplete?: boolean | undefined;
   /** Drains the mirror, as a route with the name `route`. */
   readonly catchUp: () => Promise<void>;
 }
@@ -75,6 +79,8 @@ export interface SwitchoverReport {
   outcome: "switched" | "resumed" | "refused";
   /** The reasons for a refusal. */
   readonly problems: string[];
+  /** After a refusal: SQL that adds the missing parts of the schema to the target. */
+  readonly statements: string[];
   readonly tables: TableReport[];
   /** The number of foreign keys that were checked. */
   foreignKeys: number;

@@ -37,6 +37,12 @@ function reportMistakenOption(config: SqlxConfig, { side }: CheckContext, report
     return true;
   }
 
+  if (side === "input" && config.schema != null) {
+    const hint = "write it before the table: table=SCHEMA.TABLE";
+    report.error("schema", invalidConfig("schema is an option of a target", { hint }));
+    return true;
+  }
+
   const namesSeveralTables = /^[\w.]*[*,][\w.*,]*$/.test(config.table ?? "");
   if (side === "input" && namesSeveralTables && config.publication == null) {
     const hint = "for a pattern or a list, write tables= in the source's URI";

@@ -1,4 +1,5 @@
 import type { CheckContext } from "@mqb/sdk";
+import { isOneTimeCopy } from "@mqb/sdk/tables";
 import { parseTemplate } from "@mqb/sdk/unstable";
 import { keyNames, type SqlxConfig } from "../config.ts";
 import type { SqlDriver } from "../contract.ts";
@@ -38,6 +39,7 @@ export function checkOutput(
   context: CheckContext,
 ): void {
   checkTable(mode, config, driver, report, context);
+  if (config.schema != null) checkSchema(mode, driver, report);
 
   switch (mode.type) {
     case "columns":
@@ -55,11 +57,13 @@ export function checkOutput(
   }
 
   checkDuplicates(mode, config, report, context);
-  checkLoad(mode, config, driver, report);
+  checkLoad(mode, config, driver, report, context);
 
   if (config.bulk_copy && driver && !driver.bulkCopy) report.unsupported("bulk_copy", `${driver.dialect} has no COPY`);
   if (config.advance_sequences && driver && driver.dialect !== "postgres")
     report.unused("advance_sequences", `${driver.dialect}, which advances its counters itself`);
+  if (config.interval_unit != null && driver && driver.dialect !== "postgres")
+    report.unused("interval_unit", `${driver.dialect}, which has no interval type`);
   if (mode.type !== "lookup")
     for (const option of valueOptions(config)) report.unused(option, "an output that has no lookup_query");
 }
@@ -88,6 +92,12 @@ function checkTable(
     case "query":
       if (mode.type === "statement" && config.auto_create_table) report.needs("auto_create_table", "table");
   }
+}
+
+function checkSchema(mode: OutputMode, driver: SqlDriver | undefined, report: Report): void {
+  if (mode.table !== "source") report.conflict("schema", "a table or a query", "write the name as SCHEMA.TABLE");
+  else if (driver && driver.dialect !== "postgres")
+    report.unsupported("schema", `${driver.dialect} puts the tables into the database of the URL`);
 }
 
 function checkColumns(config: SqlxConfig, report: Report): void {
@@ -162,7 +172,13 @@ function checkDuplicates(mode: OutputMode, config: SqlxConfig, report: Report, c
     report.conflict("on_conflict", "an input of changes", "they update rows; set apply_changes: false to insert them");
 }
 
-function checkLoad(mode: OutputMode, config: SqlxConfig, driver: SqlDriver | undefined, report: Report): void {
+function checkLoad(
+  mode: OutputMode,
+  config: SqlxConfig,
+  driver: SqlDriver | undefined,
+  report: Report,
+  context: CheckContext,
+): void {
   const scripts = report.enabled(["before_load", "after_load"]);
   if (!mode.isLoad) {
     for (const option of scripts)
@@ -171,13 +187,12 @@ function checkLoad(mode: OutputMode, config: SqlxConfig, driver: SqlDriver | und
   }
   if (config.exactly_once) report.conflict("load_mode", "exactly_once", "a load stores no positions in its table");
   if (mode.table === "template") report.conflict("load_mode", "a templated table", "a load writes one table");
-  else if (mode.type !== "lookup" && report.attempt("load_mode", () => loadedTable(config) === undefined))
-    report.needs(
-      "load_mode",
-      mode.table === "source"
-        ? "table, because it replaces one table; without it, the rows of several tables are updated by their primary keys, and add_columns=true adds their new columns"
-        : "table",
-    );
+  else if (mode.table === "source") {
+    if (!isOneTimeCopy(context)) report.needs("load_mode", "table, or an input that reads several tables once");
+    for (const option of scripts) report.needs(option, "table");
+  } else if (mode.type !== "lookup" && report.attempt("load_mode", () => loadedTable(config) === undefined))
+    report.needs("load_mode", "table");
+
   const ending = driver?.dialect === "mysql" ? ENDS_MYSQL_TRANSACTION : ENDS_TRANSACTION;
   for (const option of scripts) {
     const statements = splitScript(config[option] as string, driver?.dialect);

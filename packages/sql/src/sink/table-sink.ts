@@ -4,6 +4,7 @@ import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import type { TableName } from "../table-name.ts";
 import type { PositionStore } from "./position/position-store.ts";
+import { RoutingPublisher } from "./routing-publisher.ts";
 
 /**
  * The hook by which the source of a route takes control of a SQL sink. `@mqb/cdc` implements it, in order to copy whole
@@ -52,6 +53,8 @@ export interface TableSink {
   readonly database: SqlDatabase;
   /** Returns the table that receives a source table, which is named as in `mqb.change.table`. */
   readonly tableFor: (source: string) => TableName;
+  /** Throws if the sink would create one of these tables beside an existing one that was probably meant. */
+  readonly checkNames: (tables: readonly TableName[]) => Promise<void>;
   /** `undefined` if the sink appends change events as rows. */
   readonly changes: ChangeSink | undefined;
 }
@@ -109,15 +112,16 @@ export class ChangeSink {
     });
   }
 
-  /** Makes the next batch read the definitions of its tables again. */
-  reopen(): void {
-    this.tables = undefined;
+  /** Makes the next batch read the definition of this table again, or by default those of all tables. */
+  reopen(table?: TableName): void {
+    if (table && this.tables instanceof RoutingPublisher) this.tables.reopen(table);
+    else this.tables = undefined;
   }
 
   /** Like `reopen`, and also discards what the sink has inferred for a table. */
   forget(table: TableName): void {
     this.setup.forget(table);
-    this.reopen();
+    this.reopen(table);
   }
 
   private current(): Publisher {

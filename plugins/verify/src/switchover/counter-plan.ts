@@ -1,32 +1,21 @@
+import { isAmong } from "@mqb/sql";
 import { describeError } from "@mqb/sdk";
-import { mirrorTableName } from "@mqb/sql";
 import type { OpenDatabase } from "../verify/databases.ts";
-import type { TablePair } from "../verify/table-pairs.ts";
+import { nameInTarget, type TablePair } from "../verify/table-pairs.ts";
 import { type Counter, type CounterColumn, farthestValue, listCounters } from "./counters.ts";
-import { isAmong } from "./names.ts";
 
 export interface CounterPlan {
   /** The target's counters that are behind, with the value that each must generate next. */
   readonly advances: readonly { readonly counter: Counter; readonly next: bigint }[];
   readonly problems: readonly string[];
-  /** The source's counters that the target lacks. */
-  readonly unmatched: readonly Counter[];
 }
 
 export function counterName({ name, isSequence, columns }: Counter): string {
   return isSequence ? name.written : `${name.written}.${columns[0]!.column}`;
 }
 
-/**
- * Decides how far to advance the target's counters: beyond the stored keys, and to the source's own counter, so that the
- * keys of deleted rows are not reused. It concerns the counters of the mirrored tables and the sequences that belong to
- * no table. Changes nothing.
- */
-export async function planCounters(
-  source: OpenDatabase,
-  target: OpenDatabase,
-  pairs: readonly TablePair[],
-): Promise<CounterPlan> {
+/** Lists the source's counters that fill a mirrored table or no table at all, and the target's counters. */
+async function listBoth(source: OpenDatabase, target: OpenDatabase, pairs: readonly TablePair[]) {
   const [sourceTables, targetTables] = [pairs.map((pair) => pair.source), pairs.map((pair) => pair.target)];
   const pairOf = ({ table }: CounterColumn) => pairs.find((pair) => isAmong(table, [pair.source], source.dialect));
   const fillsSameColumn = (from: CounterColumn, to: CounterColumn): boolean => {
@@ -34,15 +23,37 @@ export async function planCounters(
     return pair !== undefined && isAmong(to.table, [pair.target], target.dialect);
   };
   const corresponds = (from: Counter, to: Counter): boolean =>
-    (from.isSequence &&
-      to.isSequence &&
-      isAmong(to.name, [mirrorTableName(from.name.written, target.dialect)], target.dialect)) ||
+    (from.isSequence && to.isSequence && isAmong(to.name, [nameInTarget(from.name.written, target)], target.dialect)) ||
     from.columns.some((a) => to.columns.some((b) => a.isVerbatim === b.isVerbatim && fillsSameColumn(a, b)));
 
   const originals = (await listCounters(source, sourceTables)).filter(
     ({ columns }) => columns.length === 0 || columns.some(pairOf),
   );
-  const counters = await listCounters(target, targetTables);
+  return { originals, counters: await listCounters(target, targetTables), corresponds };
+}
+
+/** Returns the source's counters that the target lacks. */
+export async function unmatchedCounters(
+  source: OpenDatabase,
+  target: OpenDatabase,
+  pairs: readonly TablePair[],
+): Promise<Counter[]> {
+  const { originals, counters, corresponds } = await listBoth(source, target, pairs);
+  return originals.filter((original) => !counters.some((counter) => corresponds(original, counter)));
+}
+
+/**
+ * Decides how far to advance the target's counters: beyond the stored keys, and to the source's own counter, so that the
+ * keys of deleted rows are not reused. Changes nothing.
+ */
+export async function planCounters(
+  source: OpenDatabase,
+  target: OpenDatabase,
+  pairs: readonly TablePair[],
+): Promise<CounterPlan> {
+  const { originals, counters, corresponds } = await listBoth(source, target, pairs);
+  const targetTables = pairs.map((pair) => pair.target);
+
   const advances: { counter: Counter; next: bigint }[] = [];
   const problems: string[] = [];
   for (const counter of counters) {
@@ -60,8 +71,7 @@ export async function planCounters(
       .catch(describeError);
     if (problem !== undefined) problems.push(`cannot advance ${counterName(counter)}: ${problem}`);
   }
-  const unmatched = originals.filter((original) => !counters.some((counter) => corresponds(original, counter)));
-  return { advances, problems, unmatched };
+  return { advances, problems };
 }
 
 /** Returns `undefined` if the counter is far enough. */

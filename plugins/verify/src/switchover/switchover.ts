@@ -1,7 +1,8 @@
 import { isMirrored } from "@mqb/cdc";
 import type { SwitchoverOptions, SwitchoverReport } from "@mqb/host";
-import { sleep } from "@mqb/sdk";
+import { describeError, sleep } from "@mqb/sdk";
 import {
+  checkForeignKeys,
   createMarkerTable,
   driverFor,
   findSwitchover,
@@ -16,11 +17,13 @@ import { type OpenDatabase, withDatabases } from "../verify/databases.ts";
 import { pairTables, type TablePair } from "../verify/table-pairs.ts";
 import { verifyPair } from "../verify/verify.ts";
 import { counterName, type CounterPlan, planCounters } from "./counter-plan.ts";
-import { checkForeignKeys } from "./foreign-keys.ts";
-import { findOmissions, someOf } from "./omissions.ts";
+import { findOmissions, someOf, unpopulatedViews } from "./omissions.ts";
+import { findSchemaGaps } from "./schema-gaps.ts";
 import { existingStateTables, removeTargetState, targetStateProblems } from "./target-state.ts";
 
 const MAX_EXAMPLES = 10;
+const INCOMPLETE_HINT =
+  "complete the target's schema, or pass --allow-incomplete if the application needs none of this";
 
 /**
  * Ends a mirror, and makes its target ready for the application. A refusal changes nothing except by catching up.
@@ -45,10 +48,11 @@ export async function switchOver(options: SwitchoverOptions): Promise<Switchover
 }
 
 /**
- * One attempt: observe the source → catch up → verify → advance the counters → write the marker → remove the mirror.
+ * One attempt: compare the schemas → observe the source → catch up → verify → populate the materialized views → advance
+ * the counters → write the marker → remove the mirror.
  *
  * The marker is the commit point. Before it, an interruption leaves a working mirror, and at most counters that are
- * ahead. After it, no mirror starts, the application may be writing to the target, and only the removal is repeated.
+ * ahead and populated views. After it, no mirror starts, the application may be writing to the target, and only the removal is repeated.
  * The lease is held from the end of the catch-up on, so no other process of the mirror writes meanwhile.
  */
 class Switchover {
@@ -60,6 +64,7 @@ class Switchover {
   private readonly report: SwitchoverReport = {
     outcome: "refused",
     problems: [],
+    statements: [],
     tables: [],
     foreignKeys: 0,
     counters: [],
@@ -98,6 +103,8 @@ class Switchover {
     const before = await this.listPairs();
     await this.requireMirror(before);
     if (refuses([...(await control.missingPrivileges()), ...(await targetStateProblems(target.database))])) return;
+    // The application is down by now, so this must not wait for the comparison of the rows.
+    if (!options.allowIncomplete && refuses(await this.schemaProblems(before))) return;
 
     log.info("observing the source");
     const changes = await this.watch(before);
@@ -112,6 +119,11 @@ class Switchover {
     const pairs = await this.listPairs();
     const plan = await this.verify(pairs);
     const omissions = await findOmissions(source, target, pairs);
+    // Catching up may have created or redefined a table.
+    if (options.allowIncomplete) omissions.push(...(await findSchemaGaps(source, target, pairs)).descriptions);
+    else refuses(await this.schemaProblems(pairs));
+
+    if (report.problems.length === 0) await this.populateViews();
     if (refuses(await changes()) || !plan) return;
 
     signal.throwIfAborted();
@@ -120,8 +132,6 @@ class Switchover {
       await counter.advance(next);
       report.counters.push({ name: counterName(counter), next: String(next) });
     }
-    if (plan.unmatched.length > 0)
-      report.notes.push(`the target has no sequence or counter in place of ${someOf(plan.unmatched.map(counterName))}`);
     report.notes.push(...omissions);
     const time = new Date(clock.now()).toISOString();
     const marker = { mirror: this.mirror, time, tables: pairs.map((pair) => pair.target) };
@@ -129,9 +139,34 @@ class Switchover {
     return marker;
   }
 
+  /** Also adds the statements that solve them to the report. */
+  private async schemaProblems(pairs: readonly TablePair[]): Promise<string[]> {
+    const { descriptions, statements } = await findSchemaGaps(this.source, this.target, pairs);
+    this.report.statements.push(...statements);
+    return descriptions.length > 0 ? [...descriptions, INCOMPLETE_HINT] : [];
+  }
+
+  /** The user cannot do this beforehand, because the views need the last rows. */
+  private async populateViews(): Promise<void> {
+    const { options, source, target, report } = this;
+    for (const view of await unpopulatedViews(source, target)) {
+      options.log.info(`populating ${view}`);
+      try {
+        await target.database.execute(`REFRESH MATERIALIZED VIEW ${view}`, [], options.signal);
+        report.notes.push(`populated the materialized view ${view}`);
+      } catch (error) {
+        options.signal.throwIfAborted();
+        const failure = `cannot populate the materialized view ${view}: ${describeError(error)}`;
+        if (options.allowIncomplete) report.notes.push(failure);
+        else report.problems.push(`${failure}; refresh it as its owner, or pass --allow-incomplete`);
+      }
+    }
+  }
+
   private listPairs(): Promise<TablePair[]> {
     const { source, signal } = this.options;
-    const tables = splitTableList((source["tables"] as string | readonly string[] | null | undefined) ?? "*");
+    const patterns = source["tables"] as string | readonly string[] | null | undefined;
+    const tables = patterns == null ? undefined : splitTableList(patterns);
     return pairTables(this.source, this.target, { tables, isMirror: true, signal });
   }
 
@@ -198,7 +233,7 @@ class Switchover {
 
     log.info("checking foreign keys and sequences");
     const keys = await checkForeignKeys(
-      target,
+      target.database,
       pairs.map((pair) => pair.target),
       signal,
     );

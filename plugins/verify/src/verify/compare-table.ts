@@ -30,7 +30,7 @@ export async function compareTable(
 ): Promise<TableComparison> {
   const counterparts = matchColumns(source.info.columns, target?.info.columns ?? []);
   const counterpart = (column: ColumnInfo): ColumnInfo | undefined => counterparts.get(column);
-  // PostgreSQL does not publish generated columns.
+  // PostgreSQL does not publish generated columns, so a correct mirror may lack one. The report names it.
   const columns = source.info.columns.filter((column) => !column.generated || counterpart(column));
   const key = [
     source.info.primaryKey?.map((name) => columns.find((column) => column.name === name)),
@@ -85,7 +85,9 @@ export async function compareTable(
       if (examples.length < maxExamples) examples.push(toExample(unmatched, keys, values));
     }
     const missingColumns = target ? columns.filter((column) => !counterpart(column)).map(({ name }) => name) : [];
-    return { sourceRows, targetRows, ...counts, missingColumns, examples };
+    const omitted = target ? source.info.columns.filter((column) => !columns.includes(column)) : [];
+    const missingGeneratedColumns = omitted.map(({ name }) => name);
+    return { sourceRows, targetRows, ...counts, missingColumns, missingGeneratedColumns, examples };
   } finally {
     diff.dispose();
   }

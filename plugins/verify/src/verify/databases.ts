@@ -1,6 +1,7 @@
 import type { DatabasePair, VerifyOptions } from "@mqb/host";
 import type { TableReader } from "@mqb/sdk/commands";
 import {
+  CONVERSION_OPTIONS,
   type Conversions,
   conversionsOf,
   type Dialect,
@@ -20,8 +21,24 @@ export interface OpenDatabase {
   readonly dialect: Dialect;
   /** The `table` option. */
   readonly table: TableName | undefined;
+  /** The `schema` option of a target. */
+  readonly schema: string | undefined;
+  /** The `publication` option of a PostgreSQL source. */
+  readonly publication: string | undefined;
   readonly conversions: Conversions | undefined;
 }
+
+const USED_OPTIONS = [
+  "url",
+  "username",
+  "password",
+  "tls",
+  "response_timeout_ms",
+  "table",
+  "schema",
+  "publication",
+  ...CONVERSION_OPTIONS,
+];
 
 export type Side = OpenDatabase | ReaderSide;
 type Path = "source" | "target";
@@ -75,25 +92,19 @@ function tableOf({ table, query }: DatabasePair[Path]): TableName | undefined {
 }
 
 async function connect(pair: DatabasePair, path: Path, readOnly: boolean): Promise<OpenDatabase> {
-  const { url, username, password, tls, response_timeout_ms, invalid_dates, invalid_times, nul_characters } =
-    pair[path];
+  const { url } = pair[path];
   if (typeof url !== "string")
     throw errors.VERIFY({ reason: `the ${path} is not a database whose tables can be compared` });
   const table = tableOf(pair[path]);
   const driver = driverFor(url, pair.service);
-  const config = sqlxSchema.parse({
-    url,
-    username,
-    password,
-    tls,
-    response_timeout_ms,
-    table: pair[path]["table"],
-    invalid_dates,
-    invalid_times,
-    nul_characters,
-  });
+  const config = sqlxSchema.parse(Object.fromEntries(USED_OPTIONS.map((option) => [option, pair[path][option]])));
+  if (config.schema != null && (path === "source" || driver.dialect !== "postgres"))
+    throw errors.VERIFY({ reason: "schema applies only to a PostgreSQL target; a source takes tables=SCHEMA.*" });
+
   return {
     table,
+    schema: config.schema ?? undefined,
+    publication: config.publication ?? undefined,
     dialect: driver.dialect,
     conversions: conversionsOf(config, driver.dialect),
     database: await driver.connect(settingsOf(config, "input"), { ...pair, path, readOnly }),

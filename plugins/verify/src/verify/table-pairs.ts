@@ -1,3 +1,4 @@
+import { isMirrored } from "@mqb/cdc";
 import {
   compareTables,
   type Dialect,
@@ -55,6 +56,26 @@ export async function listTables(side: OpenDatabase): Promise<ListedTable[]> {
     .sort(compareTables);
 }
 
+/** The tables of a publication. Like a mirror, it takes partitions for their partitioned table. */
+const PUBLISHED_TABLES = `
+SELECT DISTINCT n.nspname, c.relname FROM pg_publication p, pg_get_publication_tables(p.pubname::text) published
+JOIN pg_class c ON c.oid = coalesce(pg_partition_root(published.relid), published.relid)
+JOIN pg_namespace n ON n.oid = c.relnamespace WHERE p.pubname = ?`;
+
+const UNPUBLISHED = "it is no longer in the publication";
+
+async function listSelectable(source: OpenDatabase): Promise<ListedTable[]> {
+  const { publication, dialect, database } = source;
+  const tables = await listTables(source);
+  if (publication === undefined) return tables;
+
+  const rows = dialect === "postgres" ? await textRows(source, PUBLISHED_TABLES, publication) : [];
+  if (rows.length === 0)
+    throw errors.VERIFY({ reason: `${database.target} has no publication "${publication}" with tables` });
+  const published = new Set(rows.map(([schema = "", table = ""]) => sourceTableName({ schema, table })));
+  return tables.map((table) => (published.has(sourceTableName(table)) ? table : { ...table, skipReason: UNPUBLISHED }));
+}
+
 export interface PairOptions {
   /** Patterns as in the `tables` option of a CDC endpoint. Default: the source's `table`, or all tables. */
   readonly tables: readonly string[] | undefined;
@@ -79,13 +100,26 @@ export async function pairTables(source: Side, target: Side, options: PairOption
     if (!sourceInfo) throw errors.VERIFY({ reason: `${connectionOf(source).target} has no table ${name.written}` });
     const candidates = target.table ? [target.table] : namesInTarget(name, defaultSchema, source, target);
     const copy = await firstExisting(target, options.isMirror ? candidates.slice(0, 1) : candidates, options.signal);
+
+    // A table outside the publication matters only if a mirror has left a copy of it, which may be outdated.
+    if (skipReason === UNPUBLISHED && !("database" in target && (await isMirrored(target.database, copy.target))))
+      continue;
+
+    const other = pairs.find((pair) => pair.target.written === copy.target.written);
+    if (other && "schema" in target && target.schema !== undefined)
+      throw errors.VERIFY(
+        { reason: `${other.source.written} and ${name.written} would both be compared with ${copy.target.written}` },
+        { hint: "select the tables of one schema, or remove schema from the target" },
+      );
     pairs.push({ source: name, sourceInfo, skipReason, ...copy });
   }
+  if (pairs.length === 0) throw errors.VERIFY({ reason: "the publication has none of the selected tables" });
   return pairs;
 }
 
 async function selectTables(source: Side, options: PairOptions, defaultSchema: string, ignoresCase: boolean) {
-  const { tables: list = ["*"] } = options;
+  const publication = "reader" in source ? undefined : source.publication;
+  const { tables: list = [publication === undefined ? "*" : "*.*"] } = options;
   const reason = source.table ? "set either table or tables" : TablePatterns.validate(list);
   if (reason !== undefined) throw errors.VERIFY({ reason });
   const all =
@@ -93,7 +127,7 @@ async function selectTables(source: Side, options: PairOptions, defaultSchema: s
       ? (await source.reader.list(options.signal))
           .map((table) => ({ schema: defaultSchema, table, skipReason: undefined }))
           .sort(compareTables)
-      : await listTables(source);
+      : await listSelectable(source);
   const patterns = new TablePatterns(list, defaultSchema, ignoresCase);
   const [unmatched] = options.isMirror ? [] : patterns.unmatched(all);
   const selected = all.filter((table) => patterns.matches(table));
@@ -109,12 +143,18 @@ async function selectTables(source: Side, options: PairOptions, defaultSchema: s
   }));
 }
 
+/** The name that a mirror gives a table or sequence of the source. */
+export function nameInTarget(source: string, { dialect, schema }: OpenDatabase): TableName {
+  return mirrorTableName(source, dialect, schema);
+}
+
 /** The names that a mirror, or a copy of this table alone, gives it. The likelier one is first. */
 function namesInTarget(name: TableName, defaultSchema: string, source: Side, target: Side): TableName[] {
   const { schema = defaultSchema, table } = name;
   const unqualified: TableName = { table, written: table };
   if ("reader" in target) return [unqualified, { schema, table, written: `${schema}.${table}` }];
-  const mirrored = mirrorTableName(sourceTableName({ schema, table }), target.dialect);
+  const mirrored = nameInTarget(sourceTableName({ schema, table }), target);
+  if (target.schema !== undefined) return [mirrored];
   if (name.schema === undefined) return isFlat(source) ? [unqualified] : [unqualified, mirrored];
   // Between different systems, a table that was copied on its own is in the target's default schema.
   return !("reader" in source) && source.dialect === target.dialect ? [mirrored] : [mirrored, unqualified];

@@ -1,9 +1,8 @@
 import { isMirrored, requestCopy } from "@mqb/cdc";
 import type { TableReport, VerifyOptions } from "@mqb/host";
 import type { TableInfo } from "@mqb/sql";
-import { errors } from "../errors.ts";
 import { type CompareOptions, compareTable, type OpenTable } from "./compare-table.ts";
-import { type Side, textRows, withSides } from "./databases.ts";
+import { type Side, withSides } from "./databases.ts";
 import type { ReaderTable } from "./reader-side.ts";
 import { pairTables, type TablePair } from "./table-pairs.ts";
 
@@ -62,14 +61,6 @@ async function openTable(side: Side, info: TableInfo, isOwnRowsOnly: boolean): P
     return { info, scan };
   }
   const { database, conversions } = side;
-  if (database.dialect === "postgres") {
-    const [[hidesRows] = []] = await textRows(side, "SELECT row_security_active(CAST(? AS text))", info.sql);
-    if (hidesRows === "t")
-      throw errors.VERIFY(
-        { reason: `row-level security may hide rows of ${info.sql} in ${database.target}` },
-        { hint: "connect as the table's owner, or as a user with BYPASSRLS" },
-      );
-  }
   const from = isOwnRowsOnly && info.ownRows ? `SELECT * FROM ${info.ownRows}` : info;
   const scan: OpenTable["scan"] = async (onRow, signal) => {
     const prepared = await database.prepareScan({ from, rfc3339: false });

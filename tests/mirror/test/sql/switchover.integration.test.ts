@@ -75,7 +75,8 @@ it("migrates a schema with foreign keys, triggers, partitions and sequences as t
   const result = await switchOver();
   expect(result.code, result.stdout + result.stderr).toBe(0);
   expect(result.stdout).toContain("foreign keys: 4 valid");
-  expect(result.stdout).toContain("which are not populated: totals");
+  expect(result.stdout).toContain("populated the materialized view totals");
+  expect(await target.query("SELECT * FROM totals")).toEqual(await source.query("SELECT sum(total) FROM orders"));
   expect((await mirror.ended).code, mirror.stderr).toBe(0);
   for (const table of TABLES) {
     const select = `SELECT * FROM ${table} ORDER BY id`;

@@ -11,6 +11,7 @@ import type { createMirror } from "../../../sql/test/mirror.ts";
 export function switchMirror(
   { route }: Pick<Awaited<ReturnType<typeof createMirror>>, "route">,
   afterCatchUp?: () => Promise<unknown>,
+  allowIncomplete = false,
 ): ReturnType<typeof switchOver> {
   return switchOver({
     source: Object.values(route.input)[0]!,
@@ -23,6 +24,7 @@ export function switchMirror(
     baseDir: ".",
     signal: new AbortController().signal,
     quietMs: 0,
+    allowIncomplete,
     async catchUp() {
       await drain(route);
       await afterCatchUp?.();

@@ -1,5 +1,6 @@
 import {
   cdcErrors,
+  checkTargetNames,
   MirrorConsumer,
   MirrorState,
   rejectSelfMirror,
@@ -31,6 +32,7 @@ export async function openMirror(resources: Resources, server: Server, patterns:
   const source = new MysqlMirrorSource({ resources, server, patterns, state, history });
   const tables = await source.listTables();
   await rejectSwitchedOver(resources, tables);
+  await checkTargetNames(context, tables);
   await resources.withSession((session) => rejectSelfMirror(context, SERVER_LOCK, tables, (sql) => session.query(sql)));
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.
   const [unmatched] = source.unmatched;

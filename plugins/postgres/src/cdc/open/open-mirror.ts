@@ -1,5 +1,6 @@
 import {
   cdcErrors,
+  checkTargetNames,
   MirrorConsumer,
   MirrorState,
   rejectSelfMirror,
@@ -12,11 +13,13 @@ import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { parseLsn } from "../server/lsn.ts";
 import { syncPublications } from "../server/publication.ts";
-import { findSelectedTables, type SelectedTable } from "../server/selected-tables.ts";
+import { findSelectedTables, type SelectedTable, type Selection } from "../server/selected-tables.ts";
 import { identifyServer } from "../server/server.ts";
 import { existingSlot } from "../server/slot.ts";
 import { waitForStatistics } from "../server/statistics.ts";
 import { ExactSnapshots } from "../snapshot/exact-snapshots.ts";
+import { describeTable } from "./describe.ts";
+import { acceptPublishedTables } from "./existing-publication.ts";
 import { MirrorCatalog } from "./mirror-catalog.ts";
 import { createMainSlot } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
@@ -34,19 +37,33 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
   await resources.openCheckpoint();
   const server = await resources.withConnection((client) => identifyServer(client, target), true);
   const state = await MirrorState.load(resources.checkpoint, context.session, server);
-  const { tables, unmatched } = await findSelectedTables(admin, config);
+  const selection = await findSelectedTables(admin, config);
+  const { tables, unmatched } = selection;
   const found = await existingSlot(admin, config, target);
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.
-  if (state.isNew && unmatched[0] !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
+  if (state.isNew && unmatched[0] !== undefined) {
+    const place = selection.published ? `the publication "${config.publication}" of ${target}` : target;
+    throw cdcErrors.NO_TABLE({ table: unmatched[0], target: place });
+  }
   await rejectSwitchedOver(resources, tables);
+  await checkTargetNames(context, tables);
   await rejectSelfMirror(context, DATABASE_LOCK, tables, (sql) => admin.query(sql));
-  await publishSelectedTables(resources, admin, tables);
+
+  const publish = async (client: pg.Client, selected: Selection): Promise<SelectedTable[]> =>
+    selected.published
+      ? acceptPublishedTables(resources, selected, state)
+      : await publishSelectedTables(resources, client, selected.tables);
+  await publish(admin, selection);
+
   if (!found) {
-    if (!state.isNew) context.log.warn(`the replication slot "${slot}" is missing, so all tables are copied again`);
+    if (state.latestPosition > 0n)
+      context.log.warn(`the replication slot "${slot}" is missing, so all tables are copied again`);
     state.invalidateAll("the replication slot was missing");
     await state.save();
     resources.forgetAcks();
     await warnOfIdleSlots(resources, admin);
+    // A table without a complete copy is copied from the start anyway, and needs no earlier change.
+    resources.firstStart.holdsPosition = () => state.latestPosition > 0n;
     await createMainSlot(resources, false);
   } else if (state.isNew) {
     // The slot shows that an earlier run has written to the target.
@@ -66,8 +83,9 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
       listTables: () =>
         resources.withConnection(async (client) => {
           const selected = await findSelectedTables(client, config);
-          return catalog.update(await publishSelectedTables(resources, client, selected.tables));
+          return catalog.update(await publish(client, selected));
         }),
+      describe: (table) => resources.catalog.use((client) => describeTable(resources, client, table as SelectedTable)),
       beginSnapshot: (pending) => snapshots.begin(pending as readonly SelectedTable[]),
       isSnapshotWaiting: () => snapshots.isWaiting(),
       async settle(uncopied) {
@@ -79,9 +97,9 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
           openStream(resources, client, {
             requiresSlot: true,
             onRelation: (relation) => catalog.onRelation(relation, refresh),
-            skips(table, position) {
-              catalog.checkChange(table, position);
-              return skips(table, position);
+            skips(table, position, operation) {
+              catalog.checkChange(table, position, operation);
+              return skips(table, position, operation);
             },
           }),
         ),
@@ -110,7 +128,6 @@ export async function publishSelectedTables(
   client: pg.Client,
   selected: readonly SelectedTable[],
 ): Promise<SelectedTable[]> {
-  const { config, context, target } = resources;
   const tables = selected.filter(({ isUnlogged }) => !isUnlogged);
   for (const table of selected) {
     const name = sourceTableName(table);
@@ -125,7 +142,7 @@ export async function publishSelectedTables(
       );
   }
   resources.warnAboutOldRows(tables);
-  const memberships = await syncPublications(client, config, tables, target, context.log);
+  const memberships = await syncPublications(client, tables, resources);
   // A table that left a publication and was added again has a gap in its changes.
   return tables.map((table) => ({
     ...table,

@@ -1,29 +1,31 @@
-import { cdcErrors, consumeOf, describeChangedTable, type PartialProgress, rejectSwitchedOver } from "@mqb/cdc";
-import { type Consumer, endOfInput, onAbort, type OpenContext } from "@mqb/sdk";
-import type { TableDescription } from "@mqb/sdk/tables";
-import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { cdcErrors, consumeOf, type PartialProgress, rejectSwitchedOver } from "@mqb/cdc";
+import { type Consumer, endOfInput, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
 import type pg from "pg";
-import { describe } from "../../catalog.ts";
+import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
-import type { CdcConfig } from "../config.ts";
+import { type CdcConfig, mirrorsPublication } from "../config.ts";
 import { findPublication, findSlot, type PublishedTable } from "../server/catalog.ts";
 import { parseLsn } from "../server/lsn.ts";
 import { preparePublication, publicationWarnings } from "../server/publication.ts";
 import { findSelectedTables } from "../server/selected-tables.ts";
-import { checkServer, currentPosition, identifyServer } from "../server/server.ts";
+import { checkServer, currentPosition, identifyServer, isStandby } from "../server/server.ts";
 import { existingSlot, waitForSlot } from "../server/slot.ts";
 import { beginSnapshot, snapshotReader } from "../snapshot/reader.ts";
+import { describeTables } from "./describe.ts";
+import { checkExistingPublication } from "./existing-publication.ts";
 import { openMirror, publishSelectedTables } from "./open-mirror.ts";
 import { createMainSlot, PINNED, terminateOwnSender } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
 import { Resources } from "./resources.ts";
+
+const CLEANUP = sessionKey<AsyncDisposable>("cleanup of a failed start");
 
 /** @param table The `table` option of an `sqlx` input, to warn if the publication has other tables. */
 export function openCdc(config: CdcConfig, context: OpenContext, table?: string): Promise<Consumer> {
   return withResources(config, context, async (resources, admin) => {
     const consumer = await open(resources, admin, table);
     return resources.finish(consumer, (name) =>
-      resources.withConnection((client) => describeTables(client, config, name)),
+      resources.catalog.use((client) => describeTables(resources, client, name)),
     );
   });
 }
@@ -32,13 +34,14 @@ export function openCdc(config: CdcConfig, context: OpenContext, table?: string)
 export async function pinCdc(config: CdcConfig, context: OpenContext): Promise<void> {
   if (consumeOf(config) === "snapshot") return;
   await withResources(config, context, async (resources, admin) => {
-    await checkServer(admin, resources.target);
-    await prepareTables(resources, admin);
+    await inspectServer(resources, admin);
+    if (!mirrorsPublication(config)) await prepareTables(resources, admin);
     await resources.openCheckpoint();
     // A mirror needs no history: its snapshot includes all earlier changes.
     if (consumeOf(config) !== "mirror" && !(await existingSlot(admin, config, resources.target)))
       await createMainSlot(resources, false);
     context.session.set(PINNED, true);
+    resources.firstStart.keep();
     await resources.dispose();
   });
 }
@@ -51,22 +54,51 @@ async function withResources<T>(
   context.signal.throwIfAborted();
   const resources = new Resources(config, context);
   const removeListener = onAbort(context.signal, () => resources.abort());
-  try {
-    const admin = await resources.connect(false);
-    const result = await work(resources, admin);
-    await resources.disconnect(admin);
-    return result;
-  } catch (error) {
-    await resources.dispose();
-    throw error;
-  } finally {
-    removeListener();
-  }
+  const attempt = async (): Promise<T> => {
+    try {
+      const admin = await resources.connect(false);
+      const result = await work(resources, admin);
+      await resources.disconnect(admin);
+      return result;
+    } catch (error) {
+      resources.abort();
+      await resources.firstStart.undo();
+      await resources.dispose();
+      throw error;
+    } finally {
+      removeListener();
+    }
+  };
+
+  // A route does not wait for an `open` that it has aborted, but it does dispose of the session before it ends.
+  const opening = attempt();
+  context.session.set(CLEANUP, {
+    async [Symbol.asyncDispose]() {
+      if (resources.firstStart.isRemovable) await opening.catch(() => {});
+    },
+  });
+  return opening;
+}
+
+async function inspectServer(resources: Resources, admin: pg.Client): Promise<void> {
+  const { target } = resources;
+  await checkServer(admin, target);
+  resources.isOnStandby = await isStandby(admin);
+  if (!resources.isOnStandby) return;
+
+  resources.warnOnce(
+    `${target} is a standby, so mqb cannot notice that it lags behind the primary; a drain ends at the changes that it has replayed`,
+  );
+  const [[feedback] = []] = await rawRows(admin, "SHOW hot_standby_feedback");
+  if (feedback !== "on")
+    resources.warnOnce(
+      `${target} has hot_standby_feedback off, so a vacuum on the primary can cancel a snapshot and invalidate the replication slot; set it to on`,
+    );
 }
 
 async function open(resources: Resources, admin: pg.Client, table: string | undefined): Promise<Consumer> {
-  const { config, consume, target } = resources;
-  if (consume !== "snapshot") await checkServer(admin, target);
+  const { config, consume } = resources;
+  if (consume !== "snapshot") await inspectServer(resources, admin);
   if (consume === "mirror") await rejectSwitchedOver(resources);
   await resources.openCheckpoint();
   if (resources.context.readOnly) return openPreview(resources, admin);
@@ -107,7 +139,7 @@ async function prepareTables(
 ): Promise<readonly PublishedTable[]> {
   const { config, target } = resources;
   if (config.publication != null) {
-    const publication = await preparePublication(admin, config.publication, config, target, resources.context.log);
+    const publication = await preparePublication(admin, config.publication, resources);
     for (const warning of publicationWarnings(publication, config.publication, table)) resources.warnOnce(warning);
     resources.warnAboutOldRows(publication.tables);
     return publication.tables;
@@ -129,8 +161,21 @@ async function readThenStream(
   const client = await beginSnapshot(resources, exported);
   // Never later than a streamed change, because a sink may keep the newest position of each row.
   const lsn = exported?.lsn ?? parseLsn(from?.position ?? found!.confirmed!)!;
+  const reader = snapshotReader(resources, client, tables, lsn);
   return resources.readTables({
-    reader: snapshotReader(resources, client, tables, lsn),
+    reader: {
+      ...reader,
+      read: (scan, output) =>
+        reader.read(scan, {
+          log: output.log,
+          drained: () => output.drained(),
+          append(write) {
+            // A sink may store this row, and then only the slot has its later delete.
+            resources.firstStart.keep();
+            output.append(write);
+          },
+        }),
+    },
     tables,
     from,
     openStream: () => resources.withConnection((other) => openStream(resources, other, { requiresSlot: true })),
@@ -175,7 +220,13 @@ async function openPreview(resources: Resources, admin: pg.Client): Promise<Cons
 
 /** The tables that the publication has, or would have after its creation. */
 async function tablesOf({ config, target }: Resources, admin: pg.Client): Promise<readonly PublishedTable[]> {
-  const { publication } = config;
+  if (mirrorsPublication(config)) {
+    const selection = await findSelectedTables(admin, config);
+    checkExistingPublication(config, selection, target);
+    return selection.tables;
+  }
+
+  const { publication } = config as CdcConfig;
   const found = publication == null ? undefined : await findPublication(admin, publication);
   if (found) return found.tables;
   if (publication != null && !config.create_publication) throw errors.NO_PUBLICATION({ publication, target });
@@ -183,25 +234,4 @@ async function tablesOf({ config, target }: Resources, admin: pg.Client): Promis
   const { tables, unmatched } = await findSelectedTables(admin, { ...config, tables: patterns });
   if (unmatched[0] !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
   return tables;
-}
-
-/** Implements `Consumer.describe`. */
-async function describeTables(
-  client: pg.ClientBase,
-  config: CdcConfig,
-  name: string | undefined,
-): Promise<TableDescription[]> {
-  const isRequested = (table: SourceTable): boolean => name === undefined || sourceTableName(table) === name;
-  const tables =
-    config.publication == null
-      ? (await findSelectedTables(client, config, isRequested)).tables.filter(({ isUnlogged }) => !isUnlogged)
-      : ((await findPublication(client, config.publication))?.tables.filter(isRequested) ?? []);
-  const descriptions: TableDescription[] = [];
-  for (const table of tables) {
-    const info = await describe(client, { schema: table.schema, table: table.table, written: sourceTableName(table) });
-    if (!info) continue;
-    const columns = info.columns.filter(({ name }) => table.columns.some((published) => published.name === name));
-    descriptions.push(describeChangedTable(table, { ...info, columns, primaryKey: table.primaryKey }, "postgres"));
-  }
-  return descriptions;
 }

@@ -1,0 +1,54 @@
+import type { SqlDatabase } from "./contract.ts";
+import { errors } from "./errors.ts";
+import type { TableName } from "./table-name.ts";
+
+/** The tables that a name without a schema refers to. */
+const VISIBLE_TABLES = `
+SELECT c.relname, n.nspname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+WHERE c.relkind IN ('r', 'p') AND n.nspname !~ '^pg_' AND pg_table_is_visible(c.oid)`;
+
+/** A table that an application does not find by its bare name, because the search path leads to another. */
+export interface ShadowedTable {
+  readonly table: TableName;
+  /** The schema of the other table. */
+  readonly visibleSchema: string;
+}
+
+/**
+ * Finds the target tables that were probably meant to be other ones, as `shop.users` where the application's migrations
+ * have created `public.users`. A name that several of `tables` share needs its schema, and a table that mqb created is
+ * no application's, so neither counts.
+ */
+export async function findShadowedTables(
+  database: SqlDatabase,
+  tables: readonly TableName[],
+): Promise<ShadowedTable[]> {
+  if (database.dialect !== "postgres" || tables.length === 0) return [];
+  const rows = await database.execute(VISIBLE_TABLES, []);
+  const visibleSchemas = new Map(rows.map(([table, schema]) => [String(table).toLowerCase(), String(schema)]));
+
+  const shadowed: ShadowedTable[] = [];
+  for (const table of tables) {
+    const name = table.table.toLowerCase();
+    const visibleSchema = visibleSchemas.get(name);
+    if (visibleSchema === undefined || visibleSchema === (table.schema ?? visibleSchema)) continue;
+    if (tables.some((other) => other !== table && other.table.toLowerCase() === name)) continue;
+
+    const visible = await database.traits({ table: table.table, written: table.table });
+    if (visible && !visible.isMarked) shadowed.push({ table, visibleSchema });
+  }
+  return shadowed;
+}
+
+/** @throws A `config` error if writing these tables would create one that is shadowed. */
+export async function rejectShadowedTables(database: SqlDatabase, tables: readonly TableName[]): Promise<void> {
+  for (const { table, visibleSchema } of await findShadowedTables(database, tables)) {
+    if (await database.traits(table)) continue;
+    throw errors.SHADOWED_TABLE({
+      target: database.target,
+      schema: table.schema ?? "",
+      table: table.table,
+      visibleSchema,
+    });
+  }
+}

@@ -1,0 +1,124 @@
+import { type ColumnInfo, qualifiedName, quoteString, type SchemaDialect, type TableName } from "@mqb/sql";
+import type { OpenDatabase } from "../verify/databases.ts";
+import { nameInTarget, type TablePair } from "../verify/table-pairs.ts";
+import type { Counter } from "./counters.ts";
+import type { ColumnRule, Constraint } from "./definitions.ts";
+
+const MAX_BIGINT = 2n ** 63n - 1n;
+/** A string, or else a MySQL name, a PostgreSQL cast or the current time. */
+const TOKENS =
+  /'(?:[^']|'')*'|`((?:[^`]|``)+)`|(::(?:character varying|double precision|time\w* with\w* time zone|[\w.]+)(?:\([\d,]+\))?)|\b(now\(\)|current_timestamp\(\))/gi;
+
+/**
+ * Writes the statements that give the target a part of the source's schema. They are printed for the user, and never run.
+ * A method returns none if the target's dialect has no such statement.
+ */
+export class Remedies {
+  private readonly target: OpenDatabase;
+  private readonly dialect: SchemaDialect;
+  private readonly isSameDialect: boolean;
+
+  constructor(source: OpenDatabase, target: OpenDatabase, dialect: SchemaDialect) {
+    this.target = target;
+    this.dialect = dialect;
+    this.isSameDialect = source.dialect === target.dialect;
+  }
+
+  /** The switchover sets its value. */
+  sequence({ name, increment, min, max, cycles }: Counter): string[] {
+    if (this.target.dialect !== "postgres" && !this.isSameDialect) return [];
+    const range = `MINVALUE ${min} MAXVALUE ${max < MAX_BIGINT ? max : MAX_BIGINT}${cycles ? " CYCLE" : ""}`;
+    return [`CREATE SEQUENCE ${this.copyOf(name)} INCREMENT BY ${increment} ${range};`];
+  }
+
+  /** @param sequence The source's sequence that fills the column, if it has one. */
+  counter(table: TableName, column: ColumnInfo, sequence: TableName | undefined): string[] {
+    const { dialect } = this.target;
+    const name = this.dialect.quote(column.name);
+    if (dialect === "sqlite") return [];
+    if (dialect === "mysql") {
+      if (sequence && this.isSameDialect)
+        return [this.alter(table, `ALTER ${name} SET DEFAULT nextval(${this.copyOf(sequence)})`)];
+      return [this.alter(table, `MODIFY ${name} ${column.type} NOT NULL AUTO_INCREMENT`)];
+    }
+
+    const useSequence = (sql: string): string =>
+      this.alter(table, `ALTER ${name} SET DEFAULT nextval(${quoteString(sql)})`);
+    if (sequence) return [useSequence(this.copyOf(sequence))];
+
+    // An identity column would need an integer type, and BIGINT UNSIGNED becomes numeric.
+    const own = this.nameOf({ ...table, table: `${table.table}_${column.name}_seq` });
+    return [`CREATE SEQUENCE ${own} OWNED BY ${this.nameOf(table)}.${name};`, useSequence(own)];
+  }
+
+  default(table: TableName, column: ColumnInfo, rule: ColumnRule): string[] {
+    const { dialect } = this.target;
+    const name = this.dialect.quote(column.name);
+    if (dialect === "sqlite") return [];
+    if (dialect === "mysql" && this.isSameDialect) return [this.alter(table, `MODIFY ${name} ${rule.definition}`)];
+
+    const expression = this.translate(rule.expression);
+    return [this.alter(table, `ALTER ${name} SET DEFAULT ${dialect === "mysql" ? `(${expression})` : expression}`)];
+  }
+
+  /** @param existing The ordinary column that has the name in the target. */
+  generated({ target, sourceInfo }: TablePair, existing: ColumnInfo | undefined, rule: ColumnRule): string[] {
+    const name = this.dialect.quote(existing?.name ?? rule.column);
+    const { neutral = { kind: "string" } } = sourceInfo.columns.find((column) => column.name === rule.column) ?? {};
+    // SQLite cannot add a stored column.
+    const storage = this.target.dialect === "sqlite" ? "VIRTUAL" : "STORED";
+    const definition = this.isSameDialect
+      ? rule.definition
+      : `${this.dialect.columnType(neutral, undefined, 0)} GENERATED ALWAYS AS (${this.translate(rule.expression)}) ${storage}`;
+
+    const add = `ADD ${name} ${definition}`;
+    if (!existing) return [this.alter(target, add)];
+    // A running mirror must not find the column missing in between.
+    if (this.target.dialect !== "sqlite") return [this.alter(target, `DROP ${name}, ${add}`)];
+    return ["BEGIN;", this.alter(target, `DROP ${name}`), this.alter(target, add), "COMMIT;"];
+  }
+
+  constraint(table: TableName, { name, columns, definition, isIndex, parent }: Constraint): string[] {
+    const { quote } = this.dialect;
+    const list = (names: readonly string[]): string => `(${names.map(quote).join(", ")})`;
+    const add = (text: string): string[] => [this.alter(table, `ADD CONSTRAINT ${quote(name)} ${text}`)];
+    const index = (own: string, text: string) => [
+      `CREATE UNIQUE INDEX ${quote(own)} ON ${this.nameOf(table)} ${text};`,
+    ];
+
+    if (parent) {
+      if (this.target.dialect === "sqlite") return [];
+      // The source's definition names the parent in the source's schema.
+      const options = this.isSameDialect ? definition.replace(/^.*? REFERENCES .*?\(.*?\)/, "") : parent.actions;
+      return add(
+        `FOREIGN KEY ${list(columns)} REFERENCES ${this.copyOf(parent.table)} ${list(parent.columns)}${options}`,
+      );
+    }
+    if (this.isSameDialect) return isIndex ? index(name, definition) : add(definition);
+
+    // In MySQL, the indexes of different tables can have the same name.
+    return columns.length > 0 ? index(`${table.table}_${columns.join("_")}_key`, list(columns)) : [];
+  }
+
+  private alter(table: TableName, action: string): string {
+    return `ALTER TABLE ${this.nameOf(table)} ${action};`;
+  }
+
+  private nameOf(name: TableName): string {
+    return qualifiedName(name, this.dialect.quote);
+  }
+
+  private copyOf(name: TableName): string {
+    return this.nameOf(nameInTarget(name.written, this.target));
+  }
+
+  /** Covers literals, names, operators and the current time. Other functions are left to the user. */
+  private translate(expression: string): string {
+    if (this.isSameDialect) return expression;
+    return expression.replace(TOKENS, (text, name?: string, cast?: string, now?: string) => {
+      if (name !== undefined) return this.dialect.quote(name.replaceAll("``", "`"));
+      if (now !== undefined) return "CURRENT_TIMESTAMP";
+      return cast === undefined ? text : "";
+    });
+  }
+}
