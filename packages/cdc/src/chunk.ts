@@ -25,8 +25,6 @@ export function changedTable({ schema, table }: SourceTable, keyColumns: readonl
 export interface RowExtras {
   /** The key before an update changed it. */
   oldKey?: string;
-  /** JSON values of `keyColumns`, if they differ from the system-specific key stored in the chunk. */
-  key?: readonly string[];
   /** JSON values of `keyColumns` before an update that changed them. */
   previousKey?: readonly string[];
   /** Columns that the server omitted because they did not change. */

@@ -1,14 +1,7 @@
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import { idFromBytes, type MessageId, type Metadata } from "@mqb/sdk";
-import {
-  changeOrder,
-  formatChangeKey,
-  JSON_NULLS,
-  readChangeEvent,
-  SOURCE_SNAPSHOT,
-  writeChangeEvent,
-} from "@mqb/sdk/tables";
-import type { SlabFields } from "@mqb/sdk/unstable";
+import { changeOrder, formatChangeKey, JSON_NULLS, SOURCE_SNAPSHOT, writeChangeEvent } from "@mqb/sdk/tables";
+import { locateChange, type SlabFields } from "@mqb/sdk/unstable";
 import type { ChangeIds } from "./change-id.ts";
 import { type ChangeChunk, OPERATIONS } from "./chunk.ts";
 import type { LogPartition } from "./partition.ts";
@@ -102,10 +95,7 @@ export class ChangeFields implements SlabFields {
     return true;
   }
 
-  readonly locate = (index: number): string => {
-    const { operation, table, key } = readChangeEvent(this.metadata(index))!;
-    return key === undefined ? `${operation} on ${table}` : `${operation} of ${key} in ${table}`;
-  };
+  readonly locate = (index: number): string => locateChange(this.metadata(index));
 
   metadata(index: number): Metadata {
     const { chunk, options } = this;
@@ -124,16 +114,15 @@ export class ChangeFields implements SlabFields {
     if (transaction !== undefined) metadata.set(names.transaction, transaction);
     if (options.isSnapshot) metadata.set(names.snapshot, "true");
     const extras = chunk.extras?.get(row);
-    // With REPLICA IDENTITY FULL, which old rows require, that key would reveal the columns that a route hides.
-    if (options.oldRows && extras?.key) metadata.set(names.key, `[${extras.key.join()}]`);
     if (extras?.oldKey !== undefined) metadata.set(names.oldKey, extras.oldKey);
     if (extras?.unchanged !== undefined) metadata.set(names.unchanged, extras.unchanged.join(","));
     if (extras?.jsonNulls !== undefined) metadata.set(JSON_NULLS, JSON.stringify(extras.jsonNulls));
     writeChangeEvent(metadata, {
       operation: OPERATIONS[chunk.operations[row]!]!,
       table: `${relation.schema}.${relation.table}`,
-      key: to > from ? formatKey(relation.keyColumns, extras?.key ?? arrayItems(chunk.bytes, from, to)) : undefined,
+      key: to > from ? formatKey(relation.keyColumns, arrayItems(chunk.bytes, from, to)) : undefined,
       previousKey: extras?.previousKey && formatKey(relation.keyColumns, extras.previousKey),
+      isRowKey: relation.hasRowKey,
       unchanged: extras?.unchanged,
       oldRow: extras?.oldRow,
       position: options.isSnapshot ? undefined : `${names.formatPosition(lsn)}#${chunk.ordinals[row]}`,

@@ -83,7 +83,7 @@ export interface RowColumn {
   readonly name: string;
   /** From `labelOf`. */
   readonly label: Buffer;
-  /** The value is part of the system-specific key. */
+  /** The value is part of the key. */
   readonly isKey: boolean;
   /** The input is JSON text, whose `null` must be distinguished from SQL NULL. */
   readonly isJsonText?: boolean;
@@ -93,8 +93,6 @@ export interface RowTable<Column extends RowColumn> extends ChangedTable {
   readonly columns: readonly Column[];
   /** The maximum size of a row's JSON without its values. */
   readonly overhead: number;
-  /** Every column has `isKey`, although `keyColumns` may be fewer. */
-  readonly isFull?: boolean;
 }
 
 /** How a database's values become JSON. */
@@ -179,7 +177,6 @@ export class RowWriter<Column extends RowColumn> extends RowIndexer {
     this.finish(chunk, table, operation, at, ordinal, keys);
     if (unchanged) extrasOf(chunk).unchanged = unchanged;
     if (jsonNulls) extrasOf(chunk).jsonNulls = jsonNulls;
-    if (table.isFull) extrasOf(chunk).key = this.keyValues(table, bytes, tuple, old);
   }
 
   /**
@@ -211,11 +208,10 @@ export class RowWriter<Column extends RowColumn> extends RowIndexer {
     return this.log.reserve(maxBytes + Math.min(maxBytes, maxKeyBytes) + 2 * overhead);
   }
 
-  private keyValues({ columns, keyColumns }: RowTable<Column>, bytes: Buffer, row: Tuple, old?: Tuple): string[] {
+  private keyValues({ columns, keyColumns }: RowTable<Column>, bytes: Buffer, row: Tuple): string[] {
     const values: string[] = [];
     for (const [i, column] of columns.entries())
-      if (keyColumns.includes(column.name))
-        values.push(this.valueText(column, bytes, old && row[3 * i] === UNCHANGED ? old : row, i));
+      if (keyColumns.includes(column.name)) values.push(this.valueText(column, bytes, row, i));
     return values;
   }
 

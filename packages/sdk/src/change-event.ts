@@ -7,10 +7,13 @@ export const CHANGE_METADATA = {
   table: "mqb.change.table",
   key: "mqb.change.key",
   previousKey: "mqb.change.previous_key",
+  isRowKey: "mqb.change.is_row_key",
   unchanged: "mqb.change.unchanged",
+  requiresRow: "mqb.change.requires_row",
   oldRow: "mqb.change.old_row",
   position: "mqb.change.position",
   order: "mqb.change.order",
+  ordering: "mqb.change.ordering",
 } as const;
 
 const ENABLED_BY = "a change data capture input, or apply_changes: true";
@@ -54,12 +57,28 @@ export function changeMode(
 /**
  * Returns the change that a sink must apply for a message, or `undefined` to write it as an ordinary record.
  *
- * @throws `MQB_CHANGE_NOT_ENABLED` (permanent) for an event in the mode `reject`; `MQB_CHANGE_INVALID` (permanent).
+ * @throws `MQB_CHANGE_NOT_ENABLED` (permanent) for an event in the mode `reject`; `MQB_CHANGE_INVALID` (permanent);
+ * `MQB_CHANGE_UNORDERED` (permanent) for an event that depends on an order which its transport has not kept.
  */
 export function changeToApply(metadata: Metadata, mode: ChangeMode): ChangeEvent | undefined {
-  if (mode === "apply") return readChangeEvent(metadata);
+  if (mode === "apply") {
+    const event = readChangeEvent(metadata);
+    if (event?.ordering !== undefined) checkOrdering(event);
+    return event;
+  }
   if (mode === "reject" && metadata.has(CHANGE_METADATA.operation)) throw changeErrors.NOT_ENABLED({});
   return undefined;
+}
+
+/** An insert needs no check: any other change of its row is rejected, or arrives in order. */
+function checkOrdering({ operation, table, key, previousKey, ordering }: ChangeEvent): void {
+  if (ordering === "table" || operation === "insert") return;
+
+  let reason: string | undefined;
+  if (operation === "truncate") reason = "it could remove later rows or leave earlier ones";
+  else if (previousKey !== undefined) reason = "it changes the key, and could overtake changes of the old key";
+  else if (ordering === "none" || key === undefined) reason = "it could overtake other changes of its row";
+  if (reason !== undefined) throw changeErrors.UNORDERED({ operation, table: table ?? "its table", reason });
 }
 
 /** What a sink that can apply change events says about an empty payload where it needs a row. */
@@ -83,17 +102,29 @@ export interface ChangeEvent {
   readonly key?: string | undefined;
   /** The key before an update that changed it, in the same format. */
   readonly previousKey?: string | undefined;
+  /** The table has no key, so `key` is the whole row. Its columns may be masked or removed like any others. */
+  readonly isRowKey?: boolean | undefined;
   /** Fields that the payload omits because they did not change. A sink must keep their stored values. */
   readonly unchanged?: readonly string[] | undefined;
   /**
+   * Set by a filter, which may have withheld the row until this update. If the sink has no row to take the `unchanged` values
+   * from, it must fail instead of writing an incomplete one.
+   */
+  readonly requiresRow?: boolean | undefined;
+  /**
    * With the source's option `old_values`: the row before an `update` or `delete`, as a JSON object with the value forms
-   * of the payload. A middleware that hides fields of the payload must call {@link mapOldRow}.
+   * of the payload. A middleware that hides fields of the payload must use `ChangeStep` or {@link mapOldRow}.
    */
   readonly oldRow?: string | undefined;
   /** Opaque log position: unique per change and the same on redelivery. Absent for snapshot rows. */
   readonly position?: string | undefined;
   /** Sorts, as a string, the snapshot rows and changes of a row, and the truncates of its table, in source order. */
   readonly order?: string | undefined;
+  /**
+   * Set by a transport with several partitions: the events that still arrive in source order. They are those of the `table`,
+   * those of each `row`, or `none`. {@link changeToApply} rejects an event that needs more.
+   */
+  readonly ordering?: "table" | "row" | "none" | undefined;
 }
 
 /**
@@ -123,10 +154,22 @@ export function writeChangeEvent(metadata: Map<string, string>, event: ChangeEve
   if (table !== undefined) metadata.set(CHANGE_METADATA.table, table);
   if (key !== undefined) metadata.set(CHANGE_METADATA.key, key);
   if (previousKey !== undefined && previousKey !== key) metadata.set(CHANGE_METADATA.previousKey, previousKey);
+  if (key !== undefined && event.isRowKey) metadata.set(CHANGE_METADATA.isRowKey, "true");
   if (position !== undefined) metadata.set(CHANGE_METADATA.position, position);
   if (order !== undefined) metadata.set(CHANGE_METADATA.order, order);
+  if (event.ordering !== undefined) metadata.set(CHANGE_METADATA.ordering, event.ordering);
   if (unchanged?.length) metadata.set(CHANGE_METADATA.unchanged, JSON.stringify(unchanged));
+  if (event.requiresRow) metadata.set(CHANGE_METADATA.requiresRow, "true");
   if (oldRow !== undefined) metadata.set(CHANGE_METADATA.oldRow, oldRow);
+}
+
+/** Names an event in errors and dead letters, as in `update of {"id":7} in public.orders`. */
+export function locateChange(metadata: Metadata): string {
+  const operation = metadata.get(CHANGE_METADATA.operation) ?? "a change";
+  const table = metadata.get(CHANGE_METADATA.table) ?? "a table";
+  // A whole row may have columns that the route hides.
+  const key = metadata.has(CHANGE_METADATA.isRowKey) ? undefined : metadata.get(CHANGE_METADATA.key);
+  return key === undefined ? `${operation} on ${table}` : `${operation} of ${key} in ${table}`;
 }
 
 /** Returns the metadata with its old row replaced, or removed if `map` returns `undefined`. Without one it is unchanged. */
@@ -156,11 +199,20 @@ export function readChangeEvent(metadata: Metadata): ChangeEvent | undefined {
     table: metadata.get(CHANGE_METADATA.table),
     key: readKey(metadata, CHANGE_METADATA.key),
     previousKey: readKey(metadata, CHANGE_METADATA.previousKey),
+    isRowKey: metadata.has(CHANGE_METADATA.isRowKey) || undefined,
     unchanged: readUnchanged(metadata),
+    requiresRow: metadata.has(CHANGE_METADATA.requiresRow) || undefined,
     oldRow: metadata.get(CHANGE_METADATA.oldRow),
     position: metadata.get(CHANGE_METADATA.position),
     order: metadata.get(CHANGE_METADATA.order),
+    ordering: readOrdering(metadata),
   };
+}
+
+function readOrdering(metadata: Metadata): ChangeEvent["ordering"] {
+  const value = metadata.get(CHANGE_METADATA.ordering);
+  if (value === undefined || value === "table" || value === "row" || value === "none") return value;
+  throw changeErrors.INVALID({ key: CHANGE_METADATA.ordering, expected: "one of table, row, none" });
 }
 
 function readKey(metadata: Metadata, key: string): string | undefined {

@@ -54,6 +54,8 @@ export type {
   ByteSink,
   Computation,
   Evaluator,
+  ObjectMember,
+  ObjectShape,
   ExpressionCompiler,
   FieldReference,
   Matches,
@@ -157,6 +159,8 @@ export {
   within,
 } from "@mqb/core/plugin";
 export { bestEffort, openAll, settleAll } from "./async.ts";
+export { locateChange } from "./change-event.ts";
+export { ChangeStep, type RowStep } from "./change-step.ts";
 export { creationLog } from "./creation-log.ts";
 export { copyPositionName, routeFolder, routePositionName } from "./position/names.ts";
 export { logStart } from "./position/start-log.ts";

@@ -5,6 +5,7 @@ import { Fields } from "./compile/fields.ts";
 import { Frame } from "./compile/frame.ts";
 import { writeValue } from "./compile/writer.ts";
 import { MessageSource } from "./message-source.ts";
+import { shapeOf } from "./shape.ts";
 import { parseExpression } from "./syntax/parser.ts";
 import { toJson, type Value } from "./value.ts";
 
@@ -41,6 +42,7 @@ export function compileEvaluator(source: string, options: ExpressionOptions = {}
       messages.select(0);
       return Buffer.from(toJson(compute()));
     },
+    shape: () => shapeOf(source, options),
     begin: (batch) => messages.begin(batch),
     write(index, into) {
       messages.select(index);

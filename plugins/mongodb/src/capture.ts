@@ -25,7 +25,16 @@ import { collectionType } from "./collection.ts";
 import { type Config, capturesChanges, collectionOf, modeOf, unwrapOf } from "./config.ts";
 import { contentId, isEnvelope, type Members, toMessage, withoutCounter } from "./convert.ts";
 import { FieldTypes } from "./field-types.ts";
-import { offsetAfter, offsetOf, type Position, parsePosition, timeOf, tracksPositions } from "./position.ts";
+import {
+  eventOrder,
+  eventPosition,
+  offsetAfter,
+  offsetOf,
+  type Position,
+  parsePosition,
+  timeOf,
+  tracksPositions,
+} from "./position.ts";
 import { parseFilter, streamFilter } from "./query.ts";
 import { copyValue, toBson, toFields } from "./to-bson.ts";
 import { annotate, BsonValue, isPlain, type JsonMode, objectJson } from "./to-json.ts";
@@ -217,8 +226,8 @@ class CaptureReader implements CursorReader {
     this.opened = opened;
     this.offsetAfter = opened.partition && offsetAfter;
     this.fieldTypes = isPlain(this.jsonMode) ? new FieldTypes(collection) : undefined;
-    const { config, outputAppliesChanges } = context;
-    this.isMirror = capturesChanges(config) && (config.mirror ?? outputAppliesChanges) === true;
+    const { config, routeOutput } = context;
+    this.isMirror = capturesChanges(config) && (config.mirror ?? routeOutput?.appliesChanges) === true;
     this.testsUpdates = this.isMirror && parseFilter(config.receive_query).size > 0;
   }
 
@@ -269,9 +278,9 @@ class CaptureReader implements CursorReader {
     context.log.warn(`copying ${collection.namespace} again: the collection was replaced`);
     const metadata = new Map([["mongodb.operation", "truncate"]]);
     // The token may also be that of the previous change.
-    const position = `${_data}:truncate`;
-    writeChangeEvent(metadata, { operation: "truncate", table: collection.namespace, position, order: position });
-    const truncate = new Message("{}", metadata, contentId(position, "{}"));
+    const [position, order] = [`${eventPosition(_data)}:truncate`, `${eventOrder(_data)}:truncate`];
+    writeChangeEvent(metadata, { operation: "truncate", table: collection.namespace, position, order });
+    const truncate = new Message("{}", metadata, contentId(`${_data}:truncate`, "{}"));
     return {
       batch: batchOf([this.stamp(truncate, { cluster_time: String(timeOf(_data)), ordinal: 0 })]),
       position: JSON.stringify({ _data, snapshot: { index: 0, again: true } }),
@@ -500,8 +509,14 @@ class CaptureReader implements CursorReader {
     metadata.set("mongodb.document_id", taggedId(id));
     const key = formatChangeKey([["_id", id.json(this.jsonMode)]]);
     // Resume tokens sort in log order. A new copy follows its truncate event, and the first one precedes every change.
-    const order = position ?? (origin === undefined ? "0" : `${origin}:truncate:copy`);
-    writeChangeEvent(metadata, { operation: OPERATIONS.get(type)!, table, key, position, order });
+    const copyOrder = origin === undefined ? "0" : `${eventOrder(origin)}:truncate:copy`;
+    writeChangeEvent(metadata, {
+      operation: OPERATIONS.get(type)!,
+      table,
+      key,
+      position: position && eventPosition(position),
+      order: position === undefined ? copyOrder : eventOrder(position),
+    });
     const json = objectJson(members, this.jsonMode);
     return annotate(new Message(json, metadata, contentId(origin ?? table, json)), members, this.jsonMode);
   }

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import {
   type Checkpoint,
   type CheckpointContext,
@@ -102,4 +103,17 @@ export function identity({ url, database, collection, receive_query, pipeline }:
 export function restartWarning(written: RawConfig): string | undefined {
   if (written["consume"] !== "snapshot") return undefined;
   return "a snapshot has no position, so each start reads all documents again; remove consume to follow the collection, which needs a replica set";
+}
+
+/** The cluster time, the token's version and type, and the index in the transaction. The collection's UUID follows. */
+const TOKEN_START = /^82[\dA-F]{16}(?:[\dA-F]{2})+?(?=5A1004)/;
+
+/** The part of a resume token that sorts changes. The rest has the document's `_id` in hexadecimal, which a route may hide. */
+export function eventOrder(token: string): string {
+  return TOKEN_START.exec(token)?.[0] ?? token;
+}
+
+/** Like {@link eventOrder}, but unique, because several shards can log a change at one cluster time. */
+export function eventPosition(token: string): string {
+  return `${eventOrder(token)}-${hash("sha256", token).slice(0, 16)}`;
 }

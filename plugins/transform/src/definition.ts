@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { type JsonValue, parseJson } from "@mqb/json";
+import { isJsonObject, type JsonValue, parseJson } from "@mqb/json";
 import {
   batchStage,
   type CheckContext,
@@ -8,11 +8,14 @@ import {
   type Diagnostic,
   diagnosticOf,
   Diagnostics,
+  Message,
+  type MiddlewareContext,
   type OpenContext,
   sessionKey,
 } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import { FieldWatch } from "@mqb/sdk/unstable";
+import { ChangeTransform } from "./change-transform.ts";
 import { type TransformSettings, toJsonValue, transformSchema } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
 import { ExpressionStage } from "./expression.ts";
@@ -20,7 +23,7 @@ import { checkRule, compileMapping } from "./mapping.ts";
 import { type CompiledSchema, compileSchema } from "./schema/compile.ts";
 import { describeChecked } from "./schema/describe.ts";
 import { type SchemaOptions, SchemaStage } from "./schema/stage.ts";
-import { Transformer } from "./transformer.ts";
+import { RowTransformer, type Stages, Transformer } from "./transformer.ts";
 
 const SCHEMA = sessionKey<JsonValue>("schema");
 
@@ -66,22 +69,40 @@ export const transform = defineMiddleware({
 });
 
 /** Returns undefined if no stage is configured, so that payloads are not parsed. */
-async function open(settings: TransformSettings, context: OpenContext): Promise<Transformer | undefined> {
+async function open(
+  settings: TransformSettings,
+  context: MiddlewareContext<unknown>,
+): Promise<Transformer | undefined> {
   const { mapping, expression, on_error } = settings;
   const schema = await loadSchema(settings, context);
-  const stages = {
+  const createStages = (): Stages => ({
     mapping: mapping && Object.keys(mapping).length > 0 ? compileMapping(mapping) : undefined,
     expression:
       expression == null ? undefined : new ExpressionStage(expression, context.expressions(), settings.lenient),
     schema: schema && new SchemaStage(schema.node, optionsOf(settings)),
-  };
+  });
+  const stages = createStages();
   if (!stages.mapping && !stages.expression && !stages.schema) return undefined;
-  const transformer = new Transformer(stages, on_error ?? "reject", context.routeInput?.oldRows);
+
+  const changes = new ChangeTransform(new RowTransformer(createStages()), keyCoercion(schema, settings), context);
+  const transformer = new Transformer(new RowTransformer(stages), changes, on_error ?? "reject");
+  changes.step.checkAtStartup();
+
   const references = stages.mapping?.references ?? stages.expression?.evaluator.references;
   // In a route, a mapping states which fields are required.
   if (context.fieldChecks ?? context.columnChecks)
     transformer.watch = FieldWatch.of("transform", references ?? [], context);
   return transformer;
+}
+
+/** Returns a function that applies only the types of the schema, because a key lacks the other fields that it requires. */
+function keyCoercion(schema: LoadedSchema | undefined, settings: TransformSettings) {
+  if (!schema || !isJsonObject(schema.source)) return (key: string) => Buffer.from(key);
+
+  const options = { ...optionsOf(settings), applyDefaults: false };
+  const { node } = compileSchema(new Map([...schema.source, ["required", []]]), options);
+  const rows = new RowTransformer({ schema: new SchemaStage(node, options) });
+  return (key: string) => rows.transform(new Message(key));
 }
 
 /** An expression can return anything, and so can a mapping that passes its failures through. */
@@ -96,13 +117,18 @@ async function describe(table: TableDescription, settings: TransformSettings, co
   return describeChecked(mapped, compileSchema(source, optionsOf(settings)).node, passesInvalid);
 }
 
-async function loadSchema(settings: TransformSettings, context: OpenContext): Promise<CompiledSchema | undefined> {
+interface LoadedSchema extends CompiledSchema {
+  readonly source: JsonValue;
+}
+
+async function loadSchema(settings: TransformSettings, context: OpenContext): Promise<LoadedSchema | undefined> {
   const { schema, schema_file: file } = settings;
-  if (schema != null) return compileSchema(toJsonValue(schema), optionsOf(settings));
-  if (file == null) return undefined;
-  const compiled = compileSchema(await readSchema(file, context), optionsOf(settings), file);
-  if (compiled.ignored.length > 0) context.log.info(describeIgnored(compiled.ignored));
-  return compiled;
+  if (schema == null && file == null) return undefined;
+
+  const source = schema == null ? await readSchema(file!, context) : toJsonValue(schema);
+  const compiled = compileSchema(source, optionsOf(settings), schema == null ? file! : undefined);
+  if (schema == null && compiled.ignored.length > 0) context.log.info(describeIgnored(compiled.ignored));
+  return { ...compiled, source };
 }
 
 /** Reads the file once per run, so that a reconnect does not change the schema. */

@@ -38,7 +38,7 @@ import {
   type TemplateOptions,
   templateParts,
 } from "@mqb/sdk";
-import { CHANGE_METADATA, parseRowObject, readChangeEvent, type TableDescription } from "@mqb/sdk/tables";
+import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
 import {
   type FieldReference,
   FieldWatch,
@@ -49,9 +49,11 @@ import {
 } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { NEEDS_JSON, toJsonValue } from "./config.ts";
+import { type Editor, followChanges, NeedsOmitted } from "./edit-changes.ts";
 import { errors, invalidConfig, rejected } from "./errors.ts";
-import { fieldsOf, needsOmitted, omittedFields } from "./omitted.ts";
-import { type Copies, describeCopies, renameInMetadata } from "./renames.ts";
+import { fieldsOf } from "./omitted.ts";
+import { type Copies, describeCopies } from "./renames.ts";
+import { isWholeField } from "./shape.ts";
 
 /** A comma separates fields, except in a quoted key. */
 const LISTED_PATH = /(?:^|,)((?:\["(?:[^"\\]|\\.)*"\]|\['(?:[^'\\]|\\.)*'\]|[^,])*)/gs;
@@ -170,11 +172,17 @@ export const edit = defineMiddleware<EditSettings>({
   schema: editSchema,
   readOnly: true,
   effects,
-  describe: (table, settings) => ({ ...describe(table, settings), ...(listsAllFields(table) && { isComplete: true }) }),
+  describe(table, settings, { routeInput }) {
+    const edited = { ...describe(table, settings), ...(listsAllFields(table) && { isComplete: true }) };
+    // The events keep their key even if it is computed, and a target without one could not apply them.
+    const key = routeInput?.changes ? table.primaryKey.map((name) => keyFieldOf(settings)(name, table.primaryKey)) : [];
+    const isKept = key.length > 0 && key.every((name) => typeof name === "string" && edited.fields?.includes(name));
+    return isKept ? { ...edited, primaryKey: key as string[] } : edited;
+  },
   ...batchStage((settings: EditSettings, context) => ({
     ...(onlyExpects(settings)
       ? { process: (batch: MessageBatch) => ({ batch }) }
-      : eachMessage(createEditor(settings, context))),
+      : eachMessage(followChanges(createEditor(settings, context), settings, context))),
     watch: FieldWatch.of(onlyExpects(settings) ? "a template" : "edit", referencesOf(settings, context), context),
   })),
   commands: {
@@ -346,7 +354,6 @@ function fieldChanges({ set, compute, hash, mask, remove }: EditSettings) {
   const hashed = whole(hash).filter((name) => !otherwiseChanged.includes(name));
   return {
     copiesOf,
-    hasCopies: copies.length > 0,
     assigned: kept(assigned),
     replaced: kept(changed),
     obscured,
@@ -419,6 +426,8 @@ function compileSetters({ set, compute }: EditSettings, options: TemplateOptions
     const inputs = assigned.filter(({ path }) => fields.includes(String(path[0])));
     const received = fields.filter((name) => !inputs.some(({ path }) => path.length === 1 && path[0] === name));
     const reads = [...received.map((name) => payloadPart([name])), ...inputs.flatMap((input) => input.reads)];
+    if (source.includes("$root")) reads.push("payload");
+    if (context.expressions().reads(source, FIELD_EXPRESSION).includes("generated")) reads.push("generated");
     return { path: exactPath(text), value: (batch) => evaluator.evaluate(batch.at(0)), reads, inputs };
   });
 
@@ -443,7 +452,7 @@ function evaluateSetters(
   return values;
 }
 
-function createEditor(settings: EditSettings, context: Context): (message: Message) => Message {
+function createEditor(settings: EditSettings, context: Context): Editor {
   const { clock, session } = context;
   const options = { clock, env: process.env, counter: session.ensure(COUNTER, () => ({ next: 0 })) };
   const setters = compileSetters(settings, options, context);
@@ -468,14 +477,13 @@ function createEditor(settings: EditSettings, context: Context): (message: Messa
     remove: () => undefined,
   };
 
-  const { copiesOf, hasCopies, hashed } = fieldChanges(settings);
-
   /** An update can omit large values that it did not change. What is computed from one is unchanged too, not null. */
-  function unchangedSetters({ metadata, payload }: Message): Setter[] {
-    if (!metadata.has(CHANGE_METADATA.unchanged)) return [];
-    const omitted = omittedFields(metadata, payload).map((name) => payloadPart([name]));
+  function unchangedSetters({ payload }: Message, omittedNames: readonly string[]): Setter[] {
+    const omitted = omittedNames.map((name) => payloadPart([name]));
     const skipped = setters.filter(({ path, reads }) =>
-      [...reads, ...(path.length > 1 ? [payloadPart(path)] : [])].some((part) => omitted.includes(part)),
+      [...reads, ...(path.length > 1 ? [payloadPart(path)] : [])].some(
+        (part) => part === "payload" || omitted.includes(part),
+      ),
     );
     const row = fieldsOf(payload);
     const mixed = skipped.find(
@@ -484,32 +492,8 @@ function createEditor(settings: EditSettings, context: Context): (message: Messa
         (path.length > 1 && (row.get(String(path[0])) ?? null) !== null) ||
         setters.some((other) => other.path[0] === path[0] && !skipped.includes(other)),
     );
-    if (mixed) throw rejected("edit", needsOmitted(`the field ${formatPath(mixed.path)}`));
+    if (mixed) throw new NeedsOmitted(`the field ${formatPath(mixed.path)}`);
     return skipped;
-  }
-
-  /** Follows the fields that the metadata of a change event names. */
-  function editChange(message: Message, skipped: Setter[]): [key: string, value: string][] {
-    const renamed = new Map(
-      hasCopies
-        ? renameInMetadata(message.metadata, (name) => (copiesOf(name).length > 0 ? copiesOf(name) : [name]))
-        : message.metadata,
-    );
-    // Sinks build ids from the key, and find the row of a delete by it.
-    for (const name of hashed.length > 0 ? [CHANGE_METADATA.key, CHANGE_METADATA.previousKey] : []) {
-      const key = [...(parseRowObject(renamed.get(name)) ?? [])];
-      if (!key.some(([column]) => hashed.includes(column))) continue;
-      const members = key.map(([column, value]): [string, JsonValue] => [
-        column,
-        value !== null && hashed.includes(column) ? hash(value, settings.hash_key) : value,
-      ]);
-      renamed.set(name, writeJson(new Map(members)).toString());
-    }
-    if (skipped.length > 0) {
-      const names = [...(readChangeEvent(renamed)?.unchanged ?? []), ...skipped.map(({ path }) => path[0])];
-      renamed.set(CHANGE_METADATA.unchanged, JSON.stringify([...new Set(names)]));
-    }
-    return [...renamed].filter(([key, value]) => value !== message.metadata.get(key));
   }
 
   /** Whether these parts are fields of the received payload, which `wrap` has turned into a string. */
@@ -525,16 +509,14 @@ function createEditor(settings: EditSettings, context: Context): (message: Messa
     if (payload.length === 0 || setters.length + rules.length === 0) return payload;
     let document = parse(payload);
     if (setters.length > 0) {
-      const blocked = setters.find(({ path }) => document === null || !isSettable(document, path));
+      const evaluated = setters.filter((setter) => !skipped.includes(setter));
+      const blocked = evaluated.find(({ path }) => document === null || !isSettable(document, path));
       if (blocked)
         throw rejected(
           "edit",
           `cannot set ${formatPath(blocked.path)}: its parent has another type, or the array is too short`,
         );
-      const values = evaluateSetters(
-        setters.filter((setter) => !skipped.includes(setter)),
-        ({ reads }) => (readsWrapped(reads) ? unwrapped : batch),
-      );
+      const values = evaluateSetters(evaluated, ({ reads }) => (readsWrapped(reads) ? unwrapped : batch));
       // A skipped field is removed, because the input's own field of that name is not the result either.
       const edits = setters
         .filter((setter) => values.has(setter) || setter.path.length === 1)
@@ -550,37 +532,107 @@ function createEditor(settings: EditSettings, context: Context): (message: Messa
     return edits.length === 0 ? payload : spliceFields(payload, 0, payload.length, edits);
   }
 
-  /** The old row of a change event has the same fields to hide. It is removed if the rules do not apply to it. */
-  function editOldRow(message: Message): [key: string, value: string | undefined][] {
-    const oldRow = message.metadata.get(CHANGE_METADATA.oldRow);
-    if (oldRow === undefined) return [];
-    try {
-      const edited = select(editPayload(batchOf([message.with({ payload: oldRow })])), message);
-      return [[CHANGE_METADATA.oldRow, asBuffer(edited).toString()]];
-    } catch {
-      return [[CHANGE_METADATA.oldRow, undefined]];
-    }
-  }
-
   const rename = createRenamer(new Map(Object.entries(settings.rename)));
-  return (received) => {
-    const message = rename(settings.wrap == null ? received : wrapPayload(received, settings.wrap));
-    const batch = batchOf([message]);
-    const unwrapped = settings.wrap == null ? batch : batchOf([received]);
-    const matches = removed.flatMap((pattern) => [...message.metadata.keys()].filter((key) => pattern.test(key)));
-    const skipped = unchangedSetters(message);
-    const hashesKey = hashed.length > 0 && message.metadata.has(CHANGE_METADATA.key);
-    return message.with({
-      payload: select(editPayload(batch, skipped, unwrapped), message),
-      metadata: [
-        ...(hasCopies || hashesKey || skipped.length > 0 ? editChange(message, skipped) : []),
-        ...editOldRow(message),
-        ...matches.map((key) => [key, undefined] as const),
-        ...metadata.map(
-          ([key, template, isWrapped]) => [key, template?.resolve(isWrapped ? unwrapped : batch, 0)] as const,
-        ),
-      ],
-    });
+  const { copiesOf, assigned } = fieldChanges(settings);
+  const dropped = settings.remove.map(parsePattern).flatMap((pattern) => (pattern.length === 1 ? pattern : []));
+  const selected = settings.keep.map((text) => exactPath(text)[0]);
+  const isWritten = (name: string): boolean =>
+    !dropped.includes(name) && (selected.length === 0 || selected.includes(name));
+
+  return {
+    edit(received, omittedFields = []) {
+      if (settings.wrap != null && omittedFields.length > 0) throw new NeedsOmitted("wrap");
+
+      const message = rename(settings.wrap == null ? received : wrapPayload(received, settings.wrap));
+      const batch = batchOf([message]);
+      const unwrapped = settings.wrap == null ? batch : batchOf([received]);
+      const omitted = omittedFields.map((name) => renamedField(settings, name));
+      const skipped = omitted.length === 0 ? [] : unchangedSetters(message, omitted);
+      const unchanged = [
+        ...omitted.filter((name) => !assigned.includes(name)),
+        ...skipped.map(({ path }) => `${path[0]}`),
+      ];
+
+      const matches = removed.flatMap((pattern) => [...message.metadata.keys()].filter((key) => pattern.test(key)));
+      return {
+        payload: select(editPayload(batch, skipped, unwrapped), message),
+        unchanged: unchanged.filter(isWritten),
+        metadata: [
+          ...matches.map((key) => [key, undefined] as const),
+          ...metadata.map(
+            ([key, template, isWrapped]) => [key, template?.resolve(isWrapped ? unwrapped : batch, 0)] as const,
+          ),
+        ],
+      };
+    },
+
+    editKey(key, fields) {
+      const needed = setters.filter(({ path }) => fields.includes(`${path[0]}`)).flatMap((one) => [one, ...one.inputs]);
+      const skipped = setters.filter((setter) => !needed.includes(setter));
+      return fieldsOf(editPayload(batchOf([rename(key)]), skipped));
+    },
+
+    copiesOf(field) {
+      const name = renamedField(settings, field);
+      return copiesOf(name).length > 0 ? copiesOf(name) : [name];
+    },
+
+    keyField: keyFieldOf(settings, setters),
+  };
+}
+
+function renamedField({ rename }: EditSettings, name: string): string {
+  return Object.hasOwn(rename, name) ? rename[name]! : name;
+}
+
+/**
+ * Implements `Editor.keyField`.
+ * @param setters Without them, a `compute` is assumed to read only the key. The events are checked anyway.
+ */
+function keyFieldOf(settings: EditSettings, setters?: readonly Setter[]): Editor["keyField"] {
+  const lossy = [...settings.mask, ...settings.remove].map(parsePattern);
+  const hashed = settings.hash.map(parsePattern);
+  const kept = settings.keep.map(exactPath);
+  const isPrefix = (a: Pattern, b: Pattern): boolean => a.every((step, at) => step === EACH || step === b[at]);
+  const touches = (patterns: readonly Pattern[], path: JsonPath): boolean =>
+    patterns.some((pattern) => isPrefix(pattern, path) || isPrefix(path, pattern));
+  const survives = (path: JsonPath): boolean =>
+    !touches(lossy, path) && (kept.length === 0 || kept.some((selected) => isPrefix(selected, path)));
+
+  const written = Object.keys({ ...settings.set, ...settings.compute }).map(exactPath);
+  const copies = Object.entries(settings.set).flatMap(([text, value]) => {
+    const path = exactPath(text);
+    const source = typeof value === "string" ? copiedPath(value, process.env) : undefined;
+    const isFinal =
+      !Object.hasOwn(settings.compute, text) && written.filter((one) => touches([one], path)).length === 1;
+    return source && isFinal && survives(path) ? [{ path, source }] : [];
+  });
+
+  /** Another formula might give a row different keys in different events. */
+  const isComputedFromKey = (name: string, key: readonly string[]): boolean => {
+    const parts = key.map((column) => payloadPart([renamedField(settings, column)]));
+    const own = setters?.filter(({ path }) => path[0] === name) ?? [];
+    return own.every(
+      ({ path, reads }) =>
+        (path.length > 1 || reads.includes(payloadPart([name]))) &&
+        reads.every((part) => parts.includes(part) || part === `metadata:${CHANGE_METADATA.table}`),
+    );
+  };
+
+  return (column, key) => {
+    if (settings.wrap != null) {
+      const path = [renamedField(settings, settings.wrap)];
+      return survives(path) && !touches(hashed, path) ? null : undefined;
+    }
+
+    const name = renamedField(settings, column);
+    if (survives([name]) && isComputedFromKey(name, key)) return name;
+
+    const own = copies.filter(({ source }) => isWholeField(source, name));
+    const copy = own.find(({ path }) => path.length === 1);
+    if (copy) return `${copy.path[0]}`;
+    const isNested = own.some(({ path }) => !touches(hashed, path)) && !written.some(([first]) => first === name);
+    return isNested ? null : undefined;
   };
 }
 
@@ -628,7 +680,7 @@ function unselected(value: JsonValue, paths: readonly JsonPath[], at: string): s
   });
 }
 
-/** Renames top-level fields in the payload, and in the key and old row of a change event. */
+/** Renames top-level fields of the payload. */
 function createRenamer(renames: ReadonlyMap<string, string>): (message: Message) => Message {
   if (renames.size === 0) return (message) => message;
   if (new Set(renames.values()).size < renames.size)
@@ -644,16 +696,7 @@ function createRenamer(renames: ReadonlyMap<string, string>): (message: Message)
     return writeJson(new Map(Array.from(row, ([name, value]) => [nameOf(name), value])));
   }
 
-  return (message) => {
-    const payload = message.payload.length === 0 ? message.payload : renamed(message.payload);
-    const metadata = new Map(renameInMetadata(message.metadata, (name) => [nameOf(name)]));
-    const oldRow = metadata.get(CHANGE_METADATA.oldRow);
-    if (oldRow !== undefined) metadata.set(CHANGE_METADATA.oldRow, renamed(Buffer.from(oldRow)).toString());
-    return message.with({
-      payload,
-      metadata: [...metadata].filter(([key, value]) => value !== message.metadata.get(key)),
-    });
-  };
+  return (message) => (message.payload.length === 0 ? message : message.with({ payload: renamed(message.payload) }));
 }
 
 /** `*` matches any characters. Only a pattern that starts with `mqb.src.` removes the position, which sinks may need. */

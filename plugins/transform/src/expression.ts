@@ -8,8 +8,6 @@ const NOT_AN_OBJECT = "expression requires a structured JSON object payload";
 /** Computes documents from messages. */
 export class ExpressionStage {
   failure: Failure | undefined;
-  /** The top-level payload fields that the expression names. */
-  readonly fields: readonly string[];
   private batch: MessageBatch = EMPTY_BATCH;
   readonly evaluator: Evaluator;
   /** Checks that the payload is an object, for expressions that read only metadata. */
@@ -18,7 +16,6 @@ export class ExpressionStage {
   /** @throws If the expression does not compile. */
   constructor(source: string, compiler: ExpressionCompiler, lenient?: boolean) {
     this.evaluator = compiler.evaluator(source, { lenient });
-    this.fields = this.evaluator.fields ?? [];
     this.rootFinder = rejectsNonObjects(this.evaluator) ? undefined : compileFields([]);
   }
 

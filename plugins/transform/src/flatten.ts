@@ -1,8 +1,19 @@
 import { isJsonObject, type JsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
-import { batchStage, defineMiddleware, eachMessage, field, type Message } from "@mqb/sdk";
+import {
+  batchStage,
+  defineMiddleware,
+  eachMessage,
+  field,
+  Message,
+  type MiddlewareContext,
+  type Stage,
+} from "@mqb/sdk";
+import { CHANGE_METADATA, InputTables, parseRowObject } from "@mqb/sdk/tables";
+import { ChangeStep } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
 import { rejected } from "./errors.ts";
+import { omittedFields } from "./omitted.ts";
 
 const flattenSchema = z
   .strictObject({
@@ -25,12 +36,53 @@ export const flatten = defineMiddleware<Settings>({
   schema: flattenSchema,
   readOnly: true,
   effects: () => ({ writes: { payload: ["payload"] } }),
-  ...batchStage(({ separator }: Settings) => eachMessage((message) => flattened(message, separator))),
+  ...batchStage(({ separator }: Settings, context) => createStage(separator, context)),
 });
 
-function flattened(message: Message, separator: string): Message {
-  // An empty payload is a tombstone, which must reach the sink.
-  if (message.payload.length === 0) return message;
+function createStage(separator: string, context: MiddlewareContext<unknown>): Stage {
+  const flat = (payload: Uint8Array): Uint8Array => writeJson(flattened(parseObject(payload), separator));
+  const step = new ChangeStep(
+    {
+      name: "flatten",
+      requiresKey: false,
+      lostColumn: () => undefined,
+      mapKey: (key) => flattened(key, separator),
+      mapRow: ({ payload }) => (parseRowObject(payload) ? flat(payload) : undefined),
+    },
+    context,
+  );
+  const tables = new InputTables(context);
+
+  /** The names of the fields that an omitted object would become are unknown, so a sink could not keep their values. */
+  function checkOmitted({ metadata, payload }: Message): void {
+    const columns = tables.of(metadata)?.columns ?? [];
+    const isScalar = (name: string) => columns.some((column) => column.name === name && column.type.kind !== "json");
+    const object = omittedFields(metadata, payload).find((name) => !isScalar(name));
+    if (object !== undefined) throw step.needsOmitted(`the field ${object}`);
+  }
+
+  const each = eachMessage((message) => {
+    // An empty payload is a tombstone, which must reach the sink.
+    if (message.payload.length === 0) return message;
+    if (!ChangeStep.isEvent(message.metadata)) return message.with({ payload: flat(message.payload) });
+
+    const event = step.complete(message);
+    checkOmitted(event);
+    return new Message(flat(event.payload), step.follow(event), event.id);
+  });
+
+  return {
+    process(batch, call) {
+      for (let index = 0; index < batch.length; index++) {
+        if (batch.metadata(index).has(CHANGE_METADATA.unchanged))
+          return tables.load(batch).then(() => each.process(batch, call));
+      }
+      return each.process(batch, call);
+    },
+  };
+}
+
+function flattened(row: JsonObject, separator: string): JsonObject {
   const fields = new Map<string, JsonValue>();
   const add = (object: JsonObject, prefix: string): void => {
     for (const [key, value] of object) {
@@ -40,8 +92,8 @@ function flattened(message: Message, separator: string): Message {
       else fields.set(name, value);
     }
   };
-  add(parseObject(message.payload), "");
-  return message.with({ payload: writeJson(fields) });
+  add(row, "");
+  return fields;
 }
 
 function parseObject(payload: Uint8Array): JsonObject {

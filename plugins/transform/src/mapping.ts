@@ -4,6 +4,8 @@ import {
   compileFields,
   type FieldEdit,
   FieldKind,
+  isJsonObject,
+  type JsonValue,
   numberText,
   parsePath,
   spliceFields,
@@ -11,13 +13,20 @@ import {
 } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { type ByteSink, type FieldReference, GrowingBuffer } from "@mqb/sdk/unstable";
+import {
+  type ByteSink,
+  type FieldReference,
+  GrowingBuffer,
+  type ObjectMember,
+  type ObjectShape,
+} from "@mqb/sdk/unstable";
 import type { MappingRule } from "./config.ts";
 import { toJsonValue } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
 import { type Failure, keySegment, parseFailure } from "./failure.ts";
-import { needsOmitted } from "./omitted.ts";
+import { fieldsOf } from "./omitted.ts";
 import { type Copies, describeCopies } from "./renames.ts";
+import { isWholeField } from "./shape.ts";
 
 interface Rule {
   readonly key: string;
@@ -57,8 +66,6 @@ export function checkRule(key: string, rule: MappingRule): void {
 /** Builds documents from payload fields. Values are copied as bytes, without building a tree. */
 export class Mapping {
   failure: Failure | undefined;
-  /** Whether an output field comes from an input field of another name. */
-  readonly renames: boolean;
   /** Whether an absent input field leaves each output field either absent or unaffected. */
   readonly keepsAbsence: boolean;
   private readonly rules: readonly Rule[];
@@ -82,7 +89,6 @@ export class Mapping {
       const others = this.copiesOf(source);
       this.copies.set(source, key === source ? [key, ...others] : [...others, key]);
     }
-    this.renames = rules.some(({ parts, steps }) => parts[0] !== steps[0]);
     this.keepsAbsence = rules.every(
       (rule) => rule.default === undefined && rule.parts.length === 1 && rule.steps.length > 0,
     );
@@ -94,25 +100,25 @@ export class Mapping {
 
   readonly copiesOf: Copies = (field) => this.copies.get(field) ?? [];
 
-  readonly derivedFrom: Copies = (field) =>
-    this.outputFields
-      .map(({ name }) => name)
-      .filter((name) => this.rules.every(({ parts, steps }) => parts[0] !== name || steps[0] === field));
-
-  /** The output fields that come only from omitted input fields. If one also needs others, sets `failure` instead. */
-  omittedOutputs(omitted: readonly string[]): string[] | undefined {
-    const names: string[] = [];
-    for (const { name } of this.outputFields) {
-      const sources = this.rules.filter(({ parts }) => parts[0] === name).map(({ steps }) => steps[0]);
-      const isOmitted = (source: unknown): boolean => omitted.includes(source as string);
-      if (sources.every(isOmitted)) names.push(name);
+  get shape(): ObjectShape {
+    const members = this.outputFields.map(({ name }): [string, ObjectMember] => {
+      const rules = this.rules.filter(({ parts }) => parts[0] === name);
+      const [first, second] = rules as [Rule, ...Rule[]];
       // A rule without steps copies the whole payload.
-      else if (sources.some((source) => source === undefined || isOmitted(source))) {
-        this.failure = { path: `$${keySegment(name)}`, reason: "missing_required", text: needsOmitted("the field") };
-        return undefined;
-      }
-    }
-    return names;
+      const fields = rules.some(({ steps }) => steps.length === 0)
+        ? undefined
+        : rules.map(({ steps }) => `${steps[0]}`);
+      // The empty path matches no column, so an object that is built from copies never becomes a key field.
+      const copies = second || first.parts.length > 1 ? [] : first.steps;
+      return [name, { fields, copies, evaluate: ({ payload }) => valueAt(payload, copies) }];
+    });
+    return { keepsPayload: false, members: new Map(members) };
+  }
+
+  /** Whether a field is copied into an object, and no output field takes its name. */
+  nests(field: string): boolean {
+    const isCopied = this.rules.some(({ steps }) => steps.length === 0 || isWholeField(steps, field));
+    return isCopied && !this.outputFields.some(({ name }) => name === field);
   }
 
   describe(table: TableDescription): TableDescription {
@@ -210,6 +216,12 @@ export class Mapping {
     this.failure = { path, reason: "missing_required", text };
     return false;
   }
+}
+
+function valueAt(payload: Uint8Array, steps: Rule["steps"]): Uint8Array {
+  let value: JsonValue | undefined = fieldsOf(payload);
+  for (const step of steps) value = isJsonObject(value) ? value.get(`${step}`) : undefined;
+  return writeJson(value ?? null);
 }
 
 function compileRule(key: string, configured: MappingRule): Rule {

@@ -14,9 +14,10 @@ export function omittedFields(metadata: Metadata, payload: Uint8Array): string[]
   return names.filter((name): name is string => typeof name === "string" && (row.get(name) ?? null) === null);
 }
 
-/** Explains why a field that needs an omitted value cannot be written. */
-export function needsOmitted(subject: string): string {
-  return `${subject} needs a value that the update omits as unchanged; set REPLICA IDENTITY FULL on the source table`;
+/** Lists the omitted fields in the metadata of an update. */
+export function setUnchanged(metadata: Map<string, string>, names: readonly string[]): void {
+  if (names.length > 0) metadata.set(CHANGE_METADATA.unchanged, JSON.stringify([...new Set(names)]));
+  else metadata.delete(CHANGE_METADATA.unchanged);
 }
 
 /** Empty if the payload is not a JSON object. */

@@ -62,7 +62,13 @@ export const split = defineMiddleware<Settings>({
   schema: splitSchema,
   readOnly: true,
   ...batchStage((settings: Settings) => createStage(settings)),
-  effects: () => ({
+  effects: ({ rows_only: rowsOnly }) => ({
+    changeHazard: rowsOnly
+      ? undefined
+      : {
+          reason: "creates several rows from one change, and no later change would delete them",
+          remedy: "store the array, and expand it in the target",
+        },
     writes: {
       payload: ["payload"],
       "metadata:mqb.split.index": ["payload"],

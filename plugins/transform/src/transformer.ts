@@ -1,5 +1,4 @@
 import { isUtf8 } from "node:buffer";
-import { spliceFields } from "@mqb/json";
 import { Pieces } from "@mqb/kernel";
 import {
   batchOf,
@@ -11,13 +10,20 @@ import {
   type StageResult,
 } from "@mqb/sdk";
 import { CHANGE_METADATA, mapOldRow } from "@mqb/sdk/tables";
-import { BatchBuilder, BufferPool, type ByteSink, type FieldWatch, GrowingBuffer, isSlabUtf8 } from "@mqb/sdk/unstable";
+import {
+  BatchBuilder,
+  BufferPool,
+  type ByteSink,
+  ChangeStep,
+  type FieldWatch,
+  GrowingBuffer,
+  isSlabUtf8,
+} from "@mqb/sdk/unstable";
+import type { ChangeTransform } from "./change-transform.ts";
 import { errors } from "./errors.ts";
 import type { ExpressionStage } from "./expression.ts";
-import { type Failure, keySegment, parseFailure } from "./failure.ts";
+import { type Failure, parseFailure } from "./failure.ts";
 import type { Mapping } from "./mapping.ts";
-import { fieldsOf, needsOmitted, omittedFields } from "./omitted.ts";
-import { renameInMetadata } from "./renames.ts";
 import type { SchemaStage } from "./schema/stage.ts";
 
 /** The stages of a transform, in order. */
@@ -30,132 +36,131 @@ export interface Stages {
 const ERROR_KEY = "mqb.transform_error";
 const EMPTY = Buffer.alloc(0);
 
-/** Transforms each batch into one slab. Message objects are created only if an expression needs them. */
+/** Transforms each batch into one slab. Message objects are created only if an expression or a change event needs them. */
 export class Transformer implements Stage {
   readonly unsafeRunsEarly = true;
   watch: FieldWatch | undefined;
-  private readonly stages: Stages;
+  private readonly rows: RowTransformer;
+  private readonly changes: ChangeTransform;
   private readonly passThrough: boolean;
-  private readonly transformsOldRows: boolean;
-  /** Whether a stage could replace a value that an update omits. Otherwise no pass over the metadata is needed. */
-  private readonly guardsOmitted: boolean;
-  private readonly scratch = new GrowingBuffer();
+  /**
+   * Whether each message's metadata is read during the pass: to fail for a lost key, or because a stage could replace a value
+   * that an update omits. Otherwise it is converted only when a later step reads it.
+   */
+  private readonly inspectsEvents: boolean;
   private readonly pieces = new Pieces();
   private readonly pool = new BufferPool();
-  private failure: Failure | undefined;
 
-  /** @param transformsOldRows Otherwise the old row of a change event is removed, which needs no pass over the metadata. */
-  constructor(stages: Stages, onError: "reject" | "pass_through", transformsOldRows = false) {
-    this.transformsOldRows = transformsOldRows;
-    this.stages = stages;
+  /** @param changes It must have its own stages, because it runs in the middle of a batch. */
+  constructor(rows: RowTransformer, changes: ChangeTransform, onError: "reject" | "pass_through") {
+    this.rows = rows;
+    this.changes = changes;
     this.passThrough = onError === "pass_through";
-    const { mapping, expression, schema } = stages;
-    this.guardsOmitted = mapping?.keepsAbsence === false || expression !== undefined || schema?.hasDefaults === true;
+    const { mapping, expression, schema } = rows.stages;
+    const fillsIn = mapping?.keepsAbsence === false || expression !== undefined || schema?.hasDefaults === true;
+    this.inspectsEvents = fillsIn || changes.step.isApplied;
   }
 
   process(batch: MessageBatch): StageResult {
-    return this.transformBatch(batch, this.transformsOldRows ? this.transformOldRows(batch) : undefined);
-  }
-
-  /** Returns the results by the index of their message. An old row that fails has none, even with `pass_through`. */
-  private transformOldRows(batch: MessageBatch): Map<number, string> {
-    const indices: number[] = [];
-    const rows: Message[] = [];
-    for (let index = 0; index < batch.length; index++) {
-      const oldRow = batch.metadata(index).get(CHANGE_METADATA.oldRow);
-      if (oldRow === undefined) continue;
-      indices.push(index);
-      rows.push(batch.at(index).with({ payload: oldRow, metadata: { [ERROR_KEY]: undefined } }));
-    }
-    const results = new Map<number, string>();
-    if (rows.length === 0) return results;
-    const { batch: transformed, origins, unsafeRelease } = this.transformBatch(batchOf(rows), undefined);
-    for (let at = 0; at < transformed.length; at++)
-      if (!transformed.metadata(at).has(ERROR_KEY))
-        results.set(indices[origins?.[at] ?? at]!, transformed.at(at).text());
-    unsafeRelease?.();
-    return results;
-  }
-
-  private transformBatch(batch: MessageBatch, oldRows: ReadonlyMap<number, string> | undefined): StageResult {
     const { length, unsafeSlab: slab } = batch;
-    const out = this.pieces;
+    const { rows, pieces: out } = this;
     out.begin(slab ? slab.bytes : EMPTY);
     const builder = new BatchBuilder(batch, out);
     const isKnownUtf8 = isSlabUtf8(slab);
     const rejected: Rejection[] = [];
-    const reasons = new Map<number, string>();
-    const unchanged = new Map<number, readonly string[]>();
-    const { mapping, expression, schema } = this.stages;
-    (mapping ?? expression ?? schema)?.begin(batch);
+    const converted = new Map<number, Metadata>();
+
+    rows.begin(batch);
     for (let index = 0; index < length; index++) {
       const bytes = slab ? slab.bytes : batch.payload(index);
       const start = slab ? slab.starts[index]! : 0;
       const end = slab ? slab.ends[index]! : bytes.length;
       const mark = out.length;
-      const isWritten =
-        this.guardsOmitted && batch.metadata(index).has(CHANGE_METADATA.unchanged)
-          ? this.transformPartial(batch, index, out, unchanged)
-          : this.transformMessage(batch, index, bytes, start, end, isKnownUtf8, out);
-      if (!isWritten) {
+      const isWritten = rows.write(batch, index, bytes, start, end, isKnownUtf8, out);
+
+      try {
+        if (!isWritten || this.inspectsEvents) this.finish(batch, index, isWritten, mark, converted);
+        builder.keep(index);
+      } catch (error) {
         out.length = mark;
-        const failure = this.failure!;
-        if (!this.passThrough) {
-          rejected.push({ index, error: errors.FAILED(failure) });
-          continue;
-        }
-        out.copy(bytes, start, end);
-        reasons.set(index, failureText(failure));
+        rejected.push({ index, error });
       }
-      builder.keep(index);
     }
-    const metadataOf = (index: number): Metadata | undefined => {
-      let metadata = mapOldRow(batch.metadata(index), () => oldRows?.get(index));
-      if (reasons.has(index)) return new Map(metadata).set(ERROR_KEY, reasons.get(index)!);
-      if (mapping?.renames && !expression) metadata = renameInMetadata(metadata, mapping.copiesOf, mapping.derivedFrom);
-      if (unchanged.has(index))
-        metadata = new Map(metadata).set(CHANGE_METADATA.unchanged, JSON.stringify(unchanged.get(index)));
-      return metadata === batch.shared ? undefined : metadata;
-    };
+
     const written = out.join(this.pool.take);
-    return { ...builder.finish(written, metadataOf), rejected, unsafeRelease: () => this.pool.release(written) };
+    const result = builder.finish(written, (index) => converted.get(index) ?? this.metadataOf(batch, index));
+    return { ...result, rejected, unsafeRelease: () => this.pool.release(written) };
   }
 
-  /** Transforms an update that omits fields, and stores their new names in `unchanged`. */
-  private transformPartial(
+  /**
+   * Handles a failure or a change event. It may replace the output from `mark` on, and store metadata in `converted`.
+   * @throws The error that rejects the message.
+   */
+  private finish(
     batch: MessageBatch,
     index: number,
-    out: ByteSink,
-    unchanged: Map<number, readonly string[]>,
-  ): boolean {
-    const { mapping, expression } = this.stages;
-    const { unsafeSlab: slab } = batch;
-    const payload = batch.payload(index);
-    const omitted = omittedFields(batch.metadata(index), payload);
-    const names = mapping && omitted.length > 0 ? mapping.omittedOutputs(omitted) : omitted;
-    if (!names) return this.failed(mapping!);
-    const buffer = new GrowingBuffer();
-    const [bytes, start] = slab ? [slab.bytes, slab.starts[index]!] : [payload, 0];
-    if (!this.transformMessage(batch, index, bytes, start, start + payload.length, false, buffer)) return false;
-    let result: Uint8Array = buffer.written();
-    const fields = fieldsOf(result);
-    if (expression) {
-      // It is not known which results depend on a field. Sinks only recognize a null under the same name.
-      const lost = names.find((name) => expression.fields.includes(name) && fields.get(name) !== null);
-      if (lost !== undefined) {
-        const text = needsOmitted("the expression");
-        return this.failed({ failure: { path: `$${keySegment(lost)}`, reason: "expression", text } });
-      }
-    } else {
-      const defaults = names.filter((name) => fields.has(name)).map((name) => ({ path: [name], value: undefined }));
-      if (defaults.length > 0) result = spliceFields(result, 0, result.length, defaults);
+    isWritten: boolean,
+    mark: number,
+    converted: Map<number, Metadata>,
+  ): void {
+    const { changes } = this;
+    const metadata = batch.metadata(index);
+    const isEvent = ChangeStep.isEvent(metadata);
+
+    let result: Message | undefined;
+    if (isEvent && metadata.has(CHANGE_METADATA.unchanged)) {
+      result = changes.partialUpdate(batch.at(index));
+    } else if (isWritten) {
+      if (isEvent && changes.step.isApplied) converted.set(index, changes.metadataOf(batch.at(index)));
+      return;
+    } else if (isEvent && (changes.step.isApplied || !this.passThrough)) {
+      result = changes.withoutRow(batch.at(index));
     }
-    if (mapping) unchanged.set(index, names);
-    out.put(result);
-    return true;
+    result ??= this.passOrReject(batch.at(index), (isWritten ? changes.rows : this.rows).failure!);
+
+    this.pieces.length = mark;
+    this.pieces.put(result.payload);
+    converted.set(index, result.metadata);
   }
 
-  private transformMessage(
+  private passOrReject({ payload, metadata }: Message, failure: Failure): Message {
+    if (!this.passThrough) throw errors.FAILED(failure);
+    return new Message(payload, new Map(mapOldRow(metadata, () => undefined)).set(ERROR_KEY, failureText(failure)));
+  }
+
+  private metadataOf(batch: MessageBatch, index: number): Metadata | undefined {
+    const metadata = batch.metadata(index);
+    if (ChangeStep.isEvent(metadata)) return this.changes.lateMetadataOf(batch.at(index));
+    return metadata === batch.shared ? undefined : metadata;
+  }
+}
+
+/** Runs the stages on single messages. */
+export class RowTransformer {
+  readonly stages: Stages;
+  failure: Failure | undefined;
+  private readonly scratch = new GrowingBuffer();
+
+  constructor(stages: Stages) {
+    this.stages = stages;
+  }
+
+  begin(batch: MessageBatch): void {
+    const { mapping, expression, schema } = this.stages;
+    (mapping ?? expression ?? schema)?.begin(batch);
+  }
+
+  /** Returns the new payload of a message that is in no batch, or `undefined` if a stage fails. */
+  transform(message: Message): Uint8Array | undefined {
+    const { payload } = message;
+    const batch = batchOf([message]);
+    const out = new GrowingBuffer();
+    this.begin(batch);
+    return this.write(batch, 0, payload, 0, payload.length, false, out) ? out.written() : undefined;
+  }
+
+  /** Appends the result for one message of the batch that `begin` has selected. On failure, returns false and sets `failure`. */
+  write(
     batch: MessageBatch,
     index: number,
     bytes: Uint8Array,

@@ -37,8 +37,12 @@ describe.each([
     ["transform", { mapping: { id: "id", body: { path: "big", default: "" } } }, '{"id":1} ["body"]'],
     ["transform", { mapping: { id: "id", "d.b": "big", n: { path: "no", default: 0 } } }, '{"id":1,"n":0} ["d"]'],
     ["transform", { schema: { properties: { big: { default: "" } } } }, '{"id":1,"a":"x"} ["big"]'],
-    ["transform", { expression: "{big: big}" }, '{"big":null} ["big"]'],
-    ["transform", { expression: "{n: id}" }, '{"n":1} ["big"]'],
+    ["transform", { expression: "{big: big}" }, '{} ["big"]'],
+    ["transform", { expression: "{id: id, body: big}" }, '{"id":1} ["body"]'],
+    ["edit", { remove: "big" }, '{"id":1,"a":"x"} undefined'],
+    ["edit", { set: { big: null } }, '{"id":1,"a":"x","big":null} undefined'],
+    ["edit", { rename: { big: "text" }, mask: "text" }, '{"id":1,"a":"x"} ["text"]'],
+    ["transform", { expression: "{n: id}" }, '{"n":1} undefined'],
     ["edit", { set: { a: "${payload:big}" } }, '{"id":1} ["big","a"]'],
   ])("keeps it omitted behind %s %j", async (name, config, expected) => {
     expect(await update(name, config)).toBe(expected);
@@ -47,7 +51,10 @@ describe.each([
   it.each([
     ["transform", { mapping: { "d.a": "a", "d.big": "big" } }],
     ["transform", { mapping: { row: "$" } }],
-    ["transform", { expression: "{id: id, body: big}" }],
+    ["transform", { expression: '{big: big, text: a + (big ?? "")}' }],
+    ["transform", { expression: "{row: $root}" }],
+    ["edit", { wrap: "row" }],
+    ["flatten", {}],
     ["edit", { set: { text: "${payload:a} ${payload:big}" } }],
     ["edit", { set: { "d.a": "${payload:a}", "d.big": "${payload:big}" } }],
   ])("is rejected by %s %j", async (name, config) => {

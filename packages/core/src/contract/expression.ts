@@ -54,6 +54,25 @@ export interface Evaluator {
    */
   begin?(batch: MessageBatch): void;
   write?(index: number, into: ByteSink): void;
+  /** Returns the fields of the result, if it is always an object with the same ones. */
+  shape?(): ObjectShape | undefined;
+}
+
+/** How an object is built from a payload. */
+export interface ObjectShape {
+  /** The result also has the payload's other fields. */
+  readonly keepsPayload: boolean;
+  readonly members: ReadonlyMap<string, ObjectMember>;
+}
+
+/** One top-level field of an {@link ObjectShape}. */
+export interface ObjectMember {
+  /** The top-level payload fields that it reads, or `undefined` if it reads the whole payload. */
+  readonly fields: readonly string[] | undefined;
+  /** The path of the value that it copies unchanged. */
+  readonly copies: readonly (string | number)[] | undefined;
+  /** Computes only this field, as JSON. */
+  evaluate(message: Message): Uint8Array;
 }
 
 /** An append-only byte buffer. */

@@ -11,6 +11,7 @@ import {
   SOURCE_PART,
 } from "@mqb/core/plugin";
 import { isPromise } from "../async.ts";
+import { CHANGE_METADATA, locateChange } from "../change-event.ts";
 import { withPositions } from "./positions.ts";
 import type { MessageResult, Rejection, Stage, StageCall, StageResult } from "./types.ts";
 
@@ -46,7 +47,7 @@ export class StageRunner {
     const result = this.call(max, signal, (call) => this.stage.process(batch, call));
     const { context } = this;
     const finish = (value: Awaited<typeof result>): StageResult =>
-      withPositions(toStageResult(batch, value, context), batch, context.path);
+      withEventLocations(withPositions(toStageResult(batch, value, context), batch, context.path), batch, context);
     return isPromise(result) ? result.then(finish) : finish(result);
   }
 
@@ -150,6 +151,21 @@ function toStageResult(
   const { locate } = batch;
   continuing.locate = locate && ((index) => locate(origins[index]!));
   return { batch: continuing, origins: Uint32Array.from(origins), rejected };
+}
+
+/** A change source locates an event by its key. If the stage has hidden that, dead letters must not show it either. */
+function withEventLocations(result: StageResult, received: MessageBatch, { routeInput }: OpenContext): StageResult {
+  const { batch, origins } = result;
+  const { locate } = batch;
+  if (!locate || batch === received || !routeInput?.changes || routeInput.forwardsChanges) return result;
+
+  batch.locate = (index) => {
+    const metadata = batch.metadata(index);
+    const key = metadata.get(CHANGE_METADATA.key);
+    const isSameKey = key === received.metadata(origins?.[index] ?? index).get(CHANGE_METADATA.key);
+    return isSameKey ? locate(index) : locateChange(metadata);
+  };
+  return result;
 }
 
 function isError(result: MessageResult): result is Error {

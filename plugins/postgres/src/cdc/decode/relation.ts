@@ -99,15 +99,16 @@ export function relationOf(
   const usesPrimaryKey = isFull && primaryKey.length > 0 && primaryKey.every((name) => identity.includes(name));
   // Equal rows can occur more than once, so a mirror must not treat the whole row as a key.
   const splitsUpdates = isMirror && isFull && !usesPrimaryKey;
-  const all = columns.map(({ name, type, isKey }) => {
+  // The server marks every column of such a table as part of its key, which would copy the row into ids and headers.
+  const rowKey = usesPrimaryKey ? identity.filter((name) => primaryKey.includes(name)) : identity;
+  const key = splitsUpdates ? [] : rowKey;
+  const all = columns.map(({ name, type }) => {
     const form = types.of(type);
-    return { name, ...form, isKey: isKey && !splitsUpdates, isJsonText: form.kind === KIND.json, label: labelOf(name) };
+    return { name, ...form, isKey: key.includes(name), isJsonText: form.kind === KIND.json, label: labelOf(name) };
   });
-  const key = usesPrimaryKey ? identity.filter((name) => primaryKey.includes(name)) : identity;
   return {
-    ...changedTable({ schema, table }, splitsUpdates ? [] : key),
+    ...changedTable({ schema, table }, key),
     columns: all,
-    isFull: isFull && !splitsUpdates,
     hasRowKey: isFull && !usesPrimaryKey,
     splitsUpdates,
     // A label and `null` for each column.

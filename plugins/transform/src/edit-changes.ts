@@ -1,0 +1,118 @@
+/** Applies `edit` to change events, whose metadata has parts of their rows. */
+import { createHash, createHmac } from "node:crypto";
+import { type JsonObject, type JsonValue, writeJson } from "@mqb/json";
+import { idFromBytes, Message, type MessageId, type MiddlewareContext } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
+import { ChangeStep, type RowStep } from "@mqb/sdk/unstable";
+import { omittedFields, setUnchanged } from "./omitted.ts";
+import { type Copies, renameJsonNulls } from "./renames.ts";
+
+/** The compiled options of `edit`. */
+export interface Editor {
+  /**
+   * @param omitted The fields that an update omits as unchanged.
+   * @throws A {@link NeedsOmitted} error, or one that rejects the message.
+   */
+  edit(message: Message, omitted?: readonly string[]): Edited;
+  /** Computes at least `fields` from a payload that has only a key. */
+  editKey(key: Message, fields: readonly string[]): JsonObject;
+  /**
+   * Returns the field that takes the place of a key column, or `undefined` if the column is lost. It returns `null` if the
+   * value has only moved into another field, so that the key can keep it.
+   */
+  keyField(column: string, key: readonly string[]): string | null | undefined;
+  readonly copiesOf: Copies;
+}
+
+interface Edited {
+  readonly payload: Uint8Array;
+  /** The fields that the result omits as unchanged. */
+  readonly unchanged: readonly string[];
+  /** The effect of the option `metadata`. */
+  readonly metadata: readonly (readonly [key: string, value: string | undefined])[];
+}
+
+/** Its message names the result that cannot be computed. */
+export class NeedsOmitted extends Error {}
+
+interface Options {
+  readonly mask: readonly string[];
+  readonly hash: readonly string[];
+  readonly hash_key?: string | null | undefined;
+}
+
+/** Returns the function that edits a message, whether or not it is a change event. */
+export function followChanges(
+  editor: Editor,
+  options: Options,
+  context: MiddlewareContext<unknown>,
+): (message: Message) => Message {
+  // A masked key would still look like one to a later route, which would merge different rows.
+  const requiresKey = context.routeInput?.changes === true || options.mask.length > 0;
+  const step = new ChangeStep(rowStep(editor, requiresKey), context);
+  step.checkAtStartup();
+
+  function editEvent(event: Message): Message {
+    const metadata = step.follow(event);
+    renameJsonNulls(metadata, editor.copiesOf);
+
+    let edited: Edited;
+    try {
+      edited = editor.edit(event, omittedFields(event.metadata, event.payload));
+    } catch (error) {
+      if (error instanceof NeedsOmitted) throw step.needsOmitted(error.message);
+      const payload = step.payloadWithoutRow(metadata);
+      if (payload === undefined) throw error;
+      edited = { payload: Buffer.from(payload), unchanged: [], metadata: [] };
+    }
+    setUnchanged(metadata, edited.unchanged);
+
+    const hidesKey =
+      options.hash.length + options.mask.length > 0 &&
+      metadata.get(CHANGE_METADATA.key) !== event.metadata.get(CHANGE_METADATA.key);
+    const result = new Message(edited.payload, metadata, hidesKey ? digestOf(event.id, options.hash_key) : event.id);
+    return edited.metadata.length === 0 ? result : result.with({ metadata: edited.metadata });
+  }
+
+  return (message) => {
+    if (ChangeStep.isEvent(message.metadata)) return editEvent(step.complete(message));
+    const { payload, metadata } = editor.edit(message);
+    return message.with({ payload, metadata });
+  };
+}
+
+function rowStep(editor: Editor, requiresKey: boolean): RowStep {
+  return {
+    name: "edit",
+    requiresKey,
+    lostColumn: (columns) => columns.find((column) => editor.keyField(column, columns) === undefined),
+
+    mapKey(key, event) {
+      const columns = [...key.keys()];
+      const fields = columns.map((column) => editor.keyField(column, columns));
+      const names = fields.filter((name) => typeof name === "string");
+      const edited = names.length > 0 ? editor.editKey(event.with({ payload: writeJson(key) }), names) : key;
+
+      const members = columns.map((column, at): [string, JsonValue] => {
+        const name = fields[at];
+        return typeof name === "string" ? [name, edited.get(name) ?? null] : [column, key.get(column) ?? null];
+      });
+      return new Map(members);
+    },
+
+    mapRow(row) {
+      try {
+        return editor.edit(row).payload;
+      } catch {
+        return undefined;
+      }
+    },
+  };
+}
+
+/** Sources derive the id of an event from its key, with a hash that is easy to reverse. */
+function digestOf(id: MessageId, key: string | null | undefined): MessageId {
+  return idFromBytes(
+    (key == null ? createHash("sha256") : createHmac("sha256", key)).update(id).digest().subarray(0, 16),
+  );
+}
