@@ -45,9 +45,9 @@ export function consumeOf(config: CaptureConfig): ConsumeMode {
   return config.consume ?? (config.tables == null ? "capture_new" : "mirror");
 }
 
-/** Whether the raw options of a CDC endpoint stream the changes of `tables`, which requires a stored position. */
+/** Whether the raw options of a CDC endpoint are those of a mirror or stream the changes of `tables`, which requires a stored position. */
 export function selectsChangedTables(options: Readonly<Record<string, unknown>>): boolean {
-  return options["tables"] != null && options["consume"] !== "snapshot";
+  return options["consume"] === "mirror" || (options["tables"] != null && options["consume"] !== "snapshot");
 }
 
 /** Only the key is described as NOT NULL, because the source can drop a column or its constraint at any time. */
@@ -65,6 +65,7 @@ export function captureCapabilities(config: CaptureConfig): Partial<InputCapabil
   return {
     ...changeCapabilities({ hasSnapshot: consume !== "capture_new" }),
     advances: consume !== "snapshot",
+    insertsOnly: consume === "snapshot",
     oldRows: config.old_values === true,
     awaitsAcks: consume !== "capture_new",
     mirrors: consume === "mirror",

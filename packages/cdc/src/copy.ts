@@ -39,8 +39,10 @@ export function captureCopy(config: RawConfig, request: CopyRequest, effect: str
 }
 
 /** @param tableKey The metadata key that has the name of a row's table, without its schema. */
-export function captureTraits({ url, table, tables, publication }: RawConfig, tableKey: string): EndpointTraits {
-  const traits: EndpointTraits = { ...tableTraits(table, url), content: "changes", manyTables: tables != null };
+export function captureTraits(config: RawConfig, tableKey: string): EndpointTraits {
+  const { url, table, tables, publication, consume } = config;
+  const manyTables = tables != null || consume === "mirror";
+  const traits: EndpointTraits = { ...tableTraits(table, url), content: "changes", manyTables };
 
   // The tables of several schemas may have the same name.
   if (publication != null || String(tables).includes(".")) return { ...traits, name: undefined };

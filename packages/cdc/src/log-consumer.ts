@@ -28,8 +28,8 @@ export interface CommitResult {
   readonly hasAdvanced: boolean;
 }
 
-/** Returns `true` for a change that is acked without being delivered. */
-export type ChangeFilter = (table: ChangedTable, position: bigint) => boolean;
+/** Returns `true` for a change that is acked without being delivered. `operation` is an index of `OPERATIONS`. */
+export type ChangeFilter = (table: ChangedTable, position: bigint, operation: number) => boolean;
 
 /** Row `n` of a delivery is row `from + n` of the chunk. After a detach, the chunk has only the last one. */
 interface TrackedRows {
@@ -149,7 +149,8 @@ export abstract class LogConsumer implements Consumer {
     if (!skips) return undefined;
     const selected: number[] = [];
     for (let row = from; row < to; row++)
-      if (!skips(chunk.relations[chunk.relationOf[row]!]!, chunk.lsns[row]!)) selected.push(row - from);
+      if (!skips(chunk.relations[chunk.relationOf[row]!]!, chunk.lsns[row]!, chunk.operations[row]!))
+        selected.push(row - from);
     return selected.length === to - from ? undefined : Uint32Array.from(selected);
   }
 

@@ -11,6 +11,7 @@ import {
   Notifier,
   once,
 } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import type {} from "@mqb/sdk/unstable";
 import { compareTables, sourceTableName } from "@mqb/sql";
 import { DEFAULT_REFRESH_INTERVAL_MS } from "./config.ts";
@@ -26,6 +27,8 @@ import type { StreamConsumer } from "./stream-consumer.ts";
 export interface MirrorSource {
   /** Lists the selected tables, and makes sure that the log has their changes from now on. */
   listTables(): Promise<readonly MirrorTable[]>;
+  /** Describes a table of the latest list without listing the others. Returns `undefined` if it was dropped since. */
+  describe(table: MirrorTable): Promise<TableDescription | undefined>;
   /** The definitions of the tables must not change until the reader is closed. It may omit tables. */
   beginSnapshot(tables: readonly MirrorTable[]): Promise<SnapshotReader>;
   /**
@@ -115,6 +118,7 @@ export class MirrorConsumer implements Consumer {
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
+    await this.checkTargets();
     while (!signal.aborted) {
       if (this.failure) throw this.failure.error;
       if (this.next && this.inFlight === 0) this.switchPhase(this.next);
@@ -136,6 +140,12 @@ export class MirrorConsumer implements Consumer {
     // The switch may have opened another phase.
     await this.closePhase();
   });
+
+  /** Describes one table. Returns `undefined` unless the mirror has listed it. */
+  async describeListed(name: string): Promise<TableDescription | undefined> {
+    const table = this.copy?.copying(name) ?? this.tables.find((listed) => sourceTableName(listed) === name);
+    return table && (await this.setup.source.describe(table));
+  }
 
   status(): EndpointStatus {
     const tables = this.tables.map((table) => this.statusOf(table));
@@ -180,6 +190,18 @@ export class MirrorConsumer implements Consumer {
     await this.openStream();
     if (pending.length > 0) this.requestCopy();
   }
+
+  /**
+   * Finds an unsuitable target table before the first table is copied, while the source can still remove what it has
+   * created. The sinks get the source's description only after `open`.
+   */
+  private readonly checkTargets = once(async () => {
+    const { state, context } = this.setup;
+    if (state.latestPosition > 0n) return;
+
+    for (const target of mirrorTargets(context))
+      for (const table of this.pending) await target.checkCopy(sourceTableName(table));
+  });
 
   /** Reads the next delivery into `held`. */
   private async poll(max: number, signal: AbortSignal): Promise<void> {

@@ -13,10 +13,33 @@ export const errors = defineErrors("MQB_POSTGRES", {
     message: (p) => `the connection pooler at ${p.target} does not support this session: ${p.reason}`,
     hint: "connect to the server directly for change capture, and for a URL with the options parameter",
   }),
+  ROW_SECURITY: errorRow<{ target: string; reason: string }>({
+    kind: "config",
+    message: (p) => `row-level security may hide rows of ${p.target} from the user: ${p.reason}`,
+    hint: "connect as a user with BYPASSRLS, or add options=-c%20row_security=on to the URL to read only the rows that the policies show",
+  }),
   NO_PUBLICATION: errorRow<{ publication: string; target: string }>({
     kind: "config",
     message: (p) => `there is no publication "${p.publication}" in ${p.target}`,
     hint: "create it, or set create_publication: true",
+  }),
+  PUBLICATION_DENIED: errorRow<{ publication: string; target: string; reason: string }>({
+    kind: "config",
+    message: (p) => `permission denied to maintain the publication "${p.publication}" in ${p.target}: ${p.reason}`,
+    hint: "connect to the primary with CREATE on the database and ownership of the tables (as a superuser for all tables); or have a superuser run CREATE PUBLICATION name FOR ALL TABLES there and set publication=name, which needs only REPLICATION and SELECT",
+  }),
+  PUBLICATION_UNSUITABLE: errorRow<{ publication: string; target: string; reason: string }>({
+    kind: "config",
+    message: (p) => `a mirror cannot use the publication "${p.publication}" of ${p.target}: ${p.reason}`,
+  }),
+  UNREADABLE: errorRow<{ tables: string; target: string }>({
+    kind: "config",
+    message: (p) => `permission denied on ${p.target}: the user may not read ${p.tables}`,
+  }),
+  RECOVERY_CONFLICT: errorRow<{ target: string; reason: string }>({
+    kind: "connection",
+    message: (p) => `the standby ${p.target} ended the read in order to replay the primary's changes: ${p.reason}`,
+    hint: "on the standby, set hot_standby_feedback = on, and raise max_standby_streaming_delay above the duration of a copy",
   }),
   NO_IDENTITY: errorRow<{ tables: string; publication: string }>({
     kind: "config",
@@ -39,13 +62,13 @@ export const errors = defineErrors("MQB_POSTGRES", {
     kind: "permanent",
     message: (p) =>
       `the replication slot "${p.slot}" of ${p.target} was invalidated: the server has removed changes that were not read`,
-    hint: "raise max_slot_wal_keep_size and drop the slot; a mirror then copies its tables again, and other routes need mqb checkpoint reset and consume: capture_all",
+    hint: "raise max_slot_wal_keep_size, on a standby also set hot_standby_feedback = on and primary_slot_name, and drop the slot; a mirror then copies its tables again, and other routes need mqb checkpoint reset and consume: capture_all",
   }),
   PUBLICATION_LATE: errorRow<OfSlot & { readonly reason: string }>({
     kind: "config",
     message: (p) =>
       `the replication slot "${p.slot}" of ${p.target} has changes that are older than its publication: ${p.reason}`,
-    hint: "create the publication before the slot: use another slot_name, or advance the slot with mqb checkpoint set",
+    hint: "create the publication before the slot: use another slot_name, advance the slot with mqb checkpoint set, or drop the slot of a mirror, which then copies its tables again",
   }),
   SLOT_UNUSABLE: errorRow<OfSlot & { readonly reason: string }>({
     kind: "config",

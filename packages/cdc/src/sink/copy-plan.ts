@@ -90,6 +90,18 @@ export async function planCopy(request: CopyRequest, eventKey: readonly string[]
   return { mode: "replace", definition, key, previous, keepsKeys, record };
 }
 
+/** Throws those errors of `planCopy` that depend only on the definitions of the two tables and on the user. */
+export async function checkCopy(request: CopyRequest): Promise<void> {
+  const { config, database, table } = request;
+  const { obstacle } = table;
+  if (obstacle) throw refusal(request, obstacle.reason, obstacle.hint);
+  if (table.isOwned || !followsSourceTables(config)) return;
+
+  const info = table.traits && (await database.describe(table.name));
+  const description = info && (await describeSource(request));
+  if (description) preparedShape(request, info, description);
+}
+
 /**
  * Decides whether the copy replaces the table's rows or adds to them. `isOwn`: they include an earlier copy of this source.
  * @throws If it would replace the rows of `others` without being asked to.

@@ -7,9 +7,12 @@ import {
   type SqlxConfig,
   type TableName,
   type TableSink,
+  TableVersions,
 } from "@mqb/sql";
-import { isSame } from "./copy-plan.ts";
+import { CopyConnection } from "./copy-connection.ts";
+import { checkCopy, isSame } from "./copy-plan.ts";
 import { MirroredTable, type TableOwner } from "./mirrored-table.ts";
+import { readVersions } from "./record.ts";
 import { sendChanges } from "./send-changes.ts";
 import { TableCopy } from "./table-copy.ts";
 import type { MirrorTarget } from "./target.ts";
@@ -26,6 +29,7 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
   readonly database: SqlDatabase;
   readonly storesPositions: boolean;
   readonly tableFor: (source: string) => TableName;
+  readonly versions: TableVersions;
   origin: string | undefined;
   onStale: MirrorTarget["onStale"];
   mayBeReplayed: MirrorTarget["mayBeReplayed"];
@@ -35,6 +39,8 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
   /** The stale tables that the source knows of. */
   private readonly reported = new Set<MirroredTable>();
   private readonly mutex = new Mutex();
+  /** Open from the first copy until the stream or a refresh follows. */
+  private readonly copyConnection: CopyConnection;
   private isActive = false;
   private copy: TableCopy | undefined;
 
@@ -45,10 +51,16 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
     this.database = database;
     this.storesPositions = sink.positions.skipsReplays;
     this.tableFor = tableFor;
+    this.versions = new TableVersions((tables) => readVersions(sink.positions.connection, tables), sink.context.clock);
+    this.copyConnection = new CopyConnection(database);
   }
 
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    return this.run(() => (this.copy ?? this.sink.stream).send(batch, signal)).finally(() => this.report());
+    return this.run(async () => {
+      if (this.copy) return await this.copy.send(batch, signal);
+      await this.copyConnection.close();
+      return await this.sink.stream.send(batch, signal);
+    }).finally(() => this.report());
   }
 
   sendInTransaction(
@@ -74,14 +86,22 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
 
   async close(): Promise<void> {
     await this.copy?.close();
+    await this.copyConnection.close();
   }
 
   async staleTables(sources: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    const names = sources.map(this.tableFor);
+    const versions = await this.run(async () => {
+      if (!this.copy) await this.copyConnection.close();
+      return await readVersions(this.database, names);
+    });
+
     const stale = new Map<string, string>();
-    for (const source of sources) {
+    for (const [index, source] of sources.entries()) {
       const table = this.manage(this.tableFor(source));
       const reason = await this.run(async () => {
-        const found = await table.findStale(this.database, source);
+        await table.loadIfChanged(this.database, versions[index]!);
+        const found = table.findStale(source);
         if (found !== undefined || !table.record.needsColumns) return found;
         await this.addDescribedColumns(table, source);
         return table.stale;
@@ -99,6 +119,24 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
       if (!table.record.isDescribed || !table.record.sources?.some((other) => other.table === source)) return;
       await table.update(this.database, { needsColumns: true });
       await this.addDescribedColumns(table, source);
+    });
+  }
+
+  checkCopy(name: string): Promise<void> {
+    return this.run(async () => {
+      const { config, context, database } = this;
+      // Otherwise this sink may get no row of the table.
+      if (!context.receivesAll) return;
+
+      const table = this.manage(this.tableFor(name));
+      await table.load(database);
+      await checkCopy({
+        config,
+        context,
+        database,
+        table,
+        source: { origin: this.origin ?? context.route, table: name },
+      });
     });
   }
 
@@ -123,6 +161,7 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
         source,
         stream: this.sink.stream,
         asReplica,
+        connection: this.copyConnection,
         guard: this.sink.positions.guard,
       });
       if (isFirst) await this.copy.markKnown();
@@ -140,7 +179,7 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
       }
       this.copy = undefined;
       this.reported.clear();
-      this.sink.reopen();
+      this.sink.reopen(copy.table.name);
     });
   }
 
@@ -168,7 +207,7 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
     await table.addColumns(this.database, description);
     if (table.stale !== undefined) await table.saveStale(this.database);
     await table.update(this.database, { needsColumns: false });
-    this.sink.reopen();
+    this.sink.reopen(table.name);
   }
 
   private report(): void {

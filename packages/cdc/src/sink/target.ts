@@ -18,6 +18,8 @@ export interface MirrorTarget {
   onStale?: (() => void) | undefined;
   /** Set by the source. Whether the copy of a table may already include the changes in flight, so that they prove no divergence. */
   mayBeReplayed?: ((source: string) => boolean) | undefined;
+  /** Throws if the definition of the target table, or a missing privilege, is certain to stop a copy. Changes nothing. */
+  checkCopy(source: string): Promise<void>;
   /**
    * Announces that all messages until `commitCopy` belong to a copy of this table: a truncate event if one is needed, and
    * then its rows. The description of the input is stable meanwhile. If a `switch` or filter sends the sink none of them,

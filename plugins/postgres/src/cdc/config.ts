@@ -1,4 +1,4 @@
-import { CONSUME_MODES, captureOptions } from "@mqb/cdc";
+import { CONSUME_MODES, captureOptions, consumeOf } from "@mqb/cdc";
 import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
 import { fitIdentifier } from "@mqb/sdk/unstable";
 import { DEFAULT_SLOT, valueOptionSchemas } from "@mqb/sql";
@@ -18,7 +18,8 @@ export const cdcSchema = z
       .regex(/^[A-Za-z0-9_]{1,63}$/, "must consist of at most 63 letters, digits and underscores")
       .nullish()
       .meta({
-        description: "The publication to read (case-sensitive). Required unless `tables` is set.",
+        description:
+          "The publication to read (case-sensitive). Required unless `tables` is set. A mirror never changes it, and needs only `REPLICATION` and `SELECT`.",
         examples: ["orders_pub"],
       }),
     tables: z
@@ -26,12 +27,12 @@ export const cdcSchema = z
       .nullish()
       .meta({
         description:
-          "The tables to read, as a list or separated by commas: `name` or `schema.name`, where `*` matches any characters and a leading `!` excludes. mqb creates and maintains the publications for them, named after the slot.",
+          "The tables to read, as a list or separated by commas: `name` or `schema.name`, where `*` matches any characters and a leading `!` excludes. With `publication`, they select among its tables. Otherwise mqb creates and maintains the publications for them, named after the slot.",
         examples: [["public.*", "!public.sessions"]],
       }),
     consume: z.enum(CONSUME_MODES).nullish().meta({
       description:
-        "`capture_new` (the default with `publication`): changes from the slot's position. `capture_all`: the existing rows, then changes; after an interruption, a change can repeat a row that was already delivered. `snapshot`: the existing rows only. `mirror` (the default with `tables`): like `capture_all`, but new tables are copied too, and an interrupted or altered table is copied again after a truncate event.",
+        "`capture_new` (the default without `tables`): changes from the slot's position. `capture_all`: the existing rows, then changes; after an interruption, a change can repeat a row that was already delivered. `snapshot`: the existing rows only. `mirror` (the default with `tables`): like `capture_all`, but new tables are copied too, and an interrupted or altered table is copied again after a truncate event.",
     }),
     refresh_interval_ms: captureOptions.refresh_interval_ms,
     source_metadata: flag.meta({
@@ -45,7 +46,7 @@ export const cdcSchema = z
       .meta({
         default: "mq_bridge_slot",
         description:
-          "The replication slot, which stores the position. Each route needs its own. Required with `tables`; `mqb copy` derives it from the source and target.",
+          "The replication slot, which stores the position. Each route needs its own. Required for a mirror and with `tables`; `mqb copy` derives it from the source and target.",
       }),
     create_slot: flag.meta({
       default: true,
@@ -114,7 +115,12 @@ export function slotOf({ slot_name: slot }: CdcConfig): string {
   return slot ?? DEFAULT_SLOT;
 }
 
-/** With `tables`, the second publication has only inserts and truncates, for tables without a replica identity. */
+/** Whether the source is a mirror over a publication that mqb only reads. */
+export function mirrorsPublication(config: CdcConfig): config is CdcConfig & { readonly publication: string } {
+  return config.publication != null && consumeOf(config) === "mirror";
+}
+
+/** Without `publication`, the second publication has only inserts and truncates, for tables without a replica identity. */
 export function publicationsOf(config: CdcConfig): readonly [all: string, insertOnly?: string] {
   if (config.publication != null) return [config.publication];
   const slot = slotOf(config);

@@ -12,6 +12,7 @@ import { openCheckpoint } from "./open/resources.ts";
 import { findSlot } from "./server/catalog.ts";
 import { classifyCdcError } from "./server/classify.ts";
 import { connect, disconnect } from "./server/connection.ts";
+import { isStandby } from "./server/server.ts";
 
 const POLL_MS = 20;
 const MAX_TERMINATE_ATTEMPTS = 250;
@@ -80,7 +81,8 @@ class PostgresControl implements MirrorControl {
     await this.waitForFlush();
     await this.query("SELECT pg_replication_slot_advance($1, pg_current_wal_flush_lsn())", slot);
     const storage = () => this.query(STORAGE, list, publicationsOf(this.config)[0]);
-    const unpublished = (await storage()).map(([, , isPublished]) => isPublished !== "t");
+    const hasInsertOnly = this.config.publication == null;
+    const unpublished = (await storage()).map(([, , isPublished]) => hasInsertOnly && isPublished !== "t");
     const fingerprints = async (): Promise<string[]> => {
       const result: string[] = [];
       for (const [i, [files, isPartitioned]] of (await storage()).entries()) {
@@ -117,9 +119,14 @@ class PostgresControl implements MirrorControl {
   }
 
   async missingPrivileges(): Promise<string[]> {
+    if (await isStandby(await this.connected()))
+      return [
+        "the source is a standby, which cannot show that the primary has stopped changing: stop this mirror and drop its slot, mirror the primary with --overwrite, and switch that mirror over",
+      ];
+
     const foreign = await this.query(
       "SELECT pubname, pubowner::regrole FROM pg_publication WHERE pubname = ANY ($1) AND NOT pg_has_role(pubowner, 'USAGE')",
-      publicationsOf(this.config),
+      this.ownPublications,
     );
     return foreign.map(
       ([name, owner]) => `cannot drop the publication ${name}: connect to the source as its owner ${owner}`,
@@ -129,7 +136,7 @@ class PostgresControl implements MirrorControl {
   async remove(): Promise<string[]> {
     const removed = (await this.dropSlot()) ? [`the replication slot ${this.owner}`] : [];
     const publications = "SELECT pubname FROM pg_publication WHERE pubname = ANY ($1) ORDER BY 1";
-    for (const [name] of await this.query(publications, publicationsOf(this.config))) {
+    for (const [name] of await this.query(publications, this.ownPublications)) {
       await this.query(`DROP PUBLICATION ${quoteIdentifier(name!)}`);
       removed.push(`the publication ${name}`);
     }
@@ -142,6 +149,11 @@ class PostgresControl implements MirrorControl {
     // The server would drop it only some time after the disconnect.
     if (this.watchSlot) await this.query("SELECT pg_drop_replication_slot($1)", this.watchSlot).catch(() => {});
     if (this.client) await disconnect(this.client);
+  }
+
+  /** The publication that the user has named is never changed. */
+  private get ownPublications(): readonly (string | undefined)[] {
+    return this.config.publication == null ? publicationsOf(this.config) : [];
   }
 
   /** The reader of a stream that has just been closed may still occupy the slot. */

@@ -74,7 +74,7 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
 function effectOf(config: RawConfig): string {
   const slot = String(config["slot_name"] ?? DEFAULT_SLOT);
   if (config["temporary_slot"] === true) return `uses the replication slot ${slot}, and drops it when it stops`;
-  if (config["tables"] != null) return slotEffect(slot, slot);
+  if (config["publication"] == null) return slotEffect(slot, slot);
   return slotEffect(slot, config["create_publication"] === true ? String(config["publication"]) : undefined);
 }
 
@@ -91,17 +91,27 @@ export function checkCdc(config: CdcConfig): Diagnostic[] {
 
 function checkTables(config: CdcConfig, report: OptionReport<CdcConfig>): void {
   const consume = consumeOf(config);
-  if (config.tables == null) {
-    if (config.publication == null) report.invalid("publication", "set publication, or tables such as public.*");
-    if (consume === "mirror") report.invalid("consume", "mirror requires tables instead of publication");
-  } else {
+  if (config.tables == null && config.publication == null)
+    report.invalid("publication", "set publication, or tables such as public.*");
+
+  if (config.tables != null) {
     report.invalid("tables", TablePatterns.validate(config.tables));
-    for (const field of ["publication", "create_publication"] as const)
-      if (config[field])
-        report.invalid(field, "it cannot be combined with tables, for which mqb maintains its own publications");
-    if (config.slot_name == null && consume !== "snapshot")
-      report.invalid("slot_name", "tables requires a slot name that no other route uses");
+    if (config.publication != null && consume !== "mirror")
+      report.invalid("publication", "it can be combined with tables only with consume: mirror");
   }
+
+  if (config.tables != null || consume === "mirror") {
+    const setting = config.tables == null ? "consume: mirror" : "tables";
+    if (config.create_publication)
+      report.invalid(
+        "create_publication",
+        `it cannot be combined with ${setting}`,
+        "set only tables, for which mqb maintains its own publications, or name a publication that exists",
+      );
+    if (config.slot_name == null && consume !== "snapshot")
+      report.invalid("slot_name", `${setting} requires a slot name that no other route uses`);
+  }
+
   if (config.publication_tables?.length && !config.create_publication)
     report.invalid("publication_tables", "it requires create_publication: true");
   for (const table of config.publication_tables ?? [])

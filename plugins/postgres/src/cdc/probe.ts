@@ -5,6 +5,7 @@ import type pg from "pg";
 import { rawRows } from "../client/query.ts";
 import { target as targetOf } from "../client/url.ts";
 import { type CdcConfig, slotOf } from "./config.ts";
+import { checkExistingPublication } from "./open/existing-publication.ts";
 import { findPublication, findSlot } from "./server/catalog.ts";
 import { connect, disconnect } from "./server/connection.ts";
 import { findSelectedTables } from "./server/selected-tables.ts";
@@ -33,7 +34,7 @@ export function probeCdc(config: CdcConfig, context: ProbeContext): Promise<Prob
           report.add({ check: "privileges", ok: true, detail: "the user has the REPLICATION attribute" });
         });
       }
-      if (config.publication == null) await probeTables(client, config, report);
+      if (config.publication == null || consumeOf(config) === "mirror") await probeTables(client, config, report);
       else await probePublication(client, config.publication, config, report);
       if (usesSlot) await probeSlot(client, config, target, report);
     },
@@ -42,7 +43,10 @@ export function probeCdc(config: CdcConfig, context: ProbeContext): Promise<Prob
 }
 
 async function probeTables(client: pg.Client, config: CdcConfig, report: ProbeReport): Promise<void> {
-  const { tables, unmatched } = await findSelectedTables(client, config);
+  const selection = await findSelectedTables(client, config);
+  checkExistingPublication(config, selection, targetOf(config.url));
+
+  const { tables, unmatched } = selection;
   if (unmatched.length > 0)
     report.add({ check: "exists", ok: false, detail: `no table matches ${unmatched.join(", ")}` });
   else report.add({ check: "exists", ok: true, detail: `${tables.length} tables are selected` });
@@ -51,7 +55,7 @@ async function probeTables(client: pg.Client, config: CdcConfig, report: ProbeRe
     report.add({
       check: "identity",
       ok: true,
-      detail: `only inserts are published for ${withoutIdentity.join(", ")}`,
+      detail: `${selection.published ? "there is no replica identity" : "only inserts are published"} for ${withoutIdentity.join(", ")}`,
     });
 }
 

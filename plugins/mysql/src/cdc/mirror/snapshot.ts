@@ -15,6 +15,7 @@ const LOCK_TIMEOUT_SECS = 1;
 const SHORT_TIMEOUT_MS = 100;
 /** A lock wait timeout, a rebuilt table and the statement timeouts. Unlike a deadlock, they keep the transaction. */
 const UNAVAILABLE = new Set([1205, 1412, 1969, 3024]);
+const DATABASE_ACCESS_DENIED = 1044;
 const COMMIT_POLL_MS = 5;
 const MAX_COMMIT_POLLS = 200;
 
@@ -30,13 +31,19 @@ export async function openMirrorSnapshot(
   const keyless = tables.filter(({ hasKey }) => !hasKey);
   let omitted: ReadonlySet<string>;
   let upperBound: bigint | undefined;
-  const { reader } = await openSnapshot(resources, async (session) => {
-    const { start, isExact } = await (session.isMariaDb ? beginAtEnd : beginLocked)(resources, session, keyless);
-    if (!session.isMariaDb) upperBound = (await endOfLog(session)).position;
-    for (const { schema, table } of isExact ? [] : keyless) history.set("inexact", { schema, table }, upperBound);
-    omitted = await lockDefinitions(session, tables);
-    return start;
-  });
+  const locked = new Set<string>();
+  const { reader } = await openSnapshot(
+    resources,
+    async (session) => {
+      const { start, isExact } = await (session.isMariaDb ? beginAtEnd : beginLocked)(resources, session, keyless);
+      if (!session.isMariaDb) upperBound = (await endOfLog(session)).position;
+      for (const { schema, table } of isExact ? [] : keyless) history.set("inexact", { schema, table }, upperBound);
+      omitted = await lockDefinitions(session, tables);
+      for (const table of tables) if (!omitted.has(sourceTableName(table))) locked.add(quoted(table));
+      return start;
+    },
+    locked,
+  );
   return {
     ...reader,
     get upperBound() {
@@ -83,7 +90,14 @@ async function beginLocked(resources: Resources, session: Session, keyless: read
   await session.query("ROLLBACK");
   return resources.withSession(async (locker) => {
     await locker.query(`SET lock_wait_timeout = ${LOCK_TIMEOUT_SECS}`);
-    const isExact = await tryQuery(locker, `LOCK TABLES ${keyless.map((table) => `${quoted(table)} READ`).join(", ")}`);
+    const lock = `LOCK TABLES ${keyless.map((table) => `${quoted(table)} READ`).join(", ")}`;
+    const isExact = await tryQuery(locker, lock).catch((error: unknown) => {
+      if ((error as { readonly errno?: unknown }).errno !== DATABASE_ACCESS_DENIED) throw error;
+      resources.warnOnce(
+        "the user lacks the LOCK TABLES privilege, so a table without a key is copied again if it is written while its snapshot begins",
+      );
+      return false;
+    });
     try {
       return { start: await beginSnapshot(session, signal), isExact };
     } finally {

@@ -3,7 +3,7 @@ import { creationLog, logStart } from "@mqb/sdk/unstable";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
-import { publicationsOf } from "../config.ts";
+import { mirrorsPublication, publicationsOf } from "../config.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
 import { identifyServer } from "../server/server.ts";
 import { createSlot } from "../server/slot.ts";
@@ -27,7 +27,17 @@ export async function createMainSlot(resources: Resources, exports: boolean): Pr
   if (!config.temporary_slot && resources.consume !== "mirror") await rejectGap(resources);
   const client = await resources.connect(true);
   const server = await identifyServer(client, target);
-  const created = await createSlot(client, { slot, exports }, target, context);
+
+  const { firstStart, isOnStandby } = resources;
+  firstStart.slotCreator = await backendPid(client);
+  const created = await createSlot(client, { slot, exports, isOnStandby }, target, context).catch((error: unknown) => {
+    // After any other failure, a slot with this name belongs to another process.
+    if (!context.signal.aborted) firstStart.slotCreator = undefined;
+    throw error;
+  });
+  // Without a snapshot, the changes from now on exist only in the slot.
+  if (!exports && resources.consume !== "mirror") firstStart.keep();
+
   logStart(context, `replication slot "${slot}"`, undefined, exports ? "the existing rows" : "the next change");
   logCreation(resources, created.lsn, !server.endsWith("/1"));
   // Lets a later start detect the loss of the slot, even if no change is ever acknowledged.
@@ -48,8 +58,9 @@ async function rejectGap(resources: Resources): Promise<void> {
 
 function logCreation({ config, context, slot, target }: Resources, lsn: bigint, wasPromoted: boolean): void {
   const created = `created the replication slot "${slot}" of ${target} at ${formatLsn(lsn)}`;
-  if (config.tables != null && !config.temporary_slot) {
-    const drop = `SELECT pg_drop_replication_slot('${slot}'); DROP PUBLICATION "${publicationsOf(config).join('", "')}";`;
+  if ((config.publication == null || mirrorsPublication(config)) && !config.temporary_slot) {
+    let drop = `SELECT pg_drop_replication_slot('${slot}');`;
+    if (config.publication == null) drop += ` DROP PUBLICATION "${publicationsOf(config).join('", "')}";`;
     context.log.warn(`${created}. The server retains its log for this slot until you run: ${drop}`);
     return;
   }
@@ -63,8 +74,12 @@ function logCreation({ config, context, slot, target }: Resources, lsn: bigint, 
 /** Stores the server process of a stream that is about to start, so that the next holder of the lease can end it. */
 export async function recordSender({ checkpoint, context }: Resources, client: pg.Client): Promise<void> {
   if (!checkpoint || context.readOnly) return;
+  await checkpoint.writeDocument("reader", await backendPid(client));
+}
+
+async function backendPid(client: pg.Client): Promise<number> {
   const [[pid] = []] = await rawRows(client, "SELECT pg_backend_pid()");
-  await checkpoint.writeDocument("reader", Number(pid));
+  return Number(pid);
 }
 
 /**

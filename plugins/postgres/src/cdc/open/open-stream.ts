@@ -37,6 +37,7 @@ export async function openStream(
   if (!found && requiresSlot) throw errors.SLOT_DROPPED({ slot, target });
   if (found) await terminateOwnSender(resources, admin, found.activePid);
   else await createMainSlot(resources, false);
+  resources.firstStart.keep();
   const client = await resources.connect(true);
   const server = await identifyServer(client, target);
   const position = await positionOf(resources, admin, found, server);
@@ -68,7 +69,7 @@ export async function openStream(
         await resources.loadTypes(other, [table]);
         return { ...table, primaryKey: await primaryKeyOf(other, table.oid, isMirror) };
       };
-      const relation = needsCatalog(table, resources.types) ? await resources.withConnection(withKey) : table;
+      const relation = needsCatalog(table, resources.types) ? await resources.catalog.use(withKey) : table;
       return (await onRelation?.(relation)) ?? [relation];
     },
   };

@@ -9,6 +9,8 @@ import { type CdcConfig, slotOf } from "../config.ts";
 import { type PublishedTable, tableSql } from "../server/catalog.ts";
 import { classifyCdcError } from "../server/classify.ts";
 import { connect, disconnect } from "../server/connection.ts";
+import { CatalogConnection } from "./catalog-connection.ts";
+import { FirstStart } from "./first-start.ts";
 
 export function sourceOf(config: CdcConfig): string {
   return `postgres_cdc:${slotOf(config)}`;
@@ -34,6 +36,9 @@ export async function openCheckpoint(
 export class Resources extends CaptureSource<CdcConfig> {
   readonly slot: string;
   readonly types: ValueForms;
+  readonly catalog: CatalogConnection = new CatalogConnection(this);
+  readonly firstStart: FirstStart = new FirstStart(this);
+  isOnStandby = false;
   private readonly clients = new Set<pg.Client>();
   private readonly aborted = new AbortController();
 
@@ -92,7 +97,13 @@ export class Resources extends CaptureSource<CdcConfig> {
   }
 
   async dispose(): Promise<void> {
+    const { context } = this;
+    await this.catalog.release();
     this.abort();
+    // Outside a route, a close does not tell whether anything has failed.
+    const hasFailed =
+      context.stopRequest && !context.stopRequest() && !context.reachedEnd() && !context.willReconnect();
+    if (hasFailed) await this.firstStart.undo();
     await this.checkpoint?.close();
   }
 

@@ -5,7 +5,7 @@ import { errors } from "../../errors.ts";
 
 const OBJECT_IN_USE = "55006";
 export const DUPLICATE_OBJECT = "42710";
-const INSUFFICIENT_PRIVILEGE = "42501";
+export const INSUFFICIENT_PRIVILEGE = "42501";
 
 /** Converts an error from a replication command or stream. */
 export function classifyCdcError(error: unknown, target: string, slot = ""): Error {
@@ -16,6 +16,8 @@ export function classifyCdcError(error: unknown, target: string, slot = ""): Err
   switch (codeOf(error)) {
     case INSUFFICIENT_PRIVILEGE:
       return permissionDenied(target, reason, cause);
+    case "40001":
+      return /recovery/.test(reason) ? errors.RECOVERY_CONFLICT({ target, reason }, options) : classify(error, target);
     case OBJECT_IN_USE:
       return errors.SLOT_IN_USE({ slot, target, reason }, options);
     case "42704":
@@ -36,7 +38,7 @@ export function classifyCdcError(error: unknown, target: string, slot = ""): Err
 
 export function permissionDenied(target: string, reason: string, cause: unknown): MqbError {
   const hint =
-    "capturing changes needs ALTER ROLE … REPLICATION; tables and create_publication need CREATE on the database and ownership of the tables (a superuser for all tables); rows of tables with row-level security need BYPASSRLS";
+    "capturing changes needs ALTER ROLE … REPLICATION; copying rows needs SELECT, and BYPASSRLS for tables with row-level security";
   return cdcErrors.PERMISSION_DENIED({ target, reason }, { cause, hint });
 }
 

@@ -2,25 +2,14 @@ import { DEFAULT_RESPONSE_TIMEOUT_MS, type TlsConfig, tlsFailure } from "@mqb/ne
 import { errors, type MqbError, type OpenContext, onAbort, silentLogger } from "@mqb/sdk";
 import type pg from "pg";
 import { classify, redactError } from "../../client/classify.ts";
-import {
-  type Candidate,
-  candidatesOf,
-  destroyConnection,
-  establish,
-  SESSION_SETTINGS,
-  tryCandidates,
-} from "../../client/connect.ts";
+import { type Candidate, candidatesOf, destroyConnection, establish, tryCandidates } from "../../client/connect.ts";
 import { monitorOf, startSession, watchOf } from "../../client/session.ts";
+import { FORMAT_SETTINGS, READER_SETTINGS, type Settings } from "../../client/settings.ts";
 import { target as targetOf } from "../../client/url.ts";
 import { permissionDenied } from "./classify.ts";
 
-export const CDC_SETTINGS: Readonly<Record<string, string>> = {
-  ...SESSION_SETTINGS,
-  // A slow sink must not end a snapshot.
-  statement_timeout: "0",
-  idle_in_transaction_session_timeout: "0",
-  // Fail instead of omitting the rows that a policy hides.
-  row_security: "off",
+const CDC_SETTINGS: Settings = {
+  ...READER_SETTINGS,
   // PostgreSQL 18 reports a missing publication only as a warning.
   client_min_messages: "warning",
 };
@@ -30,6 +19,7 @@ export type ConnectContext = Pick<OpenContext, "path" | "baseDir" | "signal"> &
 
 export interface Address {
   readonly url: string;
+  readonly consume?: string | null | undefined;
   readonly tls?: TlsConfig | null | undefined;
   readonly response_timeout_ms?: number | null | undefined;
 }
@@ -40,18 +30,24 @@ export async function connect(address: Address, context: ConnectContext, replica
   const tls = address.tls ?? undefined;
   const candidates = await candidatesOf({ url: address.url, ...(tls && { tls }) }, context);
   const { default: driver } = await import("pg");
-  const settings = Object.entries(CDC_SETTINGS).map(([name, value]) => `-c ${name}=${value}`);
+  // A pooler rejects startup options, and so a capture that needs sessions of its own.
+  const startup = Object.entries(FORMAT_SETTINGS).map(([name, value]) => `-c ${name}=${value}`);
   const { log = silentLogger, local } = context;
   const setup = { target, timeoutMs: address.response_timeout_ms ?? DEFAULT_RESPONSE_TIMEOUT_MS, log, local };
   const attempt = async (candidate: Candidate): Promise<pg.Client> => {
     context.signal.throwIfAborted();
-    const options = [candidate.config.options ?? [], settings].flat().join(" ");
+    const options = [candidate.config.options ?? [], startup].flat().join(" ");
     const client = new driver.Client({ ...candidate.config, options, ...(replication && { replication: "database" }) });
     const removeListener = onAbort(context.signal, () => destroyConnection(client));
     try {
       await establish(client, candidate, async () => {
         await client.connect();
-        await startSession(client, candidate, monitorOf(driver.Client, candidate, setup), replication);
+        // The log has the changes of all rows, so the rows that they follow must be complete too.
+        const overrides = { ...candidate.overrides, ...(address.consume !== "snapshot" && { row_security: "off" }) };
+        await startSession(client, { ...candidate, overrides }, monitorOf(driver.Client, candidate, setup), {
+          settings: CDC_SETTINGS,
+          isReplication: replication,
+        });
       });
       return client;
     } finally {

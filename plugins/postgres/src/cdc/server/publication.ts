@@ -1,16 +1,18 @@
 import { cdcErrors } from "@mqb/cdc";
-import type { Logger } from "@mqb/sdk";
 import { creationLog } from "@mqb/sdk/unstable";
 import { invalidConfig, quoteIdentifier, type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
+import { redactError } from "../../client/classify.ts";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
-import { type CdcConfig, publicationsOf } from "../config.ts";
+import { publicationsOf } from "../config.ts";
+import type { Resources } from "../open/resources.ts";
 import { findPublication, type Publication, tableSql, versionOf } from "./catalog.ts";
-import { classifyCdcError, codeOf, DUPLICATE_OBJECT } from "./classify.ts";
+import { classifyCdcError, codeOf, DUPLICATE_OBJECT, INSUFFICIENT_PRIVILEGE } from "./classify.ts";
 import type { SelectedTable } from "./selected-tables.ts";
 
 const MAX_LISTED_TABLES = 5;
+const READ_ONLY_TRANSACTION = "25006";
 /** Marks the publications that mqb may remove tables from. */
 const COMMENT = "maintained by mqb";
 
@@ -18,10 +20,9 @@ const COMMENT = "maintained by mqb";
 export async function preparePublication(
   client: pg.ClientBase,
   name: string,
-  { create_publication: creates, publication_tables: tables }: CdcConfig,
-  target: string,
-  log: Logger,
+  { config, target, context: { log }, firstStart }: Resources,
 ): Promise<Publication> {
+  const { create_publication: creates, publication_tables: tables } = config;
   const found = await findPublication(client, name);
   if (!found && !creates) throw errors.NO_PUBLICATION({ publication: name, target });
   if (!creates || found?.forAll) return found!;
@@ -31,7 +32,8 @@ export async function preparePublication(
   if (unsafe.length > 0) throw errors.NO_IDENTITY({ tables: unsafe.join(", "), publication: name });
   if (!found) {
     const scope = wanted.length === 0 ? "ALL TABLES" : `TABLE ${wanted.join(", ")}`;
-    await execute(client, `CREATE PUBLICATION ${quoted} FOR ${scope}`, target);
+    if (await execute(client, `CREATE PUBLICATION ${quoted} FOR ${scope}`, name, target))
+      firstStart.publications.push(name);
     creationLog(log).info(`created the publication "${name}" in ${target}`);
     if (wanted.length === 0)
       log.warn(
@@ -40,7 +42,7 @@ export async function preparePublication(
   }
   // One statement each: a partitioned table is listed by its partitions, so it may already be a member.
   for (const table of found ? wanted.filter((item) => !found.tables.map(tableSql).includes(item)) : [])
-    await execute(client, `ALTER PUBLICATION ${quoted} ADD TABLE ${table}`, target);
+    await execute(client, `ALTER PUBLICATION ${quoted} ADD TABLE ${table}`, name, target);
   return (await findPublication(client, name)) ?? { forAll: false, tables: [] };
 }
 
@@ -52,10 +54,8 @@ export async function preparePublication(
  */
 export async function syncPublications(
   client: pg.ClientBase,
-  config: CdcConfig,
   tables: readonly SelectedTable[],
-  target: string,
-  log: Logger,
+  { config, target, context: { log }, firstStart }: Resources,
 ): Promise<ReadonlyMap<string, string>> {
   const memberships = new Map<string, string>();
   for (const [i, name] of publicationsOf(config).entries()) {
@@ -72,11 +72,8 @@ export async function syncPublications(
       if ((await versionOf(client)) < 130_000)
         throw invalidConfig("tables: it requires PostgreSQL 13 or newer; use publication");
       const options = `publish_via_partition_root = true${isInsertOnly ? ", publish = 'insert, truncate'" : ""}`;
-      await execute(
-        client,
-        `CREATE PUBLICATION ${quoted} WITH (${options}); COMMENT ON PUBLICATION ${quoted} IS '${COMMENT}'`,
-        target,
-      );
+      const create = `CREATE PUBLICATION ${quoted} WITH (${options}); COMMENT ON PUBLICATION ${quoted} IS '${COMMENT}'`;
+      if (await execute(client, create, name!, target)) firstStart.publications.push(name!);
       creationLog(log).info(`created the publication "${name}" in ${target}`);
     }
     const listMembers = () =>
@@ -88,9 +85,9 @@ export async function syncPublications(
     const members = await listMembers();
     const wanted = tables.filter(({ lacksIdentity }) => lacksIdentity === isInsertOnly);
     for (const [, , table] of members.filter(([oid]) => !wanted.some((candidate) => candidate.oid === oid)))
-      await execute(client, `ALTER PUBLICATION ${quoted} DROP TABLE ONLY ${table}`, target);
+      await execute(client, `ALTER PUBLICATION ${quoted} DROP TABLE ONLY ${table}`, name!, target);
     for (const table of wanted.filter((item) => !members.some(([oid]) => item.oid === oid)))
-      await execute(client, `ALTER PUBLICATION ${quoted} ADD TABLE ONLY ${tableSql(table)}`, target);
+      await execute(client, `ALTER PUBLICATION ${quoted} ADD TABLE ONLY ${tableSql(table)}`, name!, target);
     for (const [table, membership] of await listMembers()) memberships.set(table!, membership!);
   }
   return memberships;
@@ -125,12 +122,22 @@ async function findUnsafeTables(
   return rows.map(([name]) => name!);
 }
 
-/** Ignores an object that another process has just created. */
-async function execute(client: pg.ClientBase, statement: string, target: string): Promise<void> {
+/** Returns `false` if another process has just created the object. */
+async function execute(
+  client: pg.ClientBase,
+  statement: string,
+  publication: string,
+  target: string,
+): Promise<boolean> {
   try {
     await client.query(statement);
+    return true;
   } catch (error) {
-    if (codeOf(error) !== DUPLICATE_OBJECT) throw classifyCdcError(error, target);
+    const code = codeOf(error);
+    if (code === DUPLICATE_OBJECT) return false;
+    if (code !== INSUFFICIENT_PRIVILEGE && code !== READ_ONLY_TRANSACTION) throw classifyCdcError(error, target);
+    const { reason, cause } = redactError(error);
+    throw errors.PUBLICATION_DENIED({ publication, target, reason }, { cause });
   }
 }
 

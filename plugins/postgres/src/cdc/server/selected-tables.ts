@@ -1,9 +1,10 @@
 import type { MirrorTable, TablePart } from "@mqb/cdc";
 import { TablePatterns } from "@mqb/sql";
 import type pg from "pg";
-import { rawRows } from "../../client/query.ts";
-import type { CdcConfig } from "../config.ts";
+import { lastRows, rawRows } from "../../client/query.ts";
+import { type CdcConfig, mirrorsPublication } from "../config.ts";
 import type { PublishedTable } from "./catalog.ts";
+import { findPublishedTables, type Membership, type PublishedTables } from "./published-tables.ts";
 
 /** A table that the `tables` option selects. */
 export interface SelectedTable extends PublishedTable, MirrorTable {
@@ -13,6 +14,17 @@ export interface SelectedTable extends PublishedTable, MirrorTable {
   readonly partitions: readonly string[];
   /** Differs between two reads of the catalog if the table was replaced or altered in between. */
   readonly definition: string;
+  /** Set for a mirror over a publication that mqb only reads. */
+  readonly membership?: Membership | undefined;
+}
+
+export interface Selection {
+  readonly tables: SelectedTable[];
+  readonly patterns: TablePatterns;
+  /** The patterns that select no table. */
+  readonly unmatched: readonly string[];
+  /** Set for a mirror over a publication that mqb only reads. */
+  readonly published: PublishedTables | undefined;
 }
 
 interface Details {
@@ -59,11 +71,14 @@ const indexColumns = (flag: string): string => `(
   JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = k.attnum
   WHERE x.indrelid = c.oid AND x.${flag} AND x.indimmediate AND x.indisvalid)`;
 
-/** Follows domains, arrays and composite types. `xmin` reveals a label that was renamed and got its name back. */
+/**
+ * Follows domains, arrays and composite types. `xmin` reveals a label that was renamed and got its name back. `LIMIT 1`
+ * keeps the planner from scanning a whole catalog for each table.
+ */
 const TYPE_PARTS = `(
   WITH RECURSIVE used (oid) AS (
     SELECT c.reltype
-    UNION SELECT nested.oid FROM used JOIN pg_type u ON u.oid = used.oid, LATERAL (
+    UNION SELECT nested.oid FROM used, LATERAL (SELECT * FROM pg_type WHERE oid = used.oid LIMIT 1) u, LATERAL (
       SELECT u.typbasetype UNION ALL SELECT u.typelem
       UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = u.typrelid AND attnum > 0) nested (oid))
   SELECT coalesce(json_agg(json_build_object('definition', definition, 'hasData', has_data) ORDER BY definition), '[]') FROM (
@@ -121,21 +136,43 @@ LATERAL (
       'oid', p.oid::text, 'identity', p.relreplident, 'isUnlogged', p.relpersistence <> 'p' OR p.relkind = 'f') ORDER BY p.oid), '[]') AS list,
     coalesce(sum(pg_stat_get_tuples_updated(p.oid) + pg_stat_get_tuples_deleted(p.oid)), 0) AS modified,
     sum(${estimatedRows("p")}) AS estimate
-  FROM tree JOIN pg_class p ON p.oid = tree.inhrelid AND p.relkind <> 'p') leaves
-WHERE c.oid = ANY ($1::oid[])`;
+  FROM tree JOIN LATERAL (SELECT * FROM pg_class WHERE oid = tree.inhrelid LIMIT 1) p ON p.relkind <> 'p') leaves`;
 
-/** `unmatched` lists the patterns that select no table. */
+/** A mirror with `publication` selects among the tables of that publication, by default all of them. */
 export async function findSelectedTables(
   client: pg.ClientBase,
   config: CdcConfig,
   filter: (table: { readonly schema: string; readonly table: string }) => boolean = () => true,
-): Promise<{ readonly tables: SelectedTable[]; readonly unmatched: readonly string[] }> {
+): Promise<Selection> {
   const [[defaultSchema] = []] = await rawRows(client, "SELECT current_schema()");
-  const patterns = new TablePatterns(config.tables ?? [], defaultSchema ?? "public");
-  const all = (await rawRows(client, TABLES)).map(([oid, schema, table]) => ({ oid, schema: schema!, table: table! }));
+  const patterns = new TablePatterns(config.tables ?? "*.*", defaultSchema ?? "public");
+  const published = mirrorsPublication(config)
+    ? await findPublishedTables(client, config.publication, config.url)
+    : undefined;
+  const all =
+    published?.members ??
+    (await rawRows(client, TABLES)).map(([oid, schema, table]) => ({ oid, schema: schema!, table: table! }));
   const oids = all.filter((table) => patterns.matches(table) && filter(table)).map(({ oid }) => oid);
-  const rows = await rawRows(client, DETAILS, [`{${oids.join()}}`]);
-  return { tables: rows.map(([json]) => toTable(JSON.parse(json!) as Details)), unmatched: patterns.unmatched(all) };
+  // The server would compile the query from about 50 tables on, which takes seconds.
+  const rows = await lastRows(client, `SET LOCAL jit = off; ${DETAILS} WHERE c.oid = ANY ('{${oids.join()}}'::oid[])`);
+  const memberships = new Map(published?.members.map(({ oid, membership }) => [oid, membership]));
+  const tables = rows.map(([json]) => {
+    const table = toTable(JSON.parse(json!) as Details);
+    const membership = memberships.get(table.oid);
+    return membership ? asMember(table, membership) : table;
+  });
+  return { tables, patterns, unmatched: config.tables == null ? [] : patterns.unmatched(all), published };
+}
+
+/** An existing publication has all updates and deletes that the server accepts, so none has to be counted. */
+function asMember(table: SelectedTable, membership: Membership): SelectedTable {
+  return {
+    ...table,
+    membership,
+    parts: [...table.parts, { definition: membership.definition, hasData: true }],
+    definition: `${table.definition} ${membership.definition}`,
+    unloggedChanges: undefined,
+  };
 }
 
 function toTable(details: Details): SelectedTable {

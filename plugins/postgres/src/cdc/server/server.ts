@@ -1,16 +1,28 @@
 import { cdcErrors } from "@mqb/cdc";
 import type pg from "pg";
 import { lastRows, rawRows } from "../../client/query.ts";
+import { versionOf } from "./catalog.ts";
 import { classifyCdcError } from "./classify.ts";
 import { parseLsn } from "./lsn.ts";
 
 /** Throws if the server's settings do not allow change capture. */
 export async function checkServer(client: pg.ClientBase, target: string): Promise<void> {
+  const version = await versionOf(client);
+  if (version < 160_000 && (await isStandby(client))) {
+    const value = `${Math.floor(version / 10_000)} and is a standby`;
+    const hint = "connect to the primary";
+    throw cdcErrors.SETTING({ target, setting: "version", value, wanted: "version 16 on a standby" }, { hint });
+  }
+
   const [row] = await rawRows(client, "SELECT current_setting('wal_level')");
   const value = row![0]!;
   if (value === "logical") return;
   const hint = "ALTER SYSTEM SET wal_level = logical, and restart the server";
   throw cdcErrors.SETTING({ target, setting: "wal_level", value, wanted: "wal_level logical" }, { hint });
+}
+
+export async function isStandby(client: pg.ClientBase): Promise<boolean> {
+  return (await rawRows(client, "SELECT WHERE pg_is_in_recovery()")).length > 0;
 }
 
 /** Returns the system id and the timeline, which changes after a promotion or a restore. */

@@ -13,6 +13,8 @@ import { parseLsn } from "./lsn.ts";
 const CONFIGURATION_LIMIT_EXCEEDED = "53400";
 const SLOW_CREATION_MS = 1000;
 const STANDBY_POLL_MS = 1000;
+/** A primary that is not idle logs its running transactions every 15 s, and a slot may need three of these records. */
+const PRIMARY_WAIT_MS = 60_000;
 
 /** Throws if this route cannot stream from the slot. */
 export async function checkSlot(
@@ -30,26 +32,30 @@ export async function checkSlot(
   if (slot.isLost) throw errors.SLOT_INVALIDATED(name);
 }
 
+type SlotContext = Pick<OpenContext, "clock" | "log"> & Partial<Pick<OpenContext, "standby">>;
+
 interface SlotOptions {
   readonly slot: string;
   /** Export a snapshot, which is valid until the connection runs another command. */
   readonly exports: boolean;
   /** The server drops the slot when the connection ends. */
   readonly isTemporary?: boolean;
+  readonly isOnStandby?: boolean;
 }
 
 /** Creates a slot on a replication connection. This waits for all open transactions. */
 export async function createSlot(
   client: pg.Client,
-  { slot, exports, isTemporary }: SlotOptions,
+  { slot, exports, isTemporary, isOnStandby }: SlotOptions,
   target: string,
-  { clock, log }: Pick<OpenContext, "clock" | "log">,
+  context: SlotContext,
 ): Promise<{ readonly lsn: bigint; readonly snapshot: string | undefined }> {
-  const cancel = clock.timer(SLOW_CREATION_MS, () =>
-    log.warn(
-      `creating the replication slot "${slot}" of ${target} waits for open transactions (see pg_stat_activity); on a standby, run SELECT pg_log_standby_snapshot() on the primary`,
-    ),
-  );
+  const creating = `creating the replication slot "${slot}" of ${target}`;
+  const cancel = isOnStandby
+    ? waitForPrimary(creating, context)
+    : context.clock.timer(SLOW_CREATION_MS, () =>
+        context.log.warn(`${creating} waits for open transactions (see pg_stat_activity)`),
+      );
   const command = `CREATE_REPLICATION_SLOT ${quoteIdentifier(slot)}${isTemporary ? " TEMPORARY" : ""} LOGICAL pgoutput ${exports ? "EXPORT_SNAPSHOT" : "NOEXPORT_SNAPSHOT"}`;
   try {
     const { rows } = await client.query<Record<string, string | null>>(command);
@@ -64,6 +70,26 @@ export async function createSlot(
   } finally {
     cancel();
   }
+}
+
+/** Reports a slow creation, and suspends the startup timeout for as long as it normally takes. Returns its end. */
+function waitForPrimary(creating: string, context: SlotContext): () => void {
+  const { clock, log } = context;
+  let resumeTimeout: (() => void) | undefined;
+  const end = (): void => {
+    cancel();
+    resumeTimeout?.();
+    resumeTimeout = undefined;
+  };
+
+  let cancel = clock.timer(SLOW_CREATION_MS, () => {
+    log.warn(
+      `${creating} waits for the primary's open transactions, and until the primary logs them: every 15 s, but never while it is idle. To continue at once, a superuser can run SELECT pg_log_standby_snapshot() on the primary`,
+    );
+    resumeTimeout = context.standby?.(`${creating} waits for the primary`);
+    cancel = clock.timer(PRIMARY_WAIT_MS, end);
+  });
+  return end;
 }
 
 /** Copies a slot to a temporary one, which the server drops when the connection ends. Returns its name. */

@@ -33,7 +33,12 @@ export class ExactSnapshots {
     return resources.withConnection(async (monitor) => {
       const replication = await resources.connect(true);
       this.pending = { slot, monitor };
-      const creating = createSlot(replication, { slot, exports: true, isTemporary: true }, target, context);
+      const creating = createSlot(
+        replication,
+        { slot, exports: true, isTemporary: true, isOnStandby: resources.isOnStandby },
+        target,
+        context,
+      );
       const { lsn, snapshot } = await creating.finally(() => (this.pending = undefined));
       const client = await beginSnapshot(resources, { client: replication, name: snapshot!, lsn });
       const locked = new Map<string, SelectedTable>();
