@@ -1,6 +1,6 @@
 // node bench/jobs.mjs [--rows N]: `mqb copy` between files and PostgreSQL tables. See compare.mjs for the other options.
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { compare, parseFlags, print } from "./compare.mjs";
 import { here, MQ_BRIDGE, PYTHON, scratchFolder } from "./paths.mjs";
@@ -103,6 +103,23 @@ async function tableJobs(count, source, target) {
       ...bridge({ sqlx: { url: source, table: "t", cursor_column: "id" } }),
     },
   );
+  // Both tools run the same route, and store the position after each batch.
+  const checkpoint = join(scratch, "position.json");
+  const resumable = {
+    sqlx: { url: source, table: "t", cursor_column: "id", cursor_id: "job", checkpoint_store: `file://${checkpoint}` },
+  };
+  await run(
+    {
+      ...common,
+      title: "PostgreSQL → JSON Lines, by cursor with a checkpoint",
+      target: { tool: "mq-bridge", ratio: 1 },
+      reset() {
+        for (const path of [out, checkpoint]) rmSync(path, { force: true });
+      },
+      isCorrect: hasLines,
+    },
+    { mqb: ["run", "--no-metrics", "-c", routeFile(resumable)], ...bridge(resumable) },
+  );
   // Both tools fill a table that has the source's primary key.
   const pipe = 'set -o pipefail; psql -Xq "$0" -c "COPY t TO STDOUT" | psql -Xq "$1" -c "$2" -c "COPY t FROM STDIN"';
   await run(
@@ -122,7 +139,10 @@ async function run({ formats, prepare, reset = () => rmSync(out, { force: true }
   const verified = new Set();
   const runner = (tool, command) => async (mqb) => {
     reset();
-    const sample = await measure(tool === "mqb" ? [...mqb, ...command, "--drain"] : command(), { cwd: scratch });
+    const sample = await measure(
+      tool === "mqb" ? [...mqb, ...command, ...(command[0] === "copy" ? ["--drain"] : [])] : command(),
+      { cwd: scratch },
+    );
     if (!verified.has(tool) && !isCorrect()) throw new Error(`${job.title}: the output of ${tool} is wrong`);
     verified.add(tool);
     return sample;
@@ -143,11 +163,22 @@ function generate(count, format) {
   exec("sync", path);
 }
 
+function routeToFile(input, middlewares = []) {
+  const output = { file: { path: out, format: "raw" }, middlewares };
+  return { input, output, exit_on_empty: true, batch_size: 1024 };
+}
+
+/** Writes the route for mqb, and returns the path. */
+function routeFile(input) {
+  const path = join(scratch, "mqb.json");
+  writeFileSync(path, JSON.stringify({ routes: { job: routeToFile(input) } }));
+  return path;
+}
+
 /** Returns two contenders, of which the comparison keeps the faster. */
 function bridge(input, middlewares = []) {
-  const output = { file: { path: out, format: "raw" }, middlewares };
   const command = (concurrency) => () => {
-    const route = { input, output, exit_on_empty: true, concurrency, batch_size: 1024 };
+    const route = { ...routeToFile(input, middlewares), concurrency };
     return routeCommand(MQ_BRIDGE, join(scratch, "route.yaml"), "job", route);
   };
   return { "mq-bridge 1": command(1), "mq-bridge 4": command(4) };

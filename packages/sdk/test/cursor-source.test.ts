@@ -66,6 +66,19 @@ describe("cursorSource", () => {
     await probe.close();
   });
 
+  it("skips checkpoint writes while commits queue up, and stores the last position when it closes", async () => {
+    const read = async (after = "0") => ({ batch: batchOf([new Message(after)]), position: String(Number(after) + 1) });
+    const { openSource, checkpoint } = setup({ read });
+    const source = await openSource();
+    const deliveries = [];
+    for (let page = 0; page < 12; page++) deliveries.push(await source.receive(1, never));
+
+    for (const delivery of deliveries.slice(0, 3)) await delivery.commit();
+    expect(source.status?.().details).toMatchObject({ position: null });
+    await source.close();
+    expect(await checkpoint.read()).toMatchObject({ value: "3" });
+  });
+
   it("stores the acked position in mq-bridge's format and resumes from it", async () => {
     const { openSource, storage, context } = setup();
     const first = await openSource();

@@ -8,6 +8,8 @@ const WRITE_TIMEOUT_MS = 10_000;
 const RETRY_INTERVAL_MS = 250;
 /** After that timeout the route continues, and the write is repeated at this interval. */
 const BACKGROUND_RETRY_MS = 5000;
+/** The longest time for which `saveSoon` leaves a position unwritten. */
+const SAVE_DELAY_MS = 100;
 const SESSION_KEY = sessionKey<Checkpointer>("checkpointer");
 
 type Context = Pick<OpenContext, "session" | "log" | "load"> & Omit<LeaseContext, "onLost">;
@@ -41,6 +43,9 @@ export class Checkpointer {
   private writeError: unknown;
   private renewalError: unknown;
   private cancelRetry: (() => void) | undefined;
+  /** Set while `acked` awaits the write that `saveSoon` has postponed. */
+  private cancelDelay: (() => void) | undefined;
+  private postponedWrite: Promise<void> | undefined;
 
   constructor(checkpoint: Checkpoint | undefined, context: Context) {
     this.checkpoint = checkpoint;
@@ -84,7 +89,21 @@ export class Checkpointer {
    */
   async save(position: string): Promise<void> {
     this.acked = position;
+    this.cancelDelay?.();
+    this.cancelDelay = undefined;
     if (!this.context.load) await this.writes.run(() => this.write(position));
+  }
+
+  /** Records a position that a later one is about to replace. If none does, it is written shortly, or by `close`. */
+  saveSoon(position: string): void {
+    this.acked = position;
+    this.cancelDelay ??= this.context.clock.timer(SAVE_DELAY_MS, () => void this.savePostponed());
+  }
+
+  /** A lost lease reaches the source through `onLost`, so this never rejects. */
+  private async savePostponed(): Promise<void> {
+    if (this.cancelDelay && this.acked !== undefined) this.postponedWrite = this.save(this.acked).catch(() => {});
+    await this.postponedWrite;
   }
 
   private async write(position: string): Promise<void> {
@@ -127,6 +146,7 @@ export class Checkpointer {
   async close(): Promise<void> {
     this.closing.abort();
     this.cancelRetry?.();
+    await this.savePostponed();
     await this.checkpoint?.close?.();
   }
 

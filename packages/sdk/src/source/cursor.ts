@@ -199,6 +199,12 @@ export function resumeCursor(rawConfig: RawConfig, id: string | undefined, store
   return rest;
 }
 
+/**
+ * From this many uncommitted pages on, a commit does not wait for its checkpoint. A durable write can take longer than a
+ * batch, and would then limit the route's speed, although the next commit replaces the position at once.
+ */
+const COMMIT_BACKLOG_PAGES = 8;
+
 /** What is needed of a delivered page to compute a position. */
 interface PageEnd {
   readonly length: number;
@@ -235,6 +241,7 @@ class CursorConsumer implements Consumer {
   /** The result of a read that no `receive` has taken yet. */
   private result: { readonly page: Page | undefined } | undefined;
   private failure: MqbError | undefined;
+  private uncommittedPages = 0;
 
   constructor(
     reader: CursorReader,
@@ -322,6 +329,7 @@ class CursorConsumer implements Consumer {
     const { length } = batch;
     const span = this.acks.deliver({ position, positionBefore, isProvisional, length }, length);
     this.position = position;
+    this.uncommittedPages++;
     this.backoff.reset();
     const sendReplies = reply && this.replySender(reply);
     return {
@@ -363,8 +371,12 @@ class CursorConsumer implements Consumer {
     if (this.closing.signal.aborted) throw errors.CLOSED({ target: this.connection.target });
     const acked = this.acks.settle(span, nacked);
     const position = acked && positionAfter(acked);
+    this.uncommittedPages--;
     if (span.state === "nacked") this.rewind(position ?? this.checkpointer.acked);
-    if (position !== undefined) await this.checkpointer.save(position);
+    if (position === undefined) return;
+
+    if (this.uncommittedPages >= COMMIT_BACKLOG_PAGES) this.checkpointer.saveSoon(position);
+    else await this.checkpointer.save(position);
   }
 
   private async commitPart(span: Span<PageEnd>, count: number): Promise<void> {
