@@ -7,6 +7,7 @@ import {
   type OpenContext,
   sessionKey,
 } from "@mqb/sdk";
+import { declareResumedCopy } from "@mqb/sdk/tables";
 import { compareTables, type SourceTable } from "@mqb/sql";
 import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { SnapshotConsumer, type SnapshotProgress, type SnapshotReader } from "./snapshot-consumer.ts";
@@ -29,7 +30,10 @@ export interface PhasedOptions {
 interface PhasedSetup extends PhasedOptions {
   readonly target: string;
   readonly checkpoint: ChangeCheckpoint | undefined;
-  readonly context: Pick<OpenContext, "clock" | "deferredAcks" | "draining" | "log" | "session">;
+  readonly context: Pick<
+    OpenContext,
+    "clock" | "deferredAcks" | "draining" | "load" | "local" | "log" | "route" | "session"
+  >;
   release(): Promise<void>;
 }
 
@@ -51,6 +55,7 @@ export class PhasedConsumer implements Consumer {
     this.setup = setup;
     const write = async (progress: Progress): Promise<void> => checkpoint?.writeDocument("backfill", progress);
     this.writer = new LatestWriter(write, context.log, "the snapshot progress");
+    declareResumedCopy(context, from !== undefined);
     const scans = tables
       .toSorted(compareTables)
       .filter((table) => !from || compareTables(table, from) >= 0)
@@ -61,6 +66,8 @@ export class PhasedConsumer implements Consumer {
       }));
     const position = reader.fields.names.formatPosition(reader.position);
     const onProgress = (last: SnapshotProgress): Promise<void> => {
+      // The rows of a load are not stored before its commit, so no later run may skip them.
+      if (context.load && !setup.openStream) return Promise.resolve();
       const progress = { position, ...last };
       context.session.set(PROGRESS, progress);
       return this.writer.save(progress);

@@ -6,6 +6,7 @@ import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { type CaptureConfig, type ConsumeMode, consumeOf } from "./config.ts";
 import type { ChangeNames, FieldOptions } from "./fields.ts";
 import type { ChangeFilter } from "./log-consumer.ts";
+import { MirrorConsumer } from "./mirror-consumer.ts";
 import { LogPartition } from "./partition.ts";
 import {
   type PartialProgress,
@@ -105,6 +106,9 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
 
   /** Whether the snapshot of `capture_all` is complete, or else where an interrupted snapshot continues. */
   async snapshotProgress(): Promise<{ readonly isDone: boolean; readonly from?: PartialProgress | undefined }> {
+    // A load needs all rows, wherever an earlier copy has stopped.
+    if (this.consume === "snapshot" && this.context.load) return { isDone: false };
+
     const progress = this.context.session.get(PROGRESS) ?? (await this.checkpoint?.readDocument<Progress>("backfill"));
     return progress && "done" in progress ? { isDone: true } : { isDone: false, from: progress };
   }
@@ -154,7 +158,11 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
   finish(consumer: Consumer, describe: (name: string | undefined) => Promise<TableDescription[]>): Consumer {
     this.checkpoint?.guard(consumer);
     if (this.context.readOnly) commitAtOnce(consumer);
-    consumer.describe = describe;
+    consumer.describe = async (name) => {
+      // A sink asks once for each table, and `describe` lists them all each time.
+      const listed = name !== undefined && consumer instanceof MirrorConsumer && (await consumer.describeListed(name));
+      return listed ? [listed] : await describe(name);
+    };
     return consumer;
   }
 }

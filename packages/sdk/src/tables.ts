@@ -54,11 +54,14 @@ export {
   writeChangeEvent,
 } from "./change-event.ts";
 export { keyId, parseRowObject, Placement, sourceKey, withoutRowKey } from "./sink/document-key.ts";
+export { checkUniqueId, type RowId } from "./sink/unique-id.ts";
 
 // Reading a table once, or by a cursor column.
 export { parseTypedPosition } from "./checkpoint.ts";
 export { scanErrors } from "./errors.ts";
-export { declareUpserts, withNullRows } from "./source/null-rows.ts";
+export { declareUpserts, outputUpserts, withNullRows } from "./source/null-rows.ts";
+export { OverlappingCursor } from "./source/overlap.ts";
+export { declareResumedCopy, earlierRowsWarning, findsEarlierRows, isOneTimeCopy } from "./sink/repeated-copy.ts";
 export { declareEmptiness, RESTART_IF_EMPTY } from "./source/restart.ts";
 export { openScan, type ScanPage, type ScanReader } from "./source/scan.ts";
 export { type OpenPass, type PassRows, type PassStart, TiedCursor } from "./source/ties.ts";

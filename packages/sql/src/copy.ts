@@ -51,7 +51,7 @@ export const copy: CopyDefinition = {
     const { peer, isSourceStored } = request;
     const isNamed = ["table", "insert_query", "lookup_query", "apply_changes"].some((name) => written[name] != null);
     const table = isNamed || isSameDatabase(written, peer) || peer.manyTables ? undefined : peer.name;
-    const named = { ...written, ...(table !== undefined && { table }) };
+    const named = table === undefined ? written : withTable(written, table);
     const config = { ...columnDefaults(named, request), ...named };
     const writesPostgres = /^postgres(?:ql)?:/i.test(String(written["url"])) && written["lookup_query"] == null;
     // A remote sender could exhaust a sequence with one large key.
@@ -59,12 +59,18 @@ export const copy: CopyDefinition = {
   },
 };
 
+/** `schema` qualifies the name that is taken from the source, as it does one that is written. */
+function withTable({ schema, ...written }: RawConfig, table: string): RawConfig {
+  return { ...written, table: schema == null ? table : `${schema}.${table}` };
+}
+
 function columnDefaults(config: RawConfig, { peer, sameType, overwrite, isSourceStored }: CopyRequest): RawConfig {
-  if (config["columns"] !== "detect" || config["table"] == null) return {};
+  if (config["columns"] !== "detect") return {};
   const replaces = (overwrite || config["load_mode"] === "replace") && config["before_load"] == null;
   // ALTER TABLE would wait for a query that reads the same table.
   const mayReadTarget = sameType?.["query"] != null && isSameDatabase(config, peer);
   const addsColumns = replaces && isSourceStored && config["auto_create_table"] === true && !mayReadTarget;
+  if (config["table"] == null) return addsColumns ? { add_columns: "auto" } : {};
   return { fill_columns: true, ...(addsColumns && { add_columns: "auto" }) };
 }
 

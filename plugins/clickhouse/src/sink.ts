@@ -23,6 +23,9 @@ import {
   type ChangeMode,
   changeToApply,
   declareEmptiness,
+  declareUpserts,
+  earlierRowsWarning,
+  findsEarlierRows,
   InputTables,
   parseRowObject,
   readChangeEvent,
@@ -68,6 +71,7 @@ interface Prepared {
 export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
   capabilities: (config, context) => ({
     appliesChanges: changeModeOf(config, context) === "apply",
+    completesUpdates: changeModeOf(config, context) === "apply",
     confirms: !config.async_insert || config.wait_for_async_insert,
     payloadOnly: true,
     load: config.load_mode ? { setting: "load_mode: replace", replaces: true } : undefined,
@@ -81,9 +85,21 @@ async function openWriter(context: ConnectorContext<Config, Client>): Promise<Ro
   const writer = new RowWriter(context);
   const { constant } = writer.destination;
   if (constant !== undefined && !context.config.auto_create_table) await writer.reload(constant, context.signal);
-  if (constant !== undefined && !context.config.load_mode)
+  if (constant !== undefined && !context.config.load_mode) {
     declareEmptiness(context, context.target, () => lacksRows(context, constant));
+    declareUpserts(context, () => replacesRows(context, constant));
+  }
   return writer;
+}
+
+/** Whether the table is a ReplacingMergeTree, or will be created as one. */
+async function replacesRows(context: ConnectorContext<Config, Client>, name: string): Promise<boolean> {
+  const { client, config, routeInput, signal } = context;
+  const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(name)}`, { signal });
+  if (found?.result) return (await loadEngine(client, name, [], signal)).isReplacing;
+
+  const hasKey = Boolean((await context.describeInput())[0]?.primaryKey?.length);
+  return config.auto_create_table === true && routeInput?.rereadsRows === true && hasKey;
 }
 
 /** Only a MergeTree is known to retain its rows. A Null table, for example, passes them to its views. */
@@ -177,6 +193,10 @@ class RowWriter implements Writer<Row> {
   async write(records: readonly Row[], signal: AbortSignal): Promise<Outcome[]> {
     const { client, target } = this.context;
     const { table: name, source } = records.at(-1)!;
+    const hasRows = async () => !(await lacksRows(this.context, name));
+    if (this.destination.constant === undefined && (await findsEarlierRows(this.context, name, hasRows)))
+      this.context.log.warn(earlierRowsWarning(`the table ${name}`));
+
     if (this.schema && !(await this.schema.ensure(name, source, records.map(toSample), signal))) {
       const error = errors.REJECTED({ target, reason: "the payload has no fields that a table can be created from" });
       return records.map(({ change }) => (change?.event.operation === "truncate" ? ACCEPTED : failed(error)));
@@ -220,6 +240,10 @@ class RowWriter implements Writer<Row> {
   /** Before it rejects a row, reloads the schema, and then alters the table if the route owns it. */
   private async prepare(records: readonly Row[], signal: AbortSignal): Promise<Prepared> {
     const { table: name, source } = records.at(-1)!;
+    const hasRows = async () => !(await lacksRows(this.context, name));
+    if (this.destination.constant === undefined && (await findsEarlierRows(this.context, name, hasRows)))
+      this.context.log.warn(earlierRowsWarning(`the table ${name}`));
+
     const cached = this.tables.get(name);
     if (cached && this.context.clock.monotonic() - cached.loadedAt < SCHEMA_MAX_AGE_MS) {
       const prepared = this.convert(records, cached.table);

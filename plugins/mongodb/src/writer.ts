@@ -9,6 +9,7 @@ import {
   errors,
   failed,
   freshId,
+  hasTokens,
   type Message,
   type MessageBatch,
   type MqbError,
@@ -18,15 +19,23 @@ import {
   type SlowStep,
   type Writer,
 } from "@mqb/sdk";
-import { type ChangeEvent, type ChangeMode, changeToApply, InputTables, parseRowObject } from "@mqb/sdk/tables";
+import {
+  type ChangeEvent,
+  type ChangeMode,
+  changeToApply,
+  earlierRowsWarning,
+  findsEarlierRows,
+  InputTables,
+  parseRowObject,
+} from "@mqb/sdk/tables";
 import { BSON, type Collection, type Db, type Document, type MongoClient } from "mongodb";
 import { type Operation, provisionCollection, writeOrdered, writeUnordered } from "./collection.ts";
 import { type Config, changeModeOf, formatOf } from "./config.ts";
 import { toMessage, uuidOf } from "./convert.ts";
-import { classify, codeOf, DUPLICATE_KEY, ignore } from "./errors.ts";
+import { classify, codeOf, DUPLICATE_KEY, ignore, UNAUTHORIZED } from "./errors.ts";
 import { isMove, Mover } from "./move.ts";
 import { operationsOf } from "./operations.ts";
-import { type Write, WriteBuilder } from "./record.ts";
+import { type Upsert, type Write, WriteBuilder } from "./record.ts";
 import { mergesTables, SourceTables } from "./source-tables.ts";
 import { ConversionError, copyValue } from "./to-bson.ts";
 import { BsonValue, objectJson } from "./to-json.ts";
@@ -162,6 +171,12 @@ export class CollectionWriter implements Writer<Entry> {
     const collection = db.collection(name);
     await provisionCollection(this.context, name);
     if (this.prepared.has(name)) return;
+
+    const hasRows = async () =>
+      Boolean(await collection.findOne({}, { projection: { _id: 1 } }).catch(ignore(UNAUTHORIZED)));
+    if (hasTokens(config.collection ?? "") && (await findsEarlierRows(this.context, name, hasRows)))
+      log.warn(earlierRowsWarning(collection.namespace));
+
     const keepExisting = (option: string, code: number) => (error: unknown) => {
       ignore(code)(error);
       log.warn(`${option} was not applied: ${collection.namespace} already exists with other settings`);
@@ -255,6 +270,10 @@ export class CollectionWriter implements Writer<Entry> {
   /** Applies one move, or the entries up to the next move or collection. `failure` belongs to the entry before `end`. */
   private async applyRun(entries: readonly Entry[], start: number): Promise<{ end: number; failure?: unknown }> {
     const { write: first, event } = entries[start]!;
+    if (needsStoredRow(entries[start]!)) {
+      const failure = await this.mover.requireDocument(first as Upsert).catch((error: unknown) => error);
+      if (failure) return { end: start + 1, failure };
+    }
     if (isMove(first)) {
       const failure = await this.mover.move(first, event!).catch((error: unknown) => error);
       return { end: start + 1, failure };
@@ -264,6 +283,7 @@ export class CollectionWriter implements Writer<Entry> {
     for (let i = start; i < entries.length; i++) {
       const { write } = entries[i]!;
       if (isMove(write) || write.collection !== first.collection) break;
+      if (i > start && needsStoredRow(entries[i]!)) break;
       for (const operation of operationsOf(write)) owners[operations.push(operation) - 1] = i;
     }
     const [index = -1, failure] = (await writeOrdered(this.db.collection(first.collection), operations)) ?? [];
@@ -343,4 +363,9 @@ function isDuplicateId(error: unknown): boolean {
   // The key's values follow the first marker. Any unique index that begins with `_id` implies an equal `_id`.
   const { message } = error as Error;
   return message.startsWith(`${KEY_MARKER}_id: `, message.indexOf(KEY_MARKER));
+}
+
+/** See `ChangeEvent.requiresRow`. The earlier writes must be done before it is checked. */
+function needsStoredRow({ write, event }: Entry): boolean {
+  return event?.requiresRow === true && write.type === "upsert" && write.unchanged.length > 0;
 }

@@ -64,7 +64,7 @@ it.each([
 describe.each(["sqlite", "postgres", "mysql"] as const)("a column that the source has gained, in %s", (system) => {
   it.each([
     ["one table", "?table=t", "&key=id"],
-    ["a database", "", ""],
+    ["a database", "", "&on_conflict=update"],
   ])("is added to %s with the option that the error names", async (_, table, key) => {
     const { source, target: sqlite, fail, succeed } = await setUp();
     const target = { sqlite, postgres: pg, mysql: my }[system];

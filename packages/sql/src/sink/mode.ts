@@ -28,11 +28,6 @@ export function isLoad(config: SqlxConfig, context: Parameters<typeof changeMode
   return config.load_mode != null && !(isMirrored && config.load_mode === "replace");
 }
 
-/** Whether the input reads tables once, as insert events. No later run continues it, so the target needs no bookkeeping. */
-export function isOneTimeCopy({ routeInput: input }: Parameters<typeof changeMode>[1]): boolean {
-  return input?.changes === true && !input.advances && !input.mirrors && !input.forwardsChanges;
-}
-
 /** The sink stores positions on request, and always if it applies the events of a change source. */
 export function storedPositionsOf(
   config: SqlxConfig,

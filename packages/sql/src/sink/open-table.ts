@@ -7,7 +7,7 @@ import {
   MqbError,
   type OpenContext,
 } from "@mqb/sdk";
-import { changeToApply } from "@mqb/sdk/tables";
+import { changeToApply, checkUniqueId, isOneTimeCopy } from "@mqb/sdk/tables";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
 import { changeMetadata } from "../copy-pipe.ts";
@@ -24,7 +24,7 @@ import { ColumnRows } from "./column-rows.ts";
 import type { FieldTypes } from "./convert.ts";
 import { keyTokens } from "./idempotence.ts";
 import { lookupWriter } from "./lookup.ts";
-import { changeModeOf, isOneTimeCopy, storedPositionsOf, writesColumns } from "./mode.ts";
+import { changeModeOf, storedPositionsOf, writesColumns } from "./mode.ts";
 import { allowsCopyPipe, CopyPipe } from "./pipe.ts";
 import { SqlPublisher } from "./publisher.ts";
 import { payloadRows } from "./rows.ts";
@@ -32,6 +32,7 @@ import { hasUniqueKey } from "./schema/keys.ts";
 import type { SchemaSetup, SchemaState } from "./schema/setup.ts";
 import { TableSchema } from "./schema/table-schema.ts";
 import { type Loaded, SchemaCache } from "./schema-cache.ts";
+import type { TableVersions } from "./table-versions.ts";
 import { TokenValues, templateRows } from "./token-values.ts";
 import { conversionsOf, explainingRejections } from "./unstorable.ts";
 import { Warnings } from "./warnings.ts";
@@ -47,6 +48,8 @@ export interface TableState {
 export interface TableSetup extends Omit<SchemaSetup, "schemaState" | "mode"> {
   readonly context: OpenContext;
   readonly release: () => Promise<void>;
+  /** Shared by the tables of a sink that has several. */
+  readonly versions?: TableVersions | undefined;
 }
 
 interface Sink extends TableSetup, TableState, Pick<SchemaSetup, "mode"> {
@@ -84,9 +87,11 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
     needsQueueTable = false;
     return await loadWriter(sink, signal).catch(asEnvironmentFault);
   };
+  // A statement may use any table.
+  const versions = config.insert_query == null && config.lookup_query == null ? setup.versions : undefined;
   let foreignKeys: boolean | undefined;
   return new SqlPublisher({
-    writers: new SchemaCache(load, context.clock, target),
+    writers: new SchemaCache(load, context.clock, target, versions && { table, versions }),
     target,
     details: () => ({ driver: dialect, ...state.warnings.counts }),
     reclassify(cause, batch) {
@@ -260,6 +265,7 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   const keepsOrder = context.stopsAtFailure === true && key.length === 0;
   const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, keepsOrder }));
   const mayPipe = key.length === 0 && info.copiesAsInserts && allowsCopyPipe(config, sink.dialect);
+  checkSourceKey(sink, map, key.length > 0 || sink.mode !== "apply" ? key : (sink.managed?.key ?? info.primaryKey ?? []));
   if (sink.mode !== "apply") {
     if (!mayPipe) return writeRows;
     const pipe = new CopyPipe(database, info, []);
@@ -279,6 +285,7 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     managed,
     table,
     sourceTables,
+    addsColumns: config.auto_create_table === true,
     isForwarded: context.routeInput?.forwardsChanges,
     usesJournal: !isOneTimeCopy(context) && !(context.positionLink?.isIntact && storedPositionsOf(config, context)),
     route,
@@ -286,6 +293,21 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     pipe: mayPipe && isOneTimeCopy(context) && !info.rejectsUpserts ? new CopyPipe(database, info, rowKey) : undefined,
   });
   return (batch, attempt) => (hasChangeEvents(batch) ? changes.write(batch, attempt) : writeRows(batch, attempt));
+}
+
+/** Checks that the key by which rows replace each other in the target also identifies them in the source. */
+function checkSourceKey(sink: Sink, map: ColumnMap, key: readonly string[]): void {
+  const { config, context, schema, target, warnings } = sink;
+  const { source } = schema;
+  const names = source?.fields ?? source?.columns.map(({ name }) => name) ?? [];
+  if (!source || key.length === 0) return;
+
+  const fields = key.map((column) => [...names, ...source.primaryKey].find((name) => map.find(name)?.name === column) ?? column);
+  const option = config.key == null ? "the table's primary key" : "key";
+  const remedy = `use the source's key (${source.primaryKey.join(", ")})`;
+  const appliesChanges = sink.mode === "apply" && source.name !== undefined;
+  const warning = checkUniqueId({ option, fields, remedy, appliesChanges }, source, { ...context, target });
+  if (warning !== undefined) warnings.warn(warning);
 }
 
 function defaultKey(sink: Sink, info: TableInfo): readonly string[] {

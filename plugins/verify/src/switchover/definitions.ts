@@ -95,9 +95,11 @@ async function postgresDefinitions(side: OpenDatabase, table: string): Promise<D
 
 const NAME = '`(?:[^`]|``)+`|"(?:[^"]|"")+"';
 const STRING = String.raw`'(?:[^'\\]|''|\\.)*'`;
-const LIST = `(?:${NAME})(?:, ?(?:${NAME}))*`;
+/** MySQL indexes only a prefix of a long column, as in `body`(20), where other systems index all of it. */
+const PART = String.raw`(?:${NAME})(?:\(\d+\))?(?: DESC)?`;
+const LIST = `${PART}(?:, ?${PART})*`;
 const MYSQL_COLUMN = new RegExp(`^(${NAME}) (.*)`);
-/** A prefix or an expression is no plain list of columns. */
+/** An index with an expression has no list of columns. */
 const MYSQL_UNIQUE = new RegExp(String.raw`^(?:PRIMARY KEY|UNIQUE KEY (${NAME})) (\((?:(${LIST})\))?.*)`);
 const MYSQL_CHECK = new RegExp(`^CONSTRAINT (${NAME}) (CHECK .*)`);
 const MYSQL_FOREIGN_KEY = new RegExp(

@@ -5,9 +5,9 @@ import type { Counter } from "./counters.ts";
 import type { ColumnRule, Constraint } from "./definitions.ts";
 
 const MAX_BIGINT = 2n ** 63n - 1n;
-/** A string, or else a MySQL name, a PostgreSQL cast or the current time. */
+/** A string, or else a MySQL name, a PostgreSQL cast or MySQL character set, or the current time. */
 const TOKENS =
-  /'(?:[^']|'')*'|`((?:[^`]|``)+)`|(::(?:character varying|double precision|time\w* with\w* time zone|[\w.]+)(?:\([\d,]+\))?)|\b(now\(\)|current_timestamp\(\))/gi;
+  /'(?:[^']|'')*'|`((?:[^`]|``)+)`|(::(?:character varying|double precision|time\w* with\w* time zone|[\w.]+)(?:\([\d,]+\))?|\b_[a-z0-9]+(?='))|\b(now\(\)|current_timestamp\(\))/gi;
 
 /**
  * Writes the statements that give the target a part of the source's schema. They are printed for the user, and never run.
@@ -57,7 +57,12 @@ export class Remedies {
     if (dialect === "sqlite") return [];
     if (dialect === "mysql" && this.isSameDialect) return [this.alter(table, `MODIFY ${name} ${rule.definition}`)];
 
-    const expression = this.translate(rule.expression);
+    const [, bit] = /^(?:b?')?([01])'?$/.exec(rule.expression) ?? [];
+    if (bit && column.neutral?.kind === "boolean")
+      return [this.alter(table, `ALTER ${name} SET DEFAULT ${bit === "1"}`)];
+
+    // The literal's type, such as an enum, may not exist in the target.
+    const expression = this.translate(rule.expression.replace(/^('(?:[^']|'')*')::[^()|+*']+$/, "$1"));
     return [this.alter(table, `ALTER ${name} SET DEFAULT ${dialect === "mysql" ? `(${expression})` : expression}`)];
   }
 

@@ -151,12 +151,7 @@ function constraintGap(comparison: Comparison, constraint: Constraint): Gap | un
 
 function isCounterpart(wanted: Constraint, present: Constraint, isSameDialect: boolean): boolean {
   if (wanted.columns.length > 0) return sameNames(wanted.columns, present.columns);
-  if (wanted.name === present.name) return true;
-  if (isSameDialect) return wanted.definition === present.definition;
-
-  // MySQL indexes a prefix of a long column, where other systems index all of it.
-  const parts = Array.from(wanted.definition.matchAll(/`([^`]+)`/g), ([, name = ""]) => name);
-  return parts.length > 0 && sameNames(parts, present.columns);
+  return wanted.name === present.name || (isSameDialect && wanted.definition === present.definition);
 }
 
 /** A MySQL application names its tables without their database, and would find the other, empty ones. */

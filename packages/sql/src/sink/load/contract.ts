@@ -11,6 +11,8 @@ export interface LoadOptions {
    * views on an existing table survive, or `commit` throws and names the object.
    */
   readonly definition?: TableDescription | undefined;
+  /** A reserved connection without an open transaction, which the caller closes. Default: the load opens its own. */
+  readonly connection?: SqlConnection | undefined;
   /** Write without firing triggers or checking foreign keys. See `SqlConnection.actAsReplica`. */
   readonly asReplica?: boolean | undefined;
   /**

@@ -1,4 +1,3 @@
-import type { LoadLink } from "@mqb/core/plugin";
 import {
   codeOf,
   describeError,
@@ -16,8 +15,10 @@ import { insertedColumns } from "../../statement/insert.ts";
 import { parseStatement } from "../../statement/parse.ts";
 import { parseTableName } from "../../table-name.ts";
 import { lacksRows } from "../emptiness.ts";
+import { reportingLockWaits } from "../lock-status.ts";
 import { openTable, type TableSetup } from "../open-table.ts";
 import { reconcileSequences } from "../sequences.ts";
+import type { TableLoad } from "./contract.ts";
 import { beginLoad } from "./table-load.ts";
 
 /** The name of the table that `load_mode` writes, if the configuration has one. */
@@ -32,7 +33,6 @@ export async function openLoad(config: SqlxConfig, context: OpenContext): Promis
   const driver = driverFor(config.url, context.service);
   const table = parseTableName(loadedTable(config), "table");
   const target = `${driver.target(config.url)} ${table.written}`;
-  if (!context.load) throw invalidConfig(`load_mode needs the output of a drain, so it cannot write to ${target} here`);
   const shared = await openDatabase(driver, config, context);
   const release = (): Promise<void> => shared.release();
   try {
@@ -45,18 +45,33 @@ export async function openLoad(config: SqlxConfig, context: OpenContext): Promis
       declareEmptiness(context, target, async () => isEmpty);
     }
     const setup = { config, context, database: shared.value, dialect: driver.dialect, table, target, release };
-    return await loadPublisher(setup, context.load);
+    const mode = config.load_mode === "replace" ? "replace" : "append";
+    const load = await beginLoad({ ...setup, config: { ...config, add_columns: false } }, { mode });
+    const publisher = loadPublisher(load, {
+      ...setup,
+      prepare: (batch) => addColumns(setup, batch),
+      finish: () => reconcileSequences(shared.value, table, config, context),
+    });
+    return reportingLockWaits(publisher, shared.value, context);
   } catch (error) {
     await release();
     throw error;
   }
 }
 
+interface PublisherSetup extends Pick<TableSetup, "config" | "context" | "target" | "release"> {
+  /** Runs before the first batch is written. */
+  readonly prepare?: (batch: MessageBatch) => Promise<void>;
+  /** Runs after a load that has not failed is closed. */
+  readonly finish?: () => Promise<void>;
+}
+
 /** One load, which the route commits. A failure that no row caused ends it, because its rows may have been written. */
-async function loadPublisher(setup: TableSetup, link: LoadLink): Promise<Publisher> {
+export function loadPublisher(load: TableLoad, setup: PublisherSetup): Publisher {
   const { config, context, target } = setup;
-  const mode = config.load_mode === "replace" ? "replace" : "append";
-  const load = await beginLoad({ ...setup, config: { ...config, add_columns: false } }, { mode });
+  if (!context.load) throw invalidConfig(`load_mode needs the output of a drain, so it cannot write to ${target} here`);
+
+  const replaces = config.load_mode === "replace";
   let isEmpty = true;
   let failure: unknown;
   const fail = (cause: unknown): unknown =>
@@ -64,16 +79,16 @@ async function loadPublisher(setup: TableSetup, link: LoadLink): Promise<Publish
       kindOf(cause, "retryable") === "retryable"
         ? errors.LOAD({ target, reason: describeError(cause) }, { cause })
         : cause);
-  link.onCommit(async (signal) => {
+  context.load.onCommit(async (signal) => {
     if (failure) throw failure;
-    if (isEmpty && mode === "append" && (config.before_load ?? config.after_load) != null) return;
-    if (isEmpty && mode === "replace") context.log.warn(`the input has no rows, so all rows of ${target} are removed`);
+    if (isEmpty && !replaces && (config.before_load ?? config.after_load) != null) return;
+    if (isEmpty && replaces) context.log.warn(`the input has no rows, so all rows of ${target} are removed`);
     await load.commit(signal);
   });
   return {
     async send(batch, signal) {
       if (failure) throw failure;
-      if (isEmpty) await addColumns(setup, batch).catch((error: unknown) => Promise.reject(fail(error)));
+      if (isEmpty) await setup.prepare?.(batch).catch((error: unknown) => Promise.reject(fail(error)));
       isEmpty = false;
       const outcomes = await load.send(batch, signal).catch((error: unknown) => Promise.reject(fail(error)));
       const first = outcomes?.find((outcome) => outcome.type === "failed" && endsLoad(outcome.error));
@@ -82,7 +97,7 @@ async function loadPublisher(setup: TableSetup, link: LoadLink): Promise<Publish
     },
     async close() {
       await load.close();
-      if (!failure) await reconcileSequences(setup.database, setup.table, config, context);
+      if (!failure) await setup.finish?.();
       await setup.release();
     },
     status: () => ({ healthy: failure === undefined, target, details: { load_mode: config.load_mode } }),

@@ -9,7 +9,7 @@ import { allowingNulls } from "../unstorable.ts";
 import type { LoadOptions, LoadPlan, TableLoad } from "./contract.ts";
 import { LoadJob } from "./load-job.ts";
 
-/** Begins a load of `setup.table` on a connection of its own. It never calls `setup.release`. */
+/** Begins a load of `setup.table` on a reserved connection. It never calls `setup.release`. */
 export async function beginLoad(setup: TableSetup, options: LoadOptions): Promise<TableLoad> {
   const { database, dialect, table, target } = setup;
   const ddl = new TableDdl(database, await database.schemaDialect(), dialect, table, target);
@@ -81,7 +81,7 @@ class Load implements TableLoad {
 
   private async start(): Promise<Started> {
     const { setup, options, aborter } = this;
-    const connection = await setup.database.reserve(aborter.signal);
+    const connection = options.connection ?? (await setup.database.reserve(aborter.signal));
     this.job = new LoadJob(setup, options, connection, this.ddl, aborter.signal);
     if (options.asReplica) await connection.actAsReplica();
     const plan = await connection.startLoad(this.job);
@@ -112,6 +112,6 @@ class Load implements TableLoad {
     const { connection, cleanups } = this.job;
     await connection.rollback();
     for (const cleanup of cleanups.toReversed()) await cleanup().catch(() => {});
-    await connection.close().catch(() => {});
+    if (!this.options.connection) await connection.close().catch(() => {});
   }
 }

@@ -1,0 +1,60 @@
+import { describe, expect, it } from "vitest";
+import { type Database, mysqlDatabase, postgresDatabase, sqliteDatabase } from "./databases.ts";
+import { createShell } from "./shell.ts";
+
+const [source, pg, my] = await Promise.all([postgresDatabase(), postgresDatabase(), mysqlDatabase()]);
+
+/** The number of rows in each table. */
+async function counts(database: Database, ...tables: string[]): Promise<string | undefined> {
+  const [row] = await database.run(`SELECT ${tables.map((table) => `(SELECT count(*) FROM ${table}) AS ${table}`)}`);
+  return row;
+}
+
+describe.each(["sqlite", "postgres", "mysql"] as const)("a second copy of a database into %s", (system) => {
+  async function setUp(tables: string) {
+    const shell = await createShell();
+    const target = { sqlite: sqliteDatabase(shell.dir.file("t.db")), postgres: pg, mysql: my }[system];
+    await source.run("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
+    const command = (options = ""): string => `mqb copy '${source.url}?tables=${tables}' '${target.url}${options}'`;
+    return { ...shell, target, command };
+  }
+
+  it("stops, or replaces each table with --overwrite", async () => {
+    const { run, succeed, target, command } = await setUp("t,link,log,emptied");
+    await source.run(`CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE link (a int, b int, UNIQUE (a, b));
+      CREATE TABLE log (a int); CREATE TABLE emptied (a int);
+      INSERT INTO t VALUES (1), (2); INSERT INTO link VALUES (1, 1), (1, 2); INSERT INTO log VALUES (1), (1); INSERT INTO emptied VALUES (1)`);
+    await succeed(command());
+    await source.run("DELETE FROM t WHERE id = 1; DELETE FROM emptied; ALTER TABLE t ADD added int DEFAULT 7");
+
+    expect(await run(command())).toMatchObject({ code: 1, stderr: expect.stringContaining("--overwrite") });
+    // No key tells which rows of `log` are already there.
+    expect(await run(command("?on_conflict=update"))).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("log"),
+    });
+    expect(await counts(target, "t", "link", "log", "emptied")).toBe("2,2,2,1");
+
+    await succeed(`${command()} --overwrite`);
+    expect(await counts(target, "t", "link", "log", "emptied")).toBe("1,2,2,0");
+    expect(await target.run("SELECT * FROM t")).toEqual(["2,7"]);
+  });
+
+  it("checks foreign keys at the end, and changes no table if one is violated", async () => {
+    const { run, succeed, target, command } = await setUp("child,parent");
+    const schema = `CREATE TABLE parent (id int PRIMARY KEY);
+      CREATE TABLE child (id int PRIMARY KEY, parent int, FOREIGN KEY (parent) REFERENCES parent (id))`;
+    await source.run(`${schema}; INSERT INTO parent VALUES (2); INSERT INTO child VALUES (20, 2)`);
+    await target.run(`${schema}; INSERT INTO parent VALUES (1); INSERT INTO child VALUES (10, 1);
+      CREATE TABLE note (parent int, FOREIGN KEY (parent) REFERENCES parent (id) ON DELETE CASCADE); INSERT INTO note VALUES (1)`);
+
+    const refused = await run(`${command()} --overwrite`);
+    expect(refused).toMatchObject({ code: 1, stderr: expect.stringMatching(/foreign key .* of \S*note/) });
+    expect(await target.run("SELECT * FROM child")).toEqual(["10,1"]);
+
+    await source.run("INSERT INTO parent VALUES (1)");
+    await succeed(`${command()} --overwrite`);
+    expect(await target.run("SELECT * FROM child")).toEqual(["20,2"]);
+    expect(await counts(target, "parent", "note")).toBe("2,1");
+  });
+});
