@@ -1,5 +1,5 @@
 import type { OpenContext } from "@mqb/sdk";
-import { sourceTableName } from "@mqb/sql";
+import { sourceTableName, TABLE_SINKS } from "@mqb/sql";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
 import { CopyPartition } from "./partition.ts";
 import { mirrorTargets } from "./sink/target.ts";
@@ -7,11 +7,16 @@ import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
 
 export type MirrorContext = Pick<OpenContext, "clock" | "deferredAcks" | "log" | "local" | "route">;
 
+const LOCK_POLL_MS = 250;
+
 /**
  * Copies the tables of one snapshot, one at a time, so that a sink can replace each of them atomically.
  *
  * A table is stored as incomplete before its first row is read, and as complete only after the sinks have committed it.
  * `next` is called only when every row of the previous table is acked.
+ *
+ * The snapshot locks the source's tables. So it ends before the last table is committed, and as soon as a sink waits for a
+ * lock after its table was read. The remaining tables then stay pending, and get another snapshot.
  */
 export class MirrorCopy {
   private readonly reader: SnapshotReader;
@@ -20,6 +25,8 @@ export class MirrorCopy {
   private readonly context: MirrorContext;
   private current: MirrorTable | undefined;
   private rows = 0;
+  private cancelLockPoll: () => void = () => {};
+  private isClosed = false;
   private progress: { readonly reason: string | undefined; readonly rows: () => number } | undefined;
   /** The names of the tables that are complete. */
   readonly copied: string[] = [];
@@ -33,21 +40,47 @@ export class MirrorCopy {
 
   /** Commits the current table. Returns the rows of the next one, or `undefined` after the last. */
   async next(): Promise<SnapshotConsumer | undefined> {
+    if (this.remaining.length === 0) await this.close();
     if (this.current) await this.commit(this.current);
+    this.cancelLockPoll();
     this.progress = undefined;
     this.current = this.remaining.shift();
-    return this.current && this.begin(this.current);
+    try {
+      return this.current && (await this.begin(this.current));
+    } finally {
+      // Usually `begin` has stored the completion of the previous table together with its own start.
+      await this.state.save();
+    }
+  }
+
+  /** Returns the table with this name, as the snapshot has it, if it is being copied. */
+  copying(name: string): MirrorTable | undefined {
+    return this.current && sourceTableName(this.current) === name ? this.current : undefined;
   }
 
   /** Returns `undefined` unless the table is being copied. */
   progressOf(name: string): { readonly copiedRows: number; readonly reason: string | undefined } | undefined {
-    if (!this.current || sourceTableName(this.current) !== name) return undefined;
+    if (!this.copying(name)) return undefined;
     return { copiedRows: this.progress?.rows() ?? 0, reason: this.progress?.reason };
   }
 
   /** Ends the snapshot, and interrupts a table that is being read. */
   close(): Promise<void> {
+    this.isClosed = true;
+    this.remaining.length = 0;
+    this.cancelLockPoll();
     return this.reader.close();
+  }
+
+  private pollLockWaits(): void {
+    const { context } = this;
+    if (this.isClosed) return;
+
+    this.cancelLockPoll = context.clock.timer(LOCK_POLL_MS, () => {
+      const isBlocked = [...TABLE_SINKS.of(context)].some(({ database }) => database.lockWait?.() !== undefined);
+      if (isBlocked) void this.close();
+      else this.pollLockWaits();
+    });
   }
 
   private async begin(table: MirrorTable): Promise<SnapshotConsumer> {
@@ -63,7 +96,12 @@ export class MirrorCopy {
     state.invalidate(table, "its copy was interrupted");
     await state.save();
     const consumer = new SnapshotConsumer({
-      reader: { ...reader, fields: { ...reader.fields, partition: new CopyPartition() }, close: async () => {} },
+      reader: {
+        ...reader,
+        fields: { ...reader.fields, partition: new CopyPartition() },
+        read: (scan, output) => reader.read(scan, output).then(() => this.pollLockWaits()),
+        close: async () => {},
+      },
       scans: [{ ...table, truncate }],
       rows: this.rows,
       clock: context.clock,
@@ -80,7 +118,6 @@ export class MirrorCopy {
     const { reader, state, context } = this;
     for (const target of mirrorTargets(context)) await target.commitCopy();
     state.complete(table, reader.position, reader.upperBound);
-    await state.save();
     this.copied.push(sourceTableName(table));
   }
 }

@@ -89,6 +89,8 @@ export interface ConnectSettings {
   readonly testBeforeAcquire: boolean;
   /** Apply `IDLE_LEASE_SECONDS` to every transaction. */
   readonly holdsLeases?: boolean;
+  /** The connections read a source: they get the session settings of readers, and their lock waits are not reported. */
+  readonly isReader?: boolean;
   /** An application writes to the database too, possibly from this process. */
   readonly isOutbox?: boolean;
   /** Create a missing database file, unless the URL sets a mode. */
@@ -124,6 +126,13 @@ export interface SqlDatabase {
   describe(table: TableName, signal?: AbortSignal): Promise<TableInfo | undefined>;
   /** Returns `undefined` if there is no such table or view. Cheaper than `describe`. */
   traits(table: TableName): Promise<TableTraits | undefined>;
+  /** Whether there is such a table or view. Cheaper than `traits`. */
+  exists(table: TableName): Promise<boolean>;
+  /**
+   * Returns a string for each table, even a missing one, that changes when its `describe` or `traits` would. The number
+   * of queries does not depend on the number of tables.
+   */
+  schemaVersions(tables: readonly TableName[], signal?: AbortSignal): Promise<readonly string[]>;
   /** Creates the queue table of `auto_create_table` unless it exists. */
   createQueueTable(table: TableName): Promise<void>;
   /** Creates a schema unless it exists, and returns whether it did. Absent if the database has no schemas. */
@@ -150,6 +159,8 @@ export interface SqlDatabase {
   transaction<T>(work: (execute: SqlDatabase["execute"]) => Promise<T>): Promise<T>;
   /** Replaces this package's checkpoint and state tables in a dialect that needs other statements. */
   readonly stateTables?: StateTables;
+  /** Describes a statement of this pool or its reserved connections that waits for a lock, and the session that blocks it. */
+  lockWait?(): string | undefined;
   /** Returns a view whose operations can share a transaction. It does not count toward `maxConnections`. */
   reserve(signal: AbortSignal): Promise<SqlConnection>;
   close(): Promise<void>;

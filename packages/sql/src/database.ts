@@ -20,6 +20,7 @@ export function settingsOf(config: SqlxConfig, side: Side): ConnectSettings {
     maxLifetimeMs: config.max_lifetime_ms ?? 1_800_000,
     testBeforeAcquire: config.test_before_acquire ?? false,
     isOutbox: config.outbox_order != null,
+    isReader: side === "input",
     create: side === "output",
   };
 }
@@ -80,6 +81,8 @@ export function toDescription(table: TableInfo, system: Dialect, name?: string):
       })),
     ...(table.columns.some(({ neutral }) => !neutral) && { fields: table.columns.map(({ name }) => name) }),
     primaryKey: table.primaryKey ?? [],
+    // A part that is an expression or a prefix has no name.
+    uniqueKeys: table.uniqueKeys.filter((key) => !key.includes("") && key.join() !== table.primaryKey?.join()),
   };
 }
 

@@ -2,6 +2,7 @@ import type { Socket } from "node:net";
 import { INSPECTION_TIMEOUT_MS, type RequestState, transferredBytes, Watchdog } from "@mqb/net";
 import { type Clock, describeError, sleep, systemClock } from "@mqb/sdk";
 import type { ConnectContext } from "./contract.ts";
+import { type HeldLocks, LockWatch } from "./locks.ts";
 
 /** How long a connection may take to close gracefully. */
 const CLOSE_TIMEOUT_MS = 1000;
@@ -17,6 +18,10 @@ export interface ServerSession {
   state(query: RowQuery): Promise<RequestState>;
   /** Ends this session, and never another one that has its id. Returns whether it still existed. */
   terminate(query: RowQuery): Promise<boolean>;
+  /** Describes the session for whose lock this one waits. The result contains no statement, which could have row values. */
+  blocker?(query: RowQuery): Promise<string | undefined>;
+  /** Describes a session that waits for a lock of this one, unless this one is executing. */
+  waiter?(query: RowQuery, held: HeldLocks): Promise<string | undefined>;
 }
 
 /** The dialect-specific access to one server. */
@@ -32,13 +37,16 @@ export interface WatchedConnection {
   readonly socket: Socket;
   readonly session: ServerSession;
   /** Whether a request awaits its response. */
-  isWaiting(): boolean;
+  readonly isWaiting: () => boolean;
+  /** Report the lock waits of every statement. */
+  readonly isWriter?: boolean;
 }
 
 /** What a connection's owner reports to its monitor. */
 export interface ConnectionWatch {
   /** Whether the connection is idle in a pool. Initially false. */
   isIdle: boolean;
+  readonly locks: LockWatch;
   /** Call it before closing the connection gracefully. The socket is destroyed if that takes more than a second. */
   closing(): void;
 }
@@ -61,6 +69,7 @@ export class SessionMonitor {
   private readonly log: ConnectContext["log"];
   private readonly clock: Clock;
   private readonly server: Server;
+  private readonly locks = new Set<LockWatch>();
 
   /** @param login Identifies the server and the user. */
   constructor(
@@ -77,6 +86,11 @@ export class SessionMonitor {
     this.server = context.local?.(`@mqb/sql sessions of ${login}`, create) ?? create();
   }
 
+  /** Implements `SqlDatabase.lockWait`. */
+  lockWait(): string | undefined {
+    return [...this.locks].find(({ wait }) => wait !== undefined)?.wait;
+  }
+
   /** Watches a connection until its socket closes. */
   watch(connection: WatchedConnection): ConnectionWatch {
     const { socket, session } = connection;
@@ -89,6 +103,7 @@ export class SessionMonitor {
     };
     const watch: ConnectionWatch = {
       isIdle: false,
+      locks: new LockWatch({ ...connection, driver: this.driver, log: this.log }),
       closing() {
         if (socket.destroyed || closeTimer) return;
         isGraceful = !connection.isWaiting();
@@ -116,10 +131,12 @@ export class SessionMonitor {
       },
     });
     open.set(watch, socket);
+    this.locks.add(watch.locks);
     socket.once("close", () => {
       watchdog.stop();
       clearTimeout(closeTimer);
       open.delete(watch);
+      this.locks.delete(watch.locks);
       if (!isGraceful) abandon();
     });
     return watch;

@@ -17,7 +17,15 @@ import {
   storedCheckpoint,
 } from "@mqb/sdk";
 import type { RawConfig } from "@mqb/sdk/commands";
-import { type OpenPass, parseTypedPosition, type PassStart, TiedCursor, withNullRows } from "@mqb/sdk/tables";
+import {
+  type OpenPass,
+  OverlappingCursor,
+  outputUpserts,
+  parseTypedPosition,
+  type PassStart,
+  TiedCursor,
+  withNullRows,
+} from "@mqb/sdk/tables";
 import { MAX_COUNTED, splitPosition } from "@mqb/sdk/unstable";
 import { type Client, quoteName } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -94,8 +102,6 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
     const mode = config.cursor_nulls ?? (context.endsAtBacklog && config.last == null ? "auto" : "skip");
     if (type.nullable && mode === "skip" && config.cursor_nulls == null)
       log.warn(`rows of ${target} whose cursor column "${name}" is NULL are not read; set cursor_nulls`);
-    if (type.name.startsWith("Date"))
-      log.warn(`rows that are added to ${target} with a "${name}" before the cursor's position are not read`);
     const rowsFrom = rowRange(name, { type, selection });
     const greatest = async (condition: string): Promise<string | undefined> => {
       const query = `SELECT ${column} FROM ${selection.from} WHERE ${column} ${condition} ORDER BY ${column} DESC LIMIT 1`;
@@ -144,11 +150,18 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
       };
     };
     // ClickHouse has no unique constraints.
-    const tied = new TiedCursor(openPass, context);
+    const loadPasses = once(async () => {
+      const isReadAgain = isStored || !context.draining;
+      if (type.name.startsWith("DateTime") && isReadAgain && (await outputUpserts(context)))
+        return new OverlappingCursor(openPass, context);
+      if (type.name.startsWith("Date"))
+        log.warn(`rows that are added to ${target} with a "${name}" before the cursor's position are not read`);
+      return new TiedCursor(openPass, context);
+    });
     const ordered: CursorReader = {
       intervalMs: config.polling_interval_ms ?? undefined,
       maxIntervalMs: config.max_polling_interval_ms ?? undefined,
-      read: async (after, max, signal) => tied.read(after ?? (await loadTail()), max, signal),
+      read: async (after, max, signal) => (await loadPasses()).read(after ?? (await loadTail()), max, signal),
       describe: async () => [
         { columns: (await loadConverter()).columns, primaryKey: selection.primaryKey, layout: selection.layout },
       ],

@@ -13,7 +13,7 @@ import {
   templateParts,
   type Writer,
 } from "@mqb/sdk";
-import { changeMode } from "@mqb/sdk/tables";
+import { changeMode, declareUpserts } from "@mqb/sdk/tables";
 import type { Api, WriteKind } from "./api.ts";
 import { Converter, type Write } from "./convert.ts";
 import { BulkActions } from "./elasticsearch.ts";
@@ -31,13 +31,14 @@ interface Entry {
 
 /** The assumed size of the fields that are copied from a stored document. It bounds the documents that are read at once. */
 const STORED_BYTES = 65_536;
-/** The action line of Elasticsearch, without its id. */
-const ACTION_BYTES = 64;
+/** The action line of Elasticsearch, without its id and routing. It also fits the id of an event in a data stream. */
+const ACTION_BYTES = 80;
 
 /** Upserts and deletes documents in the order of the messages. */
 export const sink: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Entry>({
   capabilities: ({ upsert, product, apply_changes }, context) => ({
     appliesChanges: changeMode(apply_changes, context) === "apply",
+    completesUpdates: changeMode(apply_changes, context) === "apply" && product?.documentPath !== undefined,
     confirms: !product?.unconfirmed,
     ordered: true,
     keepsOrder: upsert ? "replaces documents by id" : undefined,
@@ -51,6 +52,11 @@ export const sink: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Entry>({
   hints: ({ product }) => ({ defaultBatchSize: product?.batchSize }),
   async open(context) {
     await requireCodec(context.config.compression);
+    declareUpserts(context, async () => {
+      const { product } = context.config;
+      if (product?.idField) return !product.idField.includes("${metadata:");
+      return product !== undefined && Boolean((await context.describeInput())[0]?.primaryKey?.length);
+    });
     return new BulkWriter(context);
   },
 });
@@ -82,7 +88,7 @@ class BulkWriter implements Writer<Entry> {
       this.mappings = new Mappings(context);
       this.actions = new BulkActions(context, (writes, signal) => this.post(writes, signal));
     }
-    this.converter = new Converter(context, this.mappings);
+    this.converter = new Converter(context, this.mappings, this.actions);
     this.stored = new StoredDocuments(context);
     const format = remove?.line != null && remove.envelope == null ? "ndjson" : "json_array";
     this.framings = {
@@ -125,7 +131,7 @@ class BulkWriter implements Writer<Entry> {
   }
 
   sizeOf({ write }: Entry): number {
-    const action = this.actions ? ACTION_BYTES + (write.id?.length ?? 0) : 0;
+    const action = this.actions ? ACTION_BYTES + (write.id?.length ?? 0) + (write.routing?.length ?? 0) : 0;
     return sizeOf(write) + 1 + action + (write.keep ? STORED_BYTES : 0);
   }
 

@@ -7,7 +7,8 @@ import {
   type TableName,
   type TablePurpose,
 } from "@mqb/sql";
-import { describe as describeTable, type MysqlTable, nameOf, uniqueKeys } from "./catalog.ts";
+import { describe as describeTable, exists, type MysqlTable, nameOf, uniqueKeys } from "./catalog.ts";
+import { untilLocked, withLockTimeout } from "./client/locks.ts";
 import type { Connections } from "./client/pool.ts";
 import { reserve } from "./client/reserve.ts";
 import { mysqlType } from "./column-types.ts";
@@ -16,6 +17,7 @@ import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
+import { schemaVersions } from "./sink/schema-versions.ts";
 import { execute } from "./sink/statement.ts";
 import { traitsOf } from "./sink/traits.ts";
 import { openOutbox } from "./source/outbox.ts";
@@ -35,6 +37,8 @@ export function mysqlDatabase(pool: Connections): SqlDatabase {
     target: pool.target,
     describe,
     traits: (table) => pool.use((session) => traitsOf(session, table)),
+    exists: (table) => pool.use((session) => exists(session, table)),
+    schemaVersions: (tables, signal) => pool.use((session) => schemaVersions(session, tables), signal),
     async createQueueTable(table) {
       const index = quoteName(`idx_${table.table}_locked_until`.slice(0, 64));
       const columns = `id BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY, payload LONGBLOB NOT NULL, locked_until DATETIME(6), created_at DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6), KEY ${index} (locked_until)`;
@@ -64,7 +68,7 @@ export function mysqlDatabase(pool: Connections): SqlDatabase {
     queue: async (table) => openQueue(pool, await existing(table)),
     execute: (sql, values, signal) =>
       commitsImplicitly(sql)
-        ? pool.define((session) => execute(session, sql, values, pool.target))
+        ? pool.define((session) => untilLocked(session, () => execute(session, sql, values, pool.target)))
         : pool.use((session) => execute(session, sql, values, pool.target), signal),
     transaction: (work) =>
       pool.transaction((session) => work((sql, values) => execute(session, sql, values, pool.target))),
@@ -72,6 +76,7 @@ export function mysqlDatabase(pool: Connections): SqlDatabase {
       positions: (table, onCreate) => new PositionTable(pool, table, onCreate),
       store: (kept, table, clock) => new RowStore(database, LAYOUTS[kept], table, clock),
     },
+    lockWait: () => pool.lockWait(),
     reserve: async () => reserve(pool.single(), mysqlDatabase),
     close: () => pool.close(),
   };
@@ -114,17 +119,12 @@ function schemaDialect(pool: Connections, isMariaDb: boolean): SchemaDialect {
     async changeType(table, column, type) {
       // MySQL converts only text to JSON.
       for (const step of type === "json" ? ["longtext", type] : [type])
-        await pool.define((session) => session.query(`ALTER TABLE ${table} MODIFY ${quoteName(column)} ${step}`));
+        await pool.define((session) =>
+          untilLocked(session, () => session.query(`ALTER TABLE ${table} MODIFY ${quoteName(column)} ${step}`)),
+        );
     },
     async alterWithin(sql, seconds) {
-      await pool.define(async (session) => {
-        await session.query(`SET lock_wait_timeout = ${seconds}`);
-        try {
-          await session.query(sql);
-        } finally {
-          await session.query("SET lock_wait_timeout = DEFAULT");
-        }
-      });
+      await pool.define((session) => withLockTimeout(session, seconds, () => session.query(sql)));
     },
   };
 }

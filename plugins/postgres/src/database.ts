@@ -9,16 +9,18 @@ import {
   type TableName,
 } from "@mqb/sql";
 import type pg from "pg";
-import { describe as describeTable } from "./catalog.ts";
+import { describe as describeTable, resolve } from "./catalog.ts";
 import { copyIn } from "./client/copy.ts";
 import type { Connections } from "./client/pool.ts";
 import { execute, raw } from "./client/query.ts";
+import { alter, locksTable } from "./client/ddl.ts";
 import { reserve } from "./client/reserve.ts";
 import { postgresType } from "./column-types.ts";
 import { copyInto, prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
+import { schemaVersions } from "./sink/schema-versions.ts";
 import { traitsOf } from "./sink/traits.ts";
 import { openOutbox } from "./source/outbox.ts";
 import { preparePages, prepareScan } from "./source/pages.ts";
@@ -38,6 +40,8 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
     target: pool.target,
     describe,
     traits: (table) => pool.use((client) => traitsOf(client, table)),
+    exists: async (table) => (await pool.use((client) => resolve(client, table))) !== undefined,
+    schemaVersions: (tables, signal) => pool.use((client) => schemaVersions(client, tables), signal),
     async createQueueTable(table) {
       if (await describe(table)) return;
       const name = [table.schema, table.table]
@@ -77,7 +81,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       async changeType(table, column, type) {
         const name = quoteIdentifier(column);
         const using = type === "jsonb" ? ` USING to_jsonb(${name})` : "";
-        await pool.use((client) => client.query(`ALTER TABLE ${table} ALTER ${name} TYPE ${type}${using}`));
+        await alter(pool, `ALTER TABLE ${table} ALTER ${name} TYPE ${type}${using}`);
       },
       async alterWithin(sql, seconds) {
         await pool.transaction(async (client) => {
@@ -109,6 +113,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       return select === undefined ? openQueue(pool, info) : openSelectedQueue(pool, info, select);
     },
     execute(sql, values, signal) {
+      if (values.length === 0 && locksTable(sql)) return alter(pool, sql, signal).then(() => []);
       // The statement may write the lease in a checkpoint table.
       if (!/^CREATE /.test(sql)) return pool.use((client) => execute(client, sql, values), signal, IDLE_LEASE_SECONDS);
       return pool.transaction(async (client) => {
@@ -118,6 +123,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
     },
     supportsArrays: true,
     transaction: (work) => pool.transaction((client) => work((sql, values) => execute(client, sql, values))),
+    lockWait: () => pool.lockWait(),
     reserve: async () => reserve(pool.single(), postgresDatabase),
     close: () => pool.close(),
   };

@@ -295,9 +295,11 @@ export class RouteRun {
     const ends = this.connection?.status() ?? { inFlight: NO_LOAD };
     const unhealthyEnd = [ends.input, ends.output].find((end) => end?.healthy === false);
     const retried = this.settings.retries.problem;
-    const problem = this.hasEnded
-      ? undefined
-      : (retried?.error ?? this.connection?.problem ?? this.settings.health.problem);
+    let overdue = this.connection?.problem;
+    // The sink may know why its send is pending.
+    if (overdue !== undefined && ends.output?.healthy === false && ends.output.error)
+      overdue += `: ${ends.output.error}`;
+    const problem = this.hasEnded ? undefined : (retried?.error ?? overdue ?? this.settings.health.problem);
     const error =
       this.lastError ?? problem ?? this.connection?.lastError ?? unhealthyEnd?.error ?? this.drops.lastCause;
     const errorCode = codeOf(error);

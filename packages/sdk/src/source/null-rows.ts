@@ -44,7 +44,7 @@ const BEGINNING = "";
 const UPSERTS = routeKey<UpsertDeclaration>("@mqb/sdk upserts", () => ({}));
 
 /**
- * Called by a sink when it opens, so that `cursor_nulls: auto` can deliver rows repeatedly. It has no effect for a nested sink.
+ * Called by a sink when it opens, so that a cursor can deliver rows repeatedly. It has no effect for a nested sink.
  * @param upserts Whether a row that is written again replaces itself. It may call `describeInput`.
  */
 export function declareUpserts(
@@ -52,6 +52,12 @@ export function declareUpserts(
   upserts: () => Promise<boolean>,
 ): void {
   if (context.path === "output") UPSERTS.of(context).current = { upserts, signal: context.signal };
+}
+
+/** Whether the route's sink has declared that it upserts. Call it at the first read, when the sink is open. */
+export async function outputUpserts(context: Pick<OpenContext, "local" | "route">): Promise<boolean> {
+  const { current } = UPSERTS.of(context);
+  return current !== undefined && !current.signal.aborted && (await current.upserts());
 }
 
 /** Implements `cursor_nulls`. `read` rejects with a `config` error if such rows exist and must not be delivered. */
@@ -132,7 +138,7 @@ class NullRowReader {
     this.startedAt = this.context.clock.monotonic();
     if (!(await rows.exist(signal))) return;
     if (rows.mode === "fail") throw this.unreadable("cursor_nulls is fail");
-    if (rows.mode === "auto" && rows.isResumed && !(await this.outputUpserts()))
+    if (rows.mode === "auto" && rows.isResumed && !(await outputUpserts(this.context)))
       throw this.unreadable("reading them in every run could duplicate them in the target");
     signal.throwIfAborted();
     const { readable, writable } = new TransformStream<ScanPage, ScanPage>();
@@ -144,11 +150,6 @@ class NullRowReader {
       .catch((error: unknown) => writer.abort(error))
       .catch(() => {});
     this.pass = { pages: readable.getReader(), stop, running, seen: new Map(), page: undefined, nextRow: 0 };
-  }
-
-  private async outputUpserts(): Promise<boolean> {
-    const { current } = UPSERTS.of(this.context);
-    return current !== undefined && !current.signal.aborted && (await current.upserts());
   }
 
   private async next(pass: Pass, max: number): Promise<MessageBatch | undefined> {

@@ -45,9 +45,9 @@ interface Rereading {
   isAtStart: boolean;
 }
 
-const MAX_LISTED = 512;
+export const MAX_LISTED = 512;
 const HASH_HEX_DIGITS = 12;
-const HASH_RANGE = 16 ** HASH_HEX_DIGITS;
+export const HASH_RANGE = 16 ** HASH_HEX_DIGITS;
 /** Limits the load of polling a value that many rows share. */
 const POLL_DELAY_MS_PER_ROW = 0.1;
 const NO_ROWS: RowSet = { count: 0, sum: 0, hashes: [] };
@@ -166,7 +166,7 @@ export class TiedCursor {
   }
 }
 
-function hashOf(batch: MessageBatch, index: number): number {
+export function hashOf(batch: MessageBatch, index: number): number {
   return Number.parseInt(hash("sha256", batch.payload(index)).slice(0, HASH_HEX_DIGITS), 16);
 }
 

@@ -2,7 +2,7 @@ import { changedTable, INSERT, RowIndexer, type SnapshotOutput, type SnapshotRea
 import { compileFields, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { sourceTableName, valueOptionsOf } from "@mqb/sql";
-import { describe, type MysqlTable } from "../catalog.ts";
+import { describe, type MysqlTable, nameOf } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { selectInOrder, selectList } from "../source/pages.ts";
 import { JsonRows } from "../values/json-rows.ts";
@@ -22,10 +22,7 @@ const PAGE_BYTES = 128 * 1024;
 export async function beginSnapshot(session: Session, signal: AbortSignal): Promise<LogEnd> {
   const before = await committedEnd(session, signal);
   // A slow sink must not end the snapshot.
-  const timeouts = session.isMariaDb
-    ? "idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, max_statement_time = 0"
-    : "max_execution_time = 0";
-  await session.query(`SET wait_timeout = ${ONE_YEAR_SECS}, net_write_timeout = ${ONE_YEAR_SECS}, ${timeouts}`);
+  await session.query(`SET wait_timeout = ${ONE_YEAR_SECS}`);
   await session.query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
   await session.query("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY");
   if (!session.isMariaDb) return before;
@@ -38,10 +35,12 @@ export async function beginSnapshot(session: Session, signal: AbortSignal): Prom
 /**
  * Holds a session with a snapshot until the reader is closed.
  * @param begin Begins the transaction, and returns the position of its rows.
+ * @param locked The quoted tables that `begin` locks. Every table that is read is added.
  */
 export function openSnapshot(
   resources: Resources,
   begin: (session: Session) => Promise<LogEnd>,
+  locked = new Set<string>(),
 ): Promise<{ readonly reader: SnapshotReader; readonly start: LogEnd }> {
   const { config, target } = resources;
   const isMirror = resources.consume === "mirror";
@@ -55,12 +54,16 @@ export function openSnapshot(
           throw error;
         });
         const scanner = new TableScanner(resources, session, isMirror);
+        const stopYielding = session.locks.yieldToWaiters({ tables: () => locked, inTransaction: true });
         await new Promise<void>((release) => {
           const reader: SnapshotReader = {
             position: start.position,
             fields: resources.fieldOptions(metadataNames(start.base)),
             status: { target, details: { source } },
-            read: (scan, output) => scanner.read(scan, output),
+            read(scan, output) {
+              locked.add(nameOf({ ...scan, written: scan.table }));
+              return scanner.read(scan, output);
+            },
             resumeKey: (table, payload) => scanner.resumeKey(sourceTableName(table), payload),
             classify: (error) => classifyCdcError(error, target, formatPosition(start.base, start.position)),
             close() {
@@ -70,6 +73,7 @@ export function openSnapshot(
           };
           resolve({ reader, start });
         });
+        stopYielding();
         if (scanner.isReading || session.lost) discard(session);
         else await session.query("ROLLBACK").catch(() => discard(session));
       })

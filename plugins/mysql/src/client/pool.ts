@@ -34,7 +34,7 @@ type Limits = Pick<
 /** A pool, or a reserved connection whose operations join its open transaction. */
 export type Connections = Pick<
   MysqlPool,
-  "target" | "use" | "transaction" | "inTransaction" | "define" | "single" | "close"
+  "target" | "use" | "transaction" | "inTransaction" | "define" | "single" | "lockWait" | "close"
 >;
 
 /**
@@ -46,6 +46,7 @@ export class MysqlPool {
   readonly target: string;
   private readonly limits: Limits;
   private readonly open: () => Promise<Session>;
+  private readonly monitor: SessionMonitor;
   private readonly idle = new Map<Session, NodeJS.Timeout>();
   private readonly used = new Set<Session>();
   /** Notified when a connection or its capacity becomes free. Callers wake in the order in which they began to wait. */
@@ -53,8 +54,9 @@ export class MysqlPool {
   private size = 0;
   private closing: Promise<void> | undefined;
 
-  private constructor(open: () => Promise<Session>, target: string, limits: Limits) {
+  private constructor(open: () => Promise<Session>, monitor: SessionMonitor, target: string, limits: Limits) {
     this.open = open;
+    this.monitor = monitor;
     this.target = target;
     this.limits = limits;
   }
@@ -71,11 +73,11 @@ export class MysqlPool {
       const login = JSON.stringify([target, options.user]);
       const monitor = new SessionMonitor(driver, login, settings.responseTimeoutMs, context);
       const pool = settings.holdsLeases
-        ? new MysqlPool(() => Session.open(options, monitor, IDLE_LEASE_SECONDS), target, {
+        ? new MysqlPool(() => Session.open(options, monitor, { idleSeconds: IDLE_LEASE_SECONDS }), monitor, target, {
             ...settings,
             idleTimeoutMs: LEASE_IDLE_MS,
           })
-        : new MysqlPool(() => Session.open(options, monitor), target, settings);
+        : new MysqlPool(() => Session.open(options, monitor, settings), monitor, target, settings);
       try {
         await pool.openInitial(context.signal);
         return pool;
@@ -150,12 +152,16 @@ export class MysqlPool {
    */
   single(): MysqlPool {
     const idleTimeoutMs = Math.min(this.limits.idleTimeoutMs, (IDLE_TRANSACTION_SECONDS * 1000) / 2);
-    return new MysqlPool(this.open, this.target, {
+    return new MysqlPool(this.open, this.monitor, this.target, {
       ...this.limits,
       minConnections: 0,
       maxConnections: 1,
       idleTimeoutMs,
     });
+  }
+
+  lockWait(): string | undefined {
+    return this.monitor.lockWait();
   }
 
   close(): Promise<void> {

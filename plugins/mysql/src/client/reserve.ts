@@ -4,8 +4,11 @@ import { classify } from "./classify.ts";
 import type { Connections, MysqlPool } from "./pool.ts";
 import type { Session } from "./session.ts";
 
-/** MySQL has no timeout for idle transactions alone. A transaction of `begin` gets the server's default. */
-const TIMEOUTS = { short: String(IDLE_TRANSACTION_SECONDS), long: "DEFAULT" };
+/** MySQL has no timeout for idle transactions alone. A transaction of `begin` gets at least the usual default of 8 hours. */
+const TIMEOUTS = {
+  short: String(IDLE_TRANSACTION_SECONDS),
+  long: "CAST(GREATEST(@@GLOBAL.wait_timeout, 28800) AS UNSIGNED)",
+};
 
 /**
  * Implements `SqlDatabase.reserve`.
@@ -18,8 +21,11 @@ export function reserve(pool: MysqlPool, databaseOn: (connections: Connections) 
   const configure = async (session: Session, timeout: string): Promise<void> => {
     const settings = `SET SESSION wait_timeout = ${timeout}${isReplica ? ", foreign_key_checks = 0" : ""}`;
     if (applied.get(session) === settings) return;
-    // Avoids gap locks, which would block unrelated writers.
-    if (!applied.has(session)) await session.query("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
+    if (!applied.has(session)) {
+      // Avoids gap locks, which would block unrelated writers.
+      await session.query("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
+      await session.disableTimeouts();
+    }
     await session.query(settings);
     applied.set(session, settings);
   };
@@ -60,6 +66,7 @@ export function reserve(pool: MysqlPool, databaseOn: (connections: Connections) 
     inTransaction: (session, work) => (session === joined ? work(session) : pool.inTransaction(session, work)),
     define: (work) => reservation.runOutside("a statement that commits implicitly", () => pool.use(configured(work))),
     single: () => pool.single(),
+    lockWait: () => pool.lockWait(),
     close: () => reservation.close(),
   };
   return reservation.connection(

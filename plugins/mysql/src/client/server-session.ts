@@ -1,4 +1,5 @@
 import type { RowQuery, ServerSession } from "@mqb/sql";
+import { findBlocker, isAwaited } from "./locks.ts";
 
 const UNKNOWN_THREAD = 1094;
 const SERVER = "CONCAT(@@hostname, ':', @@port, ':', @@server_id)";
@@ -36,6 +37,16 @@ export async function identifySession(query: RowQuery): Promise<ServerSession> {
     return { isSameServer, exists, executes: exists && executes === "1", otherReadOnly };
   };
   return {
+    blocker: async (other) => ((await inspect(other)).executes ? findBlocker(other, Number(id)) : undefined),
+    async waiter(other, { tables, inTransaction }) {
+      const { exists, executes } = await inspect(other);
+      if (!exists || executes) return undefined;
+
+      // The rest of a result may be in the network's buffers, and then its locks are already released.
+      const isRunning = `SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = ${Number(id)} AND COMMAND <> 'Sleep'`;
+      if (!inTransaction && !(await other(isRunning))) return undefined;
+      return (await isAwaited(other, tables())) ? "another session" : undefined;
+    },
     async state(other) {
       const { isSameServer, executes, otherReadOnly } = await inspect(other);
       if (executes) return "executing";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { onAbort } from "@mqb/sdk";
-import type { ConnectionWatch, RowQuery, SessionMonitor } from "@mqb/sql";
+import type { ConnectionWatch, LockWatch, RowQuery, SessionMonitor } from "@mqb/sql";
 import type { Connection, ConnectionOptions } from "mysql2";
 import { type Dump, type PacketSink, startDump } from "./dump.ts";
 import { encodeRows, type RowSink } from "./raw-rows.ts";
@@ -18,6 +18,14 @@ const SESSION = [
   // No value is truncated, clamped or padded, '' is not NULL, and 0 is a valid id. mq-bridge sets PIPES_AS_CONCAT.
   "@@SESSION.sql_mode = CONCAT(REPLACE(REPLACE(@@SESSION.sql_mode, 'EMPTY_STRING_IS_NULL', ''), 'PAD_CHAR_TO_FULL_LENGTH', ''), ',STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION,NO_AUTO_VALUE_ON_ZERO,PIPES_AS_CONCAT')",
 ].join(", ");
+
+const ONE_YEAR_SECS = 31_536_000;
+
+interface SessionSetup {
+  readonly isReader?: boolean | undefined;
+  /** Makes the server close the connection, and so release its locks, if it is idle for this long. */
+  readonly idleSeconds?: number;
+}
 
 /** A value of a result: text, bytes, or null. */
 export type Cell = string | Buffer | null;
@@ -71,8 +79,8 @@ export class Session {
     });
   }
 
-  /** @param idleSeconds Makes the server close the connection, and so release its locks, if it is idle for this long. */
-  static async open(options: ConnectionOptions, monitor: SessionMonitor, idleSeconds?: number): Promise<Session> {
+  static async open(options: ConnectionOptions, monitor: SessionMonitor, setup: SessionSetup): Promise<Session> {
+    const { isReader, idleSeconds } = setup;
     const session = await Session.connect(options);
     const timer = setTimeout(() => session.destroy(), options.connectTimeout);
     try {
@@ -80,11 +88,13 @@ export class Session {
       const [maxPacket, version] = (await session.firstRow("SELECT @@max_allowed_packet, VERSION()"))!;
       session.maxPacket = Number(maxPacket);
       session.isMariaDb = /mariadb/i.test(String(version));
+      if (isReader) await session.disableTimeouts();
       await monitor.terminateAbandoned(session.firstRow);
       session.watch = monitor.watch({
         socket: session.socket,
         session: await identifySession(session.firstRow),
         isWaiting: () => session.pending > 0 && !session.isPaused,
+        isWriter: !isReader,
       });
       return session;
     } catch (error) {
@@ -118,6 +128,18 @@ export class Session {
   }
 
   private readonly firstRow: RowQuery = async (sql) => (await this.query(sql)).rows[0];
+
+  get locks(): LockWatch {
+    return this.watch!.locks;
+  }
+
+  /** For readers and loads: a read lasts as long as its target takes, and a load as long as its source. */
+  async disableTimeouts(): Promise<void> {
+    const timeouts = this.isMariaDb
+      ? "max_statement_time = 0, idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, idle_write_transaction_timeout = 0"
+      : "max_execution_time = 0";
+    await this.query(`SET SESSION net_write_timeout = ${ONE_YEAR_SECS}, ${timeouts}`);
+  }
 
   /** Marks the session as idle in its pool, or as in use. */
   setIdle(isIdle: boolean): void {

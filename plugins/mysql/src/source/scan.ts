@@ -9,8 +9,6 @@ import { selectList } from "./pages.ts";
 
 const PAGE_BYTES = 1024 * 1024;
 const NO_LIMIT = "LIMIT 18446744073709551615";
-/** The server drops a client that does not read for this long, as happens while the sink is unavailable. */
-const WRITE_TIMEOUT_S = 86_400;
 
 /** Streams the result of one statement, so that all rows come from one snapshot. */
 export async function prepareScan(pool: Connections, source: ScanSource): Promise<PreparedScan> {
@@ -29,19 +27,21 @@ export async function prepareScan(pool: Connections, source: ScanSource): Promis
         if (readOnly) await session.query("SET SESSION TRANSACTION READ ONLY");
         let rows = new JsonRows(table.columns, source);
         let pushing: Promise<void> | undefined;
-        await session.query(`SET SESSION net_write_timeout = ${WRITE_TIMEOUT_S}`);
-        await session.rows(sql, {
-          row(bytes, at, end) {
-            rows.row(bytes, at, end);
-            if (rows.size < PAGE_BYTES) return;
-            session.pause();
-            pushing = onPage(rows.slab()).then(
-              () => session.resume(),
-              () => session.destroy(),
-            );
-            rows = new JsonRows(table.columns, source, new GrowingBuffer(1.25 * PAGE_BYTES));
-          },
-        });
+        const stopYielding = session.locks.yieldToWaiters({ tables: () => [table.sql], inTransaction: false });
+        await session
+          .rows(sql, {
+            row(bytes, at, end) {
+              rows.row(bytes, at, end);
+              if (rows.size < PAGE_BYTES) return;
+              session.pause();
+              pushing = onPage(rows.slab()).then(
+                () => session.resume(),
+                () => session.destroy(),
+              );
+              rows = new JsonRows(table.columns, source, new GrowingBuffer(1.25 * PAGE_BYTES));
+            },
+          })
+          .finally(stopYielding);
         await pushing;
         await onPage(rows.slab());
       }, signal),

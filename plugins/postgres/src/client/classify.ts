@@ -33,6 +33,7 @@ export function classify(error: unknown, target: string): MqbError {
   const serverError = error as ServerErrorFields;
   // A missing partition is reported as a check violation.
   if (serverError.routine === "ExecFindPartition") return sqlErrors.ENVIRONMENT(failure, options);
+  if (serverError.routine === "check_enable_rls") return errors.ROW_SECURITY(failure, options);
   if (isInvalidValue(serverError)) return rejectedStatement(failure, options);
   if (ENVIRONMENT.test(code)) return sqlErrors.ENVIRONMENT(failure, options);
   if (INVALID_ROW.test(code)) return rejectedStatement(failure, options);

@@ -3,6 +3,7 @@ import { errors as commonErrors, type MqbError } from "@mqb/sdk";
 import { type ConnectContext, type ConnectSettings, invalidConfig, sqlErrors } from "@mqb/sql";
 import type pg from "pg";
 import { lastRows } from "./query.ts";
+import { type Settings, splitOptions } from "./settings.ts";
 import { transportsTo } from "./tls.ts";
 import { type Parameters, parseAddress } from "./url.ts";
 
@@ -10,31 +11,14 @@ const CONNECT_TIMEOUT_S = 10;
 /** The system default is two hours. */
 const KEEPALIVE_IDLE_S = 10;
 
-/** Fixes the text format of values, whatever the defaults of the database or role are. */
-export const SESSION_SETTINGS: Readonly<Record<string, string>> = {
-  timezone: "UTC",
-  datestyle: "ISO,MDY",
-  intervalstyle: "postgres",
-  bytea_output: "hex",
-  extra_float_digits: "1",
-  standard_conforming_strings: "on",
-  array_nulls: "on",
-  xmloption: "content",
-};
-
-/** A `LOCAL` setting ends with its transaction, so it is safe on a server connection that a pooler shares. */
-export function setStatements(scope: "SESSION" | "LOCAL", settings = SESSION_SETTINGS): string {
-  return Object.entries(settings)
-    .map(([name, value]) => `SET ${scope} ${name} = '${value}'`)
-    .join("; ");
-}
-
 type Role = Exclude<Parameters["target_session_attrs"], "prefer-standby" | undefined>;
 
 /** One way to reach one host. */
 export interface Candidate {
   readonly config: pg.ClientConfig & { readonly enableChannelBinding: boolean };
   readonly role: Role;
+  /** See `splitOptions`. */
+  readonly overrides: Settings;
   readonly requiresChannelBinding: boolean;
   /** 0 disables the timeout. */
   readonly timeoutMs: number;
@@ -51,7 +35,8 @@ export async function candidatesOf(
   const address = parseAddress(settings.url);
   if (typeof address === "string") throw invalidConfig(`url: ${address}`);
   const { parameters } = address;
-  const { options, channel_binding: binding = "disable", target_session_attrs: wanted = "any" } = parameters;
+  const { options, overrides } = splitOptions(parameters.options);
+  const { channel_binding: binding = "disable", target_session_attrs: wanted = "any" } = parameters;
   const user = settings.username ?? address.username;
   const password = settings.password ?? address.password;
   const common = {
@@ -78,7 +63,7 @@ export async function candidatesOf(
   const roles: Role[] = wanted === "prefer-standby" ? ["standby", "any"] : [wanted];
   return roles.flatMap((role) =>
     hosts.map((configs) =>
-      configs.map((config) => ({ config, role, timeoutMs, requiresChannelBinding: binding === "require" })),
+      configs.map((config) => ({ config, role, overrides, timeoutMs, requiresChannelBinding: binding === "require" })),
     ),
   );
 }

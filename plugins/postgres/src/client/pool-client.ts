@@ -1,14 +1,15 @@
 import type { SessionMonitor } from "@mqb/sql";
 import type pg from "pg";
-import { type Candidate, establish, setStatements } from "./connect.ts";
-import { isBehindPooler } from "./query.ts";
+import { type Candidate, establish } from "./connect.ts";
 import { startSession, watchOf } from "./session.ts";
+import { FORMAT_SETTINGS, READER_SETTINGS } from "./settings.ts";
 
 /** Creates the client class for a pool. Each new client connects to the candidate that `current` returns. */
 export function poolClient(
   Client: typeof pg.Client,
   current: () => Candidate,
   monitorFor: (candidate: Candidate) => SessionMonitor,
+  isReader: boolean,
 ): new () => pg.Client {
   return class extends Client {
     private readonly candidate: Candidate;
@@ -36,8 +37,8 @@ export function poolClient(
     }
 
     private async startSession(): Promise<void> {
-      await startSession(this, this.candidate, monitorFor(this.candidate));
-      if (!isBehindPooler(this)) await this.query(setStatements("SESSION"));
+      const settings = isReader ? READER_SETTINGS : FORMAT_SETTINGS;
+      await startSession(this, this.candidate, monitorFor(this.candidate), { settings, isWriter: !isReader });
     }
   };
 }

@@ -11,32 +11,25 @@ import {
 } from "@mqb/sql";
 import type pg from "pg";
 import { classify } from "./classify.ts";
-import {
-  type Candidate,
-  type Candidates,
-  candidatesOf,
-  destroyConnection,
-  setStatements,
-  tryCandidates,
-} from "./connect.ts";
+import { type Candidate, type Candidates, candidatesOf, destroyConnection, tryCandidates } from "./connect.ts";
 import { poolClient } from "./pool-client.ts";
-import { isBehindPooler, tagStatementOf } from "./query.ts";
-import { monitorOf, watchOf } from "./session.ts";
+import { isBehindPooler } from "./query.ts";
+import { monitorOf, transactionSetup, watchOf } from "./session.ts";
+import type { Settings } from "./settings.ts";
 import { target as targetOf } from "./url.ts";
 
-/** A pooler may run each transaction on another server connection, so each one carries its settings. */
-const BEGIN_BEHIND_POOLER = `BEGIN; ${setStatements("LOCAL")}`;
-
-/** @param idleSeconds Makes the server end the session, and so release its locks, if the transaction is idle for this long. */
-export function beginStatement(client: pg.ClientBase, idleSeconds?: number): string {
-  const begin = isBehindPooler(client) ? `${BEGIN_BEHIND_POOLER}; ${tagStatementOf(client)}` : "BEGIN";
-  return idleSeconds === undefined
-    ? begin
-    : `${begin}; SET LOCAL idle_in_transaction_session_timeout = '${idleSeconds}s'`;
+/**
+ * @param idleSeconds Makes the server end the session, and so release its locks, if the transaction is idle for this long.
+ * @param settings Apply to this transaction only.
+ */
+export function beginStatement(client: pg.ClientBase, idleSeconds?: number, settings?: Settings): string {
+  const statements = ["BEGIN", ...transactionSetup(client, settings)];
+  if (idleSeconds !== undefined) statements.push(`SET LOCAL idle_in_transaction_session_timeout = '${idleSeconds}s'`);
+  return statements.join("; ");
 }
 
 /** A pool, or a reserved connection whose operations join its open transaction. */
-export type Connections = Pick<PostgresPool, "target" | "use" | "transaction" | "single" | "close">;
+export type Connections = Pick<PostgresPool, "target" | "use" | "transaction" | "single" | "lockWait" | "close">;
 
 type MonitorFor = (candidate: Candidate) => SessionMonitor;
 type Driver = Pick<typeof pg, "Client" | "Pool">;
@@ -69,7 +62,7 @@ export class PostgresPool {
     this.candidates = candidates;
     this.current = candidates[0]![0]!;
     this.pool = new driver.Pool({
-      Client: poolClient(driver.Client, () => this.current, monitorFor),
+      Client: poolClient(driver.Client, () => this.current, monitorFor, settings.isReader === true),
       max: settings.maxConnections,
       min: Math.min(settings.minConnections, settings.maxConnections),
       // 0 would disable the timeout.
@@ -125,6 +118,10 @@ export class PostgresPool {
     const pool = new PostgresPool(this.driver, settings, this.candidates, this.monitorFor);
     pool.current = this.current;
     return pool;
+  }
+
+  lockWait(): string | undefined {
+    return this.monitorFor(this.current).lockWait();
   }
 
   close(): Promise<void> {

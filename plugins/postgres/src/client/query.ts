@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import type { SqlValue } from "@mqb/sql";
 import type pg from "pg";
 
@@ -45,6 +46,20 @@ export async function rawRows(
   values: readonly unknown[] = [],
 ): Promise<RawResult["rows"]> {
   return (await raw(client, text, values)).rows;
+}
+
+/** Like `rawRows`, for one of a fixed set of statements. Planning a catalog query takes far longer than running it. */
+export async function preparedRows(
+  client: pg.ClientBase,
+  text: string,
+  values: readonly unknown[],
+): Promise<RawResult["rows"]> {
+  return (await raw(client, text, values, statementName(text))).rows;
+}
+
+/** Derives the name of a prepared statement from its text. */
+export function statementName(sql: string): string {
+  return `mqb_${createHash("sha256").update(sql).digest("hex").slice(0, 24)}`;
 }
 
 /** Implements `SqlDatabase.execute`. */

@@ -3,13 +3,18 @@ import type pg from "pg";
 import { classify } from "./classify.ts";
 import { destroyConnection } from "./connect.ts";
 import { beginStatement, type Connections, type PostgresPool } from "./pool.ts";
-import { execute } from "./query.ts";
+import { execute, isBehindPooler } from "./query.ts";
+import { NO_TIMEOUTS } from "./settings.ts";
 
 const INSUFFICIENT_PRIVILEGE = "42501";
-const AS_REPLICA = "SET LOCAL session_replication_role = replica";
+
+/** Each change of this setting discards the session's cached plans, so a connection that is not shared keeps it. */
+function asReplica(client: pg.ClientBase): string {
+  return `SET ${isBehindPooler(client) ? "LOCAL" : "SESSION"} session_replication_role = replica`;
+}
 
 /**
- * Implements `SqlDatabase.reserve`. All settings are local to a transaction, so it works behind a pooler.
+ * Implements `SqlDatabase.reserve`. Each transaction makes its own settings, so it works behind a pooler.
  * @param pool Has one connection, and is closed with the result.
  */
 export function reserve(pool: PostgresPool, databaseOn: (connections: Connections) => SqlDatabase): SqlConnection {
@@ -20,8 +25,10 @@ export function reserve(pool: PostgresPool, databaseOn: (connections: Connection
     hasTransactionalDdl: true,
     hold: (work, signal) => pool.hold(work, signal),
     begin(client, isShort) {
-      const begin = beginStatement(client, isShort ? IDLE_TRANSACTION_SECONDS : undefined);
-      return client.query(isReplica ? `${begin}; ${AS_REPLICA}` : begin);
+      const begin = isShort
+        ? beginStatement(client, IDLE_TRANSACTION_SECONDS)
+        : beginStatement(client, undefined, NO_TIMEOUTS);
+      return client.query(isReplica ? `${begin}; ${asReplica(client)}` : begin);
     },
     command: (client, sql) => client.query(sql),
     async commit(client) {
@@ -36,8 +43,8 @@ export function reserve(pool: PostgresPool, databaseOn: (connections: Connection
   const joining =
     (method: "use" | "transaction"): Connections["use"] =>
     (work, signal) => {
-      const asReplica: typeof work = (client) => client.query(AS_REPLICA).then(() => work(client));
-      const whenIdle = () => (isReplica ? pool.transaction(asReplica, signal) : pool[method](work, signal));
+      const configured: typeof work = (client) => client.query(asReplica(client)).then(() => work(client));
+      const whenIdle = () => (isReplica ? pool.transaction(configured, signal) : pool[method](work, signal));
       return reservation.run(work, whenIdle, signal);
     };
   const connections: Connections = {
@@ -45,12 +52,13 @@ export function reserve(pool: PostgresPool, databaseOn: (connections: Connection
     use: joining("use"),
     transaction: joining("transaction"),
     single: () => pool.single(),
+    lockWait: () => pool.lockWait(),
     close: () => reservation.close(),
   };
   return reservation.connection(databaseOn(connections), execute, async () => {
     if (isReplica) return;
     await connections.transaction((client) =>
-      client.query(AS_REPLICA).catch((cause: { readonly code?: unknown }) => {
+      client.query(asReplica(client)).catch((cause: { readonly code?: unknown }) => {
         if (cause.code !== INSUFFICIENT_PRIVILEGE) throw cause;
         const reason =
           "the user may not set session_replication_role, which keeps triggers and foreign keys from firing";

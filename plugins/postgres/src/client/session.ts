@@ -4,21 +4,42 @@ import {
   type ConnectContext,
   type ConnectionWatch,
   quoteString,
+  type LockWatch,
   type RowQuery,
   type ServerSession,
   SessionMonitor,
 } from "@mqb/sql";
 import type pg from "pg";
 import { type Candidate, destroyConnection, establish, socketOf } from "./connect.ts";
-import { lastRows } from "./query.ts";
+import { lastRows, tagStatementOf } from "./query.ts";
 import { isSqlState } from "./redact.ts";
+import { type Settings, type SettingsContext, setStatements } from "./settings.ts";
 
 /** Identifies one run of one server. */
 const SERVER_START = "round(extract(epoch FROM pg_postmaster_start_time())::numeric, 3)::text";
-const IDENTITY = `SELECT pg_backend_pid(), extract(epoch FROM now())::numeric, ${SERVER_START}, pg_is_in_recovery()`;
+const IDENTITY = `SELECT pg_backend_pid(), extract(epoch FROM now())::numeric, ${SERVER_START}, pg_is_in_recovery(),
+  current_setting('transaction_timeout', true) IS NOT NULL`;
 const WAITS_FOR_CLIENT = "('ClientRead', 'ClientWrite', 'WalSenderWriteData')";
 /** A role that the URL or the user's settings assume cannot see the sessions of the user. */
 const AS_LOGIN = "SET LOCAL ROLE NONE";
+
+/** Describes the session `a` with the process id `other`. Its start is visible to its own role and to `pg_read_all_stats`. */
+const DESCRIPTION = `CASE other WHEN 0 THEN 'a prepared transaction (see pg_prepared_xacts)' ELSE format('pid %s (%s)', other, concat_ws(', ',
+  'user ' || to_json(a.usename), 'application ' || to_json(nullif(a.application_name, '')),
+  'in a transaction since ' || to_char(a.xact_start AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'))) END`;
+
+interface SessionSetup {
+  readonly settings: Settings;
+  readonly isWriter?: boolean;
+  /** No pooler shares such a session. */
+  readonly isReplication?: boolean;
+}
+
+/** What `startSession` adds to a client. */
+interface StartedClient extends SettingsContext {
+  readonly watch: ConnectionWatch;
+  readonly settings: Settings;
+}
 
 export interface MonitorSetup extends Pick<ConnectContext, "log" | "local" | "clock"> {
   readonly target: string;
@@ -28,6 +49,22 @@ export interface MonitorSetup extends Pick<ConnectContext, "log" | "local" | "cl
 /** The watch of a client whose session has started. */
 export function watchOf(client: pg.ClientBase): ConnectionWatch | undefined {
   return (client as { readonly watch?: ConnectionWatch }).watch;
+}
+
+export function locksOf(client: pg.ClientBase): LockWatch {
+  return (client as unknown as StartedClient).watch.locks;
+}
+
+/**
+ * Returns the statements that must follow BEGIN. A pooler may run each transaction on another server connection, so
+ * there each one carries the settings of the session.
+ * @param extra Settings for this transaction only.
+ */
+export function transactionSetup(client: pg.ClientBase, extra?: Settings): string[] {
+  const started = client as unknown as StartedClient;
+  const tag = tagStatementOf(client);
+  if (tag !== undefined) return [setStatements("LOCAL", { ...started.settings, ...extra }, started), tag];
+  return extra ? [setStatements("LOCAL", extra, started)] : [];
 }
 
 /** Creates the monitor for the connections to one host. */
@@ -43,18 +80,15 @@ export function monitorOf(Client: typeof pg.Client, candidate: Candidate, setup:
   return new SessionMonitor({ target: setup.target, connect, isServerError }, login, setup.timeoutMs, setup);
 }
 
-/**
- * Identifies the session of a new connection and starts watching it.
- * @param isReplication No pooler shares such a session.
- */
+/** Identifies the session of a new connection, starts watching it, and applies its settings. */
 export async function startSession(
   client: pg.Client,
-  { config }: Candidate,
+  { config, overrides }: Candidate,
   monitor: SessionMonitor,
-  isReplication = false,
+  { settings, isWriter = false, isReplication = false }: SessionSetup,
 ): Promise<void> {
   const query = queryOn(client);
-  const [pid, now, serverStart, isStandby] = (await query(IDENTITY).catch((error: unknown) => {
+  const [pid, now, serverStart, isStandby, knowsTimeout] = (await query(IDENTITY).catch((error: unknown) => {
     if (!isServerError(error)) throw error;
     return query("SELECT pg_backend_pid()");
   }))!.map(String);
@@ -75,13 +109,26 @@ export async function startSession(
     socket: socketOf(client),
     session: serverSession(isOwn, isAuthoritative),
     isWaiting: () => internals.readyForQuery === false,
+    isWriter,
   });
-  Object.assign(client, { watch, tagStatement: tag && `SET LOCAL application_name = ${tag}` });
+  const started: StartedClient = { watch, settings, overrides, hasTransactionTimeout: knowsTimeout === "t" };
+  Object.assign(client, started, { tagStatement: tag && `SET LOCAL application_name = ${tag}` });
+  if (!isShared) await client.query(setStatements("SESSION", settings, started));
 }
 
 function serverSession(isOwn: string, isAuthoritative: string): ServerSession {
   const own = `FROM pg_stat_activity WHERE usename = session_user AND ${isOwn}`;
+  const describeOldest = async (query: RowQuery, pids: string): Promise<string | undefined> => {
+    const sessions = `(${pids}) AS others(other) LEFT JOIN pg_stat_activity a ON a.pid = other`;
+    const row = await query(`${AS_LOGIN}; SELECT ${DESCRIPTION} FROM ${sessions} ORDER BY a.xact_start, other LIMIT 1`);
+    return row && String(row[0]);
+  };
+  const paused = `SELECT pid ${own} AND wait_event IN ${WAITS_FOR_CLIENT}`;
   return {
+    blocker: (query) =>
+      describeOldest(query, `SELECT unnest(pg_blocking_pids(pid)) ${own} AND wait_event_type = 'Lock'`),
+    waiter: (query) =>
+      describeOldest(query, `SELECT pid FROM pg_locks WHERE NOT granted AND pg_blocking_pids(pid) && ARRAY(${paused})`),
     async state(query) {
       const isExecuting = `SELECT bool_or(coalesce(wait_event, '') NOT IN ${WAITS_FOR_CLIENT}) ${own}`;
       const [executes, canTell] = (await query(`${AS_LOGIN}; SELECT (${isExecuting}), ${isAuthoritative}`))!;

@@ -22,6 +22,7 @@ import { columnTypes, describeQuery } from "../catalog.ts";
 import { copyOut } from "../client/copy.ts";
 import type { Connections } from "../client/pool.ts";
 import { rawRows } from "../client/query.ts";
+import { locksOf } from "../client/session.ts";
 import { withoutQuotes } from "../convert.ts";
 import { CopyPages, copyColumns } from "../values/copy-pages.ts";
 import { ValueForms } from "../values/forms.ts";
@@ -98,7 +99,9 @@ export async function prepareScan(pool: Connections, source: ScanSource): Promis
   const read = (onChunk: (chunk: Buffer) => Promise<void>, signal: AbortSignal): Promise<void> =>
     pool[readOnly ? "transaction" : "use"](async (client) => {
       if (readOnly) await client.query("SET TRANSACTION READ ONLY");
-      await copyOut(client, copyOf(columns, scanClause(table, source, quoteIdentifier)), target, onChunk);
+      const sql = copyOf(columns, scanClause(table, source, quoteIdentifier));
+      const stopYielding = locksOf(client).yieldToWaiters();
+      await copyOut(client, sql, target, onChunk).finally(stopYielding);
     }, signal);
   const piped = copyColumns(
     table.columns,

@@ -2,13 +2,13 @@ import { kindOf } from "@mqb/sdk";
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import type { Dialect, SchemaDialect, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
+import { DDL_LOCK_TIMEOUT_SECS } from "../../locks.ts";
 import { qualifiedName, type TableName } from "../../table-name.ts";
 import { UNNAMED_COLUMN } from "../column-map.ts";
 import { nameProblem } from "./names.ts";
 
 /** Part of the definition of a table that mqb may redefine, so that it disappears if the user replaces the table. */
 export const OWNER_MARK = "created_by_mqb";
-const LOCK_TIMEOUT_SECS = 5;
 
 export interface TableDefinition extends TableDescription {
   /** Create the table with `OWNER_MARK`. */
@@ -59,7 +59,7 @@ export class TableDdl {
       const sql = `ALTER TABLE ${table} ${clause}`;
       if (!mayBeRead || !this.dialect.alterWithin) await this.database.execute(sql, []);
       else
-        await this.dialect.alterWithin(sql, LOCK_TIMEOUT_SECS).catch((cause: unknown) => {
+        await this.dialect.alterWithin(sql, DDL_LOCK_TIMEOUT_SECS).catch((cause: unknown) => {
           throw kindOf(cause, "permanent") === "retryable"
             ? errors.TABLE_IN_USE({ target: this.target, sql }, { cause })
             : cause;

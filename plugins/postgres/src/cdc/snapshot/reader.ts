@@ -3,8 +3,8 @@ import { isJsonArray, isJsonObject, JsonNumber, parseJson, writeJson } from "@mq
 import { type CopyPage, isCopyPipeOffered, quoteIdentifier, quoteString, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { tableColumns } from "../../catalog.ts";
-import { destroyConnection, setStatements } from "../../client/connect.ts";
-import { tagStatementOf } from "../../client/query.ts";
+import { destroyConnection } from "../../client/connect.ts";
+import { locksOf, transactionSetup } from "../../client/session.ts";
 import { arrayText } from "../../convert.ts";
 import { CopyPages, copyColumns } from "../../values/copy-pages.ts";
 import { CopyText } from "../../values/copy-text.ts";
@@ -17,19 +17,15 @@ import type { ExportedSnapshot } from "../open/open-slot.ts";
 import type { Resources } from "../open/resources.ts";
 import { type PublishedTable, tableSql } from "../server/catalog.ts";
 import { classifyCdcError } from "../server/classify.ts";
-import { CDC_SETTINGS, disconnect } from "../server/connection.ts";
+import { disconnect } from "../server/connection.ts";
 import { METADATA_NAMES } from "../server/lsn.ts";
 
 /** Opens a connection with a transaction that sees the exported snapshot, or else the current state. */
 export async function beginSnapshot(resources: Resources, exported: ExportedSnapshot | undefined): Promise<pg.Client> {
   const client = await resources.connect(false);
   try {
-    await client.query("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY");
+    await client.query(["BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY", ...transactionSetup(client)].join("; "));
     await client.query(exported ? `SET TRANSACTION SNAPSHOT ${quoteString(exported.name)}` : "SELECT 1");
-    // A pooler may have ignored the startup options.
-    await client.query(setStatements("LOCAL", CDC_SETTINGS));
-    const tag = tagStatementOf(client);
-    if (tag !== undefined) await client.query(tag);
   } catch (error) {
     throw classifyCdcError(error, resources.target);
   }
@@ -52,6 +48,7 @@ export function snapshotReader(
   const cursorOf = ({ primaryKey }: PublishedTable) => (isMirror || primaryKey.length > 1 ? undefined : primaryKey[0]);
   let isCopying = false;
   resources.transfer(client);
+  locksOf(client).yieldToWaiters();
   return {
     position,
     fields: resources.fieldOptions(METADATA_NAMES),

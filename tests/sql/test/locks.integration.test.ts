@@ -1,0 +1,4 @@
+import { testOpenTransaction, testStalledScan } from "./locks-suite.ts";
+
+testOpenTransaction("postgres", "postgres");
+testStalledScan("mariadb");
