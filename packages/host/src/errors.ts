@@ -42,6 +42,11 @@ function list(lines: readonly string[]): string {
 
 export const hostErrors = defineErrors("MQB_HOST", {
   INVALID_INPUT: errorRow<{ message: string }>({ kind: "config", message: (p) => p.message }),
+  FILTERED_MIRROR: errorRow<{ command: string; step: string }>({
+    kind: "config",
+    message: (p) => `${p.command} compares whole tables, so the rows that "${p.step}" omits would count as missing`,
+    hint: "to check a filtered mirror, copy the matching rows into another database with consume=snapshot, and verify against that",
+  }),
   BAD_VARIABLE: errorRow<{ name: string; value: string; expected: string }>({
     kind: "config",
     message: (p) => `invalid value "${p.value}" for ${p.name}: expected ${p.expected}`,

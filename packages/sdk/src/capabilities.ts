@@ -32,6 +32,11 @@ export interface SdkInputCapabilities {
 export interface SdkOutputCapabilities {
   /** A middleware compresses or encrypts the payloads, so the sink cannot see that one was empty. */
   readonly encodesPayloads?: boolean;
+  /**
+   * The sink keeps the stored values that an update omits, and rejects an update with `ChangeEvent.requiresRow` if it has no such
+   * row. Before any other sink, a filter fails at such an update.
+   */
+  readonly completesUpdates?: boolean;
 }
 
 /** The members of `EndpointHints` that only plugins read. */

@@ -91,7 +91,7 @@ export class ChangeStep {
   }
 
   /** Returns an update with the values that it omits as unchanged, as far as its old row has them. */
-  complete(event: Message): Message {
+  static complete(event: Message): Message {
     const omitted = event.metadata.get(CHANGE_METADATA.unchanged);
     const oldRow = omitted === undefined ? undefined : parseRowObject(event.metadata.get(CHANGE_METADATA.oldRow));
     const row = oldRow && parseRowObject(event.payload);

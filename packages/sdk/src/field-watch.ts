@@ -9,6 +9,7 @@ import {
   type TableDescription,
 } from "@mqb/core/plugin";
 import { compileBatchFields, FieldKind, formatPath, isJsonObject, type JsonValue, parseJson } from "@mqb/json";
+import { CHANGE_METADATA } from "./change-event.ts";
 import { fieldErrors } from "./errors.ts";
 import { parseTemplate } from "./template/token.ts";
 
@@ -133,7 +134,9 @@ export class FieldWatch {
   private sample(batch: MessageBatch): void {
     for (let index = 0; index < batch.length; index++) {
       const payload = batch.payload(index);
-      // A tombstone has no fields.
+      // A tombstone has no fields, and a delete may have only its key.
+      const operation = batch.metadata(index).get(CHANGE_METADATA.operation);
+      if (operation === "delete" || operation === "truncate") continue;
       if (payload.length === 0 || this.count++ >= SAMPLE_SIZE) continue;
       for (const key of batch.metadata(index).keys()) addName(this.keys, key);
       this.addFields(tryParse(payload), []);

@@ -126,6 +126,7 @@ function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Part
     originKeys: isCursor ? [TABLE_KEY, CURSOR_KEY] : [],
     metadataKeys: [JSON_NULLS, ...(config.tables == null ? [] : [CHANGE_METADATA.operation, CHANGE_METADATA.table])],
     changes: config.tables != null,
+    insertsOnly: config.tables != null,
     bounded: true,
     advances: isCursor ? config.cursor_id != null : isQueue(config) && !config.peek,
     rereadsRows: isCursor && (config.cursor_id != null || !draining),
@@ -172,6 +173,7 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
     followsSourceTables(config);
   return {
     appliesChanges,
+    completesUpdates: appliesChanges,
     confirms: true,
     // A statement can bind metadata.
     payloadOnly: config.insert_query == null,

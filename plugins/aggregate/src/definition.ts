@@ -41,6 +41,9 @@ export const aggregate = defineMiddleware({
       "metadata:mqb.aggregate.late": ["generated"],
       "metadata:mqb.aggregate.skipped": ["generated"],
     },
+    changeHazard: readOnly
+      ? undefined
+      : { reason: "counts each change of a row as another row", remedy: "aggregate in the target instead" },
     hazard: readOnly
       ? undefined
       : { reason: "counts a replayed message again", remedy: "aggregate in the target instead" },

@@ -8,6 +8,8 @@ import {
   Diagnostics,
   type InputCapabilities,
   inputStage,
+  type MessageEffects,
+  templateParts,
   type Message,
   type MiddlewareContext,
   sessionKey,
@@ -38,6 +40,7 @@ const STEP_PREFIX = "mqb-step-";
 const STEP_KEYS = sessionKey<KeyStore>("keys");
 /** Set by `mqb test`, which starts without keys and stores none. */
 const TEST = "mqb:test";
+const ROW_PART = /^(?:payload(?::.*)?|metadata:mqb\.change\.(?:key|table|operation))$/s;
 /** Keeps expiry times exact as doubles. */
 const MAX_TTL_MS = 2 ** 52;
 
@@ -55,7 +58,7 @@ export const deduplication = defineMiddleware({
     copy: copyDefaults,
   },
   readOnly: true,
-  effects: () => ({ removesDuplicates: true }),
+  effects: ({ key }) => ({ removesDuplicates: true, changeHazard: changeHazardOf(key) }),
   preservesPayload: true,
   unsafeBufferReuse: true,
   input: inputStage(async (settings: DeduplicationSettings, context) => {
@@ -186,4 +189,15 @@ function check(settings: DeduplicationSettings, context: CheckContext): readonly
     report.all.push({ ...diagnosticOf(["key"], joined), level: "note" });
   });
   return report.all;
+}
+
+/** A key that is computed from the row alone is the same for several of its changes. */
+function changeHazardOf(key: DeduplicationSettings["key"]): MessageEffects["changeHazard"] {
+  const parts = [key ?? []].flat().flatMap((template) => templateParts(template));
+  if (parts.length === 0 || !parts.every((part) => ROW_PART.test(part))) return undefined;
+
+  return {
+    reason: "would drop the updates and deletes of a row as duplicates of its earlier changes",
+    remedy: "remove it: an output that applies changes absorbs repeated ones",
+  };
 }

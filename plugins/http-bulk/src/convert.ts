@@ -16,6 +16,7 @@ import type { Api, WriteKind } from "./api.ts";
 import { Cells } from "./cells.ts";
 import { type At, type Change, type ChangeOptions, PlainReader, readChange } from "./change.ts";
 import { Collisions } from "./collisions.ts";
+import type { BulkActions } from "./elasticsearch.ts";
 import { Identity, type IdRule } from "./identity.ts";
 import { textOf } from "./json.ts";
 import type { Mappings } from "./mappings.ts";
@@ -27,6 +28,8 @@ export interface Location {
   /** Percent-encoded. For `http_bulk` it is the path of the delete request. */
   readonly index: string;
   readonly id: string | undefined;
+  /** The custom routing of an Elasticsearch document. */
+  readonly routing?: string | undefined;
 }
 
 /** One message as an entry of a request: `before`, `document` and `after` in this order. */
@@ -38,6 +41,8 @@ export interface Write extends Location {
   readonly after: string;
   /** Complete the document with these fields of the stored one, or with all that it lacks. `position` is the event's. */
   readonly keep?: { readonly fields: readonly string[] | "all"; readonly position: string | undefined } | undefined;
+  /** The omitted fields of an update that must not create its document. See `ChangeEvent.requiresRow`. */
+  readonly required?: readonly string[] | undefined;
   /** The delete of the row's old document, if its location changed. */
   readonly remove?: Write;
   /** For such a delete: it applies only to a document with these values, because another row may have taken the id. */
@@ -46,6 +51,8 @@ export interface Write extends Location {
   readonly isMutable?: boolean;
   /** The message is an update event. */
   readonly isUpdate?: boolean;
+  /** The message, if the id is only a guess from its field `id`. */
+  readonly guessedFrom?: At | undefined;
 }
 
 /** Where a row's document is, or was before a change. */
@@ -56,6 +63,7 @@ interface Place {
 }
 
 const EMPTY = new Uint8Array(0);
+const NO_ID: IdRule = { isOptional: true, isGuess: true };
 
 /** Converts messages, including change events, to writes. */
 export class Converter {
@@ -77,13 +85,19 @@ export class Converter {
   private readonly identity: Identity;
   private readonly collisions: Collisions;
   private readonly mappings: Mappings | undefined;
+  private readonly actions: BulkActions | undefined;
 
-  constructor(context: ConnectorContext<Api, HttpClient>, mappings: Mappings | undefined) {
+  constructor(
+    context: ConnectorContext<Api, HttpClient>,
+    mappings: Mappings | undefined,
+    actions: BulkActions | undefined,
+  ) {
     const api = context.config;
     const { product } = api;
     this.api = api;
     this.context = context;
     this.mappings = mappings;
+    this.actions = actions;
     this.mode = changeMode(api.apply_changes, context);
     const options = { clock: context.clock, env: process.env, counter: { next: 0 } };
     this.operation = api.operation == null ? undefined : new Template(api.operation, options);
@@ -143,7 +157,18 @@ export class Converter {
     const { index } = place;
     if (isTracked && event && this.collisions.isNew(index, event)) await this.collisions.claim(index, event);
     if (this.primaryKeys.isNeeded(index, change)) await this.primaryKeys.load(index, signal);
-    return this.toWrite(change, kind, place);
+
+    const rule = this.identity.ruleFor(change, index);
+    const isGuess = kind === "upsert" && rule.isGuess && rule.isOptional;
+    // A data stream does not use a guessed id, so that one may be invalid or repeated.
+    const append = () => this.upsert(change, NO_ID, { ...place, id: undefined }, undefined);
+    if (isGuess && this.actions?.isKnownDataStream(index)) return append();
+    try {
+      return this.toWrite(change, kind, place, rule);
+    } catch (error) {
+      if (isGuess && (await this.actions?.isDataStream(index, signal))) return append();
+      throw error;
+    }
   }
 
   /** The generic endpoint knows where a document is only from its delete request. */
@@ -183,17 +208,16 @@ export class Converter {
     return { at, index: this.index(...at) };
   }
 
-  private toWrite(change: Change, kind: WriteKind, place: Omit<Place, "id">): Write {
+  private toWrite(change: Change, kind: WriteKind, place: Omit<Place, "id">, rule: IdRule): Write {
     const { event, key, row } = change;
     const isTracked = this.isTracked(event);
-    const rule = this.identity.ruleFor(change, place.index);
-    if (isTracked) rule.source?.placement.check(event, key, row);
+    if (isTracked) rule.source?.placement.check(event, key, row, change.table);
     if (this.isBson && (!rule.source || rule.source.text === "_id")) this.collisions.checkDocumentId(change.documentId);
     const current = { at: place.at, index: place.index, id: this.identity.idOf(rule, change.at, row, key) };
     if (kind === "upsert" && rule.source && current.id !== undefined && this.guessesId(change))
       this.collisions.checkGuessedId(place.index, rule.source.text, textOf(current.id), change.at);
     const old = event && isTracked ? this.oldPlace(change, event, rule, current) : current;
-    if (kind === "delete") return this.remove(old, rule);
+    if (kind === "delete") return { ...this.remove(old, rule), routing: this.identity.routingOf(change).routing };
     const hasMoved = old.id !== undefined && (old.index !== current.index || locate(old).id !== locate(current).id);
     return this.upsert(change, rule, current, hasMoved ? old : undefined);
   }
@@ -234,7 +258,8 @@ export class Converter {
     const path = this.path(kind, at) + query;
     const wrapper = this.wrappers[kind]!;
     if (wrapper.after && !change.isObject) throw this.rejected("it is not a JSON object");
-    const fields = this.identity.document(row, this.validId(current.id, rule, row), rule);
+    const { routing, row: content } = this.identity.routingOf(change);
+    const fields = this.identity.document(content, this.validId(current.id, rule, row), rule);
     if (table || event || this.isBson) this.mappings?.note(current.index, fields, change, this.isBson);
     const { index, id } = locate(current);
     const write: Write = {
@@ -242,12 +267,15 @@ export class Converter {
       path,
       index,
       id,
+      routing,
       before: wrapper.before(...at),
       document: wrapper.after ? toLine(fields === row ? at[0].payload(at[1]) : writeJson(fields)) : EMPTY,
       after: wrapper.after?.(...at) ?? "",
       keep: kept && { fields: kept, position: event?.position },
+      required: event?.requiresRow ? event.unchanged : undefined,
       isMutable: at[0].metadata(at[1]).has(CHANGE_METADATA.operation) || this.context.routeInput?.rereadsRows === true,
       isUpdate: event?.operation === "update",
+      guessedFrom: rule.isGuess && row.get("id") != null ? at : undefined,
     };
     if (!old) return write;
     const isKeyed = !rule.source || rule.source.placement.fields.every((name) => change.key?.has(name));
@@ -259,13 +287,17 @@ export class Converter {
     if (!rule.isOptional) return this.identity.valid(id, rule, row);
     if (this.api.product?.name !== "elasticsearch") return id;
     if (id !== undefined) return this.identity.valid(id, rule);
-    if (this.context.requiredDelivery !== "effectively_once") return undefined;
+    if (this.context.requiredDelivery !== "effectively_once" || (rule === NO_ID && row.get("id") != null))
+      return undefined;
     throw this.rejected("it has no id, so a replay would duplicate it", "set id_field, or lower required_delivery");
   }
 
   /** Only Meilisearch has a request that replaces top-level fields. The others also merge nested objects. */
   private keptFields({ event, table, row }: Change, hasMoved: boolean): readonly string[] | "all" | undefined {
     const { product } = this.api;
+    // Reading the stored document shows whether it exists.
+    if (event?.requiresRow && event.unchanged?.length && product?.documentPath)
+      return product.merges ? "all" : event.unchanged;
     if (product?.merges) {
       const isRow = event !== undefined || table !== undefined || this.isBson;
       const mergesDeeply = product.name !== "meilisearch" && [...row.values()].some(isJsonObject);

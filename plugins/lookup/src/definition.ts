@@ -58,7 +58,11 @@ function stageFactory(side: Side): StageFactory<LookupSettings> {
     const lookups = await openLookups(settings, context);
     const isSlow = lookups.some(({ client }) => !client.setup.batchedReplies);
     const step = isSlow && side === "output" ? context.slowStep(settings.concurrency) : undefined;
-    const stage = lookupStage(lookups, settings, { side, step, isRetried: context.retries !== undefined });
+    const stage = lookupStage(
+      lookups,
+      { ...settings, requestFields: requestFields(settings) },
+      { side, step, isRetried: context.retries !== undefined },
+    );
 
     const readsForRoute = side === "input" && context.ownership !== undefined;
     return isSlow && readsForRoute ? withTimedReads(stage, settings.concurrency, context.clock) : stage;
@@ -72,11 +76,29 @@ function effects(settings: LookupSettings, { children }: CheckContext): MessageE
   const writer = children.find((child) => !child.output?.readOnly);
   return {
     writes: Object.fromEntries(parts.map((part) => [part, ["generated"]])),
+    changeHazard:
+      settings.on_missing === "drop"
+        ? {
+            reason: "would drop deletes, and keep the rows for which an update finds nothing",
+            remedy: "set on_missing: write_null, and add a filter on the result",
+          }
+        : undefined,
     hazard: writer && {
       reason: `repeats its request to "${writer.type}", which may change something`,
       remedy: "look up with a read-only query",
     },
   };
+}
+
+/** The top-level payload fields that the templates of the lookups and of their endpoints name. */
+function requestFields(settings: LookupSettings): string[] {
+  const strings = (value: unknown): string[] => {
+    if (typeof value === "string") return [value];
+    return typeof value === "object" && value !== null ? Object.values(value).flatMap(strings) : [];
+  };
+  return strings(settings).flatMap((text) =>
+    Array.from(text.matchAll(/\$\{payload:([^.|}\s]+)/g), ([, name]) => name!),
+  );
 }
 
 type Context = MiddlewareContext<unknown>;

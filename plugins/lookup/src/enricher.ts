@@ -1,5 +1,6 @@
 import { type BatchFields, compileBatchFields, type FieldPath, formatPath, type JsonPath } from "@mqb/json";
 import { codeOf, errors as commonErrors, describeError, kindOf, type MessageBatch, type StageResult } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { isNotAttempted } from "@mqb/sdk/unstable";
 import type { Gate, LookupClient } from "./client.ts";
 import type { LookupSettings } from "./config.ts";
@@ -17,7 +18,10 @@ export interface Lookup {
 /** Limits the preallocation after a batch of tiny messages with large results. */
 const MAX_GROWTH = 8;
 
-export type Policies = Pick<LookupSettings, "on_missing" | "on_error">;
+export type Policies = Pick<LookupSettings, "on_missing" | "on_error"> & {
+  /** The top-level payload fields that requests contain. */
+  readonly requestFields?: readonly string[];
+};
 
 /** Runs the lookups of a batch concurrently and writes their results into its payloads. */
 export class Enricher {
@@ -55,7 +59,8 @@ export class Enricher {
     const found = this.fields.fork();
     if (found.width > 0) found.begin(batch);
     const targets = this.targets?.of(found);
-    const positions = writableIndexes(batch, targets, (index, error) => this.fail(enriched, index, error));
+    const writable = writableIndexes(batch, targets, (index, error) => this.fail(enriched, index, error));
+    const positions = this.withCompleteRows(batch, writable, enriched);
     const lookupBatch = { batch, positions, found, mayStart };
     const results = await Promise.all(
       this.lookups.map(({ client }, at) => client.query({ ...lookupBatch, keyOffset: this.keyOffset[at]! }, signal)),
@@ -67,6 +72,19 @@ export class Enricher {
     }
     if (batch.byteLength > 0) this.growth = Math.min(MAX_GROWTH, (1.05 * enriched.out.length) / batch.byteLength);
     return enriched.finish();
+  }
+
+  /** Fails the updates that omit a field of the request, because the result for a null would overwrite the right one. */
+  private withCompleteRows(batch: MessageBatch, positions: Uint32Array, enriched: EnrichedBatch): Uint32Array {
+    const { requestFields = [] } = this.policies;
+    if (requestFields.length === 0) return positions;
+
+    return positions.filter((index) => {
+      const omitted = batch.metadata(index).get(CHANGE_METADATA.unchanged);
+      const field = omitted && requestFields.find((name) => omitted.includes(JSON.stringify(name)));
+      if (field) enriched.fail(index, errors.OMITTED({ field }, { onError: "fail" }), "fail");
+      return !field;
+    });
   }
 
   private settle(

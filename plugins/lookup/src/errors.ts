@@ -21,6 +21,11 @@ export const errors = defineErrors("MQB_LOOKUP", {
     message: (p) => `${p.path} responded with the HTTP status ${p.status}`,
   }),
   FAILED: errorRow<Record<string, never>>({ kind: "permanent", message: () => "the lookup failed" }),
+  OMITTED: errorRow<{ field: string }>({
+    kind: "permanent",
+    message: (p) => `the update omits the unchanged value of ${p.field}, which the lookup reads`,
+    hint: "set REPLICA IDENTITY FULL on the source table and copy it again from a new position",
+  }),
   MISSING: errorRow<{ into: string }>({
     kind: "permanent",
     message: (p) => `nothing was found for "${p.into}"`,

@@ -244,7 +244,8 @@ class CaptureReader implements CursorReader {
   async describe(): Promise<TableDescription[]> {
     if (this.content !== "documents" || this.mode === "subscriber") return [];
     const name = this.mode === "snapshot" ? undefined : this.collection.namespace;
-    return [{ name, columns: (await this.fieldTypes?.columns()) ?? [], primaryKey: ["_id"], partial: true }];
+    const columns = (await this.fieldTypes?.columns()) ?? [];
+    return [{ name, columns, primaryKey: ["_id"], uniqueKeys: await uniqueKeysOf(this.collection), partial: true }];
   }
 
   isDrained(): boolean {
@@ -526,6 +527,12 @@ class CaptureReader implements CursorReader {
     const entries = Object.entries({ namespace: this.collection.namespace, ...position });
     return message.with({ metadata: entries.map(([name, value]) => [SOURCE + name, String(value)] as const) });
   }
+}
+
+/** Returns `undefined` for a view, or if the user may not list the indexes. */
+async function uniqueKeysOf(collection: Collection): Promise<string[][] | undefined> {
+  const indexes = await collection.indexes().catch(() => undefined);
+  return indexes?.filter((index) => index.unique && !index.partialFilterExpression).map(({ key }) => Object.keys(key));
 }
 
 function taggedId(id: BsonValue): string {

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import type { ConnectorContext } from "@mqb/sdk";
+import { type ConnectorContext, errors } from "@mqb/sdk";
 import type { ChangeEvent } from "@mqb/sdk/tables";
 import type { ClientSession, Collection, Db, MongoClient } from "mongodb";
 import { exactName } from "./columns.ts";
@@ -55,6 +55,16 @@ export class Mover {
         }),
       );
     }
+  }
+
+  /** Throws a permanent error unless a stored document has the fields that the write omits. */
+  async requireDocument({ collection, document, previous, unchanged }: Upsert): Promise<void> {
+    for (const location of [{ collection, id: document.get("_id") }, ...(previous ? [previous] : [])])
+      if (await this.db.collection(location.collection).findOne(byId(location.id), { projection: { _id: 1 } })) return;
+
+    const reason = `the row starts to match the filter, and its update omits the unchanged value of ${unchanged.join(", ")}`;
+    const hint = "set REPLICA IDENTITY FULL on the source table and copy it again from a new position";
+    throw errors.REJECTED({ target: this.context.target, reason }, { hint });
   }
 
   private async omittedFields(write: Move, { table, key, position }: ChangeEvent): Promise<Fields> {

@@ -89,6 +89,28 @@ export const errors = defineErrors("MQB_STANDARD", {
     kind: "permanent",
     message: (p) => `the filter "${p.expression}" could not be evaluated`,
   }),
+  FILTER_MIXED: errorRow<{ expression: string }>({
+    kind: "config",
+    message: (p) =>
+      `the filter "${p.expression}" reads both columns and metadata of change events: columns select rows, and metadata selects events`,
+    hint: "write one filter for each; for a condition on one table, use a switch on mqb.change.table with a filter in that case",
+  }),
+  FILTER_OMITTED: errorRow<{ columns: string; need: string }>({
+    kind: "permanent",
+    message: (p) => `the update omits the unchanged value of ${p.columns}, which ${p.need}`,
+    hint: "set REPLICA IDENTITY FULL on the source table and copy it again from a new position, or remove the column before the filter",
+  }),
+  FILTER_NO_KEY: errorRow<None>({
+    kind: "permanent",
+    message: () =>
+      "the update does not match the filter, and has neither a key nor an old row by which to delete its row",
+    hint: "give the source table a primary key, or set old_values: true on the source",
+  }),
+  FILTER_KEY_CHANGE: errorRow<{ column: string }>({
+    kind: "permanent",
+    message: (p) => `the update changes the key column ${p.column}, which a step before the filter rewrites`,
+    hint: "put the filter first, or set split_key_change: true on the source",
+  }),
   JOIN_INCOMPLETE: errorRow<None>({
     kind: "permanent",
     message: () => "weak_join discarded a group that was incomplete at its timeout",

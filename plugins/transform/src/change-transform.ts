@@ -68,7 +68,7 @@ export class ChangeTransform implements RowStep {
    * @throws If a result needs an omitted value.
    */
   partialUpdate(received: Message): Message | undefined {
-    const event = this.step.complete(received);
+    const event = ChangeStep.complete(received);
     const omitted = omittedFields(event.metadata, event.payload);
     const unchanged = this.unchangedOutputs(omitted);
 

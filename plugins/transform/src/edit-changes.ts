@@ -75,7 +75,7 @@ export function followChanges(
   }
 
   return (message) => {
-    if (ChangeStep.isEvent(message.metadata)) return editEvent(step.complete(message));
+    if (ChangeStep.isEvent(message.metadata)) return editEvent(ChangeStep.complete(message));
     const { payload, metadata } = editor.edit(message);
     return message.with({ payload, metadata });
   };

@@ -66,7 +66,7 @@ function createStage(separator: string, context: MiddlewareContext<unknown>): St
     if (message.payload.length === 0) return message;
     if (!ChangeStep.isEvent(message.metadata)) return message.with({ payload: flat(message.payload) });
 
-    const event = step.complete(message);
+    const event = ChangeStep.complete(message);
     checkOmitted(event);
     return new Message(flat(event.payload), step.follow(event), event.id);
   });

@@ -82,7 +82,7 @@ export const split = defineMiddleware<Settings>({
     const [name] = stepsOf(path);
     if (!keep_parent || typeof name !== "string") return undefined;
     // The parts of a row share its key.
-    return { ...withComputedFields(table, [name]), primaryKey: [] };
+    return { ...withComputedFields(table, [name]), primaryKey: [], uniqueKeys: undefined };
   },
   check({ path, keep_parent, rows_only }) {
     const report = new Diagnostics();

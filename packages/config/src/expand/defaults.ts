@@ -9,6 +9,7 @@ import { configErrors } from "../errors.ts";
 import { exactJson } from "../exact.ts";
 import { replacesPayload } from "./declarations.ts";
 import type { Flags } from "./flags.ts";
+import { isCodec } from "./order.ts";
 import { stateNames } from "./position.ts";
 import { stepTraitsOf, traitsOf, viewOf } from "./traits.ts";
 import {
@@ -27,6 +28,9 @@ type Request = Omit<CopyRequest, "uri" | "peer" | "sameType">;
 
 /** A reference to a field or to metadata that has no filter, such as `default`, to handle a missing value. */
 const PLAIN_TOKEN = /(?<!\$)\$\{(?:payload|metadata):[^}|\\]*\}/g;
+
+/** The kinds of content that come without metadata from a sender. */
+const PLAIN_CONTENT: ReadonlySet<unknown> = new Set(["records", "lines", "documents"]);
 
 export interface SourceDefaults {
   readonly source: Endpoint;
@@ -108,7 +112,11 @@ export function stepDefaults(
   scope: Scope,
 ): RouteTree {
   const stateOf = stateNames(flags, scope);
-  const request = { movesRecords: described?.movesRecords === true, route: flags.route };
+  const request = {
+    movesRecords: described?.movesRecords === true,
+    mayHaveChanges: mayHaveChanges(tree),
+    route: flags.route,
+  };
 
   return mapTree(tree, {
     step(step) {
@@ -118,6 +126,13 @@ export function stepDefaults(
       return { ...step, config: config ?? step.config };
     },
   });
+}
+
+function mayHaveChanges(tree: RouteTree): boolean {
+  const { content, storage, hasColumns } = traitsOf(tree.source);
+  // Whether a collection is scanned or followed is decided later, with its position.
+  const isCollection = storage === "database" && !hasColumns;
+  return !PLAIN_CONTENT.has(content) || isCollection || stepsOf(tree).some(isCodec);
 }
 
 /**

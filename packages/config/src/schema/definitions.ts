@@ -77,7 +77,9 @@ function requiredOf(definition: Definition, form: Form): readonly string[] {
 function defaultsOf({ commands }: Definition, form: Form): object {
   if (form === "long" || typeof commands?.copy !== "function") return {};
   try {
-    return Object(commands.copy({}, { movesRecords: false, state: () => ({ name: "", path: undefined }) }));
+    return Object(
+      commands.copy({}, { movesRecords: false, mayHaveChanges: false, state: () => ({ name: "", path: undefined }) }),
+    );
   } catch (error) {
     if (isMqbError(error)) return {};
     throw error;

@@ -44,7 +44,7 @@ export interface OpenScope
     | "stopRequest"
     | "standby"
     | "routeInput"
-    | "outputAppliesChanges"
+    | "routeOutput"
     | "requiredDelivery"
     | "failsToRoute"
     | "keepsOrder"

@@ -6,6 +6,7 @@ import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { type InferredGuarantee, inferGuarantee, isWeaker, type ReachedSink } from "../route/guarantee.ts";
 import { inferOrder, type RouteOrder } from "../route/order.ts";
+import { checkChanges } from "./check-changes.ts";
 import { checkDeadLetter } from "./check-dead-letter.ts";
 import { checkLoad } from "./check-load.ts";
 import { checkSchedule, checkScheduledInput, type SchedulePlan } from "./check-schedule.ts";
@@ -123,6 +124,7 @@ function planOf(
   for (const warning of endpoints.flatMap((one) => endpointWarnings(one, options.concurrency))) problems.add(warning);
   if (schedule) checkScheduledInput(input.type, input.input!, problems);
   checkPositions(input, output, problems.at("output"));
+  checkChanges(input, output, problems);
   const sinks: ReachedSink[] = [];
   const checkReferences = checkMetadataReferences(input.type, problems);
   followMessages({ input, output }, handlerStage(code), (component, flow, isSink) => {

@@ -230,7 +230,7 @@ function endpointStage({ side, type, effects }: ResolvedEndpoint): Stage {
 }
 
 /** The endpoints that a structural endpoint reads from or writes to. */
-function nestedIn({ definition, side, children, middlewares }: ResolvedEndpoint): ResolvedEndpoint[] {
+export function nestedIn({ definition, side, children, middlewares }: ResolvedEndpoint): ResolvedEndpoint[] {
   if (!definition.structural) return [];
   const ofMiddlewares = new Set(middlewares.flatMap((one) => one.children));
   return children.filter((child) => child.side === side && !ofMiddlewares.has(child));

@@ -12,6 +12,7 @@ export const problemCodes = {
   MQB_CONFIG_TWO_ENDPOINTS:
     "an endpoint names two types; one of them probably belongs under `middlewares` or one level up",
   MQB_CONFIG_WRONG_SIDE: "an endpoint or a middleware does not work on this side of a route",
+  MQB_CONFIG_CHANGES: "a step would make the target of a change stream differ from its source (an error or a warning)",
   MQB_CONFIG_NO_POSITION: "the output requires source positions, and the input has none",
   MQB_CONFIG_NO_METADATA: "a destination or key needs metadata that no message of this input can have",
   MQB_CONFIG_CONCURRENCY: "a middleware or endpoint requires ordered messages, but the route is concurrent (a warning)",

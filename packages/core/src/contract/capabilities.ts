@@ -75,6 +75,8 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
    * that only forwards the metadata of other senders must not declare it. Default: `false`.
    */
   readonly changes: boolean;
+  /** With `changes`: the source reads a snapshot, so no event updates or deletes a row. Default: `false`. */
+  readonly insertsOnly?: boolean | undefined;
   /**
    * Senders are clients that connect to mqb and wait for the result. Under the policy `fail`, a failed message is nacked
    * with its `permanent` error, which the source returns to that client, and the route continues. Default: `false`.

@@ -31,8 +31,8 @@ export interface OpenContext {
   readonly declared?: OutputCapabilities;
   /** For an output at any depth: the capabilities of the route's input. Absent for a publisher outside a route. */
   readonly routeInput?: InputCapabilities | undefined;
-  /** The route's output declares `appliesChanges`, so it keeps a copy of what a change source reads. */
-  readonly outputAppliesChanges?: boolean | undefined;
+  /** The capabilities of the route's output, including changes made by its middlewares. Absent outside a route. */
+  readonly routeOutput?: OutputCapabilities | undefined;
   /** On an output: a permanent failure reaches the route's policy, because no `dlq` or enclosing endpoint takes it. */
   readonly failsToRoute?: boolean | undefined;
   /**

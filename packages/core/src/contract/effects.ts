@@ -37,6 +37,14 @@ export interface MessageEffects {
   readonly writes?: { readonly [Part in MessagePart]?: readonly MessagePart[] };
   /** The parts that decide whether a message is passed on, or to which endpoint. */
   readonly selectsBy?: readonly MessagePart[];
+  /**
+   * If it selects by the payload, it selects the rows of a change stream: deletes pass, and an update that does not match
+   * becomes a delete. With `if-applied`, it does so only before an output that declares `appliesChanges`. Such an output rejects
+   * any other selection by the payload.
+   */
+  readonly selectsRows?: "always" | "if-applied" | undefined;
+  /** Set if an output that applies change events would not end up with its results for the source's rows. The route is invalid. */
+  readonly changeHazard?: ReplayHazard | undefined;
   /** It removes messages that repeat an earlier one. */
   readonly removesDuplicates?: boolean;
   /** The parts without which it cannot process a message. Templates marked `required` need not be listed. */

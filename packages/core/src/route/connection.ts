@@ -110,7 +110,7 @@ export class Connection {
       positionLink: plan.storedPositions && { ...plan.storedPositions, leader: undefined, sinks: new Set() },
       accounting,
       routeInput: plan.input.input!,
-      outputAppliesChanges: plan.output.output!.appliesChanges,
+      routeOutput: plan.output.output!,
       failsToRoute: !plan.deadLetter,
       // The route itself keeps the order of each key, but it cannot see a failure that a middleware retries or merges.
       keepsOrder: plan.order.scope === "all" || (plan.order.scope === "key" && hasLayers(plan.output)),

@@ -47,6 +47,10 @@ export const switchover = defineOperation({
     const switchOver = await loadCommand("switchover", context, configuredPlugins);
     const mirror = await selectMirror(selection, context);
     const { plan, registry } = mirror;
+    const steps = [...plan.input.middlewares, ...plan.output.middlewares];
+    const filter = steps.find(({ effects }) => effects?.selectsRows && effects.selectsBy?.includes("payload"));
+    if (filter) throw hostErrors.FILTERED_MIRROR({ command: "switchover", step: filter.name });
+
     const log = context.createLogger({ stdoutInUse: true });
     const { tables, foreignKeys, ...report } = await switchOver({
       ...context.bridgeOptions,

@@ -1,7 +1,9 @@
 import { endpointFromUri, namesInUri, parseUri, uriSecrets } from "@mqb/config";
+import type { Registry } from "@mqb/core";
 import { systemClock } from "@mqb/core/plugin";
 import * as z from "zod";
 import { environmentOfUris } from "../configuration/references.ts";
+import { hostErrors } from "../errors.ts";
 import { defineOperation, type OperationContext } from "../operation.ts";
 import { discoverPlugins } from "../plugins/discover.ts";
 import { loadRegistry } from "../plugins/load.ts";
@@ -83,6 +85,9 @@ async function compare(input: z.output<typeof verifyInput>, repair: boolean, con
   const registry = await loadRegistry(discoverPlugins(context), ...names);
   const endpoints = sides.map((side, i) => endpointFromUri(uris[i]!, side, registry, environment));
   redactor.learn(endpoints);
+  const step = selectingStep(endpoints, registry);
+  if (step !== undefined) throw hostErrors.FILTERED_MIRROR({ command: "verify", step });
+
   const [source = {}, target = {}] = endpoints.map((endpoint) => Object.values(endpoint)[0] as Record<string, unknown>);
   const log = context.createLogger({ stdoutInUse: true });
   const reports = await verifyTables({
@@ -103,6 +108,12 @@ async function compare(input: z.output<typeof verifyInput>, repair: boolean, con
     assertWritable: context.bridgeOptions.assertWritable,
   });
   return { equal: reports.every(({ equal }) => equal), tables: reports.map(toTableReport) };
+}
+
+/** The name of a step in these endpoints that selects messages. Only such a step has an `identity`. */
+function selectingStep(endpoints: readonly Record<string, unknown>[], registry: Registry): string | undefined {
+  const steps = endpoints.flatMap(({ middlewares }) => (Array.isArray(middlewares) ? middlewares : []));
+  return steps.flatMap(Object.keys).find((name) => registry.middleware(name)?.definition.commands?.identity);
 }
 
 /** A list in a URI is either comma-separated or a JSON array. */

@@ -95,6 +95,8 @@ export interface EndpointCommands<C = unknown> {
 export interface StepRequest {
   /** See `CopySource.movesRecords`. */
   readonly movesRecords: boolean;
+  /** The messages may be change events, because the source is a change stream or passes on the metadata of its senders. */
+  readonly mayHaveChanges: boolean;
   /** See `CopyRequest.route`. */
   readonly route?: string | undefined;
   /**

@@ -7,7 +7,7 @@ import {
   MqbError,
   type OpenContext,
 } from "@mqb/sdk";
-import { changeToApply, checkUniqueId, isOneTimeCopy } from "@mqb/sdk/tables";
+import { changeToApply, isOneTimeCopy } from "@mqb/sdk/tables";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
 import { changeMetadata } from "../copy-pipe.ts";
@@ -265,7 +265,6 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   const keepsOrder = context.stopsAtFailure === true && key.length === 0;
   const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, keepsOrder }));
   const mayPipe = key.length === 0 && info.copiesAsInserts && allowsCopyPipe(config, sink.dialect);
-  checkSourceKey(sink, map, key.length > 0 || sink.mode !== "apply" ? key : (sink.managed?.key ?? info.primaryKey ?? []));
   if (sink.mode !== "apply") {
     if (!mayPipe) return writeRows;
     const pipe = new CopyPipe(database, info, []);
@@ -293,21 +292,6 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     pipe: mayPipe && isOneTimeCopy(context) && !info.rejectsUpserts ? new CopyPipe(database, info, rowKey) : undefined,
   });
   return (batch, attempt) => (hasChangeEvents(batch) ? changes.write(batch, attempt) : writeRows(batch, attempt));
-}
-
-/** Checks that the key by which rows replace each other in the target also identifies them in the source. */
-function checkSourceKey(sink: Sink, map: ColumnMap, key: readonly string[]): void {
-  const { config, context, schema, target, warnings } = sink;
-  const { source } = schema;
-  const names = source?.fields ?? source?.columns.map(({ name }) => name) ?? [];
-  if (!source || key.length === 0) return;
-
-  const fields = key.map((column) => [...names, ...source.primaryKey].find((name) => map.find(name)?.name === column) ?? column);
-  const option = config.key == null ? "the table's primary key" : "key";
-  const remedy = `use the source's key (${source.primaryKey.join(", ")})`;
-  const appliesChanges = sink.mode === "apply" && source.name !== undefined;
-  const warning = checkUniqueId({ option, fields, remedy, appliesChanges }, source, { ...context, target });
-  if (warning !== undefined) warnings.warn(warning);
 }
 
 function defaultKey(sink: Sink, info: TableInfo): readonly string[] {

@@ -5,7 +5,10 @@ import {
   type Disposition,
   field,
   type MessageBatch,
-  type OpenContext,
+  type MessageEffects,
+  type MiddlewareContext,
+  type OutputCapabilities,
+  type Rejection,
   reject,
   type Stage,
   type StageResult,
@@ -15,6 +18,7 @@ import { FieldWatch, lenientField, type Predicate } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "../errors.ts";
 import { withShorthand } from "../shorthand.ts";
+import { ChangeFilter } from "./changes.ts";
 import { refilling } from "./refill.ts";
 
 const filterObject = z
@@ -33,6 +37,10 @@ const filterObject = z
         "Action when the expression cannot be evaluated: `fail` leaves the message at the source and stops the route, `drop` logs and drops it. An empty payload does not match.",
     }),
     lenient: lenientField,
+    apply_changes: z.boolean().optional().meta({
+      description:
+        "Select the rows of a change stream instead of its events: deletes pass, and an update that does not match becomes a delete. Default: `true` in a short route or a copy, and before an output that applies changes.",
+    }),
     unmatched: z.enum(["ack", "reject"]).optional().meta({
       description:
         "On an input: how the source settles the other messages. With `reject`, a `selective` queue keeps them. Default: `ack`.",
@@ -85,12 +93,16 @@ export const filter = defineMiddleware({
         command: "mqb copy orders.jsonl 'german.jsonl|filter?country == \"DE\"'",
       },
     ],
-    copy: (written) => ({
+    copy: (written, { mayHaveChanges }) => ({
       lenient: true,
+      ...(mayHaveChanges && { apply_changes: true }),
       ...(typeof written === "string" ? { expression: written } : Object(written)),
     }),
   },
-  effects: (settings, context) => ({ selectsBy: context.expressions().reads(settings.expression, settings) }),
+  effects: (settings, context) => ({
+    selectsBy: context.expressions().reads(settings.expression, settings),
+    selectsRows: selectsRows(settings),
+  }),
   preservesPayload: true,
   unsafeBufferReuse: true,
   input: (inner, settings, context) => refilling(inner, context, (source) => stage.input(source, settings, context)),
@@ -107,27 +119,35 @@ class MessageFilter implements Stage {
   readonly watch: FieldWatch;
   private readonly predicate: Predicate;
   private readonly settings: FilterSettings;
+  private readonly changes: ChangeFilter | undefined;
 
   /** @throws If the expression does not compile. */
-  constructor(settings: FilterSettings, context: OpenContext) {
+  constructor(settings: FilterSettings, context: MiddlewareContext<unknown>) {
     this.predicate = context.expressions().predicate(settings.expression, settings);
     this.watch = FieldWatch.of("the filter", this.predicate.references ?? [], context);
     this.settings = settings;
+    this.changes = changeFilterOf(settings, this.predicate, context);
   }
 
   process(batch: MessageBatch): StageResult {
-    const { matched, failed = [] } = this.predicate.test(batch);
-    if (matched.length === batch.length) return { batch };
+    const matches = this.predicate.test(batch);
+    const selection = this.changes?.select(batch, matches);
+    if (!selection && matches.matched.length === batch.length) return { batch };
+
     const { expression, on_error: onError, unmatched } = this.settings;
-    const rejected = failed.map(({ index, error: cause }) => {
+    const { origins = matches.matched, failed = matches.failed ?? [], incomplete = [] } = selection ?? {};
+    const rejected = failed.map(({ index, error: cause }): Rejection => {
       const error = errors.FILTER_FAILED({ expression }, { cause, ...(onError === "fail" && { onError }) });
       return { index, error, onError };
     });
-    const result = { batch: batch.select(matched), origins: matched, rejected };
+    for (const { index, error } of incomplete) rejected.push({ index, error, onError });
+    rejected.sort((left, right) => left.index - right.index);
+
+    const result = { batch: selection?.batch ?? batch.select(origins), origins, rejected };
     if (unmatched !== "reject") return result;
 
     const omitted = reject(Object.assign(new Error("the message does not match the filter"), { retryable: false }));
-    const taken = new Set([...matched, ...failed.map(({ index }) => index)]);
+    const taken = new Set([...origins, ...rejected.map(({ index }) => index)]);
     const settle = (given: Disposition, index: number) => (given === ACK && !taken.has(index) ? omitted : given);
     return {
       ...result,
@@ -135,4 +155,30 @@ class MessageFilter implements Stage {
       onCommitPart: (dispositions) => dispositions.map((given, index) => given && settle(given, index)),
     };
   }
+}
+
+function selectsRows({ apply_changes: applyChanges }: FilterSettings): MessageEffects["selectsRows"] {
+  if (applyChanges === undefined) return "if-applied";
+  return applyChanges ? "always" : undefined;
+}
+
+/** Returns `undefined` if the filter treats change events like other messages. */
+function changeFilterOf(settings: FilterSettings, predicate: Predicate, context: MiddlewareContext<unknown>) {
+  const { side, below, routeInput, routeOutput } = context;
+  const target = side === "output" ? (below as OutputCapabilities) : routeOutput;
+  const targetAppliesChanges = target?.appliesChanges === true;
+  if (!(settings.apply_changes ?? targetAppliesChanges) || routeInput?.insertsOnly) return undefined;
+
+  const reads = context.expressions().reads(settings.expression, settings);
+  if (!reads.includes("payload")) return undefined;
+
+  return new ChangeFilter({
+    expression: settings.expression,
+    predicate,
+    reads,
+    dropsFailures: settings.on_error === "drop",
+    isFirstHand: routeInput?.changes === true && !routeInput.forwardsChanges,
+    targetAppliesChanges,
+    targetCompletesUpdates: target?.completesUpdates === true,
+  });
 }

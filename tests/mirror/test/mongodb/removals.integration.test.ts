@@ -1,7 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { createBridge, createRegistry } from "@mqb/core";
+import expression from "@mqb/expression";
 import mongodb from "@mqb/mongodb";
 import postgres from "@mqb/postgres";
+import standard from "@mqb/standard";
 import { recordingLogger } from "@mqb/testkit";
 import { MongoClient } from "mongodb";
 import pg from "pg";
@@ -17,14 +19,14 @@ interface Doc {
 }
 
 /** A mirror of the active documents of the collection `source`. */
-async function setUp(to: "mongodb" | "postgres", options: object = {}) {
+async function setUp(to: "mongodb" | "postgres", options: object = {}, middlewares: object[] = []) {
   const name = `mqb_test_${randomUUID().slice(-12)}`;
   const client = await MongoClient.connect(MONGODB_URL, { w: "majority" });
   const sql = new pg.Client(POSTGRES_URL);
   await sql.connect();
   const db = client.db(name);
   const log = recordingLogger();
-  const bridge = createBridge({ registry: createRegistry([mongodb, postgres]), log });
+  const bridge = createBridge({ registry: createRegistry([expression, mongodb, postgres, standard]), log });
   onTestFinished(async () => {
     await bridge.stop();
     await sql.query(`DROP TABLE IF EXISTS ${name}`);
@@ -42,7 +44,12 @@ async function setUp(to: "mongodb" | "postgres", options: object = {}) {
     source: db.collection<Doc>("source"),
     /** Drains the mirror, and returns the target's rows. */
     async drain(): Promise<string[]> {
-      const config = { input: { mongodb: input }, output, exit_on_empty: true, startup_timeout_ms: 60_000 };
+      const config = {
+        input: { mongodb: input, middlewares },
+        output,
+        exit_on_empty: true,
+        startup_timeout_ms: 60_000,
+      };
       const route = bridge.route(randomUUID(), config);
       await route.start();
       expect(await route.done, JSON.stringify(log.entries)).toMatchObject({ outcome: "completed" });
@@ -57,8 +64,14 @@ async function setUp(to: "mongodb" | "postgres", options: object = {}) {
 
 const doc = (_id: number, active: boolean, note = "a"): Doc => ({ _id, active, note });
 
-it.each(["mongodb", "postgres"] as const)("keeps exactly the matching documents in %s", async (to) => {
-  const { db, source, drain } = await setUp(to);
+it.each([
+  ["mongodb", "receive_query"],
+  ["postgres", "receive_query"],
+  ["mongodb", "a filter"],
+  ["postgres", "a filter"],
+] as const)("keeps exactly the documents in %s that match %s", async (to, by) => {
+  const { db, source, drain } =
+    by === "a filter" ? await setUp(to, { receive_query: undefined }, [{ filter: "active" }]) : await setUp(to);
   await source.insertMany([1, 2, 3, 4, 5, 6, 7].map((id) => doc(id, id <= 4)));
   expect(await drain()).toEqual(["1a", "2a", "3a", "4a"]);
 

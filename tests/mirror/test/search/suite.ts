@@ -1,9 +1,11 @@
 /** The scenarios that every search engine runs: a table or a collection in, an equal index out. */
 import { randomUUID } from "node:crypto";
 import { createBridge, createRegistry } from "@mqb/core";
+import expression from "@mqb/expression";
 import httpBulk from "@mqb/http-bulk";
 import mongodb from "@mqb/mongodb";
 import postgres from "@mqb/postgres";
+import standard from "@mqb/standard";
 import { recordingLogger } from "@mqb/testkit";
 import { Binary, Decimal128, Long, MongoClient, ObjectId } from "mongodb";
 import pg from "pg";
@@ -33,7 +35,10 @@ export async function setUp(engine: Engine, ddl = "", indexes = ["@"]) {
   const named = (text: string) => text.replaceAll("@", name);
   const run = (text: string) => sql.query(named(text));
   await run(ddl);
-  const bridge = createBridge({ registry: createRegistry([httpBulk, mongodb, postgres]), log: recordingLogger() });
+  const bridge = createBridge({
+    registry: createRegistry([expression, standard, httpBulk, mongodb, postgres]),
+    log: recordingLogger(),
+  });
   onTestFinished(async () => {
     await bridge.stop();
     const slots = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE '@%'";
@@ -76,7 +81,12 @@ export const TYPED = `
 
 export const OID = "65a1b2c3d4e5f60718293a4b";
 
-export function testEngine(engine: Engine, { hasIdField }: { readonly hasIdField: boolean }): void {
+interface Abilities {
+  readonly hasIdField: boolean;
+  readonly canTruncate?: boolean;
+}
+
+export function testEngine(engine: Engine, { hasIdField, canTruncate = true }: Abilities): void {
   it("keeps an index equal to a table with a composite key, large values and changing keys", async () => {
     const { run, copy, scan, changes, documents } = await setUp(
       engine,
@@ -101,8 +111,31 @@ export function testEngine(engine: Engine, { hasIdField }: { readonly hasIdField
       DELETE FROM @ WHERE (tenant, id) = ('eu', 1) OR (length(tenant) > 100 AND id = 2);
       UPDATE @ SET tenant = 'a_b', id = 3 WHERE (tenant, id) = ('a/b é', 2)`);
     await expectEqual(changes());
+    if (!canTruncate) return;
     await run("TRUNCATE @; INSERT INTO @ (tenant, id) VALUES ('eu', 9)");
     await expectEqual(changes());
+  });
+
+  it("keeps exactly the rows that match a filter, and never stores one without its large value", async () => {
+    const { run, copy, changes, documents } = await setUp(
+      engine,
+      `CREATE TABLE @ (id int PRIMARY KEY, shown boolean, body text);
+       ALTER TABLE @ ALTER body SET STORAGE EXTERNAL;
+       INSERT INTO @ SELECT id, id < 4, repeat('x', 9000) FROM generate_series(1, 4) id;
+       CREATE PUBLICATION @ FOR TABLE @`,
+    );
+    const middlewares = [{ filter: "shown" }];
+    const input = { ...changes({ consume: "capture_new" }), middlewares };
+    const sizes = async () => Object.entries(await documents()).map(([id, { body }]) => [id, String(body).length]);
+    expect(await copy({ ...changes(), middlewares })).toBeUndefined();
+
+    await run("UPDATE @ SET shown = (id IN (2, 3)); DELETE FROM @ WHERE id = 2");
+    expect(await copy(input)).toBeUndefined();
+    expect(await sizes()).toEqual([["3", 9000]]);
+
+    await run("UPDATE @ SET shown = true WHERE id = 4");
+    expect(await copy(input)).toMatch("REPLICA IDENTITY FULL");
+    expect(await sizes()).toEqual([["3", 9000]]);
   });
 
   it("stores the types of the engine, the same from a scan and a change stream", async () => {

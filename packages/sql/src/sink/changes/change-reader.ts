@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { errors as commonErrors, type MessageBatch } from "@mqb/sdk";
-import { type ChangeEvent, readChangeEvent } from "@mqb/sdk/tables";
+import { type ChangeEvent, changeToApply } from "@mqb/sdk/tables";
 import type { Bound, ColumnInfo, Encoder, KeyedTable, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import type { Mapping } from "../column-map.ts";
@@ -21,8 +21,12 @@ export interface Write {
   readonly previous: Row | undefined;
   /** Unchanged columns are omitted, so the row must already exist. */
   readonly isPartial: boolean;
+  /** See `ChangeEvent.requiresRow`. */
+  readonly requiresRow?: boolean | undefined;
   /** The event is from a database, which enforced its own unique indexes. False for an ordinary message or a keyed record. */
   readonly isFromDatabase: boolean;
+  /** The changes of the table's other rows arrive in source order with this one. */
+  readonly isOrdered: boolean;
   /** The source had no such row before. */
   readonly isInsert: boolean;
 }
@@ -50,6 +54,8 @@ export interface ChangeSetup extends RecordSetup {
   readonly managed?: ManagedTable | undefined;
   /** No stored position recognizes a replay. */
   readonly usesJournal: boolean;
+  /** New fields become columns. */
+  readonly addsColumns?: boolean | undefined;
   /** The input reads events that its senders have written. */
   readonly isForwarded?: boolean | undefined;
 }
@@ -75,7 +81,7 @@ export class ChangeReader {
 
   /** Throws a permanent error for an event that cannot be applied. */
   async read(batch: MessageBatch, index: number, verifySchema: () => Promise<void>): Promise<Change> {
-    const event = readChangeEvent(batch.metadata(index));
+    const event = changeToApply(batch.metadata(index), "apply");
     if (event) this.checkSourceTable(event);
     if (event && this.looseKey && !batch.metadata(index).has("mysql.operation"))
       this.setup.warnings.warn(
@@ -136,7 +142,9 @@ export class ChangeReader {
       mapping = payloads.read(batch, index, false);
     }
     const row = this.encode(payloads, mapping);
-    const isPartial = this.omitUnchanged(row, event?.unchanged ?? []);
+    // A table that gains columns as they appear may not have an omitted one yet.
+    const mayLackColumn = this.setup.addsColumns === true && event?.requiresRow === true && !!event.unchanged?.length;
+    const isPartial = this.omitUnchanged(row, event?.unchanged ?? []) || mayLackColumn;
     const key = this.keyOf(row);
     const keyText = this.setup.key.map((name) => payloads.jsonOf(mapping, name)).join();
     const previous = event && this.previousKey(batch, index, event, mapping, key);
@@ -147,7 +155,9 @@ export class ChangeReader {
       keyText,
       previous,
       isPartial,
+      requiresRow: event?.requiresRow,
       isFromDatabase: event !== undefined && (event.table !== undefined || !this.setup.isForwarded),
+      isOrdered: (event?.ordering ?? "table") === "table",
       isInsert: event?.operation !== "update",
     };
   }

@@ -153,7 +153,7 @@ export class ChangeStatements {
   }
 
   /** Updates in place, which preserves unchanged and target-only columns and lets foreign keys cascade. */
-  private async update({ row, key, previous, isPartial, isInsert, isInStep }: Write & Change): Promise<void> {
+  private async update({ row, key, previous, isPartial, requiresRow, isInsert, isInStep }: Write & Change): Promise<void> {
     await this.rejectMergedKeys([key], previous);
     if (previous) await this.rejectMergedKeys([previous], key);
     let where = this.matches(previous ?? key);
@@ -165,6 +165,12 @@ export class ChangeStatements {
     } else if (!(await this.exists(where))) {
       if (isInStep && !isInsert) return this.onDivergence?.(NO_ROW_TO_UPDATE);
       if (!isPartial) return this.transaction.upsert([...row.keys()], [[...row.values()]]);
+      if (requiresRow)
+        throw errors.CHANGE({
+          operation: "update",
+          reason: "its row starts to match the filter, and it omits unchanged columns without REPLICA IDENTITY FULL",
+          hint: "set REPLICA IDENTITY FULL on the source table and copy it again from a new position",
+        });
       throw errors.CHANGE({
         operation: "update",
         reason: "it omits unchanged columns, and the target has no such row",

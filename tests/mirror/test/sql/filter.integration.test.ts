@@ -1,0 +1,99 @@
+import { describe, expect, it } from "vitest";
+import { createMirror } from "../../../sql/test/mirror.ts";
+import { attempt, TIMEOUT } from "./mirror-target-suite.ts";
+
+const filtered = <Route extends { input: object }>(route: Route, ...middlewares: object[]) => ({
+  ...route,
+  input: { ...route.input, middlewares: middlewares.toReversed() },
+});
+const PUBLIC = { filter: "status == 'public'" };
+
+describe.each(["postgres", "mariadb"] as const)("a filtered mirror of %s", TIMEOUT, (from) => {
+  it("has exactly the matching rows, without another copy", async () => {
+    const mirror = await createMirror(
+      from,
+      "sqlite",
+      "CREATE TABLE t (id int PRIMARY KEY, status text)",
+      "CREATE TABLE keyless (n int, status text)",
+      "CREATE TABLE late (id int PRIMARY KEY, status text)",
+      ...(from === "postgres" ? ["ALTER TABLE keyless REPLICA IDENTITY FULL"] : []),
+      "INSERT INTO t VALUES (1, 'public'), (2, 'public'), (3, 'public'), (4, 'private'), (5, 'private'), (6, 'public')",
+      "INSERT INTO keyless VALUES (1, 'public'), (1, 'public'), (2, 'private'), (3, 'public'), (4, 'private')",
+      "INSERT INTO late VALUES (1, 'private'), (2, 'private')",
+    );
+    const route = filtered(mirror.route, PUBLIC);
+    const expectEqual = async () => {
+      expect(await attempt(route)).toMatchObject({ error: undefined, copies: [] });
+      for (const table of ["t", "keyless", "late"]) {
+        const expected = await mirror.source.query(`SELECT * FROM ${table} WHERE status = 'public'`);
+        expect(await mirror.targetRows(table), table).toEqual(expected.sort());
+      }
+    };
+    await expectEqual();
+
+    await mirror.write(
+      "UPDATE t SET status = 'private' WHERE id = 1",
+      "DELETE FROM t WHERE id IN (2, 5)",
+      "UPDATE t SET id = 13, status = 'private' WHERE id = 3",
+      "UPDATE t SET id = 14, status = 'public' WHERE id = 4",
+      "UPDATE keyless SET status = CASE n WHEN 2 THEN 'public' ELSE 'private' END WHERE n IN (2, 3)",
+      "DELETE FROM keyless WHERE n = 4",
+      "UPDATE late SET status = 'secret' WHERE id = 1",
+      "UPDATE late SET status = 'public' WHERE id = 2",
+    );
+    await expectEqual();
+
+    await mirror.write("TRUNCATE TABLE late", "INSERT INTO late VALUES (3, 'public'), (4, 'private')");
+    expect((await attempt(route)).error).toBeUndefined();
+    expect(await mirror.targetRows("late")).toEqual(["3|public"]);
+  });
+});
+
+describe("a filtered mirror", TIMEOUT, () => {
+  it("deletes by the key that an earlier step has renamed", async () => {
+    const mirror = await createMirror(
+      "postgres",
+      "sqlite",
+      "CREATE TABLE t (id int PRIMARY KEY, state text)",
+      "CREATE TABLE late (id int PRIMARY KEY, state text)",
+      "INSERT INTO t VALUES (1, 'public'), (2, 'public'), (3, 'public')",
+      "INSERT INTO late VALUES (1, 'private'), (2, 'private')",
+    );
+    const route = filtered(mirror.route, { edit: { rename: { id: "number", state: "status" } } }, PUBLIC);
+    expect((await attempt(route)).error).toBeUndefined();
+
+    await mirror.write(
+      "UPDATE t SET state = 'private' WHERE id = 1",
+      "UPDATE t SET id = 12, state = 'private' WHERE id = 2",
+      "DELETE FROM late WHERE id = 1",
+      "UPDATE late SET state = 'public'",
+    );
+    expect(await attempt(route)).toMatchObject({ error: undefined, copies: [] });
+    expect(await mirror.target.query("SELECT number, status FROM t")).toEqual(["3|public"]);
+    expect(await mirror.target.query("SELECT number, status FROM late")).toEqual(["2|public"]);
+  });
+
+  it("never stores a row without a large value that its update omits", async () => {
+    const mirror = await createMirror(
+      "postgres",
+      "sqlite",
+      "CREATE TABLE t (id int PRIMARY KEY, status text, n int, body text)",
+      "ALTER TABLE t ALTER body SET STORAGE EXTERNAL",
+      "INSERT INTO t VALUES (1, 'public', 0, repeat('x', 9000)), (2, 'private', 0, repeat('x', 9000))",
+    );
+    const route = filtered(mirror.route, PUBLIC);
+    const rows = () => mirror.target.query("SELECT id, n, length(body) FROM t ORDER BY id");
+    await attempt(route);
+
+    await mirror.write("UPDATE t SET n = 1");
+    expect(await attempt(route)).toMatchObject({ error: undefined, copies: [] });
+    expect(await rows()).toEqual(["1|1|9000"]);
+
+    await mirror.write("UPDATE t SET status = 'public'");
+    expect(await attempt(route)).toMatchObject({
+      error: undefined,
+      copies: [expect.stringContaining("REPLICA IDENTITY FULL")],
+    });
+    expect(await rows()).toEqual(["1|1|9000", "2|1|9000"]);
+  });
+});
