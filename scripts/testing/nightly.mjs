@@ -31,9 +31,10 @@ export const JOBS = {
   chaos: (env) => run("pnpm", ["run", "test:chaos", "--install", `--rounds=${CHAOS_ROUNDS}`, "--minutes=1"], env),
   "mirror-fuzz": (env) => fuzzMirrors(["postgres", "mariadb", "mysql8"], [], env),
   "document-fuzz"(env) {
-    const targets = ["mongodb", "opensearch", "meilisearch", "clickhouse"];
+    const targets = ["mongodb", "elasticsearch", "opensearch", "meilisearch", "clickhouse"];
     fuzzMirrors(["postgres", "mariadb", ...targets], ["--source=postgres,mariadb", `--target=${targets.join()}`], env);
   },
+  "steps-fuzz": (env) => fuzzMirrors(["postgres", "mariadb", "mongodb", "kafka"], ["--mode=steps"], env),
   "kafka-soak": (env) => soak("kafka", env),
   "nats-soak": (env) => soak("nats", env),
 };

@@ -1,4 +1,4 @@
-import type { JsonValue } from "@mqb/json";
+import type { JsonObject, JsonValue } from "@mqb/json";
 import type { ErrorCode } from "@mqb/sdk";
 import type { Config } from "./config.ts";
 
@@ -6,6 +6,9 @@ export type WriteKind = "upsert" | "update" | "delete" | "truncate";
 
 /** The field for an id that is not a column, or for a column whose name the system reserves for its id. */
 export const MQB_ID = "_mqb_id";
+
+/** The field that holds the custom routing of an Elasticsearch document, as `_id` holds its id. */
+export const ROUTING = "_routing";
 
 /** Bounds the state that is cached per index. */
 export const MAX_INDEXES = 10_000;
@@ -45,6 +48,12 @@ export interface Product {
   readonly createsIndex?: boolean;
   /** Returns the stored document `{id}` of the index `{index}`. Without `{id}`, it is a multi get of Elasticsearch. */
   readonly documentPath?: string;
+  /** The query parameter that makes the server return the vectors of a document. */
+  readonly vectors?:
+    | { readonly parameter: string; readonly value: boolean; withoutGenerated(document: JsonObject): JsonObject }
+    | undefined;
+  /** The option `fields` selects the fields to read, and `_vectors` is not among them. */
+  readonly omitsVectors?: boolean;
   /** Returns the path of a POST request that precedes a truncate. */
   refreshPath?(truncatePath: string): string;
   /** Writes are confirmed before they are applied. */

@@ -9,7 +9,7 @@ import {
   type TableDescription,
   withoutRowKey,
 } from "@mqb/sdk/tables";
-import { type Api, MQB_ID } from "./api.ts";
+import { type Api, MQB_ID, ROUTING } from "./api.ts";
 import { tryParse } from "./json.ts";
 import type { RowConverter } from "./values.ts";
 
@@ -82,14 +82,14 @@ export class PlainReader {
 
   private constructor(name: string) {
     this.name = name;
-    this.fields = compileBatchFields([[name], ["_id"], [MQB_ID]]);
+    this.fields = compileBatchFields([[name], ["_id"], [MQB_ID], [ROUTING]]);
   }
 
   /** For an upsert without an event or a description. Returns `undefined` if the message needs `readChange`. */
   read(at: At): Change | undefined {
     const { fields } = this;
     if (fields.select(...at) !== FieldKind.object || !isUtf8(at[0].payload(at[1]))) return undefined;
-    if (fields.kind(1) !== FieldKind.absent || fields.kind(2) !== FieldKind.absent) return undefined;
+    for (let reserved = 1; reserved <= 3; reserved++) if (fields.kind(reserved) !== FieldKind.absent) return undefined;
     const id = fields.kind(0) === FieldKind.absent ? null : tryParse(fields.json(0));
     if (id === undefined) return undefined;
     const row = new Map([[this.name, id]]);

@@ -1,7 +1,8 @@
+import { createHash, randomUUID } from "node:crypto";
 import type { HttpClient } from "@mqb/net/http-client";
 import { type ConnectorContext, describeError, errors, type Outcome } from "@mqb/sdk";
-import type { Api } from "./api.ts";
-import type { Write } from "./convert.ts";
+import { type Api, MAX_INDEXES } from "./api.ts";
+import type { Location, Write } from "./convert.ts";
 import type { Completed } from "./stored.ts";
 
 type Post = (writes: readonly Write[], signal: AbortSignal) => Promise<readonly Outcome[] | undefined>;
@@ -16,10 +17,38 @@ export class BulkActions {
   private readonly context: ConnectorContext<Api, HttpClient>;
   private readonly post: Post;
   private readonly dataStreams = new Set<string>();
+  /** The targets that `isDataStream` found to be something else. */
+  private readonly indexes = new Set<string>();
 
   constructor(context: ConnectorContext<Api, HttpClient>, post: Post) {
     this.context = context;
     this.post = post;
+  }
+
+  isKnownDataStream(index: string): boolean {
+    return this.dataStreams.has(index);
+  }
+
+  /**
+   * Tests a target before its first write, with an update of a document that does not exist. Unlike a request for its
+   * definition, that needs no further privilege, and recognizes a data stream that the first write would create.
+   */
+  async isDataStream(index: string, signal: AbortSignal): Promise<boolean> {
+    if (this.dataStreams.has(index) || this.indexes.has(index)) return this.dataStreams.has(index);
+
+    const { client } = this.context;
+    const body = `${action("update", { id: randomUUID() })}{"doc":{}}\n`;
+    const headers = { "content-type": "application/x-ndjson" };
+    const response = await client.request({ method: "POST", path: `/${index}/_bulk`, headers, body, signal });
+    const isStream = ONLY_CREATE.test(response.body.toString());
+    if (!isStream && response.status >= 300) {
+      const error = client.errorFor(response);
+      if (error.kind !== "permanent") throw error;
+    }
+
+    if (this.indexes.size >= MAX_INDEXES) this.indexes.clear();
+    (isStream ? this.dataStreams : this.indexes).add(index);
+    return isStream;
   }
 
   async send(writes: readonly Completed[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
@@ -38,10 +67,11 @@ export class BulkActions {
   }
 
   private readonly forIndex = (write: Completed): Write => {
-    const { kind, id, condition } = write;
-    if (kind === "delete") return write;
-    if (!this.context.config.product!.merges || condition) return { ...write, before: action("index", id, condition) };
-    return { ...write, before: `${action("update", id)}{"doc":`, after: ',"doc_as_upsert":true}' };
+    const { kind, condition } = write;
+    if (kind === "delete") return { ...write, before: action("delete", write).trimEnd() };
+    if (!this.context.config.product!.merges || condition)
+      return { ...write, before: action("index", write, condition) };
+    return { ...write, before: `${action("update", write)}{"doc":`, after: ',"doc_as_upsert":true}' };
   };
 
   private readonly forDataStream = (write: Completed): Write => {
@@ -51,12 +81,29 @@ export class BulkActions {
         { target, reason: "it is a data stream, whose documents cannot be updated or deleted" },
         { hint: "write to an index, or append every message with mode: index and apply_changes: false" },
       );
-    // The server would discard a new version of a row as a duplicate of the first.
-    const id = write.isMutable && !config.product!.idField ? undefined : write.id;
-    return { ...write, before: action("create", id) };
+    return { ...write, before: action("create", { id: this.eventId(write), routing: write.routing }) };
   };
+
+  /** A data stream discards a document whose id it has, so only a copy of the same event may get that id. */
+  private eventId({ id, isMutable, guessedFrom }: Write): string | undefined {
+    const { config, requiredDelivery, routeInput, target } = this.context;
+    // A new version of a row is not a duplicate of the first.
+    if (isMutable && !config.product!.idField) return undefined;
+    if (!guessedFrom) return id;
+
+    if (requiredDelivery === "effectively_once" && !routeInput?.stableIds)
+      throw errors.INVALID_CONFIG(
+        { target, reason: "it is a data stream, and nothing identifies an event that the input replays" },
+        { hint: "set id_field to a value that identifies an event, or lower required_delivery" },
+      );
+
+    // In a log, `id` often names the subject of many events. A retry or a redelivery has the id of its message.
+    const [batch, index] = guessedFrom;
+    return createHash("sha256").update(batch.at(index).id).update(batch.payload(index)).digest("base64url");
+  }
 }
 
-function action(name: string, id: string | undefined, condition = ""): string {
-  return `{"${name}":{${id === undefined ? "" : `"_id":${JSON.stringify(id)}`}${condition}}}\n`;
+function action(name: string, { id, routing }: Omit<Location, "index">, condition = ""): string {
+  const address = JSON.stringify({ _id: id, routing }).slice(1, -1);
+  return `{"${name}":{${address}${condition}}}\n`;
 }

@@ -1,10 +1,12 @@
 /** Reads a whole index of a server whose export cannot be resumed. */
 import { isJsonObject, type JsonValue, writeJson } from "@mqb/json";
 import { createSplitter, type HttpClient } from "@mqb/net/http-client";
-import { batchOf, errors, Message, type Source } from "@mqb/sdk";
+import { batchOf, type ConnectorContext, errors, Message, type Source } from "@mqb/sdk";
 import { openScan } from "@mqb/sdk/tables";
-import type { Api } from "./api.ts";
+import { type Api, ROUTING } from "./api.ts";
+import { readHiddenFields } from "./hidden-fields.ts";
 import { arrayAt, at, numberOf, textOf, tryParse } from "./json.ts";
+import { VectorReader } from "./vectors.ts";
 
 const PAGE_DOCUMENTS = 1000;
 /** How long the server keeps a scroll between two requests, which is also how long the output may block. */
@@ -13,7 +15,8 @@ const CLEAR_TIMEOUT_MS = 500;
 const MAX_DOCUMENT_BYTES = 64 * 1024 * 1024;
 const JSON_BODY = { "content-type": "application/json" };
 
-type Export = (api: Api, client: HttpClient, signal: AbortSignal) => AsyncIterable<Uint8Array[]>;
+type Context = ConnectorContext<Api, HttpClient>;
+type Export = (context: Context, signal: AbortSignal) => AsyncIterable<Uint8Array[]>;
 
 /** Reads the documents of Elasticsearch or Typesense once. */
 export const exportSource: Source<Api, HttpClient> = {
@@ -22,14 +25,15 @@ export const exportSource: Source<Api, HttpClient> = {
   async open(api, context, connect) {
     const read = api.product!.name === "elasticsearch" ? scroll : exportLines;
     const consumer = await openScan(context, async () => {
-      const { client, target, release } = await connect();
+      const connection = await connect();
+      const { target, release } = connection;
       let running: Promise<unknown> | undefined;
       return {
         target,
         describe: async () => ({ columns: [], primaryKey: [], partial: true }),
         run(onPage, signal) {
           const run = async (): Promise<void> => {
-            for await (const payloads of read(api, client, signal)) {
+            for await (const payloads of read({ ...context, ...connection }, signal)) {
               const slice = (start: number, end: number) =>
                 batchOf(payloads.slice(start, end).map((one) => new Message(one)));
               await onPage({ length: payloads.length, slice });
@@ -50,8 +54,10 @@ export const exportSource: Source<Api, HttpClient> = {
 };
 
 /** A scroll reads a consistent snapshot, and has the same API in all versions of Elasticsearch and OpenSearch. */
-const scroll: Export = async function* ({ product }, client, signal) {
-  const { index, filter } = product!;
+const scroll: Export = async function* (context, signal) {
+  const { client, clock, config } = context;
+  const { index, filter } = config.product!;
+  const vectors = new VectorReader(client, clock, config.product!.vectors);
   const query = filter?.trimStart().startsWith("{")
     ? filter
     : JSON.stringify(filter ? { query_string: { query: filter } } : { match_all: {} });
@@ -62,7 +68,15 @@ const scroll: Export = async function* ({ product }, client, signal) {
   const invalid = (reason: string) => errors.INVALID_RESPONSE({ target: client.target, reason });
   try {
     for (let count = 0; total === undefined || count < total; ) {
-      const response = await client.request({ method: "POST", path, headers: JSON_BODY, body, signal });
+      // The first request decides what all pages contain.
+      const isFirst = total === undefined;
+      const response = await (isFirst ? vectors : client).request({
+        method: "POST",
+        path,
+        headers: JSON_BODY,
+        body,
+        signal,
+      });
       if (response.status >= 300) throw client.errorFor(response);
       const json = tryParse(response.body);
       id = at(json, "/_scroll_id") ?? id;
@@ -73,11 +87,15 @@ const scroll: Export = async function* ({ product }, client, signal) {
       total ??= numberOf(at(json, "/hits/total/value") ?? at(json, "/hits/total"));
       if (Number.isNaN(total) || (hits.length === 0 && count < total))
         throw invalid(`it returned ${count} of ${total} documents`);
+      if (isFirst && total > 0) await warnAboutHiddenFields(context, signal);
       count += hits.length;
       yield hits.map((hit) => {
         const source = at(hit, "/_source");
         if (!isJsonObject(source)) throw invalid("the index does not store _source");
-        return writeJson(new Map([["_id", at(hit, "/_id") ?? null], ...source]));
+        const identity = new Map([["_id", at(hit, "/_id") ?? null]]);
+        const routing = at(hit, `/${ROUTING}`);
+        if (routing !== undefined) identity.set(ROUTING, routing);
+        return writeJson(new Map([...identity, ...vectors.withoutGenerated(source)]));
       });
       path = "/_search/scroll";
       body = JSON.stringify({ scroll: SCROLL_TIMEOUT, scroll_id: id });
@@ -95,8 +113,18 @@ const scroll: Export = async function* ({ product }, client, signal) {
   }
 };
 
-const exportLines: Export = async function* ({ product }, client, signal) {
-  const { index, filter } = product!;
+async function warnAboutHiddenFields({ client, config, log, target }: Context, signal: AbortSignal): Promise<void> {
+  const hidden = await readHiddenFields(client, encodeURIComponent(config.product!.index.template), signal);
+  if (!hidden) {
+    log.warn(`cannot check that _source has every field of ${target}; grant view_index_metadata to read its mapping`);
+  } else if (hidden.length > 0) {
+    const reason = `${target} does not keep ${hidden.join(", ")} in _source, so the documents are read without them`;
+    log.warn(`${reason}; load these fields from their origin`);
+  }
+}
+
+const exportLines: Export = async function* ({ client, config }, signal) {
+  const { index, filter } = config.product!;
   const query = filter ? `?filter_by=${encodeURIComponent(filter)}` : "";
   const path = `/collections/${encodeURIComponent(index.template)}/documents/export${query}`;
   const response = await client.stream({ path, signal });

@@ -41,8 +41,8 @@ export async function guardFields(
 async function storedFields(context: ConnectorContext<Api, HttpClient>, writes: readonly Write[], signal: AbortSignal) {
   const keys = new PrimaryKeys(context);
   const locations: Location[] = [];
-  for (const { index, id, document } of writes) {
-    if (id !== undefined) locations.push({ index, id });
+  for (const { index, id, routing, document } of writes) {
+    if (id !== undefined) locations.push({ index, id, routing });
     if (id !== undefined || context.config.product!.name !== "meilisearch") continue;
     if (keys.of(index) === undefined) await keys.load(index, signal);
     const value = parseRowObject(document)?.get(keys.of(index) ?? "");

@@ -3,7 +3,7 @@ import { isJsonObject, JsonNumber, type JsonObject, type JsonValue } from "@mqb/
 import type { HttpClient } from "@mqb/net/http-client";
 import { type ConnectorContext, errors, hasTokens, Template } from "@mqb/sdk";
 import { keyId, parseRowObject, Placement } from "@mqb/sdk/tables";
-import { type Api, MQB_ID } from "./api.ts";
+import { type Api, MQB_ID, ROUTING } from "./api.ts";
 import type { At, Change } from "./change.ts";
 import { textOf } from "./json.ts";
 import type { PrimaryKeys } from "./primary-keys.ts";
@@ -19,6 +19,8 @@ export interface IdRule {
   readonly into?: string;
   /** An upsert without an id is sent as it is, and the server generates or infers one. */
   readonly isOptional?: boolean;
+  /** For Elasticsearch: the id is the field `id`, which neither the source nor the configuration declares to be unique. */
+  readonly isGuess?: boolean;
   /** The parameter `primaryKey` of a Meilisearch request. */
   readonly primaryKey?: string;
 }
@@ -65,7 +67,11 @@ export class Identity {
         if (source) return { source };
         return key
           ? {}
-          : { source: field(), isOptional: !product.merges && event?.operation !== "update" && !event?.oldRow };
+          : {
+              source: field(),
+              isGuess: true,
+              isOptional: !product.merges && event?.operation !== "update" && !event?.oldRow,
+            };
       case "typesense":
         if (source) return { source, into: "id" };
         if (key) return { into: "id" };
@@ -108,6 +114,36 @@ export class Identity {
     throw errors.REJECTED(
       { target, reason: `${name} ${problem}` },
       { hint: isMeilisearch ? `${hint}, with a new index and no primary_key` : hint },
+    );
+  }
+
+  /**
+   * Returns the custom routing of an Elasticsearch document, and the row without that field. The routing is a part of the
+   * document's address, because an id is unique only within a shard. So a payload chooses it only where it can choose its `_id`.
+   * @throws `REJECTED` for a routing that could store a second document under an id that the payload does not control.
+   */
+  routingOf({ row, key, event }: Change): { readonly routing?: string; readonly row: JsonObject } {
+    const { config, target } = this.context;
+    const { product } = config;
+    if (product?.name !== "elasticsearch" || !row.has(ROUTING)) return { row };
+
+    const value = row.get(ROUTING);
+    const rest = new Map([...row].filter(([name]) => name !== ROUTING));
+    // A CSV file or a table has this column also for the documents without a routing.
+    if (value == null || value === "") return { row: rest };
+
+    const rejected = (problem: string, hint: string) =>
+      errors.REJECTED({ target, reason: `its field "${ROUTING}" ${problem}` }, { hint });
+    const remove = `remove or rename ${ROUTING} with an edit step`;
+    if (typeof value !== "string" && !(value instanceof JsonNumber))
+      throw rejected("is not a string or number", remove);
+    if (event) throw rejected("cannot route a change event, because a later delete may not have it", remove);
+
+    const choosesId = product.idField ? product.idField === "_id" : !key || (key.size === 1 && key.has("_id"));
+    if (choosesId) return { routing: textOf(value), row: rest };
+    throw rejected(
+      `would choose a shard, but its id comes from ${product.idField ? "id_field" : "the source's key"}`,
+      `to keep the routing, put the id in the field _id and set id_field to _id; or ${remove}`,
     );
   }
 

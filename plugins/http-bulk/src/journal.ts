@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { type JsonObject, writeJson } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
-import { type ConnectorContext, errors, kindOf } from "@mqb/sdk";
+import { type ConnectorContext, describeError, errors, kindOf } from "@mqb/sdk";
 import { parseRowObject } from "@mqb/sdk/tables";
 import type { Api } from "./api.ts";
 import { at, tryParse } from "./json.ts";
@@ -68,16 +68,27 @@ export class Journal {
       const now = Math.floor(clock.now());
       if (now - this.preparedAt > DAY_MS) {
         await this.send(this.requests.create, signal);
-        await this.send(this.requests.expire(now - RETENTION_MS), signal);
+        await this.expire(now - RETENTION_MS, signal);
         this.preparedAt = now;
       }
       const fields = read();
       await this.send(this.requests.put(id, { at: now, fields: writeJson(fields).toString() }), signal);
       return fields;
     } catch (cause) {
-      if (kindOf(cause, "connection") === "retryable") throw cause;
+      // `read` throws a configuration error if the change cannot be applied at all.
+      if (["retryable", "config"].includes(kindOf(cause, "connection"))) throw cause;
       const reason = `cannot record a key change that omits unchanged columns in the index ${INDEX}`;
       throw errors.UNAVAILABLE({ target, reason }, { cause, hint: `allow mqb to create, read and write ${INDEX}` });
+    }
+  }
+
+  /** Old entries only take space, so a server or an account that cannot delete by query does not stop the change. */
+  private async expire(before: number, signal: AbortSignal): Promise<void> {
+    try {
+      await this.send(this.requests.expire(before), signal);
+    } catch (error) {
+      signal.throwIfAborted();
+      this.context.log.warn(`cannot remove the old entries of the index ${INDEX}: ${describeError(error)}`);
     }
   }
 

@@ -15,6 +15,7 @@ import {
   schema,
 } from "./config.ts";
 import { at, textOf } from "./json.ts";
+import { ELASTICSEARCH_VECTORS, MEILISEARCH_VECTORS } from "./vectors.ts";
 
 const name = (description: string) =>
   z
@@ -160,6 +161,8 @@ export function meilisearch(config: z.output<typeof meilisearchSchema>, route: s
     probePath: `/indexes/${index}`,
     createsIndex: true,
     documentPath: "/indexes/{index}/documents/{id}",
+    vectors: MEILISEARCH_VECTORS,
+    omitsVectors: fields !== "" && !config.fields?.split(",").some((name) => ["*", "_vectors"].includes(name.trim())),
     batchSize: 50_000,
     checkId(id) {
       if (id.length > MAX_MEILISEARCH_ID_BYTES) return `is longer than ${MAX_MEILISEARCH_ID_BYTES} bytes`;
@@ -245,6 +248,7 @@ export function elasticsearch(config: z.output<typeof elasticsearchSchema>): Api
     probePath: `/${index}/_count`,
     createsIndex: true,
     documentPath: "/{index}/_mget",
+    vectors: ELASTICSEARCH_VECTORS,
     // A delete by query finds only the documents that were refreshed.
     refreshPath: (truncate) => truncate.replace(/_delete_by_query[^/]*$/, "_refresh"),
     checkId(id) {

@@ -1,4 +1,4 @@
-import { type JsonValue, jsonEquals, writeJson } from "@mqb/json";
+import { isJsonObject, type JsonValue, jsonEquals, writeJson } from "@mqb/json";
 import { followsUrls, type HttpClient, nextCursor } from "@mqb/net/http-client";
 import {
   batchOf,
@@ -20,6 +20,7 @@ import type { Read } from "./config.ts";
 import { advance, cursorOf, END, formatPosition, invalidResponse, isCounting, readRequest } from "./cursor.ts";
 import { arrayAt, at, numberOf, textOf, tryParse } from "./json.ts";
 import { StreamReader } from "./stream.ts";
+import { VectorReader } from "./vectors.ts";
 
 /** A filtered scan can return empty pages before its end, but a feed can return them forever. */
 const MAX_EMPTY_PAGES = 100;
@@ -87,6 +88,7 @@ interface FetchedPage {
 class PageReader implements CursorReader {
   private readonly rules: Read;
   private readonly context: ConnectorContext<Api, HttpClient>;
+  private readonly vectors: VectorReader;
   /** Kept in case the server returns more items than a batch holds. */
   private page: FetchedPage | undefined;
   private emptyPages = 0;
@@ -95,6 +97,12 @@ class PageReader implements CursorReader {
   constructor(rules: Read, context: ConnectorContext<Api, HttpClient>) {
     this.rules = rules;
     this.context = context;
+    const { product } = context.config;
+    this.vectors = new VectorReader(
+      context.client,
+      context.clock,
+      product?.omitsVectors ? undefined : product?.vectors,
+    );
   }
 
   async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
@@ -131,7 +139,7 @@ class PageReader implements CursorReader {
     const { client, target } = this.context;
     const request = readRequest(rules, cursor, limit);
     const link = followsUrls(rules.cursor ?? {}) && cursor !== null && { path: textOf(cursor), isAbsolute: true };
-    const response = await client.request({ ...request, ...link, signal });
+    const response = await this.vectors.request({ ...request, ...link, signal });
     if (response.status >= 300) throw client.errorFor(response);
     const json = tryParse(response.body);
     if (json === undefined) throw errors.UNAVAILABLE({ target, reason: "the response is not JSON" });
@@ -145,7 +153,7 @@ class PageReader implements CursorReader {
 
   private payloadOf(item: JsonValue): Uint8Array {
     const { payload, payload_encoding: encoding } = this.rules;
-    if (payload == null) return writeJson(item);
+    if (payload == null) return writeJson(isJsonObject(item) ? this.vectors.withoutGenerated(item) : item);
     const value = at(item, payload);
     if (value === undefined) throw this.invalid(`an item has no payload at "${payload}"`);
     if (encoding !== "base64") return Buffer.from(textOf(value));

@@ -1,8 +1,8 @@
-import type { OpenContext } from "@mqb/sdk";
+import { Message, type OpenContext } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import { httpStub, type StubResponse } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { change, output } from "./support.ts";
+import { change, input, output, readAll } from "./support.ts";
 
 const KEY = '{"id":1,"tenant":"eu"}';
 
@@ -21,7 +21,11 @@ async function open(
   });
   onTestFinished(async () => await stub[Symbol.asyncDispose]());
   const send = await output(name, { url: stub.url, apply_changes: true, ...config }, context);
-  return { send, sent: () => stub.requests.map(({ method, path, text }) => `${method} ${path} ${text}`.trimEnd()) };
+  return {
+    send,
+    url: stub.url,
+    sent: () => stub.requests.map(({ method, path, text }) => `${method} ${path} ${text}`.trimEnd()),
+  };
 }
 
 describe("elasticsearch", () => {
@@ -48,18 +52,76 @@ describe("elasticsearch", () => {
   it("completes an update with the latest omitted columns instead of merging it", async () => {
     const body = '{"docs":[{"found":true,"_source":{"attrs":{"sale":true},"a":1.000000000000000000001,"b":"old"}}]}';
     const { send, sent } = await open("elasticsearch", { index: "a" }, (path) =>
-      path.endsWith("_mget") ? { body } : undefined,
+      path.includes("_mget") ? { body } : undefined,
     );
     await send(
       change("update", { attrs: {}, b: "new" }, { key: KEY, unchanged: ["a"] }),
       change("update", { attrs: null }, { key: KEY, unchanged: ["a", "b"] }),
     );
-    expect(sent()[1]!.split("\n")).toEqual([
+    expect(sent().at(-1)!.split("\n")).toEqual([
       'POST /a/_bulk {"index":{"_id":"1_eu"}}',
       '{"attrs":{},"b":"new","a":1.000000000000000000001}',
       '{"index":{"_id":"1_eu"}}',
       '{"attrs":null,"b":"new","a":1.000000000000000000001}',
     ]);
+  });
+
+  it("asks for vectors, and does without if the server does not know the parameter", async () => {
+    const { send, sent } = await open("elasticsearch", { index: "a" }, (path) => {
+      if (path.includes("vectors")) return { status: 400, body: "unrecognized parameter: [_source_exclude_vectors]" };
+      return path.endsWith("_mget") ? { json: { docs: [{ found: true, _source: { v: [1] } }] } } : undefined;
+    });
+    for (const n of [1, 2]) await send(change("update", { n }, { key: KEY, unchanged: ["v"] }));
+    const reads = sent().flatMap((line) => /_mget\S*/.exec(line) ?? []);
+    expect(reads).toEqual(["_mget?_source_exclude_vectors=false", "_mget", "_mget"]);
+    expect(sent().at(-1)).toContain('{"n":2,"v":[1]}');
+  });
+
+  it.each([
+    [
+      { json: { a: { mappings: { _source: { excludes: ["b*"] }, properties: { body: { type: "text" } } } } } },
+      "config",
+    ],
+    [
+      { json: { a: { mappings: { _source: { excludes: ["b"] }, properties: { body: { type: "text" } } } } } },
+      "accepted",
+    ],
+    [{ status: 403 }, "config"],
+  ])("judges an omitted column that _source lacks by the mapping %j: %s", async (mapping, outcome) => {
+    const { send } = await open("elasticsearch", { index: "a" }, (path) => {
+      if (path.includes("_mapping")) return mapping;
+      return path.includes("_mget") ? { json: { docs: [{ found: true, _source: {} }] } } : undefined;
+    });
+    expect(await send(change("update", {}, { key: KEY, unchanged: ["body"] }))).toEqual([outcome]);
+  });
+
+  it("lets a payload choose the routing only where it chooses the _id", async () => {
+    const { send, sent } = await open("elasticsearch", { index: "a" });
+    await send({ _id: "x", _routing: 'r","_index":"b' }, { _id: "y", _routing: null });
+    expect(sent()).toEqual([
+      'POST /a/_bulk {"index":{"_id":"x","routing":"r\\",\\"_index\\":\\"b"}}\n{}\n{"index":{"_id":"y"}}\n{}',
+    ]);
+    const routed = { _id: "x", id: 1, _routing: "r" };
+    expect(await send(change("insert", routed), { _routing: {} })).toEqual(["permanent", "permanent"]);
+    const configured = await open("elasticsearch", { index: "a", id_field: "id" });
+    expect([await configured.send(routed), configured.sent()]).toEqual([["permanent"], []]);
+  });
+
+  it("does not take the field id for the id of an event in a data stream", async () => {
+    const error = { reason: "only write ops with an op_type of create are allowed in data streams" };
+    const { send, sent } = await open("elasticsearch", { index: "a" }, (_, text) =>
+      text.startsWith('{"create"') ? undefined : { status: 400, json: { error } },
+    );
+    const event = new Message('{"id":7}');
+    await send(event, { id: 7 }, { id: { user: 7 } });
+    await send(event);
+    const ids = Array.from(
+      sent()
+        .join()
+        .matchAll(/"create":\{"_id":"(.+?)"/g),
+      ([, id]) => id,
+    );
+    expect([ids.length, new Set(ids).size, ids[3]]).toEqual([4, 3, ids[0]]);
   });
 
   it("writes documents without an id, unless the route must absorb replays", async () => {
@@ -112,6 +174,22 @@ it.each([
   const row = { [field]: 1, tenant: "eu" };
   if (name === "elasticsearch") expect(await send(row, row)).toEqual(["accepted", "accepted"]);
   expect(await send(row, { ...row, tenant: "us" })).toEqual([outcome, outcome]);
+});
+
+// The test server is older than `retrieveVectors`. These responses follow the API reference of Meilisearch 1.9.
+it("meilisearch keeps the vectors of the user in an export and a key change", async () => {
+  const own = { embeddings: [[1]], regenerate: false };
+  const respond = (path: string): StubResponse => {
+    const _vectors = path.includes("retrieveVectors=true") ? { own, auto: { ...own, regenerate: true } } : undefined;
+    if (path.includes("offset=")) return { json: { results: path.includes("offset=0") ? [{ id: 1, _vectors }] : [] } };
+    return { json: { id: 1, _vectors, primaryKey: "id", taskUid: 1, status: "succeeded" } };
+  };
+  const { send, sent, url } = await open("meilisearch", { index: "a" }, respond);
+  const exported = await readAll(await input("meilisearch", { url, index: "a" }));
+  expect(exported).toEqual([JSON.stringify({ id: 1, _vectors: { own } })]);
+
+  await send(change("update", { id: 2 }, { key: '{"id":2}', previousKey: '{"id":1}', unchanged: ["_vectors"] }));
+  expect(sent().join()).toContain(JSON.stringify({ id: 2, _vectors: { own } }));
 });
 
 it("typesense keeps a column id that is only a part of the key", async () => {

@@ -166,9 +166,9 @@ describe("presets", () => {
   });
 
   it("elasticsearch does not let a payload add an action or a script", async () => {
-    const { send, sent } = await scripted("elasticsearch", { index: "a", mode: "update" });
+    const { send, sent } = await scripted("elasticsearch", { index: "a", mode: "update" }, { json: {} });
     await send('{"id":1}\n{"delete":{"_id":"2"}}', '{"id":1},"script":{}', { id: '1","_index":"b' });
-    expect(sent()[0]!.split("\n")).toEqual([
+    expect(sent()[1]!.split("\n")).toEqual([
       'POST /a/_bulk {"update":{"_id":"1\\",\\"_index\\":\\"b"}}',
       '{"doc":{"id":"1\\",\\"_index\\":\\"b"},"doc_as_upsert":true}',
     ]);

@@ -44,11 +44,24 @@ export async function rejection(name: string, written: object, document: object)
   return outcome?.type === "failed" ? outcome.error : undefined;
 }
 
-export async function input(name: string, written: object) {
-  const { definition, config, context } = await prepare(name, written, { side: "input", draining: true });
+export async function input(name: string, written: object, overrides: Partial<OpenContext> = {}) {
+  const { definition, config, context } = await prepare(name, written, { ...overrides, side: "input", draining: true });
   const consumer = await definition.input!.open(config, context);
   onTestFinished(() => consumer.close());
   return consumer;
+}
+
+/** Returns the payloads of an input that ends. */
+export async function readAll(consumer: Awaited<ReturnType<typeof input>>): Promise<string[]> {
+  const payloads: string[] = [];
+  for (;;) {
+    const delivery = await consumer.receive(700, never).catch((error: { kind: string }) => {
+      if (error.kind !== "end") throw error;
+    });
+    if (!delivery) return payloads;
+    for (const message of delivery.batch) payloads.push(message.text());
+    await delivery.commit(undefined);
+  }
 }
 
 export async function probe(name: string, written: object) {

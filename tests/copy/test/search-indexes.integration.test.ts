@@ -73,7 +73,7 @@ it("updates some fields of documents, and removes the others only on request", a
   expect(await stored()).toEqual({ id: 1, price: 4 });
 });
 
-/** The responses of the other systems, from their API references. The nightly tests use a real OpenSearch. */
+/** The responses of the other systems, from their API references. The nightly tests use a real Elasticsearch and OpenSearch. */
 function respond({ method, path }: StubRequest): StubResponse {
   const hits = (_id: string) => ({
     _scroll_id: "s",

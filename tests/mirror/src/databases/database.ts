@@ -3,7 +3,7 @@ import type { ColumnType } from "../workload/column-types.ts";
 export const SOURCES = ["postgres", "mariadb", "mysql8"] as const;
 export const TARGETS = [...SOURCES, "sqlite"] as const;
 /** Targets that receive one table, and only its DML. */
-export const DOCUMENT_TARGETS = ["mongodb", "opensearch", "meilisearch", "clickhouse"] as const;
+export const DOCUMENT_TARGETS = ["mongodb", "elasticsearch", "opensearch", "meilisearch", "clickhouse"] as const;
 export type SourceServer = (typeof SOURCES)[number];
 export type Server = (typeof TARGETS | typeof DOCUMENT_TARGETS)[number];
 

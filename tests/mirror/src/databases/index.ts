@@ -1,7 +1,7 @@
 import { createClickHouse } from "../documents/clickhouse.ts";
+import { createIndex } from "../documents/elasticsearch.ts";
 import { createMeilisearch } from "../documents/meilisearch.ts";
 import { createMongoDb } from "../documents/mongodb.ts";
-import { createOpenSearch } from "../documents/opensearch.ts";
 import type { Database, Server, SourceDatabase, SourceServer } from "./database.ts";
 import { createMysql, dropAbandonedMysql } from "./mysql.ts";
 import { createPostgres, dropAbandonedPostgres } from "./postgres.ts";
@@ -17,7 +17,8 @@ const TARGET_FACTORIES: Record<Server, () => Promise<Database>> = {
   mysql8: () => createMysql("mysql8"),
   sqlite: createSqlite,
   mongodb: createMongoDb,
-  opensearch: createOpenSearch,
+  elasticsearch: () => createIndex("elasticsearch"),
+  opensearch: () => createIndex("opensearch"),
   meilisearch: createMeilisearch,
   clickhouse: createClickHouse,
 };

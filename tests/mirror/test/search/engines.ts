@@ -19,10 +19,6 @@ async function call<T>(url: string, method: string, body: unknown, headers: obje
   return JSON.parse(text.replace(/(?<=":)\d{16,}(?=[,}])/g, '"$&n"')) as T;
 }
 
-export function opensearchCall<T>(method: string, path: string, body?: unknown): Promise<T> {
-  return call(env("OPENSEARCH_URL") + path, method, body);
-}
-
 export async function meilisearchCall<T>(method: string, path: string, body?: unknown): Promise<T> {
   const headers = { authorization: `Bearer ${env("MEILISEARCH_KEY")}` };
   const result = await call<T & { taskUid?: number }>(env("MEILISEARCH_URL") + path, method, body, headers);
@@ -33,20 +29,28 @@ export async function meilisearchCall<T>(method: string, path: string, body?: un
   return result;
 }
 
-export async function search(index: string, query: object = { match_all: {} }): Promise<Record<string, Doc>> {
-  await opensearchCall("POST", `/${index}/_refresh`);
-  type Result = { hits?: { hits: { _id: string; _source: Doc }[] } };
-  const { hits } = await opensearchCall<Result>("POST", `/${index}/_search?size=1000`, { query });
-  return Object.fromEntries(hits?.hits.map((hit) => [hit._id, hit._source]) ?? []);
+/** Elasticsearch or OpenSearch. */
+export interface BulkEngine extends Engine {
+  call<T>(method: string, path: string, body?: unknown): Promise<T>;
+  search(index: string, query?: object): Promise<Record<string, Doc>>;
 }
 
-export const opensearch: Engine = {
-  output: (index, options) => ({
-    opensearch: { url: env("OPENSEARCH_URL").replace("http", "opensearch"), index, ...options },
-  }),
-  documents: (index) => search(index),
-  drop: (index) => opensearchCall("DELETE", `/${index}`),
-};
+export function bulkEngine(name: "elasticsearch" | "opensearch"): BulkEngine {
+  const url = env(`${name.toUpperCase()}_URL`);
+  const engine: BulkEngine = {
+    call: (method, path, body) => call(url + path, method, body),
+    async search(index, query = { match_all: {} }) {
+      await engine.call("POST", `/${index}/_refresh`);
+      type Result = { hits?: { hits: { _id: string; _source: Doc }[] } };
+      const { hits } = await engine.call<Result>("POST", `/${index}/_search?size=1000`, { query });
+      return Object.fromEntries(hits?.hits.map((hit) => [hit._id, hit._source]) ?? []);
+    },
+    output: (index, options) => ({ [name]: { url: url.replace("http", name), index, ...options } }),
+    documents: (index) => engine.search(index),
+    drop: (index) => engine.call("DELETE", `/${index}`),
+  };
+  return engine;
+}
 
 export const meilisearch: Engine = {
   output: (index, options) => ({

@@ -7,11 +7,11 @@ interface Page {
   readonly hits: { readonly hits: readonly { readonly _source: JsonDocument }[] };
 }
 
-export async function createOpenSearch(): Promise<Database> {
-  const [base, name] = [serviceUrl("opensearch"), newDatabaseName()];
+export async function createIndex(server: "elasticsearch" | "opensearch"): Promise<Database> {
+  const [base, name] = [serviceUrl(server), newDatabaseName()];
   const drop = async (): Promise<void> => void (await request(base, `/${name}`, { method: "DELETE" }));
   return {
-    server: "opensearch",
+    server,
     name,
     url: `elasticsearch://${base.host}/${name}`,
     // An index has one type per field, so a JSON column cannot hold both objects and scalars.

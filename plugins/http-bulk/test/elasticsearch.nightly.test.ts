@@ -1,0 +1,222 @@
+import { randomUUID } from "node:crypto";
+import { Message } from "@mqb/sdk";
+import { recordingLogger } from "@mqb/testkit";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { CHANGES, change, input, output, probe, readAll, SWAP } from "./support.ts";
+
+const ELASTICSEARCH = process.env["MQB_TEST_ELASTICSEARCH_URL"] ?? "http://127.0.0.1:29210";
+const OPENSEARCH = process.env["MQB_TEST_OPENSEARCH_URL"] ?? "http://127.0.0.1:29200";
+
+interface Hit {
+  readonly _id: string;
+  readonly _routing?: string;
+  readonly _source: unknown;
+}
+
+/** An independent client. */
+async function call<T>(method: string, url: string, body?: unknown): Promise<T> {
+  const headers = { "content-type": "application/json", connection: "close" };
+  const response = await fetch(url, { method, headers, body: JSON.stringify(body) });
+  if (!response.ok) throw new Error(await response.text());
+  return (await response.json()) as T;
+}
+
+async function search(url: string, index: string, query: string): Promise<Hit[]> {
+  await call("POST", `${url}/${index}/_refresh`);
+  return (await call<{ hits: { hits: Hit[] } }>("GET", `${url}/${index}/_search?${query}`)).hits.hits;
+}
+
+function freshIndex(url: string) {
+  const index = randomUUID();
+  onTestFinished(() => call<void>("DELETE", `${url}/${index}`));
+  return { index, documents: async () => (await search(url, index, "sort=id")).map((hit) => hit._source) };
+}
+
+async function createIndex(url: string, mappings: object): Promise<string> {
+  const { index } = freshIndex(url);
+  await call("PUT", `${url}/${index}`, { settings: { number_of_shards: 3 }, mappings });
+  return index;
+}
+
+async function exportIndex(url: string, index: string, log = recordingLogger()): Promise<string[]> {
+  await call("POST", `${url}/${index}/_refresh`);
+  return readAll(await input("elasticsearch", { url, index }, { log }));
+}
+
+describe.each([
+  ["Elasticsearch", ELASTICSEARCH],
+  ["OpenSearch", OPENSEARCH],
+])("%s", (_, url) => {
+  it("exports more documents than one search can return, with their ids", async () => {
+    const { index, documents } = freshIndex(url);
+    const send = await output("elasticsearch", { url, index });
+    await send(...Array.from({ length: 10_500 }, (_, id) => ({ id })));
+    await documents();
+    const ids = async (query?: string) => new Set(await readAll(await input("elasticsearch", { url, index, query })));
+    expect((await ids()).size).toBe(10_500);
+    expect([...(await ids("id:>10498"))]).toEqual(['{"_id":"10499","id":10499}']);
+    expect((await ids('{"term":{"id":-1}}')).size).toBe(0);
+  });
+
+  it("keeps the omitted columns of rows that swap their keys, also when that is redelivered", async () => {
+    const { index, documents } = freshIndex(url);
+    const send = await output("elasticsearch", { url, index, apply_changes: true });
+    await send(...SWAP.rows, ...SWAP.events.slice(0, 2));
+    for (let deliveries = 0; deliveries < 2; deliveries++) {
+      expect(await send(...SWAP.events)).toEqual(["accepted", "accepted", "accepted"]);
+      expect(await documents()).toEqual(SWAP.documents);
+    }
+  });
+
+  it("applies change events in order, also when they are redelivered", async () => {
+    const { index, documents } = freshIndex(url);
+    const send = await output("elasticsearch", { url, index, compression: "gzip", apply_changes: true });
+    // The test server of Elasticsearch lacks the module with delete by query, so it starts after the truncate.
+    const events = CHANGES.events.slice(url === ELASTICSEARCH ? 3 : 0);
+    expect(new Set(await send(...events))).toEqual(new Set(["accepted"]));
+    expect(await documents()).toEqual(CHANGES.documents);
+    await send(...CHANGES.events.slice(7));
+    expect(await documents()).toEqual(CHANGES.documents);
+    expect(await probe("elasticsearch", { url, index })).toEqual(["reachable true", "exists true"]);
+  });
+
+  it("fails only the documents that do not fit, and merges with mode update", async () => {
+    const { index, documents } = freshIndex(url);
+    const send = await output("elasticsearch", { url, index, mode: "update" });
+    expect(await send({ id: 1, n: 1 })).toEqual(["accepted"]);
+    expect(await send({ id: 2, n: "text" }, { id: 1, m: 2 }, { id: "x".repeat(600) })).toEqual([
+      "permanent",
+      "accepted",
+      "permanent",
+    ]);
+    expect(await documents()).toEqual([{ id: 1, n: 1, m: 2 }]);
+  });
+
+  it.each([
+    ["read-only", "PUT", "_settings", { "index.blocks.write": true }],
+    ["closed", "POST", "_close", undefined],
+    ["missing its pipeline", "PUT", "_settings", { "index.default_pipeline": "absent" }],
+  ])("drops nothing while the index is %s", async (_, method, path, body) => {
+    const { index } = freshIndex(url);
+    const send = await output("elasticsearch", { url, index });
+    await send({ id: 1 });
+    await call(method, `${url}/${index}/${path}`, body);
+    expect(await send({ id: 2 }, { id: 3 })).toEqual(["connection", "connection"]);
+  });
+
+  it("answers a batch of lookups with _mget and keeps 64-bit integers", async () => {
+    const { index } = freshIndex(url);
+    const book = '{"id":9007199254740993,"title":"a"}';
+    await (await output("elasticsearch", { url, index }))(book);
+    const request = {
+      path: `/${index}/_mget`,
+      format: "json_array",
+      request: '{"_id":"${payload:id}"}',
+      envelope: '{"docs":{requests}}',
+    };
+    const ask = await output("http_bulk", {
+      url,
+      query: { ...request, responses: "/docs", value: "/_source", found: "/found" },
+    });
+    expect(await ask({ id: 5 }, book)).toEqual(["null", book]);
+  });
+
+  it("does not erase a part of an omitted column that _source excludes, also when the key changes", async () => {
+    const index = await createIndex(url, { _source: { excludes: ["doc.sec*"] } });
+    const send = await output("elasticsearch", { url, index, apply_changes: true });
+    await send(change("insert", { id: 1, doc: { secret: "x", n: 1 }, body: "long" }));
+    const whole = { id: 1, doc: { secret: "y" } };
+    expect(await send(change("update", whole, { unchanged: ["body"] }))).toEqual(["accepted"]);
+
+    const moved = { key: '{"id":2}', previousKey: '{"id":1}', position: "1", unchanged: ["doc"] };
+    expect(await send(change("update", { id: 1 }, { unchanged: ["doc"] }))).toEqual(["config"]);
+    expect(await send(change("update", { id: 2 }, moved))).toEqual(["config"]);
+    expect(await search(url, index, "q=doc.secret:y")).toMatchObject([{ _id: "1", _source: { body: "long" } }]);
+  });
+
+  it("merges with mode update only if that erases no field that _source excludes", async () => {
+    const index = await createIndex(url, { _source: { excludes: ["doc.secret"] } });
+    const send = await output("elasticsearch", { url, index, mode: "update" });
+    await send({ id: 1, doc: { secret: "x" } });
+    expect(await send({ id: 1, doc: { secret: "y" } }, { id: 2, n: 1 })).toEqual(["accepted", "accepted"]);
+    for (const partial of [{ n: 1 }, { doc: { n: 1 } }]) expect(await send({ id: 1, ...partial })).toEqual(["config"]);
+    expect(await search(url, index, "q=doc.secret:y")).toMatchObject([{ _id: "1" }]);
+  });
+
+  it("names the fields that an export cannot read", async () => {
+    const index = await createIndex(url, { _source: { excludes: ["secret"] } });
+    await (await output("elasticsearch", { url, index }))({ id: 1, secret: "x" });
+    const log = recordingLogger();
+    expect(await exportIndex(url, index, log)).toEqual(['{"_id":"1","id":1}']);
+    expect(log.at("warn").join()).toMatch(/does not keep secret in _source/);
+  });
+
+  it.each(["index", "update"])("copies the routing of documents with mode %s", async (mode) => {
+    const [from, to] = [await createIndex(url, {}), await createIndex(url, { _routing: { required: true } })];
+    const routings = ["acme", "acme", "acme", "007", 'a"b', "é"];
+    for (const [id, routing] of routings.entries())
+      await call("PUT", `${url}/${from}/_doc/${id}?routing=${encodeURIComponent(routing)}`, { id });
+    const send = await output("elasticsearch", { url, index: to, mode, operation: "${payload:op}" });
+    const exported = await exportIndex(url, from);
+    for (let runs = 0; runs < 2; runs++) expect(new Set(await send(...exported))).toEqual(new Set(["accepted"]));
+    const copied = async () => (await search(url, to, "sort=id")).map((hit) => [hit._routing, hit._source]);
+    expect(await copied()).toEqual(routings.map((routing, id) => [routing, { id }]));
+
+    expect(await send({ _id: "0", _routing: "acme", op: "delete" })).toEqual(["accepted"]);
+    expect(await copied()).toHaveLength(5);
+  });
+
+  it("stores all events with one id in a data stream, and a redelivered one once", async () => {
+    const index = randomUUID();
+    await call("PUT", `${url}/_index_template/${index}`, { index_patterns: [index], data_stream: {} });
+    onTestFinished(async () => {
+      // The test server of Elasticsearch lacks the module that deletes a data stream.
+      if (url === ELASTICSEARCH) return;
+      await call("DELETE", `${url}/_data_stream/${index}`);
+      await call("DELETE", `${url}/_index_template/${index}`);
+    });
+    const event = (n: number, id: unknown = 7) => new Message(JSON.stringify({ "@timestamp": 1, id, n }));
+    const count = async () => (await search(url, index, "size=100")).length;
+
+    // As in a CSV file, where a repeated id would stop a copy into an index.
+    const describeInput = async () => [{ primaryKey: [], columns: [] }];
+    const events = [event(1), event(2), event(2)];
+    const sendRows = await output("elasticsearch", { url, index }, { describeInput });
+    expect(await sendRows(...events)).toEqual(["accepted", "accepted", "accepted"]);
+    const send = await output("elasticsearch", { url, index });
+    expect(await send(events[0]!, event(3))).toEqual(["deduplicated", "accepted"]);
+    expect(await count()).toBe(4);
+
+    const sendById = await output("elasticsearch", { url, index, id_field: "id" });
+    expect(await sendById(event(4), event(5))).toEqual(["accepted", "deduplicated"]);
+    const strict = await output("elasticsearch", { url, index }, { requiredDelivery: "effectively_once" });
+    expect(await strict(event(6))).toEqual(["config"]);
+    expect(await count()).toBe(5);
+  });
+});
+
+it("copies the vectors of Elasticsearch, on every page", async () => {
+  const url = ELASTICSEARCH;
+  const vector = { type: "dense_vector", dims: 2, similarity: "l2_norm" };
+  const mappings = { properties: { v: vector, part: { properties: { words: { type: "sparse_vector" } } } } };
+  const [from, to] = [await createIndex(url, mappings), await createIndex(url, mappings)];
+  const documents = Array.from({ length: 1100 }, (_, id) => ({ id, v: [id, 0.5], part: { words: { a: 2 } } }));
+  await (await output("elasticsearch", { url, index: from }))(...documents);
+  await (await output("elasticsearch", { url, index: to }))(...(await exportIndex(url, from)));
+  const hits = await search(url, to, "sort=id&size=2000&_source_exclude_vectors=false");
+  expect(hits.map((hit) => hit._source)).toEqual(documents);
+});
+
+// The test server of Elasticsearch lacks the module with join fields.
+it("copies parents and their children in OpenSearch", async () => {
+  const url = OPENSEARCH;
+  const mappings = { properties: { link: { type: "join", relations: { question: "answer" } } } };
+  const [from, to] = [await createIndex(url, mappings), await createIndex(url, mappings)];
+  await call("PUT", `${url}/${from}/_doc/q`, { link: "question" });
+  for (const id of [1, 2, 3])
+    await call("PUT", `${url}/${from}/_doc/${id}?routing=q`, { link: { name: "answer", parent: "q" } });
+  await (await output("elasticsearch", { url, index: to }))(...(await exportIndex(url, from)));
+  await call("POST", `${url}/${to}/_refresh`);
+  const query = { has_parent: { parent_type: "question", query: { match_all: {} } } };
+  expect(await call("POST", `${url}/${to}/_count`, { query })).toMatchObject({ count: 3 });
+});
