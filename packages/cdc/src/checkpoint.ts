@@ -71,6 +71,8 @@ export class ChangeCheckpoint {
   private readonly position: StoredCheckpoint;
   private session: OpenContext["session"] | undefined;
   private writtenServer: string | undefined;
+  /** The versions of the documents that this instance has written, by key. They save reading a large one. */
+  private readonly versions = new Map<string, string>();
   /** Why the last write and the last renewal of the lease failed, if they did. */
   private writeError: unknown;
   private renewalError: unknown;
@@ -248,17 +250,18 @@ export class ChangeCheckpoint {
     }
   }
 
-  /** The version is read while the lease is still held, so the write cannot replace a value of a later leader. */
+  /** The version is known while the lease is still held, so the write cannot replace a value of a later leader. */
   private async write(suffix: string, value: string): Promise<void> {
     const key = this.setup.key + suffix;
     const { source } = this.setup;
     const envelope: Envelope = { mqb_checkpoint: 1, source, value, updated_at_ms: this.context.clock.now() };
     const record = { key, value: Buffer.from(JSON.stringify(envelope)) };
     for (;;) {
-      const [current] = await this.store.getMany([key]);
+      const version = this.versions.get(key) ?? (await this.store.getMany([key]))[0]?.version;
+      this.versions.delete(key);
       await this.position.renew();
-      const [result] = await this.store.putMany([{ ...record, expectedVersion: current?.version ?? null }]);
-      if (result?.type === "written") return;
+      const [result] = await this.store.putMany([{ ...record, expectedVersion: version ?? null }]);
+      if (result?.type === "written") return void this.versions.set(key, result.version);
     }
   }
 }

@@ -143,8 +143,11 @@ export class MirrorConsumer implements Consumer {
 
   /** Describes one table. Returns `undefined` unless the mirror has listed it. */
   async describeListed(name: string): Promise<TableDescription | undefined> {
-    const table = this.copy?.copying(name) ?? this.tables.find((listed) => sourceTableName(listed) === name);
-    return table && (await this.setup.source.describe(table));
+    const { source } = this.setup;
+    if (this.copy?.isCopying(name)) return await this.copy.describe((table) => source.describe(table));
+
+    const table = this.tables.find((listed) => sourceTableName(listed) === name);
+    return table && (await source.describe(table));
   }
 
   status(): EndpointStatus {

@@ -1,4 +1,5 @@
 import type { OpenContext } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { sourceTableName, TABLE_SINKS } from "@mqb/sql";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
 import { CopyPartition } from "./partition.ts";
@@ -24,6 +25,7 @@ export class MirrorCopy {
   private readonly state: MirrorState;
   private readonly context: MirrorContext;
   private current: MirrorTable | undefined;
+  private description: TableDescription | undefined;
   private rows = 0;
   private cancelLockPoll: () => void = () => {};
   private isClosed = false;
@@ -43,7 +45,7 @@ export class MirrorCopy {
     if (this.remaining.length === 0) await this.close();
     if (this.current) await this.commit(this.current);
     this.cancelLockPoll();
-    this.progress = undefined;
+    this.progress = this.description = undefined;
     this.current = this.remaining.shift();
     try {
       return this.current && (await this.begin(this.current));
@@ -53,14 +55,24 @@ export class MirrorCopy {
     }
   }
 
-  /** Returns the table with this name, as the snapshot has it, if it is being copied. */
-  copying(name: string): MirrorTable | undefined {
-    return this.current && sourceTableName(this.current) === name ? this.current : undefined;
+  isCopying(name: string): boolean {
+    return this.current !== undefined && sourceTableName(this.current) === name;
+  }
+
+  /** Describes the table that is being copied. The snapshot keeps its definition from changing, so it is read once. */
+  async describe(
+    read: (table: MirrorTable) => Promise<TableDescription | undefined>,
+  ): Promise<TableDescription | undefined> {
+    const { current } = this;
+    if (!current) return undefined;
+    const description = this.description ?? (await read(current));
+    if (this.current === current) this.description = description;
+    return description;
   }
 
   /** Returns `undefined` unless the table is being copied. */
   progressOf(name: string): { readonly copiedRows: number; readonly reason: string | undefined } | undefined {
-    if (!this.copying(name)) return undefined;
+    if (!this.isCopying(name)) return undefined;
     return { copiedRows: this.progress?.rows() ?? 0, reason: this.progress?.reason };
   }
 

@@ -189,6 +189,8 @@ export interface SqlConnection extends SqlDatabase {
   atomically<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T>;
   /** Like `execute` within the open transaction, but without the round trip for a savepoint: an error ends it. */
   executeOrAbort: SqlDatabase["execute"];
+  /** Runs `work`, whose operations save the same round trip. The first that fails throws its error and ends the transaction. */
+  withoutSavepoints<T>(work: () => Promise<T>): Promise<T>;
   /**
    * From now on, also within an open transaction, writes check no foreign keys and run no referential actions. On
    * PostgreSQL they fire no triggers either; MySQL and SQLite cannot disable triggers. On SQLite, the first call is like

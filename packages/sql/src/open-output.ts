@@ -99,10 +99,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     const mode = changeModeOf(config, context);
     let tableFor = (_source: string): TableName =>
       config.table == null ? { table: "", written: "" } : parseTableName(config.table, "table");
-    // With `schema` or `table`, the user has chosen the names.
-    const checkNames = async (names: readonly TableName[]): Promise<void> => {
-      if (config.schema == null && followsSourceTables(config)) await rejectShadowedTables(shared.value, names);
-    };
+    const checkNames = (names: readonly TableName[]) => rejectShadowedTables(config, shared.value, names);
     let openTables: () => Publisher;
     let tables: Publisher;
     if (followsSourceTables(config) || isTemplated(config)) {

@@ -59,6 +59,7 @@ export class Reservation<C> {
   private open: Transaction<C> | undefined;
   private failure: MqbError | undefined;
   private currentRun: Run | undefined;
+  private usesSavepoints = true;
   private closing: Promise<void> | undefined;
 
   constructor(driver: ReservationDriver<C>) {
@@ -82,6 +83,7 @@ export class Reservation<C> {
       rollback: () => this.rollback(),
       atomically: (work, signal) => this.atomically(work, signal),
       executeOrAbort: (sql, values) => this.runOrAbort((client) => execute(client, sql, values)),
+      withoutSavepoints: (work) => this.withoutSavepoints(work),
       actAsReplica,
       close: () => this.close(),
     };
@@ -94,7 +96,7 @@ export class Reservation<C> {
       if (!open) return await whenIdle();
       const stopWaiting = afterGrace(signal, () => this.driver.destroy(open.client));
       try {
-        return await this.withSavepoint(open, work);
+        return await (this.usesSavepoints ? this.withSavepoint(open, work) : this.unprotected(open, work));
       } finally {
         stopWaiting();
       }
@@ -143,6 +145,26 @@ export class Reservation<C> {
         throw await this.fail(error);
       }
     });
+  }
+
+  private async withoutSavepoints<T>(work: () => Promise<T>): Promise<T> {
+    this.usesSavepoints = false;
+    try {
+      return await work();
+    } finally {
+      this.usesSavepoints = true;
+    }
+  }
+
+  private async unprotected<T>(open: Transaction<C>, work: Work<C, T>): Promise<T> {
+    if (open.savepoint === "current") open.savepoint = "outdated";
+    try {
+      return await work(open.client);
+    } catch (thrown) {
+      const error = this.driver.classify(thrown);
+      await this.fail(error);
+      throw error;
+    }
   }
 
   private async withSavepoint<T>(open: Transaction<C>, work: Work<C, T>): Promise<T> {

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { type Coercion, type ColumnInfo, quoteIdentifier, sqlErrors, type TableInfo, type TableName } from "@mqb/sql";
 import type pg from "pg";
 import { COPIES_AS_INSERTS } from "./client/copy.ts";
-import { rawRows } from "./client/query.ts";
+import { preparedRows, rawRows } from "./client/query.ts";
 import { neutralType } from "./column-types.ts";
 import type { PgType } from "./convert.ts";
 
@@ -11,14 +11,17 @@ const quotedTypeName = (alias: string, namespace: string): string =>
   `quote_ident(${namespace}.nspname) || '.' || quote_ident(${alias}.typname)`;
 const plainTypeName = (alias: string, namespace: string): string => `${namespace}.nspname || '.' || ${alias}.typname`;
 
+/** Selects one type by its index. A join may scan `pg_type` instead, which has two rows for each table. */
+const typeWith = (oid: string): string => `LATERAL (SELECT * FROM pg_type WHERE oid = ${oid} LIMIT 1)`;
+
 /** Resolves nested domains to their base type, and the type modifier that one of them declares. */
 const baseType = (alias: string): string => `(
   WITH RECURSIVE chain AS (
     SELECT ${alias}.oid, ${alias}.typtype, ${alias}.typbasetype, ${alias}.typtypmod
     UNION ALL SELECT u.oid, u.typtype, u.typbasetype, greatest(chain.typtypmod, u.typtypmod)
-    FROM chain JOIN pg_type u ON chain.typtype = 'd' AND u.oid = chain.typbasetype
+    FROM chain, ${typeWith("chain.typbasetype")} u WHERE chain.typtype = 'd'
   )
-  SELECT u.*, chain.typtypmod AS modifier FROM chain JOIN pg_type u USING (oid) WHERE chain.typtype <> 'd'
+  SELECT u.*, chain.typtypmod AS modifier FROM chain, ${typeWith("chain.oid")} u WHERE chain.typtype <> 'd'
 )`;
 
 /** `attributes` has the columns of `pg_attribute`. An array of a domain is declared as an array of its base type. */
@@ -27,16 +30,17 @@ SELECT a.attname, ${quotedTypeName("t", "tn")}, ${plainTypeName("b", "bn")},
   a.attgenerated <> '', a.attidentity = 'a', format_type(coalesce(e.typarray, b.oid), greatest(a.atttypmod, b.modifier, e.modifier)),
   a.attnotnull, coalesce(e.typarray, b.oid) < 10000, b.typcategory = 'A', 1000::money::text, current_setting('server_version_num')
 FROM (${attributes}) a
-JOIN pg_type t ON t.oid = a.atttypid
+CROSS JOIN ${typeWith("a.atttypid")} t
 JOIN pg_namespace tn ON tn.oid = t.typnamespace
 CROSS JOIN LATERAL ${baseType("t")} b
 JOIN pg_namespace bn ON bn.oid = b.typnamespace
-LEFT JOIN pg_type d ON d.oid = b.typelem AND d.typtype = 'd'
+LEFT JOIN ${typeWith("b.typelem")} d ON d.typtype = 'd'
 LEFT JOIN LATERAL ${baseType("d")} e ON e.typarray <> 0
 ORDER BY a.attnum`;
 
+/** The subquery hides the table from the planner, which then keeps one plan for all tables. */
 const TABLE_ATTRIBUTES =
-  "SELECT * FROM pg_attribute WHERE attrelid = $1::text::regclass AND attnum > 0 AND NOT attisdropped";
+  "SELECT * FROM pg_attribute WHERE attrelid = (SELECT $1::text::regclass) AND attnum > 0 AND NOT attisdropped";
 const QUERY_ATTRIBUTES = `
 SELECT *, ''::text AS attgenerated, ''::text AS attidentity, false AS attnotnull
 FROM unnest($1::text[], $2::oid[], $3::int[]) WITH ORDINALITY AS q(attname, atttypid, atttypmod, attnum)`;
@@ -65,17 +69,25 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
   const sql = await resolve(client, name);
   if (sql === undefined) return undefined;
   const columns = await tableColumns(client, sql);
+  const { uniqueKeys, primaryKey } = await tableKeys(client, sql);
+  const [hasForeignKeys = false, isInherited, rejectsUpserts = false, copiesAsInserts = false] =
+    (await preparedRows(client, FEATURES, [sql]))[0]?.map((value) => value === "t") ?? [];
+  const ownRows = isInherited ? `ONLY ${sql}` : undefined;
+  return { sql, hasForeignKeys, ownRows, rejectsUpserts, copiesAsInserts, columns, uniqueKeys, primaryKey };
+}
+
+/** @param sql The quoted name of an existing table. */
+export async function tableKeys(
+  client: pg.ClientBase,
+  sql: string,
+): Promise<{ uniqueKeys: string[][]; primaryKey: string[] }> {
   const keys = new Map<string, string[]>();
   const primaryKey: string[] = [];
-  for (const [index, column, isPrimary] of await rawRows(client, KEYS, [sql])) {
+  for (const [index, column, isPrimary] of await preparedRows(client, KEYS, [sql])) {
     if (isPrimary === "t") primaryKey.push(column!);
     keys.set(index!, [...(keys.get(index!) ?? []), column ?? ""]);
   }
-  const [hasForeignKeys = false, isInherited, rejectsUpserts = false, copiesAsInserts = false] =
-    (await rawRows(client, FEATURES, [sql]))[0]?.map((value) => value === "t") ?? [];
-  const ownRows = isInherited ? `ONLY ${sql}` : undefined;
-  const uniqueKeys = [...keys.values()];
-  return { sql, hasForeignKeys, ownRows, rejectsUpserts, copiesAsInserts, columns, uniqueKeys, primaryKey };
+  return { uniqueKeys: [...keys.values()], primaryKey };
 }
 
 /** @param table The quoted name. */
@@ -115,7 +127,7 @@ async function readColumns(
   attributes: string,
   values: readonly unknown[],
 ): Promise<ColumnInfo[]> {
-  return (await rawRows(client, columnsOf(attributes), values)).map(
+  return (await preparedRows(client, columnsOf(attributes), values)).map(
     ([
       column,
       type,
@@ -177,15 +189,20 @@ function coercionOf(declared: string, thousand: string, version: number): Coerci
   return declared === "date" ? { type: "date" } : undefined;
 }
 
-/** Returns the quoted name of an existing table. */
-export async function resolve(client: pg.ClientBase, { schema, table, exact }: TableName): Promise<string | undefined> {
+/** The quoted names under which a table is looked up, in order. */
+export function candidateNames({ schema, table, exact }: TableName): [exact: string, folded: string] {
   const quoted = (fold: boolean): string =>
     [schema, table]
       .filter((part) => part !== undefined)
       .map((part) => quoteIdentifier(fold ? part.toLowerCase() : part))
       .join(".");
-  for (const candidate of new Set([quoted(false), quoted(!exact)])) {
-    const [row] = await rawRows(client, "SELECT to_regclass($1)::text", [candidate]);
+  return [quoted(false), quoted(!exact)];
+}
+
+/** Returns the quoted name of an existing table. */
+export async function resolve(client: pg.ClientBase, name: TableName): Promise<string | undefined> {
+  for (const candidate of new Set(candidateNames(name))) {
+    const [row] = await preparedRows(client, "SELECT to_regclass($1)::text", [candidate]);
     if (row?.[0] != null) return candidate;
   }
   return undefined;

@@ -57,17 +57,19 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
         await client.query(`CREATE INDEX IF NOT EXISTS ${index} ON ${name} (locked_until)`);
       });
     },
-    createSchema: (name) =>
-      pool.transaction(async (client) => {
-        // IF NOT EXISTS would require the CREATE privilege even for a schema that exists.
-        const exists = async () =>
-          (await raw(client, "SELECT 1 FROM pg_namespace WHERE nspname = $1", [name])).rowCount > 0;
-        if (await exists()) return false;
+    async createSchema(name) {
+      // IF NOT EXISTS would require the CREATE privilege even for a schema that exists.
+      const exists = async (client: pg.PoolClient) =>
+        (await raw(client, "SELECT 1 FROM pg_namespace WHERE nspname = $1", [name])).rowCount > 0;
+      if (await pool.use(exists)) return false;
+
+      return await pool.transaction(async (client) => {
         await lockForDdl(client, name);
-        if (await exists()) return false;
+        if (await exists(client)) return false;
         await client.query(`CREATE SCHEMA ${quoteIdentifier(name)}`);
         return true;
-      }),
+      });
+    },
     schemaDialect: async () => ({
       quote: quoteIdentifier,
       // A comment would need a second statement.

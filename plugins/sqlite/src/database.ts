@@ -22,6 +22,7 @@ import { prepareInsert } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
+import { schemaVersions } from "./sink/schema-versions.ts";
 import { MARK_COMMENT, traitsOf } from "./sink/traits.ts";
 import { openOutbox } from "./source/outbox.ts";
 import { preparePages, prepareScan } from "./source/pages.ts";
@@ -37,6 +38,8 @@ export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"])
     target: session.target,
     describe,
     traits: (table) => session.use(() => traitsOf(session, table)),
+    exists: async (table) => (await describe(table)) !== undefined,
+    schemaVersions: (tables) => session.use(() => schemaVersions(session, tables)),
     async createQueueTable(table) {
       const name = qualifiedName(table);
       const index = quoteIdentifier(`idx_${table.table}_locked_until`);

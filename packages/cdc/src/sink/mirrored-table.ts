@@ -9,12 +9,11 @@ import {
   type TableName,
   TableRegistry,
   type TableTraits,
+  type TableVersions,
 } from "@mqb/sql";
 import { declaredColumns, matchColumns } from "./definition.ts";
 import type { MirrorRecord } from "./record.ts";
 import type { MirrorTarget } from "./target.ts";
-
-const CHECK_INTERVAL_MS = 1000;
 
 /** The sink, as each of its tables sees it. */
 export interface TableOwner extends Pick<MirrorTarget, "origin" | "mayBeReplayed"> {
@@ -25,6 +24,8 @@ export interface TableOwner extends Pick<MirrorTarget, "origin" | "mayBeReplayed
   readonly context: OpenContext;
   /** Why the sink cannot write as a replica. */
   readonly replicaError: unknown;
+  /** Polls `readVersions` within the transactions of the batches. */
+  readonly versions: TableVersions;
 }
 
 /**
@@ -42,10 +43,13 @@ export class MirroredTable implements ManagedTable {
   traits: TableTraits | undefined;
   /** Why the table needs a new copy. */
   stale: string | undefined;
+  /** `mqb_tables` had an entry for the table at the last `load` or `update`. */
+  hasEntry = false;
   /** This sink has committed a copy. */
   hasCopied = false;
   private readonly owner: TableOwner;
-  private checkedAt = Number.NEGATIVE_INFINITY;
+  /** The result of `readVersions` just before the last `load`, if that is known and nothing was written since. */
+  private version: string | undefined;
 
   constructor(owner: TableOwner, name: TableName) {
     this.owner = owner;
@@ -108,19 +112,35 @@ export class MirroredTable implements ManagedTable {
   }
 
   async load(database: SqlDatabase): Promise<void> {
+    this.invalidate();
     const entry = await new TableRegistry<MirrorRecord>(database).read(this.name);
+    this.hasEntry = entry !== undefined;
     this.record = entry?.record ?? {};
     this.stale ??= entry?.stale;
     this.traits = await database.traits(this.name);
   }
 
-  async update(database: SqlDatabase, fields: MirrorRecord): Promise<void> {
-    this.record = await this.registry(database).update(this.name, fields);
+  /** @param version A result of `readVersions` from before this call. */
+  async loadIfChanged(database: SqlDatabase, version: string): Promise<void> {
+    if (version === this.version) return;
+    await this.load(database);
+    this.version = version;
   }
 
-  /** Returns why a source table needs a new copy. */
-  async findStale(database: SqlDatabase, source: string): Promise<string | undefined> {
-    await this.load(database);
+  /** Makes the next check load the table. */
+  invalidate(): void {
+    this.version = undefined;
+  }
+
+  async update(database: SqlDatabase, fields: MirrorRecord): Promise<void> {
+    // If the transaction is rolled back, the stored record keeps its version but differs from this one.
+    this.invalidate();
+    this.record = await this.registry(database).update(this.name, fields);
+    this.hasEntry = true;
+  }
+
+  /** Returns why a source table needs a new copy, as of the last `load`. */
+  findStale(source: string): string | undefined {
     const { sources = [], known = [], displaced = [] } = this.record;
     const { origin } = this.owner;
     if (displaced.some((other) => other.table === source && other.origin === origin))
@@ -129,14 +149,17 @@ export class MirroredTable implements ManagedTable {
     return known.some(({ table }) => table === source) ? undefined : "the target has no record of its copy";
   }
 
-  /** Before changes of `source` are applied: sets `stale` if necessary. Queries at most once a second unless forced. */
+  /** Before changes of `source` are applied: sets `stale` if necessary. Unless forced, it relies on the shared poll. */
   async check(database: SqlDatabase, source: string, isForced = false): Promise<void> {
-    const { context, origin = "" } = this.owner;
-    const now = context.clock.monotonic();
-    if (this.stale !== undefined || (!isForced && now - this.checkedAt < CHECK_INTERVAL_MS)) return;
-    const reason = await this.findStale(database, source);
+    const { versions, origin = "" } = this.owner;
+    if (this.stale !== undefined) return;
+
+    if (isForced) await this.load(database);
+    else if (this.version === undefined || this.version !== (await versions.recent(this.name)))
+      await this.loadIfChanged(database, await versions.read(this.name));
+
+    const reason = this.findStale(source);
     this.stale ??= reason ?? this.obstacle?.reason;
-    this.checkedAt = now;
     const { sources = [] } = this.record;
     // The route sent no row of the copy to this sink.
     if (this.stale === undefined && !sources.some(({ table }) => table === source))
@@ -200,6 +223,6 @@ export class MirroredTable implements ManagedTable {
   }
 
   private registry(database: SqlDatabase): TableRegistry<MirrorRecord> {
-    return TableRegistry.forWrites(database, this.owner.database);
+    return TableRegistry.forWrites(database, this.owner.database, this.hasEntry);
   }
 }

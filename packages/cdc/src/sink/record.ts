@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { type SqlDatabase, type TableName, type TableRecord, TableRegistry } from "@mqb/sql";
 
 /** A table of a mirror's source. */
@@ -27,6 +28,14 @@ export interface MirrorRecord extends TableRecord {
   readonly hasOtherRows?: boolean | undefined;
   /** A row was dropped or dead-lettered since the last copy, so a missing row proves nothing. */
   readonly hasGaps?: boolean | undefined;
+}
+
+/** Returns a string for each table that changes with its definition and with its entry in `mqb_tables`. */
+export async function readVersions(database: SqlDatabase, tables: readonly TableName[]): Promise<string[]> {
+  if (tables.length === 0) return [];
+  const definitions = await database.schemaVersions(tables);
+  const entries = await new TableRegistry(database).readMany(tables);
+  return definitions.map((definition, index) => hash("sha256", JSON.stringify([definition, entries[index]])));
 }
 
 /** Whether a mirror has copied the table. Creates nothing. */

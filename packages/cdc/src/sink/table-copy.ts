@@ -23,6 +23,7 @@ import {
   type TableSetup,
   writeUncovered,
 } from "@mqb/sql";
+import type { CopyConnection } from "./copy-connection.ts";
 import { type CopyPlan, type CopyRequest, isSame, OVERWRITE_HINT, planCopy, refusal } from "./copy-plan.ts";
 import type { MirrorRecord } from "./record.ts";
 
@@ -30,6 +31,7 @@ interface CopySetup extends CopyRequest {
   /** Throws in a transaction of a former leader. */
   readonly guard: (connection: SqlConnection) => Promise<void>;
   readonly asReplica: boolean;
+  readonly connection: CopyConnection;
   /** Writes rows like changes, each batch in a transaction. */
   readonly stream: Pick<Publisher, "send">;
 }
@@ -45,10 +47,15 @@ export class TableCopy {
   private plan: CopyPlan | undefined;
   private load: TableLoad | undefined;
   private hasGaps = false;
+  private isCommitted = false;
   private coverage: Coverage | undefined;
 
   constructor(setup: CopySetup) {
     this.setup = setup;
+  }
+
+  get table(): CopySetup["table"] {
+    return this.setup.table;
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
@@ -81,14 +88,17 @@ export class TableCopy {
     if (this.load) await this.load.commit(context.signal);
     else if (this.plan) await this.finish(database);
     else await this.markKnown();
+    this.isCommitted = true;
     if (!this.plan) return;
     table.stale = undefined;
     table.hasCopied = true;
-    await table.load(database);
+    table.invalidate();
   }
 
   async close(): Promise<void> {
     await this.load?.close();
+    // A failed load may leave session settings behind, and `PreviousRows` a temporary table.
+    if (!this.isCommitted || this.plan?.previous) await this.setup.connection.close();
   }
 
   /** Records that this mirror writes the table, or would if the route sent it any rows. */
@@ -140,6 +150,7 @@ export class TableCopy {
           mode,
           definition,
           asReplica,
+          connection: await this.setup.connection.get(this.setup.context.signal),
           async guard(connection) {
             await guard(connection);
             await previous?.save(connection);
@@ -153,7 +164,7 @@ export class TableCopy {
 
   /** Runs in the transaction that makes the rows visible, if there is one. */
   private async finish(database: CopySetup["database"]): Promise<void> {
-    const { name } = this.setup.table;
+    const { name, hasEntry } = this.setup.table;
     const { previous, keepsKeys, record } = this.plan!;
     const lost = keepsKeys ? await previous!.countLost(database) : 0;
     if (lost > 0)
@@ -161,9 +172,8 @@ export class TableCopy {
     await previous?.restore(database);
     const traits = await database.traits(name);
     const columns = record.isDescribed ? record.columns : traits?.columns.map((column) => [column, ""] as const);
-    const registry = new TableRegistry<MirrorRecord>(database);
-    await registry.update(name, { ...record, columns, id: traits?.id, hasGaps: this.hasGaps });
-    await registry.setStale(name, undefined);
+    const registry = new TableRegistry<MirrorRecord>(database, hasEntry);
+    await registry.update(name, { ...record, columns, id: traits?.id, hasGaps: this.hasGaps }, { clearsStale: true });
   }
 
   /** Adds and widens the columns that mqb inferred. A load cannot, so this runs while none is open. */

@@ -79,6 +79,11 @@ export class RoutingPublisher implements Publisher {
     this.hasCreated = true;
   }
 
+  /** Makes the next message for this table read its definition again. */
+  reopen(table: TableName): void {
+    this.tables.delete(table.written);
+  }
+
   close(): Promise<void> {
     return (this.closing ??= this.setup.release());
   }

@@ -13,6 +13,7 @@ interface Setup {
 
 /** Stores each entry in one row, with a unique version and an optional expiry. */
 export class EntryStore extends TableStore {
+  protected override readonly maxStatementWrites: number = 1;
   private readonly bytesType: string;
   private readonly table: string;
 

@@ -104,14 +104,20 @@ export async function describeTables(
 ): Promise<TableDescription[]> {
   const isRequested = (table: SourceTable): boolean => name === undefined || sourceTableName(table) === name;
   const descriptions: TableDescription[] = [];
-  for (const { schema, table, key } of (await findSelectedTables(session, patterns, isRequested)).tables) {
-    const info = await describe(session, { schema, table, written: table });
-    if (!info) continue;
-    const isDeclaredKey =
-      info.primaryKey?.length === key.length && key.every((item) => info.primaryKey!.includes(item));
-    descriptions.push(
-      describeChangedTable({ schema, table }, isDeclaredKey ? info : { ...info, primaryKey: key }, "mysql"),
-    );
+  for (const table of (await findSelectedTables(session, patterns, isRequested)).tables) {
+    const description = await describeTable(session, table);
+    if (description) descriptions.push(description);
   }
   return descriptions;
+}
+
+/** Returns `undefined` if the table was dropped. */
+export async function describeTable(
+  session: Session,
+  { schema, table, key }: SelectedTable,
+): Promise<TableDescription | undefined> {
+  const info = await describe(session, { schema, table, written: table });
+  if (!info) return undefined;
+  const isDeclaredKey = info.primaryKey?.length === key.length && key.every((item) => info.primaryKey!.includes(item));
+  return describeChangedTable({ schema, table }, isDeclaredKey ? info : { ...info, primaryKey: key }, "mysql");
 }

@@ -16,15 +16,14 @@ export async function alter(pool: Connections, sql: string, signal?: AbortSignal
   await pool.transaction(
     (client) =>
       locksOf(client).untilLocked(async () => {
-        await client.query(BEFORE);
         try {
-          await client.query(sql);
+          // The statement may end with a comment.
+          return await client.query(`${BEFORE}; ${sql}\n; ${AFTER}`);
         } catch (error) {
           if ((error as { readonly code?: unknown }).code !== LOCK_NOT_AVAILABLE) throw error;
           await client.query("ROLLBACK TO mqb_ddl; RELEASE mqb_ddl");
           return undefined;
         }
-        return await client.query(AFTER);
       }),
     signal,
   );

@@ -13,7 +13,7 @@ import {
 import { parameterTypes } from "../catalog.ts";
 import { binaryRows, copiesAsInserts, copyIn } from "../client/copy.ts";
 import type { Connections } from "../client/pool.ts";
-import { numbered, raw } from "../client/query.ts";
+import { numbered, raw, statementName } from "../client/query.ts";
 import {
   checked,
   columnEncoder,
@@ -25,7 +25,7 @@ import {
   withoutQuotes,
 } from "../convert.ts";
 import { RecordRows, TextRows, type TextStatement } from "./text-rows.ts";
-import { statementName, unnested } from "./unnest.ts";
+import { unnested } from "./unnest.ts";
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;

@@ -22,7 +22,7 @@ interface ReferencingKey extends ForeignKey {
  */
 export async function startLoad(job: LoadJob): Promise<LoadPlan> {
   const { table, options } = job;
-  if (options.definition && table.schema !== undefined) await job.connection.createSchema?.(table.schema);
+  if (options.definition) await job.createSchema();
   await job.begin();
   const schema = table.schema === undefined ? "current_schema()" : quoteString(table.schema);
   await job.lock(

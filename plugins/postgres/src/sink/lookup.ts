@@ -2,11 +2,11 @@ import type { PreparedLookup, StatementPieces, ValueOptions } from "@mqb/sql";
 import type pg from "pg";
 import { parameterTypes, validateStatement } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
-import { numbered, type RawResult, raw } from "../client/query.ts";
+import { numbered, type RawResult, raw, statementName } from "../client/query.ts";
 import { checked, tokenEncoder } from "../convert.ts";
 import { ValueForms } from "../values/forms.ts";
 import { JsonRows } from "../values/json-rows.ts";
-import { arraysOf, statementName, unnested } from "./unnest.ts";
+import { arraysOf, unnested } from "./unnest.ts";
 
 type Rows = Parameters<PreparedLookup["execute"]>[0];
 

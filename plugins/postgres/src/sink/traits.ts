@@ -1,7 +1,7 @@
 import { OWNER_MARK, type TableName, type TableTraits } from "@mqb/sql";
 import type pg from "pg";
 import { resolve } from "../catalog.ts";
-import { rawRows } from "../client/query.ts";
+import { preparedRows } from "../client/query.ts";
 
 /**
  * Foreign keys, in both directions, and deferrable constraints are implemented as triggers. A trigger or rule that the
@@ -21,7 +21,7 @@ SELECT $1::text::regclass::oid,
 export async function traitsOf(client: pg.ClientBase, name: TableName): Promise<TableTraits | undefined> {
   const sql = await resolve(client, name);
   if (sql === undefined) return undefined;
-  const [id, isMarked, columns, trigger, rule, constraint, hidesRows] = (await rawRows(client, TRAITS, [sql]))[0]!;
+  const [id, isMarked, columns, trigger, rule, constraint, hidesRows] = (await preparedRows(client, TRAITS, [sql]))[0]!;
   return {
     id: id!,
     isMarked: isMarked === "t",

@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import type { Bound } from "@mqb/sql";
 import { isElement, type PgType, quoteElement } from "../convert.ts";
 
@@ -31,9 +30,4 @@ export function arraysOf(rows: readonly (readonly Bound[])[], width: number): st
     arrays.push(`${text}}`);
   }
   return arrays;
-}
-
-/** Derives the name of a prepared statement from its text. */
-export function statementName(sql: string): string {
-  return `mqb_${createHash("sha256").update(sql).digest("hex").slice(0, 24)}`;
 }

@@ -89,6 +89,11 @@ export class LoadJob {
     return this.connection.describe(table, this.signal);
   }
 
+  /** Creates the table's schema unless it exists. It is committed at once, so that other loads need not wait for it. */
+  async createSchema(): Promise<void> {
+    if (this.table.schema !== undefined) await this.setup.database.createSchema?.(this.table.schema);
+  }
+
   /** Describes the staging table. Returns `undefined` if no row has defined it. */
   async staged(): Promise<TableInfo | undefined> {
     const info = await this.describe(this.staging);

@@ -54,7 +54,7 @@ class Load implements TableLoad {
   commit(signal: AbortSignal): Promise<void> {
     return this.whenStarted(signal, async ({ plan, publisher }) => {
       await publisher.flush();
-      await plan.commit();
+      await this.job!.connection.withoutSavepoints(() => plan.commit());
     });
   }
 
@@ -82,9 +82,10 @@ class Load implements TableLoad {
   private async start(): Promise<Started> {
     const { setup, options, aborter } = this;
     const connection = options.connection ?? (await setup.database.reserve(aborter.signal));
-    this.job = new LoadJob(setup, options, connection, this.ddl, aborter.signal);
+    const job = (this.job = new LoadJob(setup, options, connection, this.ddl, aborter.signal));
     if (options.asReplica) await connection.actAsReplica();
-    const plan = await connection.startLoad(this.job);
+    // Only a rejected row leaves a load usable, so the steps before and after the rows need no savepoints.
+    const plan = await connection.withoutSavepoints(() => connection.startLoad(job));
     const states = new Map<string, TableState>();
     const config = this.configFor(plan);
     const publisher = openTable(

@@ -3,6 +3,7 @@ import { codeOf } from "@mqb/sdk";
 import type { ColumnType } from "@mqb/sdk/tables";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
+import { chunks, placeholders } from "../../state/batches.ts";
 import type { TableName } from "../../table-name.ts";
 
 const TABLE = "mqb_tables";
@@ -30,10 +31,12 @@ interface RegistryEntry<Fields> {
 /** The table `mqb_tables` of a target database. On a `SqlConnection`, every method joins the open transaction. */
 export class TableRegistry<Fields extends TableRecord = TableRecord> {
   private readonly database: SqlDatabase;
-  private isKnownToExist = false;
+  private isKnownToExist: boolean;
 
-  constructor(database: SqlDatabase) {
+  /** @param isKnownToExist The caller has just read or written an entry. It saves a query. */
+  constructor(database: SqlDatabase, isKnownToExist = false) {
     this.database = database;
+    this.isKnownToExist = isKnownToExist;
   }
 
   /**
@@ -43,8 +46,10 @@ export class TableRegistry<Fields extends TableRecord = TableRecord> {
   static forWrites<Fields extends TableRecord = TableRecord>(
     database: SqlDatabase,
     pool: SqlDatabase,
+    isKnownToExist = false,
   ): TableRegistry<Fields> {
-    return new TableRegistry<Fields>((database as Partial<SqlConnection>).hasTransactionalDdl ? database : pool);
+    const { hasTransactionalDdl } = database as Partial<SqlConnection>;
+    return new TableRegistry<Fields>(hasTransactionalDdl ? database : pool, isKnownToExist);
   }
 
   /** Deletes the table's record, so that it counts as the user's from now on. */
@@ -64,19 +69,35 @@ export class TableRegistry<Fields extends TableRecord = TableRecord> {
   }
 
   async read(table: TableName): Promise<RegistryEntry<Fields> | undefined> {
-    if (!(await this.exists())) return undefined;
-    const [row] = await this.database.execute(`SELECT record, stale FROM ${TABLE} WHERE id = ?`, [idOf(table)]);
-    return row && { record: JSON.parse(String(row[0])) as Fields, stale: row[1]?.toString() };
+    return (await this.readMany([table]))[0];
+  }
+
+  /** Returns the entries in the order of `tables`. */
+  async readMany(tables: readonly TableName[]): Promise<(RegistryEntry<Fields> | undefined)[]> {
+    if (!(await this.exists())) return tables.map(() => undefined);
+
+    const ids = tables.map(idOf);
+    const entries = new Map<string, RegistryEntry<Fields>>();
+    for (const chunk of chunks(ids)) {
+      const select = `SELECT id, record, stale FROM ${TABLE} WHERE id IN (${placeholders(chunk)})`;
+      for (const [id, record, stale] of await this.database.execute(select, chunk))
+        entries.set(String(id), { record: JSON.parse(String(record)) as Fields, stale: stale?.toString() });
+    }
+    return ids.map((id) => entries.get(id));
   }
 
   /** Replaces the given fields of the table's record, and returns the result. */
-  async update(table: TableName, fields: Partial<Fields> | TableRecord): Promise<Partial<Fields>> {
+  async update(
+    table: TableName,
+    fields: Partial<Fields> | TableRecord,
+    { clearsStale = false } = {},
+  ): Promise<Partial<Fields>> {
     await this.create();
     const entry = await this.read(table);
     const record = { ...entry?.record, ...fields } as Partial<Fields>;
     await this.database.execute(
       entry
-        ? `UPDATE ${TABLE} SET record = ?, table_name = ? WHERE id = ?`
+        ? `UPDATE ${TABLE} SET record = ?, table_name = ?${clearsStale ? ", stale = NULL" : ""} WHERE id = ?`
         : `INSERT INTO ${TABLE} (record, table_name, id) VALUES (?, ?, ?)`,
       [JSON.stringify(record), table.written, idOf(table)],
     );
@@ -103,7 +124,7 @@ export class TableRegistry<Fields extends TableRecord = TableRecord> {
   }
 
   private async exists(): Promise<boolean> {
-    return (this.isKnownToExist ||= (await this.database.describe({ table: TABLE, written: TABLE })) !== undefined);
+    return (this.isKnownToExist ||= await this.database.exists({ table: TABLE, written: TABLE }));
   }
 }
 

@@ -15,6 +15,7 @@ import { TableFields } from "./fields.ts";
 import { groupByFields } from "./infer.ts";
 import { TableOwnership } from "./ownership.ts";
 import type { SchemaSetup, SchemaState } from "./setup.ts";
+import { checkSourceKey } from "./source-key.ts";
 import { TableWidener } from "./widen-table.ts";
 
 /** `absent`: no column is known yet, so there is neither a table nor anything to write. */
@@ -81,7 +82,15 @@ export class TableSchema {
       const batch = isDescribed ? undefined : input;
       this.fields.hasChanges =
         this.fields.source?.name !== undefined || (batch !== undefined && hasChangeEvents(batch));
+      // The controller has given the table its columns, and the first write reads them.
+      if (this.fields.source && this.setup.managed?.isDescribed && !this.setup.managed.isNew) {
+        this.state.writes ??= "columns";
+        this.isPrepared = true;
+        return "prepared";
+      }
+
       const info = await database.describe(table);
+      if (this.fields.source) checkSourceKey(this.setup, this.fields.source, info);
       if (info) this.state.writes ??= this.writesPayloads(info, batch) ? "payload" : "columns";
       else if (this.ownership.mayCreate) await this.creator.create(batch);
       else throw errors.NO_TABLE({ target });

@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ChangeFilter, MirrorSource, MirrorState, MirrorTable, SnapshotReader, StreamConsumer } from "@mqb/cdc";
+import type { TableDescription } from "@mqb/sdk/tables";
 import { sourceTableName, type TablePatterns } from "@mqb/sql";
 import type { Session } from "../../client/session.ts";
 import { parsePosition } from "../binlog-position.ts";
 import { unloggedCascades } from "../cascades.ts";
 import type { Resources } from "../resources.ts";
 import { committedEnd, endOfLog, type Server } from "../server.ts";
-import { findSelectedTables, type SelectedTable } from "../tables.ts";
+import { describeTable, findSelectedTables, type SelectedTable } from "../tables.ts";
 import type { History } from "./history.ts";
 import { openMirrorSnapshot } from "./snapshot.ts";
 import { Watcher } from "./watcher.ts";
@@ -50,6 +51,10 @@ export class MysqlMirrorSource implements MirrorSource {
     await this.setup.resources.withSession((session) => this.list(session));
     this.listedVersion = version;
     return this.tables;
+  }
+
+  describe(table: MirrorTable): Promise<TableDescription | undefined> {
+    return this.setup.resources.withSession((session) => describeTable(session, table as SelectedTable));
   }
 
   async beginSnapshot(requested: readonly MirrorTable[]): Promise<SnapshotReader> {

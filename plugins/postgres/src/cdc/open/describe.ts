@@ -1,0 +1,49 @@
+import { describeChangedTable } from "@mqb/cdc";
+import type { TableDescription } from "@mqb/sdk/tables";
+import { type SourceTable, sourceTableName } from "@mqb/sql";
+import type pg from "pg";
+import { resolve, tableColumns, tableKeys } from "../../catalog.ts";
+import { findPublication, type PublishedTable } from "../server/catalog.ts";
+import { findSelectedTables } from "../server/selected-tables.ts";
+import type { Resources } from "./resources.ts";
+
+/** Implements `Consumer.describe`. */
+export async function describeTables(
+  resources: Resources,
+  client: pg.ClientBase,
+  name: string | undefined,
+): Promise<TableDescription[]> {
+  const { config } = resources;
+  const isRequested = (table: SourceTable): boolean => name === undefined || sourceTableName(table) === name;
+  const tables =
+    config.publication == null || resources.consume === "mirror"
+      ? (await findSelectedTables(client, config, isRequested)).tables.filter(({ isUnlogged }) => !isUnlogged)
+      : ((await findPublication(client, config.publication))?.tables.filter(isRequested) ?? []);
+
+  const descriptions: TableDescription[] = [];
+  for (const table of tables) {
+    const description = await describeTable(resources, client, table);
+    if (description) descriptions.push(description);
+  }
+  return descriptions;
+}
+
+/** Returns `undefined` if the table was dropped. */
+export async function describeTable(
+  resources: Resources,
+  client: pg.ClientBase,
+  table: PublishedTable,
+): Promise<TableDescription | undefined> {
+  const name = sourceTableName(table);
+  const sql = await resolve(client, { schema: table.schema, table: table.table, written: name, exact: true });
+  if (sql === undefined) return undefined;
+
+  const all = await tableColumns(client, sql);
+  const columns = all.filter((column) => table.columns.some((published) => published.name === column.name));
+  for (const column of all.filter((item) => item.generated && !columns.includes(item)))
+    resources.warnOnce(
+      `the generated column ${column.name} of ${name} is not copied, because PostgreSQL does not publish it; unless the target has it, add it there with the same expression`,
+    );
+  const { uniqueKeys } = await tableKeys(client, sql);
+  return describeChangedTable(table, { sql, columns, uniqueKeys, primaryKey: table.primaryKey }, "postgres");
+}
