@@ -3088,6 +3088,9 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@mqb/debezium':
+        specifier: workspace:*
+        version: link:../../plugins/debezium
       '@mqb/expression':
         specifier: workspace:*
         version: link:../../plugins/expression
@@ -3139,6 +3142,9 @@ importers:
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
       mongodb:
         specifier: 'catalog:'
         version: 7.9.0(snappy@7.4.3)(socks@2.8.11)

@@ -90,6 +90,12 @@ export const changeErrors = defineErrors("MQB_CHANGE", {
     message: () => "the message is a change event, but the input is not a change stream and apply_changes is not set",
     hint: "set apply_changes: true on the output if every sender may delete data, or apply_changes: false to append events",
   }),
+  UNORDERED: errorRow<{ operation: string; table: string; reason: string }>({
+    kind: "permanent",
+    message: (p) =>
+      `cannot apply the ${p.operation} event: the changes of ${p.table} are divided among several partitions, so ${p.reason}`,
+    hint: "capture the table again into a new topic, either with one partition or with an mqb output that sets neither key, partition_key nor partition",
+  }),
 });
 
 /** Errors thrown by a source from `openScan`. */

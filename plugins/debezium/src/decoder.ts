@@ -10,6 +10,7 @@ import {
   type Stage,
 } from "@mqb/sdk";
 import {
+  CHANGE_METADATA,
   CHANGE_PREFIX,
   type ChangeEvent,
   changeOrder,
@@ -288,6 +289,8 @@ function isNotice(record: JsonObject): boolean {
 
 /** The metadata of the sender that must not describe the decoded event. */
 function isReplaced(name: string): boolean {
+  // This one describes the transport, and can only make a sink more careful.
+  if (name === CHANGE_METADATA.ordering) return false;
   return name.startsWith(CHANGE_PREFIX) || name === JSON_NULLS || name === SOURCE || name === RECORD.tombstone;
 }
 

@@ -1,8 +1,9 @@
-import { idToBytes, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { idToBytes, type MessageBatch, type MessagePart, type Metadata } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { RECORD, TOMBSTONE } from "../wire/names.ts";
-import type { Partitioner } from "../wire/partitioner.ts";
+import { type Partitioner, partitionerOf } from "../wire/partitioner.ts";
 import { RecordWriter } from "../wire/record-writer.ts";
+import { orderingOf } from "./change-ordering.ts";
 import type { Identity } from "./identity.ts";
 
 /** The records of one record batch for one partition. */
@@ -16,7 +17,7 @@ export interface Chunk {
   readonly positions: readonly number[];
   /** Absent if the records get the time of sending. */
   readonly timestamps?: { readonly first: number; readonly max: number } | undefined;
-  /** A record has a key other than its id, so consumers may depend on the order. */
+  /** A record is a change event or has a key other than its id, so consumers may depend on the order. */
   readonly isKeyed?: boolean;
   /** The producer id and sequence of an idempotent write. They are kept while the broker may have stored the batch. */
   sequencing?: ProducerSequence | undefined;
@@ -39,6 +40,8 @@ export interface EncodeOptions {
   readonly hasEncodedTombstones?: boolean | undefined;
   /** Returns the partition of a record that was read from Kafka, or `undefined` to use `partitioner`. */
   readonly sourcePartition?: ((metadata: Metadata, hasKey: boolean, count: number) => number | undefined) | undefined;
+  /** See `partitionParts`. */
+  readonly partitionParts?: readonly MessagePart[] | undefined;
   /** A message without a key is written with a null key instead of its id. */
   readonly omitsIdKey?: boolean | undefined;
   /** The id header is written only if the metadata has it. */
@@ -49,6 +52,9 @@ export interface EncodeOptions {
 
 /** Approximate bytes per record in addition to the payload. */
 export const OVERHEAD = 100;
+
+/** Independent of the configured partitioner, so that a copy and a route agree on the partition of a table. */
+const TABLE_PARTITIONER = partitionerOf("murmur2");
 
 /** Encodes the messages at `positions` (default: all), preserving their order within each partition. */
 export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positions?: readonly number[]): Chunk[] {
@@ -61,7 +67,7 @@ export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positio
     const i = positions ? positions[n]! : n;
     const id = ids ?? idToBytes(batch.id(i));
     const idAt = ids ? 16 * i : 0;
-    const metadata = batch.metadata(i);
+    const metadata = withOrdering(batch.metadata(i), options);
     const ownKey = keys ? toKey(keys[i]) : keyOf(metadata);
     const key = ownKey === undefined ? defaultKey(id, idAt, options) : ownKey;
     const partition = partitionOf(key, metadata, options);
@@ -91,7 +97,7 @@ export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positio
       timestamps ? timestamp! - timestamps.first : 0,
     );
     draft.positions.push(i);
-    draft.isKeyed ||= ownKey !== undefined;
+    draft.isKeyed ||= ownKey !== undefined || metadata.has(CHANGE_METADATA.operation);
   }
   return drafts.map(({ writer, ...rest }) => ({ ...rest, body: writer.written(), codec: 0 }));
 }
@@ -113,9 +119,21 @@ function defaultKey(id: Uint8Array, idAt: number, { omitsIdKey }: EncodeOptions)
   return omitsIdKey ? null : id.subarray(idAt, idAt + 16);
 }
 
+function withOrdering(metadata: Metadata, { partitions, partitionParts }: EncodeOptions): Metadata {
+  if (partitions === 1 || !metadata.has(CHANGE_METADATA.operation)) return metadata;
+  return new Map(metadata).set(CHANGE_METADATA.ordering, orderingOf(metadata, partitionParts));
+}
+
 function partitionOf(key: Uint8Array | null, metadata: Metadata, options: EncodeOptions): number {
   const { sourcePartition, partitioner, partitions } = options;
-  return sourcePartition?.(metadata, key !== null, partitions) ?? partitioner(key, 0, key?.length ?? 0, partitions);
+  const chosen = sourcePartition?.(metadata, key !== null, partitions);
+  if (chosen !== undefined) return chosen;
+
+  if (!options.partitionParts && metadata.get(CHANGE_METADATA.ordering) === "table") {
+    const table = Buffer.from(metadata.get(CHANGE_METADATA.table) ?? "");
+    return TABLE_PARTITIONER(table, 0, table.length, partitions);
+  }
+  return partitioner(key, 0, key?.length ?? 0, partitions);
 }
 
 function toKey(value: string | undefined): Buffer | undefined {

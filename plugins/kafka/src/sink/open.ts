@@ -21,6 +21,7 @@ import { OUTPUT_TOPICS } from "../output-topics.ts";
 import { TRANSACTION_LINK } from "../transaction-source.ts";
 import { RECORD } from "../wire/names.ts";
 import { requireCompression } from "../wire/codecs.ts";
+import { partitionParts } from "./change-ordering.ts";
 import type { EncodeOptions } from "./encode.ts";
 import { Producer } from "./producer.ts";
 import { KafkaPublisher } from "./publisher.ts";
@@ -65,6 +66,7 @@ export async function openPublisher(
   const recordOptions = {
     readKey: keyReader(keyOption(config), context),
     partitioner: partitionerOption(config),
+    partitionParts: partitionParts(config, partitionerOption(config) ?? producer.options.partitioner),
     sourcePartition: config.preserve_partition ? sourcePartitions(context) : undefined,
     ...(config.partition != null && { sourcePartition: configuredPartition }),
     edit,

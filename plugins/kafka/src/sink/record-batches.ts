@@ -11,7 +11,12 @@ import type { RecordEditor } from "./record-options.ts";
 interface Mapping
   extends Pick<
     EncodeOptions,
-    "preservesTimestamp" | "hasEncodedTombstones" | "sourcePartition" | "omitsIdKey" | "omitsIdHeader"
+    | "preservesTimestamp"
+    | "hasEncodedTombstones"
+    | "sourcePartition"
+    | "partitionParts"
+    | "omitsIdKey"
+    | "omitsIdHeader"
   > {
   /** Default: that of the producer. */
   readonly partitioner?: PartitionerName | undefined;

@@ -9,11 +9,13 @@ import {
   type OpenContext,
   sessionKey,
 } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { isError, logStart } from "@mqb/sdk/unstable";
 import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { OUTPUT_TOPICS } from "../output-topics.ts";
+import { SOURCE_LINK } from "../source-link.ts";
 import { TRANSACTION_LINK, type TransactionLink } from "../transaction-source.ts";
 import { Codecs } from "../wire/codecs.ts";
 import type { FieldOptions } from "../wire/fields.ts";
@@ -36,6 +38,14 @@ import { TransactionCommits } from "./transaction-commits.ts";
 const WARNED_ABOUT_TOMBSTONES = sessionKey("kafka tombstone warning");
 const LEAVE_TIMEOUT_MS = 1000;
 const FLUSH_TIMEOUT_MS = 800;
+
+/** Other producers of change events, such as Debezium, divide a table among the partitions by its key. */
+function dividedChanges(context: OpenContext): FieldOptions["isOrderedByRow"] {
+  const { partitionCounts } = SOURCE_LINK.of(context);
+  const decodesChanges = context.routeInput?.forwardsChanges === true;
+  return (topic, partition, metadata) =>
+    (partition > 0 || partitionCounts.get(topic) !== 1) && (decodesChanges || metadata.has(CHANGE_METADATA.operation));
+}
 
 /**
  * Reads topics as a member of a consumer group. A delivery holds the queued records of any partitions. Offsets are
@@ -85,6 +95,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       addsSourceMetadata: settings.addsSourceMetadata,
       exposesPositions: settings.exposesPositions,
       addsTopicId: context.positions,
+      isOrderedByRow: context.routeOutput?.appliesChanges ? dividedChanges(context) : undefined,
       onInexactHeaders: (record) => this.warnAboutHeaders(record),
     };
     this.sourcePositions = context.positionLink && new SourcePositions(client, groupId, stopping.signal);

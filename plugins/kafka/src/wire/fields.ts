@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { MessageId, Metadata } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { idFromBigInt, idFromHex } from "@mqb/sdk/unstable";
 import type { RecordChunk } from "./chunk.ts";
 import { MAX_EXACT_LENGTH, MAX_HEADERS, serializeHeaders } from "./exact-headers.ts";
@@ -17,6 +18,8 @@ export interface FieldOptions {
   readonly exposesPositions: boolean;
   /** Adds `mqb.src.kafka_topic_id`. */
   readonly addsTopicId?: boolean;
+  /** Whether a record that does not state its `mqb.change.ordering` gets `row`. */
+  readonly isOrderedByRow?: ((topic: string, partition: number, metadata: Metadata) => boolean) | undefined;
   /** Called with the record's location when its headers exceed the limits of the exact form. */
   readonly onInexactHeaders: (record: string) => void;
 }
@@ -85,6 +88,8 @@ export class RecordFields {
     if (timestamps[at]! >= 0) metadata.set(RECORD.timestamp, `${timestamps[at]}`);
     if (options.addsSourceMetadata) this.setPosition(metadata, SOURCE, offsets[at]!);
     if (options.addsTopicId && this.topicId !== undefined) metadata.set(SOURCE.topicId, this.topicId);
+    if (!metadata.has(CHANGE_METADATA.ordering) && options.isOrderedByRow?.(this.topic, this.partition, metadata))
+      metadata.set(CHANGE_METADATA.ordering, "row");
     if (options.exposesPositions) this.setPosition(metadata, RECORD, offsets[at]!);
     return metadata;
   }

@@ -1,16 +1,17 @@
 import { randomUUID } from "node:crypto";
 import { createBridge, createRegistry } from "@mqb/core";
+import debezium from "@mqb/debezium";
 import http from "@mqb/http";
 import kafka from "@mqb/kafka";
 import postgres from "@mqb/postgres";
 import { describeError } from "@mqb/sdk";
 import standard from "@mqb/standard";
 import { freePort, TempDir } from "@mqb/testkit";
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { cdcInput, createDatabase, type Database, serverUrl } from "../../../sql/test/databases.ts";
 import { ALL, TABLE } from "../../../sql/test/sink-suite.ts";
 
-const registry = createRegistry([standard, http, kafka, postgres]);
+const registry = createRegistry([standard, debezium, http, kafka, postgres]);
 const ROWS = "INSERT INTO t VALUES (1, 'a'), (2, 'b')";
 
 async function start(config: object) {
@@ -63,4 +64,57 @@ it.each([
   expect(response.status).toBe(202);
   await drain({ input: consume(topic), output: table(target) });
   expect(await target.query(ALL)).toEqual(rows);
+});
+
+describe("with three partitions", () => {
+  const USERS = "CREATE TABLE t (id int PRIMARY KEY, v text UNIQUE)";
+  const REUSED_VALUES = Array.from({ length: 30 }, (_, i) => [
+    `INSERT INTO t VALUES (${i}, 'u${i}')`,
+    `DELETE FROM t WHERE id = ${i}`,
+    `INSERT INTO t VALUES (${100 + i}, 'u${i}')`,
+  ]).flat();
+  const BY_ROW = { key: "${metadata:mqb.change.key}" };
+
+  /** Captures all statements into a topic, and then applies the topic. */
+  async function hop(options: object, statements: readonly string[], middlewares: object[] = []) {
+    await using dir = await TempDir.create();
+    const source = await createDatabase("postgres", USERS, "CREATE PUBLICATION p FOR TABLE t");
+    const target = await createDatabase("postgres", USERS);
+    const topic = { ...newTopic(), partitions: 3 };
+    const capture = { input: cdcInput(source, dir), output: { kafka: { ...topic, ...options }, middlewares } };
+    await drain(capture);
+    for (const statement of statements) await source.query(statement);
+    expect(await drain(capture)).toMatchObject({ outcome: "completed" });
+
+    const input = { ...consume(topic), middlewares };
+    const { error } = await drain({ input, output: table(target, { apply_changes: true }) });
+    return { error: error && describeError(error), expected: await source.query(ALL), actual: await target.query(ALL) };
+  }
+
+  it("keeps the order of a truncate, of key changes and of unique values that move", async () => {
+    const before = ["INSERT INTO t SELECT n, n FROM generate_series(500, 520) n", "TRUNCATE t"];
+    const { error, expected, actual } = await hop({}, [...before, ...REUSED_VALUES, "UPDATE t SET id = id + 100"]);
+    expect([error, actual.length]).toEqual([undefined, 30]);
+    expect(actual).toEqual(expected);
+  });
+
+  it("applies the changes of independent rows from a topic that is divided by key", async () => {
+    const inserts = "INSERT INTO t SELECT n, n FROM generate_series(1, 30) n";
+    const statements = [inserts, "UPDATE t SET v = v || 'x'", "DELETE FROM t WHERE id > 20"];
+    const { error, expected, actual } = await hop({ key: "id" }, statements);
+    expect([error, actual]).toEqual([undefined, expected]);
+  });
+
+  it.each([
+    ["a unique value that moves", BY_ROW, REUSED_VALUES, "either row may be the newer one"],
+    ["a key change", BY_ROW, [ROWS, "UPDATE t SET id = 3 WHERE id = 1"], "it changes the key"],
+    ["an update of the record's key", { key: "v" }, [ROWS, "UPDATE t SET v = v || 'x'"], "other changes of its row"],
+  ])("stops at %s in a divided topic", async (_, options, statements, reason) => {
+    expect((await hop(options, statements)).error).toContain(reason);
+  });
+
+  it("stops at a truncate in Debezium's format, which is divided by key", async () => {
+    const { error } = await hop({}, [ROWS, "TRUNCATE t"], [{ debezium: {} }]);
+    expect(error).toContain("cannot apply the truncate event: the changes of public.t are divided");
+  });
 });

@@ -1,6 +1,7 @@
-import type { MessageBatch } from "@mqb/sdk";
+import { describeError, type MessageBatch } from "@mqb/sdk";
 import { CHANGE_METADATA, readChangeEvent } from "@mqb/sdk/tables";
 import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
+import { errors } from "../../errors.ts";
 import type { Attempt } from "../attempt.ts";
 import type { CopyPipe } from "../pipe.ts";
 import { type Change, ChangeReader, type ChangeSetup, type Write } from "./change-reader.ts";
@@ -15,6 +16,15 @@ interface WriterSetup extends ChangeSetup, JournalSetup {
 export function hasChangeEvents(batch: MessageBatch): boolean {
   for (let i = 0; i < batch.length; i++) if (changeMetadata(batch, i).has(CHANGE_METADATA.operation)) return true;
   return false;
+}
+
+/** Either row may be the newer one, and no later event would restore that one if it were replaced. */
+function unorderedConflict({ isInsert }: Write, cause: unknown): Error {
+  return errors.CHANGE({
+    operation: isInsert ? "insert" : "update",
+    reason: `another row has its value in a unique index, and the table's changes are divided among several partitions, so either row may be the newer one (${describeError(cause)})`,
+    hint: "make that index of the target non-unique, because the source enforces it, or capture the table again into one partition",
+  });
 }
 
 /** Applies each batch of change events to a keyed table, in order and in one transaction. */
@@ -55,6 +65,7 @@ export class ChangeWriter {
           throw error;
         if (change.isInStep)
           return this.setup.managed!.markStale("a change conflicts with a row in a unique index of the target");
+        if (!change.isOrdered) throw unorderedConflict(change, error);
         // The source had no such conflict, so the other row is from another point in time. A later event restores it.
         await attempt.verifySchema();
         await this.commit(journal, changes, signal, change);
