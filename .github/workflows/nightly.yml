@@ -27,6 +27,7 @@ jobs:
           - chaos
           - mirror-fuzz
           - document-fuzz
+          - steps-fuzz
           - kafka-soak
           - nats-soak
     env:

@@ -7,6 +7,8 @@ import { DOCUMENT_TARGETS, SOURCES, TARGETS } from "./src/databases/database.ts"
 import { dropAbandoned } from "./src/databases/index.ts";
 import { fuzz, type RunResult } from "./src/fuzz-run.ts";
 import { describeRun, hasFailed, nightlyCase, summarize } from "./src/report.ts";
+import { STEP_SOURCES, STEP_TARGETS } from "./src/steps/plan.ts";
+import { fuzzSteps } from "./src/steps/steps-run.ts";
 import { MODES } from "./src/workload/workload.ts";
 
 const USAGE = `usage: pnpm test:mirror [--seed N] [--runs N | --minutes N] [--source LIST] [--target LIST] [--mode MODE] [--jobs N] [--logs DIR]
@@ -17,7 +19,8 @@ const USAGE = `usage: pnpm test:mirror [--seed N] [--runs N | --minutes N] [--so
   --source   comma-separated: ${SOURCES.join(", ")} (default: all)
   --target   comma-separated: ${TARGETS.join(", ")} (default: all of these);
              with DML only: ${DOCUMENT_TARGETS.join(", ")}
-  --mode     ${MODES.join(", ")} (default: migrations)
+  --mode     ${MODES.join(", ")} (default: migrations); or steps: filters, edits, mappings and Kafka,
+             from ${STEP_SOURCES.join(", ")} to ${STEP_TARGETS.join(", ")}
   --jobs     concurrent runs (default: 1)
   --logs     write the transcripts of all runs to this directory, instead of printing those with findings`;
 
@@ -45,11 +48,24 @@ function choose<T extends string>(list: string | undefined, known: readonly T[])
   return list?.split(",").map((name) => known.find((other) => other === name) ?? exitWithUsage(2)) ?? known;
 }
 
+function mirrorPairs() {
+  const sources = choose(values.source, SOURCES);
+  const targets = values.target ? choose(values.target, [...TARGETS, ...DOCUMENT_TARGETS]) : TARGETS;
+  const mode = values.mode === undefined ? undefined : choose(values.mode, MODES)[0];
+  return targets.flatMap((target) =>
+    sources.map((source) => ({ source, target, run: (seed: number) => fuzz({ source, target, seed, mode, signal }) })),
+  );
+}
+
+function stepPairs() {
+  const sources = choose(values.source, STEP_SOURCES);
+  return choose(values.target, STEP_TARGETS).flatMap((target) =>
+    sources.map((source) => ({ source, target, run: (seed: number) => fuzzSteps({ source, target, seed, signal }) })),
+  );
+}
+
 if (values.help) exitWithUsage(0);
-const sources = choose(values.source, SOURCES);
-const targets = values.target ? choose(values.target, [...TARGETS, ...DOCUMENT_TARGETS]) : TARGETS;
-const pairs = targets.flatMap((target) => sources.map((source) => ({ source, target })));
-const mode = values.mode === undefined ? undefined : choose(values.mode, MODES)[0];
+const pairs = values.mode === "steps" ? stepPairs() : mirrorPairs();
 const firstSeed = Number(values.seed ?? randomInt(1e9));
 const minutes = Number(values.minutes ?? Number.POSITIVE_INFINITY);
 const runs = Number(values.runs ?? (values.minutes ? Number.POSITIVE_INFINITY : pairs.length));
@@ -76,7 +92,7 @@ function report(result: RunResult): void {
 async function work(): Promise<void> {
   while (started < runs && performance.now() < deadline && !signal.aborted) {
     const index = started++;
-    await fuzz({ ...pairs[index % pairs.length]!, seed: firstSeed + index, mode, signal }).then(report, (error) => {
+    await pairs[index % pairs.length]!.run(firstSeed + index).then(report, (error) => {
       if (!signal.aborted) console.error(error);
       interrupt.abort();
     });

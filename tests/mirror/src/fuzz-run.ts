@@ -9,7 +9,7 @@ import {
   type SourceServer,
 } from "./databases/database.ts";
 import { createSource, createTarget } from "./databases/index.ts";
-import { MirrorProcess } from "./mirror-process.ts";
+import { causeOf, errorIn, MirrorProcess } from "./mirror-process.ts";
 import { compare } from "./oracle.ts";
 import { DOCUMENT_TABLE, documentValues } from "./workload/document-table.ts";
 import { SCRATCH_PREFIX } from "./workload/session.ts";
@@ -41,14 +41,22 @@ export interface Finding {
   /**
    * - `difference`: a drain exited with 0, and the tables differ.
    * - `needless copy`: DML or unrelated DDL caused a copy.
+   * - `leak`: a value that a step hides is in the topic or the target.
+   * - `expected stop`: mqb exited with an error that the run's setup and statements justify. This never fails a run.
    * - `stopped`: the mirror exited with an error that names a table. This alone does not fail a run.
    * - `error`: it hung, its error names no table, it stopped at a document target, or the test itself failed.
    */
-  readonly kind: "difference" | "needless copy" | "stopped" | "error";
+  readonly kind: "difference" | "needless copy" | "leak" | "expected stop" | "stopped" | "error";
   readonly detail: string;
+  /** For a stop: a label that is the same for all runs with this error. */
+  readonly cause?: string;
 }
 
-export interface RunResult extends RunOptions {
+export interface RunResult {
+  readonly seed: number;
+  readonly source: SourceServer | "mongodb";
+  readonly target: Server;
+  readonly mode?: Mode | "steps" | undefined;
   readonly findings: readonly Finding[];
   readonly hasUnstorableValue: boolean;
   /** The statements, the signals and the mirror's log, in order. */
@@ -240,10 +248,14 @@ class FuzzRun implements AsyncDisposable {
   }
 
   private recordStop(lines: readonly string[], end: number | string): void {
-    const error = lines.slice(lines.findLastIndex((line) => /^error/.test(line))).join("\n");
+    const error = errorIn(lines);
     const words = (text: string): string => ` ${text.replace(/[^\p{L}\d_]+/gu, " ")} `;
     const namesTable = !this.hasDocuments && [...this.tableNames].some((name) => words(error).includes(words(name)));
-    this.findings.push({ kind: namesTable ? "stopped" : "error", detail: `exit ${end}: ${error}` });
+    this.findings.push({
+      kind: namesTable ? "stopped" : "error",
+      detail: `exit ${end}: ${error}`,
+      cause: causeOf(error),
+    });
   }
 
   /** A drain that follows a failed one must not report success over missing rows. */
@@ -260,7 +272,12 @@ class FuzzRun implements AsyncDisposable {
   }
 
   private record(text: string): void {
-    const line = text.replace(/(\w{40})\w{40,}/g, "$1…").replaceAll("\n", "\\n");
-    this.transcript.push(line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line);
+    this.transcript.push(transcriptLine(text));
   }
+}
+
+/** Shortens large values and long lines. */
+export function transcriptLine(text: string): string {
+  const line = text.replace(/(\w{40})\w{40,}/g, "$1…").replaceAll("\n", "\\n");
+  return line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line;
 }

@@ -7,6 +7,20 @@ import { fileURLToPath } from "node:url";
 /** The launcher of a checkout. `MQB_FUZZ_CLI` selects another one. */
 const CLI = resolve(process.env["MQB_FUZZ_CLI"] || fileURLToPath(new URL("../../../mqb", import.meta.url)));
 
+const MAX_CAUSE_LENGTH = 240;
+
+/** The error with which a process ended, including its hint. */
+export function errorIn(lines: readonly string[]): string {
+  return lines.slice(lines.findLastIndex((line) => /^error/.test(line))).join("\n");
+}
+
+/** The first line of an error without the names, keys and numbers that differ between runs. */
+export function causeOf(error: string): string {
+  const [line = ""] = error.split("\n");
+  const reason = line.replace(/^.*stays at the source: /, "");
+  return reason.replace(/\{.*?\}|"[^"]*"|\S*\d\S*/g, "…").slice(0, MAX_CAUSE_LENGTH);
+}
+
 /** One `mqb copy` process. It is running, suspended for a limited time, or has ended. */
 export class MirrorProcess implements AsyncDisposable {
   readonly lines: string[] = [];

@@ -3,7 +3,9 @@ import { CopyAudit } from "../src/copy-audit.ts";
 import type { Contents, Value } from "../src/databases/database.ts";
 import type { Finding, RunResult } from "../src/fuzz-run.ts";
 import { compareContents } from "../src/oracle.ts";
-import { hasFailed } from "../src/report.ts";
+import { hasFailed, summarize } from "../src/report.ts";
+import { findLeaks } from "../src/steps/leaks.ts";
+import { markerOf } from "../src/steps/rows.ts";
 
 describe("the oracle", () => {
   const column = (...values: Value[]): Contents => ({ columns: ["v"], rows: values.map((value) => [value]) });
@@ -65,4 +67,22 @@ it("fails a campaign with one difference, or in which 5 % of the runs stop", () 
     true,
     true,
   ]);
+});
+
+it("lists stops by cause, and fails a campaign for a leak but not for an expected stop", () => {
+  const run = (kind: Finding["kind"]): RunResult => ({
+    ...{ seed: 1, source: "postgres", target: "sqlite", hasUnstorableValue: false, transcript: [] },
+    findings: [{ kind, detail: "", cause: "why" }],
+  });
+  expect([[run("expected stop")], [run("leak")]].map(hasFailed)).toEqual([false, true]);
+  expect(summarize([run("expected stop"), run("stopped")])).toContain(
+    "| expected | why | 1 (50.0 %) |\n| unexpected | why | 1 (50.0 %) |",
+  );
+});
+
+it.each(["utf8", "hex", "base64"] as const)("finds a hidden value that is stored as %s, at any offset", (encoding) => {
+  for (const prefix of ["", "a", "ab"]) {
+    const text = Buffer.from(`${prefix}${markerOf("card")}1234`).toString(encoding);
+    expect(findLeaks(["card", "phone"], [{ location: "t", text }])).toEqual([expect.stringMatching(/^card is in t/)]);
+  }
 });

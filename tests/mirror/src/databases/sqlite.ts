@@ -1,10 +1,10 @@
 import { eventually, TempDir } from "@mqb/testkit";
 import { DatabaseSync } from "@photostructure/sqlite";
-import { type Database, quote, type Value } from "./database.ts";
+import { type Database, quote, type SourceDatabase, type Value } from "./database.ts";
 
 const toValue = (value: unknown): Value => (value === null || value instanceof Uint8Array ? value : String(value));
 
-export async function createSqlite(): Promise<Database> {
+export async function createSqlite(): Promise<Database & Pick<SourceDatabase, "execute">> {
   const dir = await TempDir.create();
   const path = dir.file("target.db");
   const client = new DatabaseSync(path, { readBigInts: true, returnArrays: true });
@@ -26,6 +26,7 @@ export async function createSqlite(): Promise<Database> {
     server: "sqlite",
     name: "main",
     url: `sqlite://${path}`,
+    execute: (sql) => whenUnlocked(() => all(sql).map((row) => row.map(toValue))),
     read: (_schema, table) =>
       whenUnlocked(() => {
         const columns = all("SELECT name FROM pragma_table_info(?)", table).map(([name]) => String(name));
