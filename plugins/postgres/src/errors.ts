@@ -23,18 +23,9 @@ export const errors = defineErrors("MQB_POSTGRES", {
     message: (p) => `there is no publication "${p.publication}" in ${p.target}`,
     hint: "create it, or set create_publication: true",
   }),
-  PUBLICATION_DENIED: errorRow<{ publication: string; target: string; reason: string }>({
-    kind: "config",
-    message: (p) => `permission denied to maintain the publication "${p.publication}" in ${p.target}: ${p.reason}`,
-    hint: "connect to the primary with CREATE on the database and ownership of the tables (as a superuser for all tables); or have a superuser run CREATE PUBLICATION name FOR ALL TABLES there and set publication=name, which needs only REPLICATION and SELECT",
-  }),
   PUBLICATION_UNSUITABLE: errorRow<{ publication: string; target: string; reason: string }>({
     kind: "config",
     message: (p) => `a mirror cannot use the publication "${p.publication}" of ${p.target}: ${p.reason}`,
-  }),
-  UNREADABLE: errorRow<{ tables: string; target: string }>({
-    kind: "config",
-    message: (p) => `permission denied on ${p.target}: the user may not read ${p.tables}`,
   }),
   RECOVERY_CONFLICT: errorRow<{ target: string; reason: string }>({
     kind: "connection",

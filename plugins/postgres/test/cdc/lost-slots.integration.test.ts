@@ -59,6 +59,11 @@ describe("a slot that is still being created", () => {
     await eventually(() => context.log.text().includes("waits for open transactions"), "the warning");
     context.abort(new Error("too late"));
     await aborted;
+    await eventually(async () => !(await isBeingCreated()), "the slot to be removed");
+
+    // A process that is killed cannot remove its slot.
+    const creating = db.sql(`SELECT pg_create_logical_replication_slot('${db.slot}', 'pgoutput')`);
+    await eventually(isBeingCreated, "the slot");
     for (const consume of ["capture_all", "capture_new"])
       await expect(openCapture(config({ consume }))).rejects.toMatchObject({
         code: "MQB_POSTGRES_SLOT_IN_USE",
@@ -69,7 +74,7 @@ describe("a slot that is still being created", () => {
       code: "MQB_POSTGRES_SLOT_IN_USE",
     });
     await writer.query("COMMIT");
-    await eventually(async () => !(await isBeingCreated()), "the slot to be created");
+    await creating;
     const capture = await openCapture(config({ consume: "capture_all" }));
     expect((await capture.take(1)).map((message) => message.text())).toEqual(['{"id":1,"v":"open then"}']);
     await capture.close();

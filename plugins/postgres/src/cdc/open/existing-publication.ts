@@ -1,4 +1,4 @@
-import type { MirrorState } from "@mqb/cdc";
+import { cdcErrors, type MirrorState } from "@mqb/cdc";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import { errors } from "../../errors.ts";
 import type { CdcConfig } from "../config.ts";
@@ -35,7 +35,7 @@ export function checkExistingPublication(config: CdcConfig, { tables, published 
   const unreadable = tables.filter(({ membership, isUnlogged }) => !membership?.isReadable && !isUnlogged);
   if (unreadable.length > 0) {
     const hint = `grant USAGE on the schema and SELECT on the table, or exclude it as in ${exclusionOf(unreadable)}; the role pg_read_all_data also covers future tables`;
-    throw errors.UNREADABLE({ tables: someOf(unreadable), target }, { hint });
+    throw cdcErrors.PERMISSION_DENIED({ target, reason: `the user may not read ${someOf(unreadable)}` }, { hint });
   }
 }
 

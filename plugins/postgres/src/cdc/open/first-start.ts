@@ -42,7 +42,7 @@ export class FirstStart {
   /** Never rejects, so that the caller reports the failure that led to it. */
   async undo(): Promise<void> {
     if (!this.isRemovable) return;
-    const { config, context, checkpoint, consume, target, slot } = this.resources;
+    const { config, context, checkpoint, target, slot } = this.resources;
     const { path, baseDir, log, local } = context;
     const removed: string[] = [];
 
@@ -55,8 +55,8 @@ export class FirstStart {
       } finally {
         await disconnect(client);
       }
-      // The next start would take a position without a slot for a gap. A mirror copies its tables instead.
-      if (this.slotCreator !== undefined && consume !== "mirror") await checkpoint?.clear();
+      // The next start would take a position without a slot for a gap.
+      if (this.slotCreator !== undefined) await checkpoint?.clear();
     } catch (error) {
       const statements = this.publications.map((name) => `DROP PUBLICATION ${quoteIdentifier(name)};`);
       if (this.slotCreator !== undefined) statements.unshift(`SELECT pg_drop_replication_slot('${slot}');`);

@@ -18,7 +18,7 @@ export interface Membership {
 }
 
 export interface PublishedTables {
-  /** The tables that the publication has without being told. */
+  /** Determines which new tables the publication gets automatically. */
   readonly scope: "database" | "schemas" | "list";
   /** The reason why its changes cannot keep a copy equal, whatever the table. */
   readonly defect: { readonly reason: string; readonly remedy: string } | undefined;
@@ -102,9 +102,9 @@ export async function findPublishedTables(client: pg.ClientBase, name: string, u
   const members = tables.filter((table) => published.has(table.oid) && rootOf(table) === undefined);
   const partitions = groupBy(tables, rootOf);
 
-  const hasSchemas = tables.some(({ schemaListing }) => schemaListing !== null);
+  const listScope = tables.some(({ schemaListing }) => schemaListing !== null) ? "schemas" : "list";
   return {
-    scope: publication.puballtables ? "database" : hasSchemas ? "schemas" : "list",
+    scope: publication.puballtables ? "database" : listScope,
     defect: defectOf(publication),
     members: members.map((member) => ({
       oid: member.oid,
