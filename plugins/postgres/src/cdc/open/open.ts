@@ -191,6 +191,8 @@ async function readSnapshot(
 ): Promise<Consumer> {
   const lsn = from ? parseLsn(from.position)! : await currentPosition(admin);
   const client = await beginSnapshot(resources, undefined);
+  // There is no slot, and the end of a snapshot may close this source while its route continues.
+  resources.firstStart.keep();
   return resources.readTables({ reader: snapshotReader(resources, client, tables, lsn), tables, from });
 }
 
