@@ -109,7 +109,7 @@ export class WriteBuilder {
     const columns = this.converterOf(table);
     // The rows of a table without a key can only be appended.
     if (event && (event.operation !== "insert" || event.key || this.idField))
-      return this.change(message, row, event, columns);
+      return this.change(message, row, event, table);
     const { config } = this.context;
     const collection = this.destination.resolve(batch, index);
     const key = event || this.identifiesRows(message) ? sourceKey(undefined, table, row) : undefined;
@@ -118,7 +118,8 @@ export class WriteBuilder {
     const isDerived = !this.idField && raw !== undefined && key !== undefined && !raw.has("_id");
     let id: unknown;
     if (this.idField) {
-      if (config.upsert == null && !config.report_outcome) this.idPlacement!.check(undefined, key, row ?? new Map());
+      if (config.upsert == null && !config.report_outcome)
+        this.idPlacement!.check(undefined, key, row ?? new Map(), key && table);
       id = this.configuredId(batch, index, row, columns);
     } else if (raw && key) id = this.keyId(key, raw, columns);
     else id = raw?.has("_id") ? this.toId(raw.get("_id")!, "_id", columns) : this.defaultId(message, raw);
@@ -161,8 +162,9 @@ export class WriteBuilder {
     message: Message,
     payload: JsonObject | undefined,
     event: ChangeEvent,
-    columns: ColumnConverter,
+    table: TableDescription | undefined,
   ): Write {
+    const columns = this.converterOf(table);
     if (this.context.config.merge)
       throw new ConversionError("a change event cannot be merged; remove merge, or set apply_changes: false");
     if (event.operation === "truncate")
@@ -170,7 +172,7 @@ export class WriteBuilder {
     const key = sourceKey(event, undefined, undefined);
     const row = event.operation === "delete" ? new Map([...(key ?? []), ...(payload ?? [])]) : payload;
     if (!row) throw new ConversionError("the payload of a change event must be a JSON object");
-    this.idPlacement?.check(event, key, row);
+    this.idPlacement?.check(event, key, row, table);
     this.collectionPlacement?.check(event, key, row);
     const current = batchOf([row === payload ? message : message.with({ payload: writeJson(row) })]);
     const oldName = this.collectionPlacement?.before(event, message, row);

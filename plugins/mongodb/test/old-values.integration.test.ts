@@ -28,3 +28,16 @@ it("adds the pre-image to updates and deletes, and requires that the collection 
       'undefined {"_id":2}',
     ]);
 });
+
+it("does not repeat the _id in the position of a change, where a step could not hide it", async () => {
+  const { collection, endpoint } = testCollection(db);
+  const { start, sink } = testBridge();
+  await start({ input: endpoint({ consume: "capture_new" }) });
+  await collection.insertMany([{ _id: "secret b" }, { _id: "secret a" }]);
+  await expect.poll(() => sink.messages.length, { timeout: WAIT_MS }).toBe(2);
+
+  const of = (name: string) => sink.messages.map(({ metadata }) => metadata.get(`mqb.change.${name}`) ?? "");
+  const [first = "", second = ""] = of("order");
+  expect(first < second).toBe(true);
+  expect([...of("order"), ...of("position")].join()).not.toContain(Buffer.from("secret").toString("hex").toUpperCase());
+});

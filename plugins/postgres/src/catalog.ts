@@ -45,49 +45,46 @@ const QUERY_ATTRIBUTES = `
 SELECT *, ''::text AS attgenerated, ''::text AS attidentity, false AS attnotnull
 FROM unnest($1::text[], $2::oid[], $3::int[]) WITH ORDINALITY AS q(attname, atttypid, atttypmod, attnum)`;
 
-const KEYS = `
-SELECT i.indexrelid::text, a.attname, i.indisprimary
-FROM pg_index i
-JOIN LATERAL unnest(i.indkey::int[]) WITH ORDINALITY AS k(attnum, n) ON k.n <= i.indnkeyatts
-LEFT JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k.attnum
-WHERE i.indrelid = $1::text::regclass AND i.indisunique AND i.indpred IS NULL AND i.indisvalid
-ORDER BY i.indisprimary DESC, i.indexrelid, k.n`;
+/** The table `c` with one of the two `candidateNames` in `$1` and `$2`. The first column tells whether it is the first. */
+export const namedTable = (columns: string): string => `
+SELECT to_regclass($1) IS NOT NULL, ${columns}
+FROM pg_class c WHERE oid = (SELECT coalesce(to_regclass($1), to_regclass($2)))`;
+
+/** Each unique index as `[isPrimary, columns]`, the primary key first. An expression has an empty name. */
+const KEYS = `(
+  SELECT json_agg(json_build_array(i.indisprimary, ARRAY(
+    SELECT coalesce((SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid AND attnum = k.attnum), '')
+    FROM unnest(i.indkey::int[]) WITH ORDINALITY AS k(attnum, n) WHERE k.n <= i.indnkeyatts ORDER BY k.n
+  )) ORDER BY i.indisprimary DESC, i.indexrelid)
+  FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND i.indpred IS NULL AND i.indisvalid)`;
 
 /** The server rejects ON CONFLICT even if the rule is disabled. */
-const FEATURES = `
-SELECT EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'), relkind = 'r' AND relhassubclass,
+const FEATURES = namedTable(`${KEYS},
+  EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'), relkind = 'r' AND relhassubclass,
   relkind <> 'v' AND EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '2')
     OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND NOT indimmediate),
-  ${COPIES_AS_INSERTS}
-FROM pg_class c WHERE oid = $1::text::regclass`;
+  ${COPIES_AS_INSERTS}`);
 
 /**
  * Describes a table or view. Tries the exact name first, and then its lowercase form. A name without a schema is
  * resolved through the search path.
  */
 export async function describe(client: pg.ClientBase, name: TableName): Promise<TableInfo | undefined> {
-  const sql = await resolve(client, name);
-  if (sql === undefined) return undefined;
-  const columns = await tableColumns(client, sql);
-  const { uniqueKeys, primaryKey } = await tableKeys(client, sql);
-  const [hasForeignKeys = false, isInherited, rejectsUpserts = false, copiesAsInserts = false] =
-    (await preparedRows(client, FEATURES, [sql]))[0]?.map((value) => value === "t") ?? [];
-  const ownRows = isInherited ? `ONLY ${sql}` : undefined;
-  return { sql, hasForeignKeys, ownRows, rejectsUpserts, copiesAsInserts, columns, uniqueKeys, primaryKey };
-}
+  const candidates = candidateNames(name);
+  const [row] = await preparedRows(client, FEATURES, candidates);
+  if (!row) return undefined;
 
-/** @param sql The quoted name of an existing table. */
-export async function tableKeys(
-  client: pg.ClientBase,
-  sql: string,
-): Promise<{ uniqueKeys: string[][]; primaryKey: string[] }> {
-  const keys = new Map<string, string[]>();
-  const primaryKey: string[] = [];
-  for (const [index, column, isPrimary] of await preparedRows(client, KEYS, [sql])) {
-    if (isPrimary === "t") primaryKey.push(column!);
-    keys.set(index!, [...(keys.get(index!) ?? []), column ?? ""]);
-  }
-  return { uniqueKeys: [...keys.values()], primaryKey };
+  const [isExact, keyList, ...flags] = row;
+  const sql = candidates[isExact === "t" ? 0 : 1];
+  const [hasForeignKeys = false, isInherited, rejectsUpserts = false, copiesAsInserts = false] = flags.map(
+    (value) => value === "t",
+  );
+  const keys = JSON.parse(keyList ?? "[]") as [isPrimary: boolean, columns: string[]][];
+  const uniqueKeys = keys.map(([, names]) => names);
+  const primaryKey = keys.find(([isPrimary]) => isPrimary)?.[1] ?? [];
+  const ownRows = isInherited ? `ONLY ${sql}` : undefined;
+  const columns = await tableColumns(client, sql);
+  return { sql, hasForeignKeys, ownRows, rejectsUpserts, copiesAsInserts, columns, uniqueKeys, primaryKey };
 }
 
 /** @param table The quoted name. */

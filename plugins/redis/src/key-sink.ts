@@ -9,8 +9,9 @@ import {
   failed,
   OmittedMetadata,
   type Outcome,
+  templateParts,
 } from "@mqb/sdk";
-import { CHANGE_METADATA } from "@mqb/sdk/tables";
+import { CHANGE_METADATA, checkUniqueId } from "@mqb/sdk/tables";
 import { MessageOption } from "@mqb/sdk/unstable";
 import { inKeyOrder } from "./cluster.ts";
 import type { Config } from "./config.ts";
@@ -34,8 +35,13 @@ export const keySink = batchSink<Config, Client, Write>({
     const values = config.value == null ? undefined : new MessageOption("value", config.value, context);
     const omitted = new OmittedMetadata(context);
     const reject = (reason: string, hint: string): Error => errors.REJECTED({ target, reason }, { hint });
+    let isChecked = false;
     return {
       limits: { messages: 1024 },
+      async beforeBatch() {
+        if (!isChecked) await warnOfSharedKeys(context);
+        isChecked = true;
+      },
       toRecord(batch, index) {
         const [metadata, payload] = [batch.metadata(index), asBuffer(batch.payload(index))];
         if (payload.length === 0 || /^(?:delete|truncate)$/.test(metadata.get(CHANGE_METADATA.operation) ?? ""))
@@ -59,6 +65,21 @@ export const keySink = batchSink<Config, Client, Write>({
     };
   },
 });
+
+/** Warns if the rows of a table can get the same key. */
+async function warnOfSharedKeys(context: ConnectorContext<Config, Client>): Promise<void> {
+  const { key, hash } = context.config;
+  const parts = templateParts(key ?? hash);
+  if (parts.length === 0 || !parts.every((part) => part.startsWith("payload:"))) return;
+
+  const fields = parts.map((part) => part.slice("payload:".length));
+  const option = key == null ? "hash" : "key";
+  const id = { option, fields, remedy: `use the source's key in ${option}`, appliesChanges: false };
+  for (const table of await context.describeInput()) {
+    const warning = checkUniqueId(id, table, context);
+    if (warning !== undefined) context.log.warn(warning);
+  }
+}
 
 function keyOf({ key }: Write): string {
   return key;

@@ -52,7 +52,7 @@ import { NEEDS_JSON, toJsonValue } from "./config.ts";
 import { type Editor, followChanges, NeedsOmitted } from "./edit-changes.ts";
 import { errors, invalidConfig, rejected } from "./errors.ts";
 import { fieldsOf } from "./omitted.ts";
-import { type Copies, describeCopies } from "./renames.ts";
+import { type Copies, describeCopies, renameKeys } from "./renames.ts";
 import { isWholeField } from "./shape.ts";
 
 /** A comma separates fields, except in a quoted key. */
@@ -383,11 +383,13 @@ function describeEdited(received: TableDescription, settings: EditSettings): Tab
     .filter((name) => edited.fields!.includes(name))
     .map((name) => ({ name, type: { kind: "string" as const }, nullable: true }));
   // Distinct values have distinct hashes.
-  const key = table.primaryKey.map((name) => (hashed.includes(name) ? name : copiesOf(name)[0]));
+  const nameOf = (name: string): string | undefined => (hashed.includes(name) ? name : copiesOf(name)[0]);
+  const key = table.primaryKey.map(nameOf);
   return {
     ...edited,
     columns: [...edited.columns, ...new Map(strings.map((one) => [one.name, one])).values()],
     primaryKey: edited.primaryKey.length === 0 && key.every((name) => name !== undefined) ? key : edited.primaryKey,
+    uniqueKeys: renameKeys(table.uniqueKeys, nameOf),
   };
 }
 

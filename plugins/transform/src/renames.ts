@@ -24,8 +24,17 @@ export function describeCopies(
     columns: table.columns.flatMap((column) => copiesOf(column.name).map((name) => ({ ...column, name }))),
     fields: [...new Set([...fields, ...computed])],
     primaryKey: key.every((name) => name !== undefined) ? key : [],
+    uniqueKeys: renameKeys(table.uniqueKeys, (name) => copiesOf(name)[0]),
     partial: true,
   };
+}
+
+/** Returns the keys whose columns all have a new name. */
+export function renameKeys(
+  keys: TableDescription["uniqueKeys"],
+  nameOf: (column: string) => string | undefined,
+): TableDescription["uniqueKeys"] {
+  return keys?.map((key) => key.map(nameOf)).filter((key) => key.every((name) => name !== undefined));
 }
 
 /** Makes the list of the fields that hold the JSON value `null` name their copies. */

@@ -6,13 +6,26 @@ import expression from "@mqb/expression";
 import file from "@mqb/file";
 import kafka from "@mqb/kafka";
 import nats from "@mqb/nats";
+import postgres from "@mqb/postgres";
 import sqlite from "@mqb/sqlite";
 import standard from "@mqb/standard";
 import { integer, pick, randomFrom, TempDir } from "@mqb/testkit";
 import transform from "@mqb/transform";
 import { describe, expect, it } from "vitest";
 
-const registry = createRegistry([standard, file, kafka, nats, sqlite, expression, transform, dedup, compression, uris]);
+const registry = createRegistry([
+  standard,
+  file,
+  kafka,
+  nats,
+  postgres,
+  sqlite,
+  expression,
+  transform,
+  dedup,
+  compression,
+  uris,
+]);
 
 interface Row {
   readonly k: number;
@@ -172,6 +185,7 @@ describe("the sides of steps", () => {
     [{ steps: ["retry", "flatten", timeout, dlq] }, "/ dlq flatten retry timeout"],
     [{ from: "in.jsonl|retry", to: "out.jsonl|flatten|deduplication" }, "flatten deduplication / retry"],
     [{ steps: [{ edit: { mask: "card" } }, "flatten", dlq] }, "edit / dlq flatten"],
+    [{ from: "postgres-cdc://h/d?publication=p", to: "file:a|edit?mask=card", dead_letter: "dead.jsonl" }, "edit /"],
     [{ steps: ["compression", "unpack", "pack", "compression"] }, "compression unpack / pack compression"],
     [{ from: "in.jsonl|compression", to: { uri: "file:a", steps: ["compression"] } }, "compression / compression"],
     [{ from: "kafka://h/t|metrics", to: "out.csv" }, "split metrics /"],

@@ -92,3 +92,27 @@ it.each([
   expect(await columnsOf(target)).toEqual(["n integer*", "price numeric(6,2)", "text text"]);
   expect(await target.query("SELECT n, price, length(text) FROM b ORDER BY n")).toEqual(["1|9.00|9000", "5|2.00|9000"]);
 });
+
+it("mirrors a table by its hashed key, and rejects a key of the target that the source does not keep unique", async () => {
+  await using dir = await TempDir.create();
+  const source = await createDatabase(
+    "postgres",
+    "CREATE TABLE t (email text PRIMARY KEY, card text, n int)",
+    "ALTER TABLE t REPLICA IDENTITY FULL",
+    "INSERT INTO t VALUES ('a', '12', 1), ('b', '34', 2), ('c', '56', 3)",
+  );
+  const target = await createDatabase("postgres");
+  const checkpoint = { checkpoint_store: dir.file("c.json"), slot_name: source.name };
+  const input = { postgres_cdc: { url: source.url, tables: "t", consume: "capture_all", ...checkpoint } };
+
+  const byCard = endpointFromUri(`${uri(target, "b")}&key=card`, "output", registry);
+  await expect(drain({ input, output: byCard })).rejects.toThrow("key (card) is not known to be unique in public.t");
+
+  const follow = () => drain(route("output", [{ edit: { hash: "email", mask: "card" } }], input, target));
+  await follow();
+  await source.query("UPDATE t SET email = 'd', card = '789' WHERE n = 1");
+  await source.query("DELETE FROM t WHERE n = 2");
+  await follow();
+  const edited = "SELECT encode(sha256(email::bytea), 'hex'), repeat('*', length(card)), n FROM t ORDER BY n";
+  expect(await target.query("SELECT * FROM b ORDER BY n")).toEqual(await source.query(edited));
+});

@@ -11,6 +11,7 @@
 import type { Side } from "@mqb/core/plugin";
 import { configErrors } from "../errors.ts";
 import { changesData, effectsOf } from "./declarations.ts";
+import { traitsOf } from "./traits.ts";
 import { type Endpoint, LocatedError, mapTree, type RouteTree, type Scope, type Step, stepsOf } from "./tree.ts";
 
 const NOUNS: Readonly<Record<Side, string>> = { input: "source", output: "target" };
@@ -52,6 +53,11 @@ export function placeSteps(tree: RouteTree, hasHandler: boolean, scope: Scope): 
     const staysOutside = (step: Step): boolean => tree.source.steps.includes(step) || precedesLetters(step, scope);
     preferred = ordered.slice(0, beforeTarget).findLastIndex(staysOutside) + 1;
   }
+
+  // A letter would otherwise have the columns that the target's own steps hide, together with the keys of the event.
+  const hasLetters = tree.deadLetter !== undefined || wrappers.some(writesDeadLetters);
+  if (!hasHandler && hasLetters && traitsOf(tree.source).content === "changes")
+    preferred = Math.max(preferred, ordered.findLastIndex(conceals) + 1);
 
   const cut = Math.min(Math.max(preferred, earliest), latest);
   const onSource = withTracers(ordered.slice(0, cut), tracers);
@@ -104,7 +110,11 @@ function requiredSide(step: Step, { source, target }: RouteTree): Side | undefin
 
 /** A letter has the message as the dlq received it, and a replay passes it through the wrapped steps again. */
 function precedesLetters(step: Step, scope: Scope): boolean {
-  return step.definition?.commands?.conceals?.(step.config) === true || effectsOf(step, scope)?.hazard !== undefined;
+  return conceals(step) || effectsOf(step, scope)?.hazard !== undefined;
+}
+
+function conceals({ definition, config }: Step): boolean {
+  return definition?.commands?.conceals?.(config) === true;
 }
 
 function wrapsWrite(step: Step): boolean {

@@ -45,6 +45,8 @@ export interface TableDescription {
   readonly fields?: readonly string[] | undefined;
   /** The columns that identify a row, in key order. Empty if there are none. */
   readonly primaryKey: readonly string[];
+  /** The other sets of columns whose values no two rows share. Omit it if they are unknown. */
+  readonly uniqueKeys?: readonly (readonly string[])[] | undefined;
   /**
    * How the source stores the table, for a sink of the same system. It applies only if `columns` keep their native types.
    * `keys` has expressions by their role. The source's server wrote them, so a sink must validate them.
@@ -71,6 +73,7 @@ export function withComputedFields(
     columns: columns.filter(({ name }) => !names.includes(name)),
     fields: [...new Set([...fields, ...names])],
     primaryKey: primaryKey.some((name) => names.includes(name)) ? [] : primaryKey,
+    uniqueKeys: table.uniqueKeys?.filter((key) => !key.some((name) => names.includes(name))),
     partial: true,
   };
 }

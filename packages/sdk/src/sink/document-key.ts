@@ -12,6 +12,7 @@ import { isJsonObject, JsonNumber, type JsonObject, type JsonValue, jsonEquals, 
 import { CHANGE_METADATA, type ChangeEvent } from "../change-event.ts";
 import { errors } from "../errors.ts";
 import { templateParts } from "../template/parts.ts";
+import { checkUniqueId } from "./unique-id.ts";
 
 const HASHED = /^mqb-[\da-f]{64}$/;
 const PLAIN_PART = /^[A-Za-z\d-]+$/;
@@ -79,6 +80,8 @@ export function keyId(values: readonly JsonValue[], isValid: (id: string) => boo
   return `mqb-${createHash("sha256").update(writeJson(parts)).digest("hex")}`;
 }
 
+type PlacementContext = Pick<OpenContext, "routeInput" | "receivesAll" | "log"> & { readonly target: string };
+
 export interface PlacementOptions {
   /** The name of the option, for errors. */
   readonly option: string;
@@ -98,13 +101,16 @@ export interface PlacementOptions {
  */
 export class Placement {
   private readonly options: PlacementOptions;
-  private readonly context: Pick<OpenContext, "routeInput"> & { readonly target: string };
+  private readonly context: PlacementContext;
   private readonly parts: readonly MessagePart[];
   /** The top-level payload fields that the template reads. */
   readonly fields: readonly string[];
   private readonly scope: readonly string[];
+  /** The descriptions for which the id was checked. */
+  private readonly checked = new WeakSet<TableDescription>();
+  private hasWarned = false;
 
-  constructor(options: PlacementOptions, context: Pick<OpenContext, "routeInput"> & { readonly target: string }) {
+  constructor(options: PlacementOptions, context: PlacementContext) {
     this.options = options;
     this.context = context;
     this.parts = templateParts(options.template);
@@ -115,19 +121,51 @@ export class Placement {
   /**
    * Checks the template against the key of a row. Call it for every row before writing.
    * @param event The change event, if the sink applies it.
+   * @param table The description of the row's table, whose unique keys may also serve as an id.
    * @throws `MQB_INVALID_CONFIG` if different rows would share an id, or if a changed value could not be detected.
    */
-  check(event: ChangeEvent | undefined, key: JsonObject | undefined, row: JsonObject): void {
-    if (!key || this.parts.length === 0) return;
+  check(event: ChangeEvent | undefined, key: JsonObject | undefined, row: JsonObject, table?: TableDescription): void {
+    if (this.parts.length === 0) return;
+    if (key) this.checkKey(event, key, row);
+    if (this.options.unique && (key || table)) this.checkUnique(event, key, row, table);
+  }
+
+  private get useKey(): string {
     const { option, unique, remedy } = this.options;
+    return remedy ?? (unique ? `remove ${option} to derive the id from the key` : `use only key columns in ${option}`);
+  }
+
+  private checkUnique(
+    event: ChangeEvent | undefined,
+    key: JsonObject | undefined,
+    row: JsonObject,
+    table: TableDescription | undefined,
+  ): void {
+    if (table ? this.checked.has(table) : this.hasWarned) return;
+    // Any other part, such as a header, may be what makes the id unique.
+    if (!this.parts.every((part) => part.startsWith(PAYLOAD) || part === TABLE)) return;
+
+    const scope = this.scope.flatMap((part) => (part.startsWith(PAYLOAD) ? part.slice(PAYLOAD.length) : []));
+    const fields = [...this.fields.map((field) => (key && keyColumn(field, key, row)) ?? field), ...scope];
+    const id = { option: this.options.option, fields, remedy: this.useKey, appliesChanges: event !== undefined };
+    const primaryKey = key ? [...key.keys()] : (table?.primaryKey ?? []);
+    const warning = checkUniqueId(id, { columns: [], name: event?.table, ...table, primaryKey }, this.context);
+
+    if (table) this.checked.add(table);
+    if (warning === undefined || this.hasWarned) return;
+    this.hasWarned = true;
+    this.context.log.warn(warning);
+  }
+
+  private checkKey(event: ChangeEvent | undefined, key: JsonObject, row: JsonObject): void {
+    const { option, unique } = this.options;
     const { routeInput, target } = this.context;
     const columns = this.fields.map((field) => keyColumn(field, key, row));
     const others = this.fields.filter((_, i) => columns[i] === undefined);
     const missing = [...key.keys()].filter((name) => !columns.includes(name) && !this.scope.includes(PAYLOAD + name));
     const keyText = `the source's key (${[...key.keys()].join(", ")})`;
     const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
-    const useKey =
-      remedy ?? (unique ? `remove ${option} to derive the id from the key` : `use only key columns in ${option}`);
+    const { useKey } = this;
     // Any other part, such as a header, may be what makes the id unique.
     const readsOnlyKey = others.length === 0 && this.parts.every((part) => part.startsWith(PAYLOAD) || part === TABLE);
     if (unique && readsOnlyKey && missing.length > 0)
@@ -173,7 +211,7 @@ export class Placement {
   }
 }
 
-/** Returns the key column that a field holds. A middleware may have renamed it, but does not change the event's key. */
+/** Returns the key column that a field holds. A handler may have renamed it without changing the event's key. */
 function keyColumn(field: string, key: JsonObject, row: JsonObject): string | undefined {
   if (key.has(field)) return field;
   const value = row.get(field);

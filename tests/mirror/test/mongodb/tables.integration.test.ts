@@ -202,6 +202,8 @@ describe("keys", () => {
     const { name, run, copy, changes, documents } = await setUp(TENANTS);
     const apply = () =>
       copy(changes({ old_values: true }), { id_field: "sku", collection: `${name}\${payload:tenant}` });
+    expect(await apply()).toContain("id_field (sku, tenant) is not known to be unique");
+    await run("CREATE UNIQUE INDEX ON @ (tenant, sku)");
     await apply();
     await run(`
       INSERT INTO @ VALUES ('eu', 3, 'X');

@@ -23,7 +23,7 @@ export interface SchemaState {
 
 export interface SchemaSetup {
   readonly config: SqlxConfig;
-  readonly context: Pick<OpenContext, "describeInput" | "log">;
+  readonly context: Pick<OpenContext, "describeInput" | "log" | "routeInput" | "receivesAll">;
   /** See `isOneTimeCopy`. */
   readonly isOneTime?: boolean;
   readonly database: SqlDatabase;

@@ -2,7 +2,7 @@ import { describeChangedTable } from "@mqb/cdc";
 import type { TableDescription } from "@mqb/sdk/tables";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
-import { resolve, tableColumns, tableKeys } from "../../catalog.ts";
+import { describe } from "../../catalog.ts";
 import { findPublication, type PublishedTable } from "../server/catalog.ts";
 import { findSelectedTables } from "../server/selected-tables.ts";
 import type { Resources } from "./resources.ts";
@@ -35,15 +35,14 @@ export async function describeTable(
   table: PublishedTable,
 ): Promise<TableDescription | undefined> {
   const name = sourceTableName(table);
-  const sql = await resolve(client, { schema: table.schema, table: table.table, written: name, exact: true });
-  if (sql === undefined) return undefined;
+  const info = await describe(client, { schema: table.schema, table: table.table, written: name, exact: true });
+  if (!info) return undefined;
 
-  const all = await tableColumns(client, sql);
+  const all = info.columns;
   const columns = all.filter((column) => table.columns.some((published) => published.name === column.name));
   for (const column of all.filter((item) => item.generated && !columns.includes(item)))
     resources.warnOnce(
       `the generated column ${column.name} of ${name} is not copied, because PostgreSQL does not publish it; unless the target has it, add it there with the same expression`,
     );
-  const { uniqueKeys } = await tableKeys(client, sql);
-  return describeChangedTable(table, { sql, columns, uniqueKeys, primaryKey: table.primaryKey }, "postgres");
+  return describeChangedTable(table, { ...info, columns, primaryKey: table.primaryKey }, "postgres");
 }
