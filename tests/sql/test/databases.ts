@@ -5,6 +5,7 @@ import file from "@mqb/file";
 import mysqlPlugin from "@mqb/mysql";
 import postgresPlugin from "@mqb/postgres";
 import { batchOf, describeError, kindOf, Message, type Outcome } from "@mqb/sdk";
+import { driverFor, type SqlDatabase, settingsOf, sqlxSchema } from "@mqb/sql";
 import sqlitePlugin from "@mqb/sqlite";
 import standard from "@mqb/standard";
 import { recordingLogger, TempDir } from "@mqb/testkit";
@@ -99,6 +100,15 @@ async function createMysql(name: string, server: Server) {
       return Array.isArray(rows) ? format(rows as unknown[][]) : [];
     },
   };
+}
+
+/** Connects with mqb's own driver. */
+export async function openDatabase({ url }: Pick<Database, "url">): Promise<SqlDatabase> {
+  const settings = settingsOf(sqlxSchema.parse({ url }), "output");
+  const context = { path: "output", baseDir: ".", log: recordingLogger(), signal: new AbortController().signal };
+  const database = await driverFor(url, registry.service).connect(settings, context);
+  onTestFinished(() => database.close());
+  return database;
 }
 
 export const APPLIES_CHANGES = { columns: "auto", key: "id", apply_changes: true };

@@ -34,6 +34,7 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
   onStale: MirrorTarget["onStale"];
   mayBeReplayed: MirrorTarget["mayBeReplayed"];
   replicaError: unknown;
+  hasRegistry = false;
   private readonly sink: ChangeSink;
   private readonly tables = new Map<string, MirroredTable>();
   /** The stale tables that the source knows of. */
@@ -58,7 +59,7 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     return this.run(async () => {
       if (this.copy) return await this.copy.send(batch, signal);
-      await this.copyConnection.close();
+      await this.endCopies();
       return await this.sink.stream.send(batch, signal);
     }).finally(() => this.report());
   }
@@ -92,7 +93,7 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
   async staleTables(sources: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const names = sources.map(this.tableFor);
     const versions = await this.run(async () => {
-      if (!this.copy) await this.copyConnection.close();
+      if (!this.copy) await this.endCopies();
       return await readVersions(this.database, names);
     });
 
@@ -129,6 +130,8 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
       if (!context.receivesAll) return;
 
       const table = this.manage(this.tableFor(name));
+      if (!(await database.exists(table.name))) return;
+
       await table.load(database);
       await checkCopy({
         config,
@@ -181,6 +184,12 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
       this.reported.clear();
       this.sink.reopen(copy.table.name);
     });
+  }
+
+  /** Discards what one copy keeps for the next. */
+  private async endCopies(): Promise<void> {
+    this.hasRegistry = false;
+    await this.copyConnection.close();
   }
 
   private run<T>(work: () => Promise<T>): Promise<T> {

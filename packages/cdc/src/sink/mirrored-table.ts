@@ -26,6 +26,8 @@ export interface TableOwner extends Pick<MirrorTarget, "origin" | "mayBeReplayed
   readonly replicaError: unknown;
   /** Polls `readVersions` within the transactions of the batches. */
   readonly versions: TableVersions;
+  /** `mqb_tables` was seen since the last batch or refresh began, which saves each copy several queries for it. */
+  hasRegistry: boolean;
 }
 
 /**
@@ -43,8 +45,6 @@ export class MirroredTable implements ManagedTable {
   traits: TableTraits | undefined;
   /** Why the table needs a new copy. */
   stale: string | undefined;
-  /** `mqb_tables` had an entry for the table at the last `load` or `update`. */
-  hasEntry = false;
   /** This sink has committed a copy. */
   hasCopied = false;
   private readonly owner: TableOwner;
@@ -113,8 +113,8 @@ export class MirroredTable implements ManagedTable {
 
   async load(database: SqlDatabase): Promise<void> {
     this.invalidate();
-    const entry = await new TableRegistry<MirrorRecord>(database).read(this.name);
-    this.hasEntry = entry !== undefined;
+    const entry = await new TableRegistry<MirrorRecord>(database, this.owner.hasRegistry).read(this.name);
+    this.owner.hasRegistry ||= entry !== undefined;
     this.record = entry?.record ?? {};
     this.stale ??= entry?.stale;
     this.traits = await database.traits(this.name);
@@ -136,7 +136,7 @@ export class MirroredTable implements ManagedTable {
     // If the transaction is rolled back, the stored record keeps its version but differs from this one.
     this.invalidate();
     this.record = await this.registry(database).update(this.name, fields);
-    this.hasEntry = true;
+    this.owner.hasRegistry = true;
   }
 
   /** Returns why a source table needs a new copy, as of the last `load`. */
@@ -168,6 +168,12 @@ export class MirroredTable implements ManagedTable {
 
   markStale(reason: string): void {
     this.stale ??= reason;
+  }
+
+  /** Stores the record of a copy, in the transaction that commits it. */
+  async saveCopy(database: SqlDatabase, record: MirrorRecord): Promise<void> {
+    const registry = new TableRegistry<MirrorRecord>(database, this.owner.hasRegistry);
+    await registry.update(this.name, record, { clearsStale: true });
   }
 
   async saveStale(database: SqlDatabase): Promise<void> {
@@ -223,6 +229,6 @@ export class MirroredTable implements ManagedTable {
   }
 
   private registry(database: SqlDatabase): TableRegistry<MirrorRecord> {
-    return TableRegistry.forWrites(database, this.owner.database, this.hasEntry);
+    return TableRegistry.forWrites(database, this.owner.database, this.owner.hasRegistry);
   }
 }

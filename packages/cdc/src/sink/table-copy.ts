@@ -18,14 +18,12 @@ import {
   type SqlConnection,
   sqlErrors as errors,
   type TableLoad,
-  TableRegistry,
   TableSchema,
   type TableSetup,
   writeUncovered,
 } from "@mqb/sql";
 import type { CopyConnection } from "./copy-connection.ts";
 import { type CopyPlan, type CopyRequest, isSame, OVERWRITE_HINT, planCopy, refusal } from "./copy-plan.ts";
-import type { MirrorRecord } from "./record.ts";
 
 interface CopySetup extends CopyRequest {
   /** Throws in a transaction of a former leader. */
@@ -164,16 +162,15 @@ export class TableCopy {
 
   /** Runs in the transaction that makes the rows visible, if there is one. */
   private async finish(database: CopySetup["database"]): Promise<void> {
-    const { name, hasEntry } = this.setup.table;
+    const { table } = this.setup;
     const { previous, keepsKeys, record } = this.plan!;
     const lost = keepsKeys ? await previous!.countLost(database) : 0;
     if (lost > 0)
       throw refusal(this.setup, `it already has rows, and the source lacks ${lost} of them`, OVERWRITE_HINT);
     await previous?.restore(database);
-    const traits = await database.traits(name);
+    const traits = await database.traits(table.name);
     const columns = record.isDescribed ? record.columns : traits?.columns.map((column) => [column, ""] as const);
-    const registry = new TableRegistry<MirrorRecord>(database, hasEntry);
-    await registry.update(name, { ...record, columns, id: traits?.id, hasGaps: this.hasGaps }, { clearsStale: true });
+    await table.saveCopy(database, { ...record, columns, id: traits?.id, hasGaps: this.hasGaps });
   }
 
   /** Adds and widens the columns that mqb inferred. A load cannot, so this runs while none is open. */
