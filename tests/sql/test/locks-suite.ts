@@ -16,7 +16,7 @@ const TABLES = ["t", "u"].flatMap((name) => [
 function createRoute(config: object, code: object = {}) {
   const log = recordingLogger();
   const bridge = createBridge({ registry, log });
-  onTestFinished(() => bridge.stop());
+  onTestFinished(async () => void (await bridge.stop()));
   return { log, route: bridge.route("r", { ...config, startup_timeout_ms: 60_000 }, code) };
 }
 
@@ -109,6 +109,21 @@ export function testStalledMirror(server: Server): void {
     target.resume();
     const copied = () => mirror.target.query("SELECT count(*) FROM t WHERE c = 7").catch(String);
     await expect.poll(copied, POLL).toEqual(["1296"]);
+  });
+}
+
+export function testIdleSnapshot(server: Server): void {
+  it(`ends a snapshot of ${server} that is stalled between two tables`, TIMEOUT, async () => {
+    const mirror = await createMirror(server, "sqlite", ...TABLES);
+    const target = stall();
+    const { route } = createRoute(mirror.route, { handler: target.handler });
+    await route.start();
+    await target.reached();
+
+    await mirror.write("ALTER TABLE u DROP a");
+    target.resume();
+    await expect.poll(() => mirror.targetRows("u").catch(String), POLL).toEqual(["1|1"]);
+    expect(await mirror.targetRows("t")).toEqual(["1|1|1"]);
   });
 }
 

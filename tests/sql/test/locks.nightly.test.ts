@@ -1,6 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { createDatabase, drain, serverUrl } from "./databases.ts";
-import { testOpenTransaction, testRowLock, testStalledMirror, testStalledScan } from "./locks-suite.ts";
+import {
+  testIdleSnapshot,
+  testOpenTransaction,
+  testRowLock,
+  testStalledMirror,
+  testStalledScan,
+} from "./locks-suite.ts";
 
 testOpenTransaction("mariadb", "mariadb");
 testOpenTransaction("mysql8", "mysql8");
@@ -11,6 +17,7 @@ describe("through PgBouncer", () =>
 
 for (const server of ["postgres", "mariadb", "mysql8"] as const) {
   testStalledMirror(server);
+  testIdleSnapshot(server);
   testRowLock(server);
 }
 

@@ -77,6 +77,7 @@ export class FakeServer {
 
   private onMessage(socket: Socket, kind: number, body: Buffer): void {
     if (kind === QUERY && body.includes("SELECT")) socket.write(ONE_ROW);
+    else if (kind === QUERY && body.includes("SET SESSION")) socket.write(READY);
     else if (kind === QUERY) {
       this.socket = socket;
       socket.write(COPY_BOTH);
