@@ -77,13 +77,9 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
       for (const table of sequenceTables.values()) await reconcileSequences(shared.value, table, config, context);
     return shared.release();
   };
-  const versions =
-    followsSourceTables(config) || isTemplated(config)
-      ? new TableVersions((tables, signal) => database.schemaVersions(tables, signal), context.clock)
-      : undefined;
+  const versions = sharedVersions(config, context, database);
   const open = (table: TableName, connection: SqlDatabase = database) => {
-    if (config.advance_sequences && (followsSourceTables(config) || isTemplated(config)))
-      sequenceTables.set(table.written, table);
+    if (config.advance_sequences && hasSeveralTables(config)) sequenceTables.set(table.written, table);
     const setup = { config, context, database: connection, pool: shared.value, dialect, table, release };
     return openTable(
       {
@@ -102,7 +98,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     const checkNames = (names: readonly TableName[]) => rejectShadowedTables(config, shared.value, names);
     let openTables: () => Publisher;
     let tables: Publisher;
-    if (followsSourceTables(config) || isTemplated(config)) {
+    if (hasSeveralTables(config)) {
       const stopsAtFailure = context.stopsAtFailure === true;
       const validate = tableValidator(await shared.value.schemaDialect());
       const routing = followsSourceTables(config)
@@ -167,6 +163,16 @@ function loadOfTables(
       new RoutingPublisher({ ...routing, open: (table) => open(table, connection), expected: async () => [] }),
   });
   return loadPublisher(load, { config, context, target: database.target, release: routing.release });
+}
+
+function hasSeveralTables(config: SqlxConfig): boolean {
+  return followsSourceTables(config) || isTemplated(config);
+}
+
+/** A sink with several tables watches their definitions together. */
+function sharedVersions(config: SqlxConfig, { clock }: OpenContext, database: SqlDatabase): TableVersions | undefined {
+  if (!hasSeveralTables(config)) return undefined;
+  return new TableVersions((tables, signal) => database.schemaVersions(tables, signal), clock);
 }
 
 function tableValidator(dialect: SchemaDialect): TableValidator {

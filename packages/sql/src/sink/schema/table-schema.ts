@@ -74,7 +74,6 @@ export class TableSchema {
     if (this.isPrepared || !writesColumns(this.setup.config)) return "unchanged";
     return await this.mutex.run(async () => {
       if (this.isPrepared) return "unchanged";
-      const { database, table, target } = this.setup;
       this.fields.source = "primaryKey" in input ? input : await this.describe(input);
       // Piped rows have exactly the described columns, so they need not be converted for a sample.
       const isDescribed =
@@ -82,23 +81,11 @@ export class TableSchema {
       const batch = isDescribed ? undefined : input;
       this.fields.hasChanges =
         this.fields.source?.name !== undefined || (batch !== undefined && hasChangeEvents(batch));
-      // The controller has given the table its columns, and the first write reads them.
-      if (this.fields.source && this.setup.managed?.isDescribed && !this.setup.managed.isNew) {
-        this.state.writes ??= "columns";
-        this.isPrepared = true;
-        return "prepared";
-      }
 
-      const info = await database.describe(table);
-      if (this.fields.source) checkSourceKey(this.setup, this.fields.source, info);
-      if (info) this.state.writes ??= this.writesPayloads(info, batch) ? "payload" : "columns";
-      else if (this.ownership.mayCreate) await this.creator.create(batch);
-      else throw errors.NO_TABLE({ target });
-      if (info && this.ownership.isRecorded && this.state.inferred.size === 0)
-        await this.ownership.restoreInferred(info);
-      if (info && this.state.writes === "columns") await this.widener.addSourceColumns(info, batch);
-      if (info && this.fields.hasChanges && this.setup.mode === "apply" && !this.setup.managed)
-        await this.warnOfTriggers();
+      // A controller has given a described table its columns, and the first write reads them.
+      const { managed } = this.setup;
+      if (this.fields.source && managed?.isDescribed && !managed.isNew) this.state.writes ??= "columns";
+      else await this.createOrInspect(batch);
       this.isPrepared = this.state.writes !== undefined;
       return this.isPrepared ? "prepared" : "absent";
     });
@@ -131,6 +118,19 @@ export class TableSchema {
       return commonErrors.REJECTED({ target, reason: "no field of the payload has a column" });
     const column = this.creator.primaryKey(batch).find((name) => !group.fields.includes(name));
     return column === undefined ? this.fields.rejectionOf(group.fields) : keyMissing(column, group.fields);
+  }
+
+  private async createOrInspect(batch: MessageBatch | undefined): Promise<void> {
+    const { database, table, target } = this.setup;
+    const info = await database.describe(table);
+    if (this.fields.source) checkSourceKey(this.setup, this.fields.source, info);
+    if (info) this.state.writes ??= this.writesPayloads(info, batch) ? "payload" : "columns";
+    else if (this.ownership.mayCreate) await this.creator.create(batch);
+    else throw errors.NO_TABLE({ target });
+    if (info && this.ownership.isRecorded && this.state.inferred.size === 0) await this.ownership.restoreInferred(info);
+    if (info && this.state.writes === "columns") await this.widener.addSourceColumns(info, batch);
+    if (info && this.fields.hasChanges && this.setup.mode === "apply" && !this.setup.managed)
+      await this.warnOfTriggers();
   }
 
   private async warnOfTriggers(): Promise<void> {
