@@ -63,20 +63,16 @@ const scroll: Export = async function* (context, signal) {
     : JSON.stringify(filter ? { query_string: { query: filter } } : { match_all: {} });
   let path = `/${encodeURIComponent(index.template)}/_search?scroll=${SCROLL_TIMEOUT}`;
   let body = `{"size":${PAGE_DOCUMENTS},"sort":["_doc"],"query":${query}}`;
+  // The first request decides what all pages contain.
+  let reader: VectorReader | HttpClient = vectors;
   let id: JsonValue | undefined;
   let total: number | undefined;
   const invalid = (reason: string) => errors.INVALID_RESPONSE({ target: client.target, reason });
+
+  await warnAboutHiddenFields(context, signal);
   try {
     for (let count = 0; total === undefined || count < total; ) {
-      // The first request decides what all pages contain.
-      const isFirst = total === undefined;
-      const response = await (isFirst ? vectors : client).request({
-        method: "POST",
-        path,
-        headers: JSON_BODY,
-        body,
-        signal,
-      });
+      const response = await reader.request({ method: "POST", path, headers: JSON_BODY, body, signal });
       if (response.status >= 300) throw client.errorFor(response);
       const json = tryParse(response.body);
       id = at(json, "/_scroll_id") ?? id;
@@ -87,7 +83,6 @@ const scroll: Export = async function* (context, signal) {
       total ??= numberOf(at(json, "/hits/total/value") ?? at(json, "/hits/total"));
       if (Number.isNaN(total) || (hits.length === 0 && count < total))
         throw invalid(`it returned ${count} of ${total} documents`);
-      if (isFirst && total > 0) await warnAboutHiddenFields(context, signal);
       count += hits.length;
       yield hits.map((hit) => {
         const source = at(hit, "/_source");
@@ -97,6 +92,7 @@ const scroll: Export = async function* (context, signal) {
         if (routing !== undefined) identity.set(ROUTING, routing);
         return writeJson(new Map([...identity, ...vectors.withoutGenerated(source)]));
       });
+      reader = client;
       path = "/_search/scroll";
       body = JSON.stringify({ scroll: SCROLL_TIMEOUT, scroll_id: id });
     }
