@@ -1,5 +1,7 @@
+import type { SqlxConfig } from "./config.ts";
 import type { SqlDatabase } from "./contract.ts";
 import { errors } from "./errors.ts";
+import { followsSourceTables } from "./sink/mode.ts";
 import type { TableName } from "./table-name.ts";
 
 /** The tables that a name without a schema refers to. */
@@ -41,7 +43,14 @@ export async function findShadowedTables(
 }
 
 /** @throws A `config` error if writing these tables would create one that is shadowed. */
-export async function rejectShadowedTables(database: SqlDatabase, tables: readonly TableName[]): Promise<void> {
+export async function rejectShadowedTables(
+  config: SqlxConfig,
+  database: SqlDatabase,
+  tables: readonly TableName[],
+): Promise<void> {
+  // With `schema` or `table`, the user has chosen the names.
+  if (config.schema != null || !followsSourceTables(config)) return;
+
   for (const { table, visibleSchema } of await findShadowedTables(database, tables)) {
     if (await database.traits(table)) continue;
     throw errors.SHADOWED_TABLE({

@@ -1,4 +1,6 @@
+import { createBridge } from "@mqb/core";
 import { silentLogger } from "@mqb/sdk";
+import { recordingLogger } from "@mqb/testkit";
 import { verifyTables } from "@mqb/verify";
 import { expect, it } from "vitest";
 import { drain, registry } from "../../../sql/test/databases.ts";
@@ -81,8 +83,9 @@ it("rejects two source tables for one name in schema, and keeps them apart witho
 
 const SCHEMAS = {
   postgres: [
+    "CREATE TYPE state AS ENUM ('it''s new')",
     "CREATE TABLE p (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, code varchar(9) UNIQUE)",
-    `CREATE TABLE c (id serial PRIMARY KEY, p int REFERENCES p ON DELETE CASCADE, state varchar(9) DEFAULT 'it''s new',
+    `CREATE TABLE c (id serial PRIMARY KEY, p int REFERENCES p ON DELETE CASCADE, state state DEFAULT 'it''s new',
       added timestamp DEFAULT now(), price int CHECK (price > 0), gross int GENERATED ALWAYS AS (price * 2) STORED)`,
   ],
   mariadb: [
@@ -136,7 +139,17 @@ it("compares a generated column that the target has, and overrides only the sche
     "INSERT INTO t VALUES (1, 5)",
   );
   const switchAnyway = () => switchMirror(mirror, undefined, true);
-  await drain(mirror.route);
+  const log = recordingLogger();
+  const route = createBridge({ registry, log }).route("copy", {
+    ...mirror.route,
+    exit_on_empty: true,
+    startup_timeout_ms: 60_000,
+  });
+  await route.start();
+  expect(await route.done).toMatchObject({ outcome: "completed" });
+  expect(log.entries).toContainEqual(
+    expect.objectContaining({ level: "warn", message: expect.stringContaining("generated column gross of public.t") }),
+  );
 
   await mirror.target.query("ALTER TABLE t ADD gross int GENERATED ALWAYS AS (price * 3)");
   expect(await switchAnyway()).toMatchObject({ outcome: "refused", tables: [{ examples: [{ columns: ["gross"] }] }] });
