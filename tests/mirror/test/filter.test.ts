@@ -114,6 +114,7 @@ describe("the steps of a change stream", () => {
     const { problems } = checkRoute(registry, "r", { input, output });
     return problems.map(({ code, level, message }) => (code === "MQB_CONFIG_CHANGES" ? level : message));
   };
+  const copyColumn = { edit: { metadata: { s: "${payload:status}" } } };
   const mixed = { filter: `meta.a == 'b' or ${PUBLIC}` };
 
   it.each([
@@ -126,6 +127,7 @@ describe("the steps of a change stream", () => {
     ["a filter before a broker", ["warning"], problemsOf([{ filter: PUBLIC }], { memory: { topic: "a" } })],
     ["a switch on columns", ["error"], problemsOf([], { switch: { when: [{ if: PUBLIC, to: table }] } })],
     ["a fanout of filters", [], problemsOf([], { fanout: [{ ...table, middlewares: [{ filter: PUBLIC }] }] })],
+    ["a filter on a copy of a column", ["error"], problemsOf([{ filter: "meta.s == 'a'" }, copyColumn])],
     ["a split", ["error"], problemsOf([{ split: { path: "items" } }])],
   ])("%s: %j", (_, expected, levels) => {
     expect(levels).toEqual(expected);

@@ -1,6 +1,7 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
-import type { MessageEffects } from "../contract/effects.ts";
-import { nestedIn } from "./message-flow.ts";
+import type { MessageEffects, MessagePart } from "../contract/effects.ts";
+import { CHANGE_PREFIX } from "../message/origin.ts";
+import { metadataKeyOf, nestedIn } from "./message-flow.ts";
 import type { Path } from "./path.ts";
 import type { Problems } from "./problem.ts";
 import type { ResolvedEndpoint } from "./resolve.ts";
@@ -17,6 +18,9 @@ interface Step {
   readonly isApplied: boolean;
 }
 
+/** The metadata that earlier steps compute from a row. It can differ between the changes of that row. */
+type Derived = readonly MessagePart[];
+
 /** Reports the steps after which the target of a change stream would differ from those steps applied to the source's rows. */
 export function checkChanges(input: ResolvedEndpoint, output: ResolvedEndpoint, problems: Problems): void {
   const { changes, insertsOnly } = input.input!;
@@ -26,11 +30,13 @@ export function checkChanges(input: ResolvedEndpoint, output: ResolvedEndpoint, 
   const isApplied = output.output!.appliesChanges === true;
   if (!changes && !hasApplyingSink(output)) return;
 
-  for (const { name, path, effects, below } of input.middlewares) {
+  let derived: Derived = [];
+  for (const { name, path, effects, below } of input.middlewares.toReversed()) {
     // A middleware that decodes events, and those before it, see envelopes.
-    if (!changes || (below as InputCapabilities).changes) checkStep({ name, path, effects, isApplied }, problems);
+    if (changes && !(below as InputCapabilities).changes) continue;
+    derived = checkStep({ name, path, effects, isApplied }, derived, problems);
   }
-  for (const step of stepsOfOutput(output)) checkStep(step, problems);
+  checkOutput(output, derived, problems);
 }
 
 function hasApplyingSink(output: ResolvedEndpoint): boolean {
@@ -41,22 +47,46 @@ function hasApplyingSink(output: ResolvedEndpoint): boolean {
   return sink.appliesChanges === true;
 }
 
-function stepsOfOutput(output: ResolvedEndpoint): Step[] {
-  const steps = output.middlewares.map(({ name, path, effects, below }) => {
-    return { name, path, effects, isApplied: (below as OutputCapabilities).appliesChanges === true };
-  });
+function checkOutput(output: ResolvedEndpoint, received: Derived, problems: Problems): void {
+  let derived = received;
+  for (const { name, path, effects, below } of output.middlewares.toReversed()) {
+    const isApplied = (below as OutputCapabilities).appliesChanges === true;
+    derived = checkStep({ name, path, effects, isApplied }, derived, problems);
+  }
 
   const nested = nestedIn(output);
   const isApplied = nested.some((child) => child.output?.appliesChanges);
-  const own = { name: output.type, path: output.configPath, effects: output.effects, isApplied };
-  return [...steps, own, ...nested.flatMap(stepsOfOutput)];
+  checkStep({ name: output.type, path: output.configPath, effects: output.effects, isApplied }, derived, problems);
+  for (const child of nested) checkOutput(child, derived, problems);
 }
 
-function checkStep({ name, path, effects = {}, isApplied }: Step, problems: Problems): void {
+/** Returns the derived metadata after the step. */
+function checkStep(step: Step, derived: Derived, problems: Problems): Derived {
+  const { selectsBy = [], writes = {} } = step.effects ?? {};
+  const part = selectsBy.find((selected) => derived.includes(selected));
+  if (part && step.isApplied) {
+    const message = `"${step.name}" selects change events by the metadata "${metadataKeyOf(part)}", which a step computes from their columns, so the output would miss deletes and keep rows that no longer match`;
+    problems.at(...step.path).error(CODE, message, `filter on the columns instead; ${APPEND_EVENTS}`);
+  } else checkSelection(step, problems);
+
+  const isFromRow = (source: MessagePart): boolean =>
+    isColumn(source) || source === "generated" || derived.includes(source);
+  const written = (Object.keys(writes) as MessagePart[]).filter((target) => {
+    const key = metadataKeyOf(target);
+    return key !== undefined && !key.startsWith(CHANGE_PREFIX) && writes[target]?.some(isFromRow);
+  });
+  return [...derived, ...written];
+}
+
+function isColumn(part: MessagePart): boolean {
+  return part === "payload" || part.startsWith("payload:");
+}
+
+function checkSelection({ name, path, effects = {}, isApplied }: Step, problems: Problems): void {
   const { selectsBy = [], selectsRows, changeHazard, losesPositions } = effects;
   const report = problems.at(...path);
   const warn = (message: string, hint: string) => report.add({ level: "warning", code: CODE, path: [], message, hint });
-  const readsColumns = selectsBy.some((part) => part === "payload" || part.startsWith("payload:"));
+  const readsColumns = selectsBy.some(isColumn);
 
   if (readsColumns && (selectsRows === "always" || (selectsRows && isApplied))) {
     if (selectsBy.includes("metadata"))
