@@ -95,18 +95,28 @@ export class ChangeCheckpoint {
   /**
    * Waits as a standby while another process reads the source, and then holds a lease until `close`.
    * @param onMoved Called if another process has moved the position since this route last had it.
+   * @param isRevoked Called after a failed renewal. Whether the store fails because the lease has been removed with it.
    */
-  async acquire(context: OpenContext, onMoved: () => void): Promise<void> {
+  async acquire(context: OpenContext, onMoved: () => void, isRevoked?: () => Promise<boolean>): Promise<void> {
+    const onLost = (error: Error): void => {
+      if (this.leaseLost.signal.aborted) return;
+      this.leaseLost.abort(error);
+      context.ownership?.lose();
+    };
+
     // Reports an invalid record with the connector's error.
     await this.read("");
     await this.position.acquire!({
       ...context,
-      onLost: (error) => {
-        this.leaseLost.abort(error);
-        context.ownership?.lose();
-      },
+      onLost,
       onRenewal: (error) => {
         this.renewalError = error;
+        if (error === undefined) return;
+        isRevoked?.().then(
+          (revoked) => revoked && onLost(checkpointErrors.LEASE_LOST({ id: this.setup.key })),
+          // The next renewal checks again.
+          () => {},
+        );
       },
     });
     const { session } = context;
