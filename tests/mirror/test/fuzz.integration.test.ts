@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { createSource } from "../src/databases/index.ts";
 import { fuzz } from "../src/fuzz-run.ts";
 import { describeRun } from "../src/report.ts";
+import { fuzzSteps } from "../src/steps/steps-run.ts";
 import { Workload } from "../src/workload/workload.ts";
 
 it.concurrent.for([
@@ -13,6 +14,16 @@ it.concurrent.for([
   { seed: 3, source: "postgres", target: "mongodb", rounds: 1 },
 ] as const)("mirrors the random workload $seed from $source to $target", async (options, { expect, signal }) => {
   const result = await fuzz({ ...options, signal });
+  expect(result.findings, [...result.transcript, describeRun(result)].join("\n")).toEqual([]);
+});
+
+// Each has a filter and a mask. The first hashes the key and passes through Kafka, and the second is a mirror with a mapping.
+it.concurrent.for([
+  { seed: 526, source: "postgres", target: "postgres" },
+  { seed: 307, source: "mariadb", target: "sqlite" },
+  { seed: 53, source: "mongodb", target: "mariadb" },
+] as const)("applies the random steps $seed from $source to $target", async (options, { expect, signal }) => {
+  const result = await fuzzSteps({ ...options, rounds: 1, hasFaults: false, signal });
   expect(result.findings, [...result.transcript, describeRun(result)].join("\n")).toEqual([]);
 });
 

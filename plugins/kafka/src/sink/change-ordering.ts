@@ -34,7 +34,7 @@ export function partitionParts(config: KafkaConfig, partitioner: PartitionerName
  */
 export function orderingOf(metadata: Metadata, parts: readonly MessagePart[] | undefined): Ordering {
   // A record from a topic that another producer divided keeps its key, and with it the order of its row.
-  const hasRecordKey = metadata.has(RECORD.key) || metadata.has(RECORD.keyBase64);
+  const hasRecordKey = metadata.has(RECORD.key) || metadata.has(RECORD.keyBase64) || metadata.has(RECORD.nullKey);
   const stated = ORDERINGS.find((name) => name === metadata.get(CHANGE_METADATA.ordering));
   if (!parts) return stated ?? (hasRecordKey ? "row" : "table");
 

@@ -94,7 +94,7 @@ export function choosePlan(random: Random, source: StepSource, target: StepTarge
 
 /** The rows that the target must have. */
 export function applySteps(steps: readonly Step[], rows: readonly Row[]): Row[] {
-  return steps.reduce((remaining, step) => remaining.flatMap((row) => step.apply(row) ?? []), [...rows]);
+  return steps.reduce<Row[]>((remaining, step) => remaining.flatMap((row) => step.apply(row) ?? []), [...rows]);
 }
 
 /** The source's text columns of which no value may appear after these steps. */
