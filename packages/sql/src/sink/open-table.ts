@@ -95,8 +95,11 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
     target,
     details: () => ({ driver: dialect, ...state.warnings.counts }),
     reclassify(cause, batch) {
-      if (isEnvironmentFault(sink, cause, batch))
-        return errors.ENVIRONMENT({ target, reason: describeError(cause) }, { cause });
+      if (isEnvironmentFault(sink, cause, batch)) {
+        // The general hint about privileges would hide the remedy for an invalid option.
+        const hint = codeOf(cause) === commonErrors.INVALID_CONFIG.code ? (cause as MqbError).hint : undefined;
+        return errors.ENVIRONMENT({ target, reason: describeError(cause) }, hint ? { cause, hint } : { cause });
+      }
       return isDuplicateWithoutKey(sink, cause) ? suggestKey(cause as MqbError) : cause;
     },
     release,

@@ -21,7 +21,7 @@ import { createSlotDatabase } from "./slots.ts";
  */
 const DIFFERENT: Readonly<Record<string, string>> = {
   "646-cdc-toast-unchanged":
-    "omitted columns are listed; with REPLICA IDENTITY FULL none is omitted, even from the key",
+    "omitted columns are listed; with REPLICA IDENTITY FULL none is omitted, and the key is the primary key",
   "647-cdc-every-type": "JSON keeps its digits, bytes are hex as everywhere, nested arrays are arrays",
   "653-cdc-snapshot": "snapshot rows name their table and have stable ids",
   "654-cdc-capture-all-composite-key": "a table with a composite key is read instead of rejected",
