@@ -328,9 +328,23 @@ function testReplay(server: Server): void {
     expect(await db.query(ALL)).toEqual(["1|a"]);
   });
 
-  it("reapplies an event that had overtaken an earlier one", async () => {
+  it("skips events that their sender repeats after newer ones, also across a restart", async () => {
+    const db = await createDatabase(server, TABLE, "INSERT INTO t VALUES (1, 'a'), (2, 'b')");
+    const orderedMove = (from: number, id: number, order: string) =>
+      change("update", { id }, { previousKey: `{"id":${from}}`, unchanged: ["v"], order });
+    const swap = [orderedMove(1, 3, "1"), orderedMove(2, 1, "2"), orderedMove(3, 2, "3")];
+    const insert = change("insert", { id: 4, v: "c" }, { order: "4" });
+    await (await openSink(db)).send(...swap);
+    const sink = await openSink(db);
+    await sink.send(insert);
+    await sink.send(...swap, insert);
+    expect(await db.query(ALL)).toEqual(["1|b", "2|a", "4|c"]);
+  });
+
+  it.each([false, true])("reapplies an event that had overtaken an earlier one (with orders: %s)", async (hasOrder) => {
     const db = await createDatabase(server, TABLE);
-    const [first, second] = [change("insert", { id: 1, v: "a" }), change("update", { id: 1, v: "b" })];
+    const first = change("insert", { id: 1, v: "a" }, hasOrder ? { order: "1" } : {});
+    const second = change("update", { id: 1, v: "b" }, hasOrder ? { order: "2" } : {});
     await (await openSink(db)).send(second);
     const sink = await openSink(db);
     await sink.send(first);

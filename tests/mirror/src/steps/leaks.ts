@@ -14,7 +14,8 @@ function spellings(text: string): string[] {
     const length = Math.floor((text.length - skipped) / 3) * 3;
     return btoa(text.slice(skipped, skipped + length));
   });
-  return [text, Buffer.from(text).toString("hex"), ...base64];
+  const hex = Buffer.from(text).toString("hex");
+  return [text, hex, hex.toUpperCase(), ...base64];
 }
 
 /** Returns a line for each of these columns of which a value is stored. */

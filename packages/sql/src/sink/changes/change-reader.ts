@@ -43,6 +43,8 @@ export type Change = (
   isInStep?: boolean;
   /** Identifies the event in the journal; absent if it has no log position. */
   readonly digest?: string;
+  /** The event's `order`, if it has a digest. */
+  readonly order?: string | undefined;
 };
 
 export interface ChangeSetup extends RecordSetup {
@@ -97,7 +99,7 @@ export class ChangeReader {
     // An event counts as new if it is replayed through another transform or into a table with more columns.
     const identity = `${event.table}\0${event.position}\0${change.type === "write" ? change.row.size : 0}\0`;
     const digest = hash("sha256", Buffer.concat([Buffer.from(identity), batch.payload(index)]), "buffer");
-    return { ...change, digest: digest.toString("base64", 0, 12) };
+    return { ...change, digest: digest.toString("base64", 0, 12), order: event.order };
   }
 
   /** Warns if several source tables share the target, and then rejects a truncate. */

@@ -4,6 +4,7 @@ import type { KeyedTable, SqlDatabase, TableInfo, TableTransaction } from "../..
 import { chunks } from "../../state/batches.ts";
 import type { TableName } from "../../table-name.ts";
 import type { Change } from "./change-reader.ts";
+import { OrderedRun } from "./ordered-run.ts";
 
 const TABLE = "mqb_applied_changes";
 const COLUMNS =
@@ -12,6 +13,8 @@ const RETAINED_EVENTS = 100_000;
 const PRUNE_EVERY_EVENTS = 1000;
 /** Fits a MySQL TEXT column. */
 const DIGESTS_PER_ROW = 2000;
+/** Follows the digests of a row whose events continue an `OrderedRun`, and precedes the order at which it then ends. */
+const RUN_END = " @";
 
 export interface JournalSetup {
   readonly database: SqlDatabase;
@@ -38,6 +41,7 @@ export class Journal {
   /** The journal's table; `undefined` if it is unavailable. */
   private sql: string | undefined;
   private readonly applied = new Set<string>();
+  private readonly run = new OrderedRun(RETAINED_EVENTS);
   private sequence = 0;
   private prunedAt = RETAINED_EVENTS;
   private hasSkipped = false;
@@ -63,24 +67,27 @@ export class Journal {
     return journal;
   }
 
-  /** Removes the leading changes that were applied before the journal was opened. */
+  /** Removes the leading changes that were applied before the journal was opened, and later repeats in an ordered stream. */
   skipApplied(changes: readonly Change[]): readonly Change[] {
     const first = changes.findIndex(({ digest }) => digest === undefined || !this.applied.has(digest));
-    if (first === 0) return changes;
+    const remaining = first < 0 ? [] : this.run.withoutRepeats(changes.slice(first));
+    if (remaining.length === changes.length) return changes;
     if (!this.hasSkipped) this.setup.log.info(`skipping redelivered change events that ${TABLE} lists as applied`);
     this.hasSkipped = true;
-    return first < 0 ? [] : changes.slice(first);
+    return remaining;
   }
 
   async record(transaction: TableTransaction, changes: readonly Change[]): Promise<void> {
     const { sql, sink } = this;
     if (sql === undefined) return;
+    const end = this.run.endAfter(changes);
+    const suffix = end === undefined ? "" : RUN_END + end;
     for (const digests of chunks(
       changes.flatMap(({ digest }) => digest ?? []),
       DIGESTS_PER_ROW,
     )) {
       this.sequence += digests.length;
-      const values = [sink, `${this.sequence}`, this.writer, changes.at(-1)!.type, digests.join(" ")];
+      const values = [sink, `${this.sequence}`, this.writer, changes.at(-1)!.type, digests.join(" ") + suffix];
       await transaction.query([
         `INSERT INTO ${sql} VALUES `,
         ...values.flatMap((text, i) => [i === 0 ? "(" : ", ", { text }]),
@@ -95,9 +102,11 @@ export class Journal {
     this.prunedAt = this.sequence;
   }
 
-  /** Call after a commit. Once a new event is applied, every later one must be applied too, to preserve their order. */
-  endReplay(): void {
+  /** Call after a commit. A new event may be older than the applied ones, so from now on only those of the run are skipped. */
+  committed(changes: readonly Change[]): void {
     this.applied.clear();
+    const digests = changes.flatMap(({ digest }) => digest ?? []);
+    this.run.add(digests, this.run.endAfter(changes));
   }
 
   private async load(signal: AbortSignal): Promise<void> {
@@ -117,7 +126,12 @@ export class Journal {
       // The table was emptied by another client, so the events must be applied again.
       return query([`DELETE ${from}`]);
     }, signal);
-    for (const [, , digests] of rows) for (const digest of String(digests).split(" ")) this.applied.add(digest);
+    for (const [, , text] of rows) {
+      const [list = "", end] = String(text).split(RUN_END);
+      const digests = list.split(" ");
+      for (const digest of digests) this.applied.add(digest);
+      this.run.add(digests, end);
+    }
     this.sequence = Number(rows.at(-1)?.[0] ?? 0);
     this.sql = sql;
   }

@@ -153,7 +153,15 @@ export class ChangeStatements {
   }
 
   /** Updates in place, which preserves unchanged and target-only columns and lets foreign keys cascade. */
-  private async update({ row, key, previous, isPartial, requiresRow, isInsert, isInStep }: Write & Change): Promise<void> {
+  private async update({
+    row,
+    key,
+    previous,
+    isPartial,
+    requiresRow,
+    isInsert,
+    isInStep,
+  }: Write & Change): Promise<void> {
     await this.rejectMergedKeys([key], previous);
     if (previous) await this.rejectMergedKeys([previous], key);
     let where = this.matches(previous ?? key);

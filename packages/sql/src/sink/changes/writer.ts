@@ -95,6 +95,6 @@ export class ChangeWriter {
       await statements.apply(changes);
       await journal?.record(transaction, changes);
     }, signal);
-    journal?.endReplay();
+    journal?.committed(changes);
   }
 }

@@ -1,0 +1,64 @@
+import type { Change } from "./change-reader.ts";
+
+/** The format of `changeOrder`. Other formats can be long, or contain the row's key, so the journal does not store them. */
+const STORABLE_ORDER = /^[\da-f-]{1,100}$/;
+
+/**
+ * The latest change events that were applied in source order. It recognizes a replay in the middle of a stream: after a
+ * crash, the route that fills a topic appends the events that it had not acknowledged a second time.
+ *
+ * No event in the run was followed by an older one, so skipping it cannot leave an older value in the table. An event that
+ * is older than the run's last one, or that has no order, therefore ends the run.
+ */
+export class OrderedRun {
+  private readonly capacity: number;
+  private readonly digests = new Set<string>();
+  /** The order of the last event; empty if the run is. */
+  private last = "";
+
+  constructor(capacity: number) {
+    this.capacity = capacity;
+  }
+
+  /** Removes the events that the run has, or that repeat an earlier one of `changes`. It does not change the run. */
+  withoutRepeats(changes: readonly Change[]): readonly Change[] {
+    const remaining: Change[] = [];
+    const added = new Set<string>();
+    let { last } = this;
+
+    for (const [index, change] of changes.entries()) {
+      const { digest, order } = change;
+      if (digest === undefined || order === undefined) return [...remaining, ...changes.slice(index)];
+
+      // The parts into which a step splits one event have the same order, and may be equal.
+      if (order >= last) {
+        remaining.push(change);
+        added.add(digest);
+        last = order;
+      } else if (!this.digests.has(digest) && !added.has(digest)) return [...remaining, ...changes.slice(index)];
+    }
+    return remaining;
+  }
+
+  /** Returns the order with which the run would end after `changes`, or `undefined` if they do not continue it. */
+  endAfter(changes: readonly Change[]): string | undefined {
+    let { last } = this;
+    for (const { digest, order } of changes) {
+      if (digest === undefined || order === undefined || order < last) return undefined;
+      last = order;
+    }
+    return STORABLE_ORDER.test(last) ? last : undefined;
+  }
+
+  /** Adds committed events. `end` is the result of `endAfter` for them; without one, the run starts anew. */
+  add(digests: readonly string[], end: string | undefined): void {
+    this.last = end ?? "";
+    if (end === undefined) return this.digests.clear();
+
+    for (const digest of digests) this.digests.add(digest);
+    for (const oldest of this.digests) {
+      if (this.digests.size <= this.capacity) break;
+      this.digests.delete(oldest);
+    }
+  }
+}
