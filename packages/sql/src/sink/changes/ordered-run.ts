@@ -53,7 +53,10 @@ export class OrderedRun {
   /** Adds committed events. `end` is the result of `endAfter` for them; without one, the run starts anew. */
   add(digests: readonly string[], end: string | undefined): void {
     this.last = end ?? "";
-    if (end === undefined) return this.digests.clear();
+    if (end === undefined) {
+      this.digests.clear();
+      return;
+    }
 
     for (const digest of digests) this.digests.add(digest);
     for (const oldest of this.digests) {
