@@ -16,6 +16,7 @@ import {
 import { changeMode, declareUpserts } from "@mqb/sdk/tables";
 import type { Api, WriteKind } from "./api.ts";
 import { Converter, type Write } from "./convert.ts";
+import { deleteAll, lacksDeleteByQuery } from "./delete-all.ts";
 import { BulkActions } from "./elasticsearch.ts";
 import { guardFields } from "./field-guard.ts";
 import { type Framing, framing } from "./json.ts";
@@ -202,7 +203,10 @@ class BulkWriter implements Writer<Entry> {
       const refresh = config.product?.refreshPath?.(path);
       if (refresh) await reader.read(await client.request({ method: "POST", path: refresh, signal }), 1, signal);
       const content = body != null && { body, headers: { "content-type": "application/json" } };
-      return await reader.read(await client.request({ method, path, ...content, signal }), 1, signal);
+      const response = await client.request({ method, path, ...content, signal });
+      if (!this.actions || !lacksDeleteByQuery(response)) return await reader.read(response, 1, signal);
+      await deleteAll(this.context, path.slice(1, path.lastIndexOf("/")), signal);
+      return undefined;
     } catch (cause) {
       // A truncate has no content that could be invalid.
       throw kindOf(cause, "connection") === "permanent" ? errors.UNAVAILABLE({ target }, { cause }) : cause;

@@ -71,9 +71,7 @@ describe.each([
   it("applies change events in order, also when they are redelivered", async () => {
     const { index, documents } = freshIndex(url);
     const send = await output("elasticsearch", { url, index, compression: "gzip", apply_changes: true });
-    // The test server of Elasticsearch lacks the module with delete by query, so it starts after the truncate.
-    const events = CHANGES.events.slice(url === ELASTICSEARCH ? 3 : 0);
-    expect(new Set(await send(...events))).toEqual(new Set(["accepted"]));
+    expect(new Set(await send(...CHANGES.events))).toEqual(new Set(["accepted"]));
     expect(await documents()).toEqual(CHANGES.documents);
     await send(...CHANGES.events.slice(7));
     expect(await documents()).toEqual(CHANGES.documents);
@@ -141,6 +139,14 @@ describe.each([
     expect(await send({ id: 1, doc: { secret: "y" } }, { id: 2, n: 1 })).toEqual(["accepted", "accepted"]);
     for (const partial of [{ n: 1 }, { doc: { n: 1 } }]) expect(await send({ id: 1, ...partial })).toEqual(["config"]);
     expect(await search(url, index, "q=doc.secret:y")).toMatchObject([{ _id: "1" }]);
+  });
+
+  it("truncates more documents than one page, with their routing", async () => {
+    const index = await createIndex(url, {});
+    const send = await output("elasticsearch", { url, index, apply_changes: true });
+    await send(...Array.from({ length: 1100 }, (_, id) => ({ _id: `${id}`, _routing: "acme" })));
+    expect(await send(change("truncate", {}))).toEqual(["accepted"]);
+    expect(await search(url, index, "size=1")).toEqual([]);
   });
 
   it("names the fields that an export cannot read", async () => {

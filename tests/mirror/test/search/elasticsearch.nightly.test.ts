@@ -5,8 +5,7 @@ import { setUp, testEngine } from "./suite.ts";
 
 const elasticsearch = bulkEngine("elasticsearch");
 
-// The test server lacks the module with delete by query.
-testEngine(elasticsearch, { hasIdField: false, canTruncate: false });
+testEngine(elasticsearch, { hasIdField: false });
 testBulkEngine(elasticsearch);
 
 it.each([

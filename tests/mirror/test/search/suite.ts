@@ -81,12 +81,7 @@ export const TYPED = `
 
 export const OID = "65a1b2c3d4e5f60718293a4b";
 
-interface Abilities {
-  readonly hasIdField: boolean;
-  readonly canTruncate?: boolean;
-}
-
-export function testEngine(engine: Engine, { hasIdField, canTruncate = true }: Abilities): void {
+export function testEngine(engine: Engine, { hasIdField }: { readonly hasIdField: boolean }): void {
   it("keeps an index equal to a table with a composite key, large values and changing keys", async () => {
     const { run, copy, scan, changes, documents } = await setUp(
       engine,
@@ -111,7 +106,6 @@ export function testEngine(engine: Engine, { hasIdField, canTruncate = true }: A
       DELETE FROM @ WHERE (tenant, id) = ('eu', 1) OR (length(tenant) > 100 AND id = 2);
       UPDATE @ SET tenant = 'a_b', id = 3 WHERE (tenant, id) = ('a/b é', 2)`);
     await expectEqual(changes());
-    if (!canTruncate) return;
     await run("TRUNCATE @; INSERT INTO @ (tenant, id) VALUES ('eu', 9)");
     await expectEqual(changes());
   });
