@@ -119,7 +119,7 @@ export class WriteBuilder {
     let id: unknown;
     if (this.idField) {
       if (config.upsert == null && !config.report_outcome)
-        this.idPlacement!.check(undefined, key, row ?? new Map(), key && table);
+        this.idPlacement!.check(undefined, key, row ?? new Map(), table);
       id = this.configuredId(batch, index, row, columns);
     } else if (raw && key) id = this.keyId(key, raw, columns);
     else id = raw?.has("_id") ? this.toId(raw.get("_id")!, "_id", columns) : this.defaultId(message, raw);

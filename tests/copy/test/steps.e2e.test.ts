@@ -185,7 +185,7 @@ describe("the sides of steps", () => {
     [{ steps: ["retry", "flatten", timeout, dlq] }, "/ dlq flatten retry timeout"],
     [{ from: "in.jsonl|retry", to: "out.jsonl|flatten|deduplication" }, "flatten deduplication / retry"],
     [{ steps: [{ edit: { mask: "card" } }, "flatten", dlq] }, "edit / dlq flatten"],
-    [{ from: "postgres-cdc://h/d?publication=p", to: "file:a|edit?mask=card", dead_letter: "dead.jsonl" }, "edit /"],
+    [{ from: "postgres-cdc://u@h/d?publication=p", to: "file:a|edit?mask=card", dead_letter: "dead.jsonl" }, "edit /"],
     [{ steps: ["compression", "unpack", "pack", "compression"] }, "compression unpack / pack compression"],
     [{ from: "in.jsonl|compression", to: { uri: "file:a", steps: ["compression"] } }, "compression / compression"],
     [{ from: "kafka://h/t|metrics", to: "out.csv" }, "split metrics /"],
