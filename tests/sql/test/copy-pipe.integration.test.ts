@@ -152,7 +152,7 @@ it("stores only whole rows of a scan that fails, and nothing of a load", async (
   expect(await target.query("SELECT count(*) FROM t")).toEqual(["0"]);
 });
 
-it("pipes each table of a database, and updates the rows in a second copy", async () => {
+it("pipes each table of a database, and replaces the rows in a second copy", async () => {
   const { source, target } = await databases(
     ...tableOf(5),
     `CREATE TABLE u AS ${rowsUpTo(2)}`,
@@ -163,8 +163,9 @@ it("pipes each table of a database, and updates the rows in a second copy", asyn
   expect(await pipedRows(target)).toBe(5);
   expect(await target.query(`SELECT count(*), (SELECT count(*) FROM v) FROM u WHERE ${PIPED}`)).toEqual(["2|0"]);
   await source.query("UPDATE t SET note = 'changed'");
-  await drain(route);
+  await drain({ ...route, output: { sqlx: { url: target.url, load_mode: "replace" } } });
   expect(await target.query(DIGEST)).toEqual(await source.query(DIGEST));
+  expect(await target.query("SELECT count(*) FROM u")).toEqual(["2"]);
 });
 
 it("continues a piped snapshot after its last acked key", async () => {
@@ -175,6 +176,19 @@ it("continues a piped snapshot after its last acked key", async () => {
   expect((await run({ input, output: into(target) })).accounting.received).toBe(18);
   expect(await target.query(DIGEST)).toEqual(await source.query(DIGEST));
   expect(await pipedRows(target)).toBe(30);
+});
+
+it("continues an interrupted copy of a database, but gives a load all rows", async () => {
+  const { source, target } = await databases(...tableOf(30));
+  await using dir = await TempDir.create();
+  const input = { postgres_cdc: { ...snapshot(source).postgres_cdc, checkpoint_store: dir.file("state.json") } };
+  const sqlx = { url: target.url };
+  await run({ input, output: { sqlx } }, 12);
+  expect((await run({ input, output: { sqlx } })).accounting.received).toBe(18);
+
+  await run({ input, output: { sqlx: { ...sqlx, on_conflict: "update" } } }, 12);
+  await run({ input, output: { sqlx: { ...sqlx, load_mode: "replace" } } });
+  expect(await target.query(DIGEST)).toEqual(await source.query(DIGEST));
 });
 
 it("pipes the first copy of a mirror and a later one", async () => {
