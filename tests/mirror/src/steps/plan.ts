@@ -94,7 +94,9 @@ export function choosePlan(random: Random, source: StepSource, target: StepTarge
 
 /** The rows that the target must have. */
 export function applySteps(steps: readonly Step[], rows: readonly Row[]): Row[] {
-  return steps.reduce<Row[]>((remaining, step) => remaining.flatMap((row) => step.apply(row) ?? []), [...rows]);
+  let remaining: (Row | undefined)[] = [...rows];
+  for (const step of steps) remaining = remaining.map((row) => row && step.apply(row));
+  return remaining.filter((row) => row !== undefined);
 }
 
 /** The source's text columns of which no value may appear after these steps. */
