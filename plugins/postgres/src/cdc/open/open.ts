@@ -233,7 +233,11 @@ async function tablesOf({ config, target }: Resources, admin: pg.Client): Promis
   if (found) return found.tables;
   if (publication != null && !config.create_publication) throw errors.NO_PUBLICATION({ publication, target });
   const patterns = config.tables ?? (config.publication_tables?.length ? config.publication_tables : ["*.*"]);
-  const { tables, unmatched } = await findSelectedTables(admin, { ...config, tables: patterns });
+  const { tables, unmatched } = await findSelectedTables(admin, {
+    ...config,
+    publication: undefined,
+    tables: patterns,
+  });
   if (unmatched[0] !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
   return tables;
 }
