@@ -78,11 +78,8 @@ export class TableCopy {
   }
 
   async commit(): Promise<void> {
-    const { config, context, database, source, table } = this.setup;
-    const isFed = table.record.sources?.some((other) => isSame(other, source));
-    const isExpected =
-      context.receivesAll || isFed || (followsSourceTables(config) && !table.traits && config.auto_create_table);
-    if (!this.plan && isExpected) await this.start(undefined);
+    const { context, database, table } = this.setup;
+    if (!this.plan && this.isExpected) await this.start(undefined);
     if (this.load) await this.load.commit(context.signal);
     else if (this.plan) await this.finish(database);
     else await this.markKnown();
@@ -104,6 +101,15 @@ export class TableCopy {
     const { database, source, table } = this.setup;
     const { known = [] } = table.record;
     if (!known.some((other) => isSame(other, source))) await table.update(database, { known: [...known, source] });
+  }
+
+  /** Whether a copy without rows means that the table is to be empty, and not that the route sends its rows elsewhere. */
+  private get isExpected(): boolean {
+    const { config, context, source, table } = this.setup;
+    if (context.receivesAll || table.record.sources?.some((other) => isSame(other, source))) return true;
+    if (!table.traits) return followsSourceTables(config) && config.auto_create_table === true;
+
+    return context.receivesAllTables === true && (followsSourceTables(config) || config.load_mode === "replace");
   }
 
   /** A row arrives again if another output of the route has failed, or an earlier row of its batch. */

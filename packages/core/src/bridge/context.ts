@@ -108,6 +108,7 @@ export function nestedOutputScope(parent: Component, side: Side, scope: OpenScop
     describeInput: forwardsPayloads ? scope.describeInput : undefined,
     failsToRoute: forwardsPayloads && isEndpoint(parent) && scope.failsToRoute,
     receivesAll: isEndpoint(parent) && scope.receivesAll && forwardsAll(parent),
+    receivesAllTables: isEndpoint(parent) && scope.receivesAllTables && forwardsAllTables(parent),
     storesDeadLetters: scope.storesDeadLetters || isDeadLetterSink,
   };
 }
@@ -134,4 +135,12 @@ export function withoutLinks(scope: OpenScope): OpenScope {
 /** Whether a middleware or a structural endpoint passes on every message with its payload. */
 export function forwardsAll({ definition, effects }: Component): boolean {
   return definition.preservesPayload === true && !!effects && !effects.selectsBy && !effects.removesDuplicates;
+}
+
+/** Whether a middleware or a structural endpoint selects nothing but the rows of a change stream, by their columns. */
+export function forwardsAllTables({ effects }: Component): boolean {
+  if (!effects) return false;
+
+  const { selectsBy, selectsRows } = effects;
+  return !selectsBy || (selectsRows !== undefined && !selectsBy.some((part) => part.startsWith("metadata")));
 }

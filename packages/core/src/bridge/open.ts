@@ -22,6 +22,7 @@ import { commitGuard } from "./commit-guard.ts";
 import {
   type Component,
   forwardsAll,
+  forwardsAllTables,
   isEndpoint,
   type NestedOpeners,
   nestedInputScope,
@@ -226,6 +227,7 @@ function scopeBelow(middlewares: readonly ResolvedMiddleware[], outer: OpenScope
     ...outer,
     describeInput: describeBelow(middlewares, outer),
     receivesAll: outer.receivesAll && middlewares.every(forwardsAll),
+    receivesAllTables: outer.receivesAllTables && middlewares.every(forwardsAllTables),
     failsToRoute: outer.failsToRoute && !takesFailures,
     deferredAcks: needsDurableSend ? undefined : outer.deferredAcks,
   };

@@ -53,6 +53,7 @@ export interface OpenScope
     | "retries"
     | "deadLetters"
     | "receivesAll"
+    | "receivesAllTables"
     | "beforeSend"
     | "storesDeadLetters"
   > {

@@ -63,6 +63,8 @@ export interface OpenContext {
   readonly deadLetters?: DeadLetters | undefined;
   /** For a sink: it gets every message of the route's input with its payload, because nothing selects or changes them. */
   readonly receivesAll?: boolean | undefined;
+  /** For a sink: steps may select and change rows, but none drops a table of the route's input or sends it elsewhere. */
+  readonly receivesAllTables?: boolean | undefined;
   /** For a sink: it stores the dead letters of another sink. Create local files with `fileModes` of the SDK. */
   readonly storesDeadLetters?: boolean | undefined;
   /**

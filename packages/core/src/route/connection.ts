@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { closeEndpoint } from "../bridge/close.ts";
-import { forwardsAll, ownContext, withoutLinks } from "../bridge/context.ts";
+import { forwardsAll, forwardsAllTables, ownContext, withoutLinks } from "../bridge/context.ts";
 import { openConsumer, openPublisher, reserveInput } from "../bridge/open.ts";
 import { GuardedKeys } from "../bridge/provenance.ts";
 import { type Reentry, shareForReplay } from "../bridge/reentry.ts";
@@ -119,6 +119,8 @@ export class Connection {
         plan.input.input!.changes ||
         plan.input.input!.keepsOrder !== undefined,
       receivesAll: !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAll),
+      receivesAllTables:
+        !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAllTables),
       sessions,
       willReconnect: () => this.willReconnect(),
       reachedEnd: () => this.reachedEnd,
@@ -193,6 +195,7 @@ export class Connection {
           ...withoutLinks(this.scope),
           describeInput: undefined,
           receivesAll: false,
+          receivesAllTables: false,
           requiredDelivery: undefined,
           storesDeadLetters: true,
         });

@@ -10,10 +10,12 @@ import {
   type OutputCapabilities,
   type Rejection,
   reject,
+  sessionKey,
   type Stage,
   type StageResult,
 } from "@mqb/sdk";
 import { selectionTokens } from "@mqb/sdk/commands";
+import { outputUpserts } from "@mqb/sdk/tables";
 import { FieldWatch, lenientField, type Predicate } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "../errors.ts";
@@ -71,6 +73,8 @@ export const filterSchema = withShorthand(filterObject, "expression", "the expre
 export type FilterConfig = string | z.input<typeof filterObject>;
 export type FilterSettings = z.output<typeof filterObject>;
 
+const WARNED = sessionKey("cursor filter warning");
+
 const stage = batchStage((settings: FilterSettings, context) => new MessageFilter(settings, context));
 
 export const filter = defineMiddleware({
@@ -115,11 +119,14 @@ export const filter = defineMiddleware({
 
 /** A compiled filter expression and its error policy. */
 class MessageFilter implements Stage {
-  readonly unsafeRunsEarly = true;
+  readonly unsafeRunsEarly: boolean;
   readonly watch: FieldWatch;
   private readonly predicate: Predicate;
   private readonly settings: FilterSettings;
   private readonly changes: ChangeFilter | undefined;
+  private readonly context: MiddlewareContext<unknown>;
+  /** The input is a cursor whose rows can stop matching, and the filter has not omitted one yet. */
+  private mayLeaveRows: boolean;
 
   /** @throws If the expression does not compile. */
   constructor(settings: FilterSettings, context: MiddlewareContext<unknown>) {
@@ -127,9 +134,34 @@ class MessageFilter implements Stage {
     this.watch = FieldWatch.of("the filter", this.predicate.references ?? [], context);
     this.settings = settings;
     this.changes = changeFilterOf(settings, this.predicate, context);
+    this.context = context;
+    this.mayLeaveRows =
+      context.routeInput?.rereadsRows === true &&
+      settings.apply_changes !== false &&
+      context.expressions().reads(settings.expression, settings).includes("payload");
+    this.unsafeRunsEarly = !this.mayLeaveRows;
   }
 
-  process(batch: MessageBatch): StageResult {
+  process(batch: MessageBatch): StageResult | Promise<StageResult> {
+    const result = this.select(batch);
+    if (!this.mayLeaveRows || result.batch.length === batch.length) return result;
+
+    return this.warnAboutLeftRows().then(() => result);
+  }
+
+  /** A cursor delivers rows and not changes, so there is no delete to send for a row that stops matching. */
+  private async warnAboutLeftRows(): Promise<void> {
+    const { session, log } = this.context;
+    this.mayLeaveRows = false;
+    if (session.has(WARNED) || !(await outputUpserts(this.context))) return;
+
+    session.set(WARNED, true);
+    log.warn(
+      `a cursor cannot delete rows, so the target keeps the old version of a row that stops matching the filter "${this.settings.expression}"; read a change stream instead, or set apply_changes: false on the filter if that is intended`,
+    );
+  }
+
+  private select(batch: MessageBatch): StageResult {
     const matches = this.predicate.test(batch);
     const selection = this.changes?.select(batch, matches);
     if (!selection && matches.matched.length === batch.length) return { batch };

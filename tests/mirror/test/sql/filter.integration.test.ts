@@ -49,7 +49,42 @@ describe.each(["postgres", "mariadb"] as const)("a filtered mirror of %s", TIMEO
   });
 });
 
+describe("a filtered cursor", TIMEOUT, () => {
+  it("warns that a target which upserts keeps the rows that stop matching", async () => {
+    const table = "CREATE TABLE t (id int PRIMARY KEY, status text)";
+    const mirror = await createMirror("postgres", "sqlite", table, "INSERT INTO t VALUES (1, 'public'), (2, 'private')");
+    await mirror.target.query(table);
+    await mirror.target.query("CREATE TABLE history (id int, status text)");
+
+    const warnings = async (name: string, output: object) => {
+      const cursor = { cursor_column: "id", cursor_id: name, cursor_safety: "none" };
+      const input = { sqlx: { url: mirror.source.url, table: "t", ...cursor } };
+      const sqlx = { url: mirror.target.url, table: name, columns: "auto", ...output };
+      const { error, messages } = await attempt(filtered({ input, output: { sqlx } }, PUBLIC));
+      expect(error).toBeUndefined();
+      return messages.filter((text) => text.includes("stops matching"));
+    };
+    expect(await warnings("t", { key: "id" })).toHaveLength(1);
+    expect(await warnings("history", {})).toEqual([]);
+  });
+});
+
 describe("a filtered mirror", TIMEOUT, () => {
+  it("treats the rows of a prepared table alike if no source row matches", async () => {
+    const table = "CREATE TABLE t (id int PRIMARY KEY, status text)";
+    const mirror = await createMirror("postgres", "sqlite", table, "INSERT INTO t VALUES (1, 'private')");
+    await mirror.target.query(table);
+    await mirror.target.query("INSERT INTO t VALUES (1, 'public'), (9, 'public')");
+    const route = filtered(mirror.route, PUBLIC);
+
+    expect((await attempt(route)).error).toMatch("--overwrite");
+    expect(await mirror.targetRows("t")).toHaveLength(2);
+
+    const output = { sqlx: { ...route.output.sqlx, load_mode: "replace" } };
+    expect((await attempt({ ...route, output })).error).toBeUndefined();
+    expect(await mirror.targetRows("t")).toEqual([]);
+  });
+
   it("deletes by the key that an earlier step has renamed", async () => {
     const mirror = await createMirror(
       "postgres",
