@@ -341,6 +341,26 @@ function testReplay(server: Server): void {
     expect(await db.query(ALL)).toEqual(["1|b", "2|a", "4|c"]);
   });
 
+  it("skips repeated events in the batch that has the snapshot", async () => {
+    const db = await createDatabase(server, TABLE);
+    const snapshot = ["a", "b"].map((v, i) =>
+      change("insert", { id: i + 1, v }, { position: undefined, order: `0${i}` }),
+    );
+    const orderedMove = (from: number, id: number, order: string) =>
+      change("update", { id }, { previousKey: `{"id":${from}}`, unchanged: ["v"], order });
+    const events = [orderedMove(1, 3, "1"), orderedMove(2, 1, "2"), orderedMove(3, 2, "3")];
+    events.push(change("insert", { id: 4, v: "c" }, { order: "4" }));
+    await (await openSink(db)).send(...snapshot, ...events, ...events);
+    expect(await db.query(ALL)).toEqual(["1|b", "2|a", "4|c"]);
+  });
+
+  it("skips the last of several repeated events in a table without a key", async () => {
+    const db = await createDatabase(server, "CREATE TABLE t (id int, v text)");
+    const events = [1, 2].map((id) => change("insert", { id, v: "a" }, { key: undefined, order: `${id}` }));
+    await (await openSink(db, { columns: "auto", apply_changes: true })).send(...events, ...events);
+    expect(await db.query(ALL)).toEqual(["1|a", "2|a"]);
+  });
+
   it.each([false, true])("reapplies an event that had overtaken an earlier one (with orders: %s)", async (hasOrder) => {
     const db = await createDatabase(server, TABLE);
     const first = change("insert", { id: 1, v: "a" }, hasOrder ? { order: "1" } : {});

@@ -14,9 +14,9 @@ import {
   beginLoad,
   changeMetadata,
   copyLinesOf,
+  sqlErrors as errors,
   followsSourceTables,
   type SqlConnection,
-  sqlErrors as errors,
   type TableLoad,
   TableSchema,
   type TableSetup,
@@ -142,6 +142,7 @@ export class TableCopy {
     const { config, guard, asReplica, table } = this.setup;
     const plan = await planCopy(this.setup, rows && keyFields(rows));
     const { mode, definition, key, previous } = plan;
+    if (plan.isMissing) await this.recordCreation(plan);
     if (mode === "create") {
       table.stale = undefined;
       await table.saveStale(this.setup.database);
@@ -164,6 +165,13 @@ export class TableCopy {
       );
     }
     this.plan = plan;
+  }
+
+  /** A table must not exist without its record, so that comes first unless one transaction commits both. */
+  private async recordCreation({ definition, record }: CopyPlan): Promise<void> {
+    const { connection, context, database, table } = this.setup;
+    if (definition && (await connection.get(context.signal)).hasTransactionalDdl) table.anticipate(record);
+    else await table.update(database, { ...record, inferred: [] });
   }
 
   /** Runs in the transaction that makes the rows visible, if there is one. */

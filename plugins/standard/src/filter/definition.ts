@@ -1,8 +1,8 @@
 import {
   ACK,
   batchStage,
-  defineMiddleware,
   type Disposition,
+  defineMiddleware,
   field,
   type MessageBatch,
   type MessageEffects,
@@ -10,9 +10,9 @@ import {
   type OutputCapabilities,
   type Rejection,
   reject,
-  sessionKey,
   type Stage,
   type StageResult,
+  sessionKey,
 } from "@mqb/sdk";
 import { selectionTokens } from "@mqb/sdk/commands";
 import { outputUpserts } from "@mqb/sdk/tables";

@@ -52,7 +52,12 @@ describe.each(["postgres", "mariadb"] as const)("a filtered mirror of %s", TIMEO
 describe("a filtered cursor", TIMEOUT, () => {
   it("warns that a target which upserts keeps the rows that stop matching", async () => {
     const table = "CREATE TABLE t (id int PRIMARY KEY, status text)";
-    const mirror = await createMirror("postgres", "sqlite", table, "INSERT INTO t VALUES (1, 'public'), (2, 'private')");
+    const mirror = await createMirror(
+      "postgres",
+      "sqlite",
+      table,
+      "INSERT INTO t VALUES (1, 'public'), (2, 'private')",
+    );
     await mirror.target.query(table);
     await mirror.target.query("CREATE TABLE history (id int, status text)");
 

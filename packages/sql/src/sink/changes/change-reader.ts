@@ -43,7 +43,7 @@ export type Change = (
   isInStep?: boolean;
   /** Identifies the event in the journal; absent if it has no log position. */
   readonly digest?: string;
-  /** The event's `order`, if it has a digest. */
+  /** The event's `order`, if the journal is used. */
   readonly order?: string | undefined;
 };
 
@@ -95,7 +95,9 @@ export class ChangeReader {
     else if (event?.operation === "delete") change = { type: "delete", key: this.deletedKey(batch, index, event) };
     else change = await this.readWrite(batch, index, event, verifySchema);
     change.isInStep = this.setup.managed?.isInStep(event?.table, event?.position) === true;
-    if (event?.position === undefined || !this.setup.usesJournal) return change;
+    if (!event || !this.setup.usesJournal) return change;
+    if (event.position === undefined) return { ...change, order: event.order };
+
     // An event counts as new if it is replayed through another transform or into a table with more columns.
     const identity = `${event.table}\0${event.position}\0${change.type === "write" ? change.row.size : 0}\0`;
     const digest = hash("sha256", Buffer.concat([Buffer.from(identity), batch.payload(index)]), "buffer");

@@ -8,7 +8,8 @@ const STORABLE_ORDER = /^[\da-f-]{1,100}$/;
  * crash, the route that fills a topic appends the events that it had not acknowledged a second time.
  *
  * No event in the run was followed by an older one, so skipping it cannot leave an older value in the table. An event that
- * is older than the run's last one, or that has no order, therefore ends the run.
+ * is older than the run's last one, or that has no order, therefore ends the run. A snapshot row has no digest, so it is
+ * never skipped, but it continues the run.
  */
 export class OrderedRun {
   private readonly capacity: number;
@@ -25,17 +26,22 @@ export class OrderedRun {
     const remaining: Change[] = [];
     const added = new Set<string>();
     let { last } = this;
+    let isRepeating = false;
 
     for (const [index, change] of changes.entries()) {
       const { digest, order } = change;
-      if (digest === undefined || order === undefined) return [...remaining, ...changes.slice(index)];
+      if (order === undefined) return [...remaining, ...changes.slice(index)];
 
-      // The parts into which a step splits one event have the same order, and may be equal.
-      if (order >= last) {
-        remaining.push(change);
-        added.add(digest);
-        last = order;
-      } else if (!this.digests.has(digest) && !added.has(digest)) return [...remaining, ...changes.slice(index)];
+      const isKnown = digest !== undefined && (this.digests.has(digest) || added.has(digest));
+      // The parts into which a step splits one event have the same order, and may be equal. So the last event counts as
+      // repeated only if it follows other repeats.
+      isRepeating = isKnown && (order < last || isRepeating);
+      if (isRepeating) continue;
+      if (order < last) return [...remaining, ...changes.slice(index)];
+
+      remaining.push(change);
+      if (digest !== undefined) added.add(digest);
+      last = order;
     }
     return remaining;
   }
@@ -43,8 +49,8 @@ export class OrderedRun {
   /** Returns the order with which the run would end after `changes`, or `undefined` if they do not continue it. */
   endAfter(changes: readonly Change[]): string | undefined {
     let { last } = this;
-    for (const { digest, order } of changes) {
-      if (digest === undefined || order === undefined || order < last) return undefined;
+    for (const { order } of changes) {
+      if (order === undefined || order < last) return undefined;
       last = order;
     }
     return STORABLE_ORDER.test(last) ? last : undefined;
