@@ -32,8 +32,8 @@ import { parseRowObject } from "./sink/document-key.ts";
 export interface RowStep {
   /** The name of the middleware, for errors. */
   readonly name: string;
-  /** Losing the key is an error even if the route's output does not apply changes. */
-  readonly requiresKey: boolean;
+  /** Whether losing this key column is an error even if the route's output does not apply changes. */
+  requiresKey(column: string): boolean;
   /** Returns a column of the key that the step masks, removes or overwrites, if there is one. */
   lostColumn(columns: readonly string[]): string | undefined;
   /**
@@ -47,6 +47,7 @@ export interface RowStep {
 
 /** The only field of a key that is replaced with its digest. */
 const OPAQUE_KEY = "_mqb_key";
+const INTEGER = /^(?:0|-?[1-9]\d*)$/;
 const KEYS = [CHANGE_METADATA.key, CHANGE_METADATA.previousKey];
 const EVENT_KEYS = [CHANGE_METADATA.operation, CHANGE_METADATA.key, CHANGE_METADATA.oldRow];
 
@@ -109,6 +110,22 @@ export class ChangeStep {
   }
 
   /**
+   * For a step that makes the whole payload unreadable or replaces it. The keys of a table without a primary key are whole
+   * rows, so they are replaced too, or removed if `map` returns `undefined`. The connectors' copies of them are removed.
+   */
+  static mapRowKeys(received: Metadata, map: (key: string) => string | undefined): Metadata {
+    if (!received.has(CHANGE_METADATA.isRowKey)) return received;
+
+    const metadata = new Map(received);
+    for (const name of KEYS) {
+      const key = received.get(name);
+      if (key !== undefined) replace(metadata, name, map(key));
+    }
+    for (const name of KEY_COPIES.keys()) replace(metadata, name, undefined);
+    return metadata;
+  }
+
+  /**
    * Returns the payload for a delete or truncate that the step could not process. Such an event may lack the columns that
    * the step needs, and dropping it would leave its rows in the target.
    * @param metadata The event's metadata after {@link follow}.
@@ -161,12 +178,12 @@ export class ChangeStep {
   /** Makes a copy fail before it reads if the step would lose the key of a table. A route fails at the table's first event. */
   checkAtStartup(): void {
     const { context, step } = this;
-    if (!context.routeInput?.changes || context.routeInput.insertsOnly || !this.needsKey()) return;
+    if (!context.routeInput?.changes || context.routeInput.insertsOnly) return;
 
     context.columnChecks?.add(async () => {
       for (const { name, primaryKey } of await context.describeInput()) {
         const column = primaryKey.length > 0 ? step.lostColumn(primaryKey) : undefined;
-        if (column !== undefined) return this.keyLost(column, name);
+        if (column !== undefined && this.needsKey(column)) return this.keyLost(column, name);
       }
       return undefined;
     });
@@ -203,11 +220,12 @@ export class ChangeStep {
     const columns = [...key.keys()];
     const lost = this.step.lostColumn(columns);
     const mapped = lost === undefined ? this.step.mapKey(key, event) : undefined;
-    if (mapped) return mapped;
+    if (mapped && !losesSpelling(key, mapped)) return mapped;
 
     // No change follows the rows of a single pass, so they need no key.
     if (this.context.routeInput?.insertsOnly) return undefined;
-    if (this.needsKey()) throw this.keyLost(lost ?? columns.join(", "), metadata.get(CHANGE_METADATA.table));
+    const column = lost ?? columns.join(", ");
+    if (this.needsKey(column)) throw this.keyLost(column, metadata.get(CHANGE_METADATA.table));
 
     // A broker still needs a key to keep the changes of one row in order.
     return new Map([[OPAQUE_KEY, createHash("sha256").update(formatKey(key)).digest("hex")]]);
@@ -227,14 +245,14 @@ export class ChangeStep {
     return values.some((value) => before.includes(value) && !after.includes(value));
   }
 
-  private needsKey(): boolean {
-    return this.isApplied || this.step.requiresKey;
+  private needsKey(column: string): boolean {
+    return this.isApplied || this.step.requiresKey(column);
   }
 
   private keyLost(column: string, table: string | undefined): MqbError {
     return this.failure(
       `it masks, removes or overwrites ${column}, which is in the key of ${table ?? "the change events"}, so updates and deletes could not find their row`,
-      `keep the key under any name; to hide its values, use hash instead, as in edit?hash=${column}`,
+      `keep the key under any name, and write a formula that could give two rows one value to another field; to hide its values, use hash instead, as in edit?hash=${column}`,
     );
   }
 }
@@ -249,6 +267,17 @@ function replace(metadata: Map<string, string>, name: string, value: string | un
 
 function formatKey(key: JsonObject): string {
   return formatChangeKey(Array.from(key, ([name, value]) => [name, writeJson(value).toString()]));
+}
+
+/** Whether a string became a number that another string could also become, as `"07"` and `"7"` do. */
+function losesSpelling(key: JsonObject, mapped: JsonObject): boolean {
+  return [...key].some(
+    ([name, value]) =>
+      typeof value === "string" &&
+      mapped.get(name) instanceof JsonNumber &&
+      !INTEGER.test(value) &&
+      !scalarsOf(key).includes(`${mapped.get(name)}`),
+  );
 }
 
 function hasSameValues(a: JsonObject, b: JsonObject): boolean {

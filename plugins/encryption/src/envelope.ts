@@ -70,6 +70,10 @@ export class BoundMetadata {
     this.keys = names.map((name) => ({ name, bytes: withLength(name) }));
   }
 
+  differs(a: Metadata, b: Metadata): boolean {
+    return a !== b && this.keys.some(({ name }) => a.get(name) !== b.get(name));
+  }
+
   /**
    * The additional data of a version 2 envelope: `prefix` (header and nonce), then each key followed by 0 if it is
    * absent, or by 1 and its value.

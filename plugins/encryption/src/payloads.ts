@@ -1,6 +1,6 @@
 import { asBuffer, batchOf, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
-import { mapOldRow } from "@mqb/sdk/tables";
-import { fieldsFrom, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
+import { mapOldRow, parseRowObject } from "@mqb/sdk/tables";
+import { ChangeStep, fieldsFrom, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
 import { type Cipher, TAG_BYTES } from "./cipher.ts";
 import { BoundMetadata, encodeHeader, type Header, Nonces, nonceBytes, parseHeader } from "./envelope.ts";
 import { errors } from "./errors.ts";
@@ -25,6 +25,8 @@ interface Failure {
 }
 
 const SUBJECT = "the payload";
+/** The only field of an encrypted key, because the key of a change event must stay a JSON object. */
+const SEALED_KEY = "_mqb_sealed";
 const NO_ADDITIONAL_DATA = Buffer.alloc(0);
 
 /** Decrypts the payloads of a batch into one buffer. */
@@ -63,9 +65,13 @@ export class Opener {
     const kept = failures.length > 0 ? indices.subarray(0, count) : undefined;
     const slab = { bytes: bytes.subarray(0, at), starts: starts.subarray(0, count), ends: ends.subarray(0, count) };
     const mismatch = failures.find((failure) => !failure.isInvalidMessage());
-    const fields = withOldRows(fieldsFrom(batch, kept), (oldRow, metadata) => {
-      const opened = this.open(batchOf([new Message(Buffer.from(oldRow, "base64"), metadata)])).batch;
-      return opened.length === 0 ? undefined : opened.at(0).text();
+    const openRow = (row: string, metadata: Metadata): string | undefined => {
+      const opened = this.open(batchOf([new Message(Buffer.from(row, "base64"), metadata)])).batch;
+      return opened.length === 0 ? undefined : asBuffer(opened.payload(0)).toString();
+    };
+    const fields = withRowCopies(fieldsFrom(batch, kept), this.bound, openRow, (key, metadata) => {
+      const sealed = parseRowObject(key)?.get(SEALED_KEY);
+      return typeof sealed === "string" ? openRow(sealed, metadata) : key;
     });
     return {
       batch: slabBatch(slab, fields, batch.shared),
@@ -101,16 +107,28 @@ export class Opener {
   }
 }
 
-/** The old row of a change event is as confidential as its payload. It is converted when the metadata is read. */
-function withOldRows(
+type Convert = (row: string, metadata: Metadata) => string | undefined;
+
+/**
+ * The old row of a change event is as confidential as its payload, and so is a key that is the whole row. They are converted
+ * when the metadata is read.
+ */
+function withRowCopies(
   fields: SlabFields,
-  convert: (oldRow: string, metadata: Metadata) => string | undefined,
+  bound: BoundMetadata | undefined,
+  convertOldRow: Convert,
+  convertKey: Convert,
 ): SlabFields {
   return {
     ...fields,
     metadata(index) {
       const metadata = fields.metadata?.(index);
-      return metadata && mapOldRow(metadata, (oldRow) => convert(oldRow, metadata));
+      if (!metadata) return undefined;
+
+      // Authenticated metadata must reach the reader unchanged.
+      const converted = ChangeStep.mapRowKeys(metadata, (key) => convertKey(key, metadata));
+      const withKeys = bound?.differs(metadata, converted) ? metadata : converted;
+      return mapOldRow(withKeys, (oldRow) => convertOldRow(oldRow, metadata));
     },
   };
 }
@@ -164,8 +182,10 @@ export class Sealer {
       this.cipher.seal(nonces.bytes, additional, payload, bytes.subarray(body, at));
       nonces.advance();
     }
-    const fields = withOldRows(fieldsFrom(batch), (oldRow, metadata) =>
-      asBuffer(this.seal(batchOf([new Message(oldRow, metadata)])).payload(0)).toString("base64"),
+    const sealRow = (row: string, metadata: Metadata): string =>
+      asBuffer(this.seal(batchOf([new Message(row, metadata)])).payload(0)).toString("base64");
+    const fields = withRowCopies(fieldsFrom(batch), this.bound, sealRow, (key, metadata) =>
+      JSON.stringify({ [SEALED_KEY]: sealRow(key, metadata) }),
     );
     return slabBatch({ bytes, starts, ends }, fields, batch.shared);
   }

@@ -4,6 +4,7 @@ import { compileWriter } from "./compile/compile.ts";
 import { Fields } from "./compile/fields.ts";
 import { Frame } from "./compile/frame.ts";
 import { writeValue } from "./compile/writer.ts";
+import { distinguishedFields } from "./distinct.ts";
 import { MessageSource } from "./message-source.ts";
 import { shapeOf } from "./shape.ts";
 import { parseExpression } from "./syntax/parser.ts";
@@ -12,7 +13,8 @@ import { toJson, type Value } from "./value.ts";
 /** Compiles a computation on messages. Throws `config` errors. */
 export function compileEvaluator(source: string, options: ExpressionOptions = {}): Required<Evaluator> {
   const fields = new Fields();
-  const { code, writer } = compileWriter(parseExpression(source, options), {
+  const tree = parseExpression(source, options);
+  const { code, writer } = compileWriter(tree, {
     ...options,
     source,
     fields,
@@ -37,6 +39,7 @@ export function compileEvaluator(source: string, options: ExpressionOptions = {}
   return {
     fields: fields.paths.map(([name]) => String(name)),
     references: fields.referenced,
+    distinguishes: distinguishedFields(tree),
     evaluate(message: Message): Uint8Array {
       messages.begin(batchOf([message]));
       messages.select(0);

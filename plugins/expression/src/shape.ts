@@ -3,6 +3,7 @@ import type { ExpressionOptions, ObjectMember, ObjectShape } from "@mqb/sdk/unst
 import { compile } from "./compile/compile.ts";
 import { chainOf, Fields } from "./compile/fields.ts";
 import { Frame } from "./compile/frame.ts";
+import { distinguishedFields } from "./distinct.ts";
 import { MessageSource } from "./message-source.ts";
 import { parseExpression } from "./syntax/parser.ts";
 import type { Node } from "./syntax/tree.ts";
@@ -35,6 +36,7 @@ function compileMember(node: Node, source: string, options: ExpressionOptions): 
   return {
     fields: fields.readsRoot ? undefined : fields.paths.map(([name]) => String(name)),
     copies: chainOf(node) && fields.paths.length === 1 ? fields.paths[0] : undefined,
+    distinguishes: distinguishedFields(node),
     evaluate(message) {
       messages.begin(batchOf([message]));
       messages.select(0);

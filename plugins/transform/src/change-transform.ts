@@ -10,8 +10,6 @@ import type { RowTransformer, Stages } from "./transformer.ts";
 /** Applies the stages of a transform to the parts of a change event, so that its key and old row match the new payload. */
 export class ChangeTransform implements RowStep {
   readonly name = "transform";
-  /** mq-bridge lets a transform drop the key. */
-  readonly requiresKey = false;
   readonly step: ChangeStep;
   private readonly stages: Stages;
   readonly rows: RowTransformer;
@@ -85,6 +83,11 @@ export class ChangeTransform implements RowStep {
     const metadata = this.metadataOf(event);
     setUnchanged(metadata, unchanged);
     return new Message(payload, metadata);
+  }
+
+  /** mq-bridge lets a transform drop the key. */
+  requiresKey(): boolean {
+    return false;
   }
 
   lostColumn(columns: readonly string[]): string | undefined {

@@ -21,6 +21,8 @@ export interface Editor {
    * value has only moved into another field, so that the key can keep it.
    */
   keyField(column: string, key: readonly string[]): string | null | undefined;
+  /** Whether the result has a column with a value that is computed from its former one. */
+  recomputes(column: string): boolean;
   readonly copiesOf: Copies;
 }
 
@@ -84,7 +86,8 @@ export function followChanges(
 function rowStep(editor: Editor, requiresKey: boolean): RowStep {
   return {
     name: "edit",
-    requiresKey,
+    // An output that only appends events can take a formula such as `lower(email)`.
+    requiresKey: (column) => requiresKey && !editor.recomputes(column),
     lostColumn: (columns) => columns.find((column) => editor.keyField(column, columns) === undefined),
 
     mapKey(key, event) {

@@ -172,10 +172,13 @@ export const edit = defineMiddleware<EditSettings>({
   schema: editSchema,
   readOnly: true,
   effects,
-  describe(table, settings, { routeInput }) {
+  describe(table, settings, context) {
     const edited = { ...describe(table, settings), ...(listsAllFields(table) && { isComplete: true }) };
+    if (!context.routeInput?.changes) return edited;
+
     // The events keep their key even if it is computed, and a target without one could not apply them.
-    const key = routeInput?.changes ? table.primaryKey.map((name) => keyFieldOf(settings)(name, table.primaryKey)) : [];
+    const editor = createEditor(settings, context);
+    const key = table.primaryKey.map((name) => editor.keyField(name, table.primaryKey));
     const isKept = key.length > 0 && key.every((name) => typeof name === "string" && edited.fields?.includes(name));
     return isKept ? { ...edited, primaryKey: key as string[] } : edited;
   },
@@ -408,6 +411,8 @@ interface Setter {
   readonly value: Value;
   /** The parts of the received message that the value depends on. */
   readonly reads: readonly MessagePart[];
+  /** The top-level fields for which two values always give two results. */
+  readonly distinguishes: readonly string[];
   /** The entries of `set` whose results it reads. */
   readonly inputs: readonly Setter[];
 }
@@ -418,6 +423,7 @@ function compileSetters({ set, compute }: EditSettings, options: TemplateOptions
       path: exactPath(text),
       value: compileValue(value, options),
       reads: typeof value === "string" ? templateParts(value) : [],
+      distinguishes: typeof value === "string" ? wholeFieldsOf(value, options.env) : [],
       inputs: [],
     }),
   );
@@ -430,10 +436,20 @@ function compileSetters({ set, compute }: EditSettings, options: TemplateOptions
     const reads = [...received.map((name) => payloadPart([name])), ...inputs.flatMap((input) => input.reads)];
     if (source.includes("$root")) reads.push("payload");
     if (context.expressions().reads(source, FIELD_EXPRESSION).includes("generated")) reads.push("generated");
-    return { path: exactPath(text), value: (batch) => evaluator.evaluate(batch.at(0)), reads, inputs };
+    const { distinguishes = [] } = evaluator;
+    return { path: exactPath(text), value: (batch) => evaluator.evaluate(batch.at(0)), reads, distinguishes, inputs };
   });
 
   return [...assigned, ...computed];
+}
+
+/** The top-level fields whose whole value a template contains. */
+function wholeFieldsOf(template: string, env: TemplateOptions["env"]): string[] {
+  return parseTemplate(template, env).flatMap((segment) => {
+    const path = typeof segment === "object" && segment.source.from === "payload" ? segment.source.path : [];
+    const [name] = path;
+    return name !== undefined && isWholeField(path, name) ? [name] : [];
+  });
 }
 
 /** Evaluates each setter once, so that `compute` sees the same `${gen:uuid}` that is written. */
@@ -579,6 +595,12 @@ function createEditor(settings: EditSettings, context: Context): Editor {
       return copiesOf(name).length > 0 ? copiesOf(name) : [name];
     },
 
+    recomputes(column) {
+      const name = renamedField(settings, column);
+      const isRecomputed = setters.some(({ path, reads }) => path[0] === name && reads.includes(payloadPart([name])));
+      return isRecomputed && isWritten(name) && !settings.mask.some((text) => parsePattern(text)[0] === name);
+    },
+
     keyField: keyFieldOf(settings, setters),
   };
 }
@@ -587,11 +609,8 @@ function renamedField({ rename }: EditSettings, name: string): string {
   return Object.hasOwn(rename, name) ? rename[name]! : name;
 }
 
-/**
- * Implements `Editor.keyField`.
- * @param setters Without them, a `compute` is assumed to read only the key. The events are checked anyway.
- */
-function keyFieldOf(settings: EditSettings, setters?: readonly Setter[]): Editor["keyField"] {
+/** Implements `Editor.keyField`. */
+function keyFieldOf(settings: EditSettings, setters: readonly Setter[]): Editor["keyField"] {
   const lossy = [...settings.mask, ...settings.remove].map(parsePattern);
   const hashed = settings.hash.map(parsePattern);
   const kept = settings.keep.map(exactPath);
@@ -610,13 +629,19 @@ function keyFieldOf(settings: EditSettings, setters?: readonly Setter[]): Editor
     return source && isFinal && survives(path) ? [{ path, source }] : [];
   });
 
-  /** Another formula might give a row different keys in different events. */
+  /** Another formula might give a row different keys in different events, or two rows the same key. */
   const isComputedFromKey = (name: string, key: readonly string[]): boolean => {
-    const parts = key.map((column) => payloadPart([renamedField(settings, column)]));
-    const own = setters?.filter(({ path }) => path[0] === name) ?? [];
+    // With `a = a + b` and `b = a + b`, each formula alone could be reversed, but the two together cannot.
+    const parts = key
+      .map((column) => renamedField(settings, column))
+      .filter((column) => column === name || !written.some(([first]) => first === column))
+      .map((column) => payloadPart([column]));
+    const own = setters.filter(({ path }) => path[0] === name);
     return own.every(
-      ({ path, reads }) =>
-        (path.length > 1 || reads.includes(payloadPart([name]))) &&
+      ({ path, reads, distinguishes, inputs }) =>
+        path.length === 1 &&
+        distinguishes.includes(name) &&
+        inputs.every((input) => own.includes(input) || !input.reads.includes(payloadPart([name]))) &&
         reads.every((part) => parts.includes(part) || part === `metadata:${CHANGE_METADATA.table}`),
     );
   };

@@ -44,7 +44,7 @@ function createStage(separator: string, context: MiddlewareContext<unknown>): St
   const step = new ChangeStep(
     {
       name: "flatten",
-      requiresKey: false,
+      requiresKey: () => false,
       lostColumn: () => undefined,
       mapKey: (key) => flattened(key, separator),
       mapRow: ({ payload }) => (parseRowObject(payload) ? flat(payload) : undefined),

@@ -8,8 +8,8 @@ export function isWholeField([first, ...rest]: JsonPath, field: string): boolean
 }
 
 /**
- * Returns the output field that takes the place of a key column: its namesake if that is computed from the key alone, or else
- * a copy. Another formula might give two rows the same value.
+ * Returns the output field that takes the place of a key column: its namesake if that is computed from the key alone and keeps
+ * different keys different, or else a copy. Another formula might give two rows the same value.
  */
 export function keyField(shape: ObjectShape, column: string, key: readonly string[]): string | undefined {
   const { keepsPayload, members } = shape;
@@ -17,8 +17,11 @@ export function keyField(shape: ObjectShape, column: string, key: readonly strin
   if (!namesake && keepsPayload) return column;
 
   const isCopy = ({ copies }: ObjectMember): boolean => copies !== undefined && isWholeField(copies, column);
-  const isComputed = ({ copies, fields }: ObjectMember): boolean =>
-    !copies && fields !== undefined && fields.includes(column) && fields.every((name) => key.includes(name));
+  // In `{a: a + b, b: a + b}`, each formula alone could be reversed, but the two together cannot.
+  const isStable = (name: string): boolean =>
+    name === column || (key.includes(name) && (members.get(name)?.fields ?? []).every((read) => read === name));
+  const isComputed = ({ distinguishes = [], fields }: ObjectMember): boolean =>
+    distinguishes.includes(column) && fields?.every(isStable) === true;
   if (namesake && (isCopy(namesake) || isComputed(namesake))) return column;
 
   return [...members].find(([, member]) => isCopy(member))?.[0];

@@ -12,7 +12,7 @@ import {
   type Stage,
 } from "@mqb/sdk";
 import { CHANGE_METADATA, withComputedFields } from "@mqb/sdk/tables";
-import { PartIdentity, SOURCE_PART } from "@mqb/sdk/unstable";
+import { ChangeStep, PartIdentity, SOURCE_PART } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
 import { rejected } from "./errors.ts";
@@ -210,9 +210,10 @@ function createSplitter({ path, keep_parent: keepParent, max_parts: maxParts, ro
     if (!payloads) return [message];
     if (payloads.length > maxParts) throw reject(`it has more than ${maxParts} items (max_parts)`);
     const identity = new PartIdentity(message, path);
+    const inherited = ChangeStep.mapRowKeys(message.metadata, () => undefined);
     return payloads.map((payload, index) => {
       const metadata = identity
-        .metadata(index, message.metadata)
+        .metadata(index, inherited)
         .set("mqb.split.index", String(index))
         .set("mqb.split.count", String(payloads.length))
         .set("mqb.split.parent_id", message.id);

@@ -5,6 +5,7 @@ import dedup from "@mqb/dedup";
 import expression from "@mqb/expression";
 import file from "@mqb/file";
 import kafka from "@mqb/kafka";
+import mongodb from "@mqb/mongodb";
 import nats from "@mqb/nats";
 import postgres from "@mqb/postgres";
 import sqlite from "@mqb/sqlite";
@@ -17,6 +18,7 @@ const registry = createRegistry([
   standard,
   file,
   kafka,
+  mongodb,
   nats,
   postgres,
   sqlite,
@@ -186,6 +188,12 @@ describe("the sides of steps", () => {
     [{ from: "in.jsonl|retry", to: "out.jsonl|flatten|deduplication" }, "flatten deduplication / retry"],
     [{ steps: [{ edit: { mask: "card" } }, "flatten", dlq] }, "edit / dlq flatten"],
     [{ from: "postgres-cdc://u@h/d?publication=p", to: "file:a|edit?mask=card", dead_letter: "dead.jsonl" }, "edit /"],
+    [
+      { from: "mongodb://h/d?collection=c", to: "file:a|edit?mask=card", dead_letter: "dead.jsonl" },
+      "edit / extended_json",
+    ],
+    [{ from: "kafka://h/t", to: "file:a|edit?mask=card", dead_letter: "dead.jsonl" }, "edit /"],
+    [{ from: "kafka://h/t", to: { uri: "file:a", steps: [{ edit: { mask: "card" } }, dlq] } }, "/ dlq edit"],
     [{ steps: ["compression", "unpack", "pack", "compression"] }, "compression unpack / pack compression"],
     [{ from: "in.jsonl|compression", to: { uri: "file:a", steps: ["compression"] } }, "compression / compression"],
     [{ from: "kafka://h/t|metrics", to: "out.csv" }, "split metrics /"],

@@ -62,6 +62,9 @@ describe("the key of a change event", () => {
     [{ edit: { hash: "id" } }, { id: sha256("2") }, { id: sha256("1") }],
     [{ edit: { set: { k: "${payload:id}" }, hash: "k", remove: "id" } }, { k: sha256("2") }, { k: sha256("1") }],
     [{ edit: { compute: { id: "id + 10", twice: "n * 2" } } }, { id: 12 }, { id: 11 }],
+    [{ edit: { set: { id: "eu-${payload:id}" } } }, { id: "eu-2" }, { id: "eu-1" }],
+    [{ edit: { set: { k: "${payload:id}" }, compute: { id: "id % 4" } } }, { k: 2 }, { k: 1 }],
+    [{ transform: { expression: "{id: id * 10 + 1}" } }, { id: 21 }, { id: 11 }],
     [{ edit: { set: { "user.id": "${payload:id}" }, remove: "id" } }, { id: 2 }, { id: 1 }],
     [{ transform: { mapping: { k: "id", n: { path: "n", required: true } } } }, { k: 2 }, { k: 1 }],
     [{ transform: { mapping: { "user.id": "id" } } }, { id: 2 }, { id: 1 }],
@@ -81,6 +84,11 @@ describe("the key of a change event", () => {
     { edit: { rename: { id: "k" }, mask: "k" } },
     { edit: { set: { id: "${payload:n}" } } },
     { edit: { set: { id: "${gen:uuid}" } } },
+    { edit: { compute: { id: "id % 4" } } },
+    { edit: { compute: { id: "id - id" } } },
+    { edit: { compute: { id: "id * 0" } } },
+    { edit: { set: { k: "${payload:id}" }, compute: { id: "id - k" }, remove: "k" } },
+    { transform: { expression: "merge([$root, {id: floor(id / 10)}])" } },
     { edit: { wrap: "row", hash: "row" } },
     { transform: { mapping: { n: "n" } } },
     { transform: { mapping: { id: "n" } } },
@@ -92,10 +100,19 @@ describe("the key of a change event", () => {
     expect(payload).toBeUndefined();
   });
 
-  it("becomes a digest if a transform drops it before a broker", async () => {
-    const { metadata } = await pass(moved, { transform: { mapping: { n: "n" } } }, { appliesChanges: false });
-    expect(JSON.parse(metadata["mqb.change.key"]!)).toEqual({ _mqb_key: sha256('{"id":2}') });
+  it("is not converted to a number that another key could also become", async () => {
+    const step = { edit: { compute: { id: "number(id)" } } };
+    expect((await pass(event("insert", { id: "7" }, { id: "7" }), step)).metadata["mqb.change.key"]).toBe('{"id":7}');
+    expect((await pass(event("insert", { id: "07" }, { id: "07" }), step)).error).toContain("overwrites id");
   });
+
+  it.each([{ transform: { mapping: { n: "n" } } }, { edit: { compute: { id: "id % 4" } } }])(
+    "becomes a digest if %j loses it before a broker",
+    async (step) => {
+      const { metadata } = await pass(moved, step, { appliesChanges: false });
+      expect(JSON.parse(metadata["mqb.change.key"]!)).toEqual({ _mqb_key: sha256('{"id":2}') });
+    },
+  );
 
   it("does not let a sender stop the route", async () => {
     const result = await pass(moved, { edit: { mask: "id" } }, { changes: false, appliesChanges: false });

@@ -45,6 +45,23 @@ async function pass(
   return publisher.messages[0]!;
 }
 
+describe("a key that is the whole row", () => {
+  const keys = { "mqb.change.key": UPDATE.text(), "mqb.change.previous_key": '{"id":1,"secret":"old secret"}' };
+  const keyless = UPDATE.with({
+    metadata: { ...keys, "mqb.change.is_row_key": "true", "postgres.key": '[1,"new secret",[1]]' },
+  });
+
+  it.each([ENCRYPTION, { split: { path: "items" } }])("does not reveal what %j hides", async (output) => {
+    expect([...(await pass(keyless, { output })).metadata.values()].join()).not.toContain("secret");
+  });
+
+  it.each([[[]], [["mqb.change.key"]]])("is restored by decryption with authenticate_metadata %j", async (names) => {
+    const step = { encryption: { ...ENCRYPTION.encryption, authenticate_metadata: names } };
+    const decrypted = await pass(await pass(keyless, { output: step }), { input: step });
+    expect(Object.fromEntries(decrypted.metadata)).toMatchObject(keys);
+  });
+});
+
 describe("the old row of a change event", () => {
   it.each([
     [{ edit: { remove: ["secret"] } }, '{"id":1,"items":[0]}'],

@@ -128,7 +128,7 @@ export function stepDefaults(
   });
 }
 
-function mayHaveChanges(tree: RouteTree): boolean {
+export function mayHaveChanges(tree: RouteTree): boolean {
   const { content, storage, hasColumns } = traitsOf(tree.source);
   // Whether a collection is scanned or followed is decided later, with its position.
   const isCollection = storage === "database" && !hasColumns;

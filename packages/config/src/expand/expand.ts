@@ -5,7 +5,14 @@ import type { Environment } from "../document/substitute.ts";
 import { configErrors } from "../errors.ts";
 import { resolveMarks } from "../fields/marks.ts";
 import { capabilitiesOf } from "./declarations.ts";
-import { sourceDefaults, stepDefaults, targetDefaults, withFieldWatch, withRowSplit } from "./defaults.ts";
+import {
+  mayHaveChanges,
+  sourceDefaults,
+  stepDefaults,
+  targetDefaults,
+  withFieldWatch,
+  withRowSplit,
+} from "./defaults.ts";
 import {
   type CopyOptions,
   flagsOfCopy,
@@ -135,7 +142,7 @@ function runStages(
     const { tree: withTargets, notices: ofTarget } = targetDefaults(tree, described, flags, scope);
     tree = stepDefaults(withTargets, described, flags, scope);
     notices.push(...ofTarget, ...orderNotices(tree, scope), ...replayNotices(tree, flags, scope));
-    tree = placeSteps(tree, hasHandler, scope);
+    tree = placeSteps(tree, { hasHandler, mayHaveChanges: mayHaveChanges(tree) }, scope);
   }
 
   // Flags and lifecycle.

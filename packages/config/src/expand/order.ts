@@ -17,11 +17,15 @@ import { type Endpoint, LocatedError, mapTree, type RouteTree, type Scope, type 
 const NOUNS: Readonly<Record<Side, string>> = { input: "source", output: "target" };
 const TWO_ROUTES = "change the order, or use two routes with a queue between them";
 
-/**
- * @param hasHandler The route has a handler, which runs after its `steps` and before those of `to`.
- * @throws A `LocatedError` for an order that cannot be honored.
- */
-export function placeSteps(tree: RouteTree, hasHandler: boolean, scope: Scope): RouteTree {
+interface RouteFacts {
+  /** The route has a handler, which runs after its `steps` and before those of `to`. */
+  readonly hasHandler: boolean;
+  /** The source is a change stream, or can forward one. */
+  readonly mayHaveChanges: boolean;
+}
+
+/** @throws A `LocatedError` for an order that cannot be honored. */
+export function placeSteps(tree: RouteTree, { hasHandler, mayHaveChanges }: RouteFacts, scope: Scope): RouteTree {
   const wrappers = stepsOf(tree).filter(wrapsWrite);
   const tracers = tree.steps.filter((step) => roleOf(step) === "trace");
   const ordered = stepsOf(tree).filter((step) => !wrapsWrite(step) && !tracers.includes(step));
@@ -55,9 +59,11 @@ export function placeSteps(tree: RouteTree, hasHandler: boolean, scope: Scope): 
   }
 
   // A letter would otherwise have the columns that the target's own steps hide, together with the keys of the event.
-  const hasLetters = tree.deadLetter !== undefined || wrappers.some(writesDeadLetters);
-  if (!hasHandler && hasLetters && traitsOf(tree.source).content === "changes")
-    preferred = Math.max(preferred, ordered.findLastIndex(conceals) + 1);
+  // Behind a broker, a dlq keeps its place: it must still take a payload that the step rejects because it is not JSON.
+  const { content, storage } = traitsOf(tree.source);
+  const isFromDatabase = content === "changes" || storage === "database";
+  const hasLetters = tree.deadLetter !== undefined || (isFromDatabase && wrappers.some(writesDeadLetters));
+  if (!hasHandler && hasLetters && mayHaveChanges) preferred = Math.max(preferred, ordered.findLastIndex(conceals) + 1);
 
   const cut = Math.min(Math.max(preferred, earliest), latest);
   const onSource = withTracers(ordered.slice(0, cut), tracers);

@@ -47,6 +47,8 @@ export interface Evaluator {
   readonly fields?: readonly string[];
   /** The fields and metadata keys that it reads. */
   readonly references?: readonly FieldReference[];
+  /** The top-level fields for which two values always give two results, as `id` in `id + 1000` but not in `id % 4`. */
+  readonly distinguishes?: readonly string[];
   evaluate(message: Message): Uint8Array;
   /**
    * Batch API: `begin` selects a batch and `write` appends one message's value. If `write` throws, the caller truncates
@@ -71,6 +73,8 @@ export interface ObjectMember {
   readonly fields: readonly string[] | undefined;
   /** The path of the value that it copies unchanged. */
   readonly copies: readonly (string | number)[] | undefined;
+  /** See {@link Evaluator.distinguishes}. */
+  readonly distinguishes?: readonly string[];
   /** Computes only this field, as JSON. */
   evaluate(message: Message): Uint8Array;
 }
