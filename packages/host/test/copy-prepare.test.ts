@@ -110,24 +110,24 @@ describe("--filter", () => {
   };
 
   it("runs before the middlewares of the URI", async () => {
-    expect(await filtered("memory://a")).toEqual([{ filter: { expression: "good", lenient: true } }]);
+    expect(await filtered("memory://a")).toEqual([{ filter: { expression: "good", lenient: true, apply_changes: true } }]);
     expect(await filtered("memory://a|metrics|delay?delay_ms=1")).toEqual([
       { delay: { delay_ms: 1 } },
       { metrics: {} },
-      { filter: { expression: "good", lenient: true } },
+      { filter: { expression: "good", lenient: true, apply_changes: true } },
     ]);
   });
 
   it("stays outside a buffer at the source", async () => {
     expect(await filtered("memory://a|buffer|metrics")).toEqual([
       { metrics: {} },
-      { filter: { expression: "good", lenient: true } },
+      { filter: { expression: "good", lenient: true, apply_changes: true } },
       { buffer: {} },
     ]);
     expect(await filtered("memory://a|metrics|buffer")).toEqual([
       { buffer: {} },
       { metrics: {} },
-      { filter: { expression: "good", lenient: true } },
+      { filter: { expression: "good", lenient: true, apply_changes: true } },
     ]);
   });
 
