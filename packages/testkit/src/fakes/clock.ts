@@ -8,6 +8,8 @@ interface Timer {
 }
 
 const START = Date.UTC(2026, 0, 1);
+/** A route yields to the event loop after a slice of real time, so on a busy machine its work takes several turns. */
+const SETTLING_TURNS = 4;
 const HOUR_MS = 3_600_000;
 
 /** A clock that advances only when a test tells it to. `monotonic` starts at 0. */
@@ -69,12 +71,12 @@ export class FakeClock implements Clock {
    */
   async advance(ms: number): Promise<void> {
     const until = this.time + ms;
-    await turns();
+    await turns(SETTLING_TURNS);
     for (let next = this.timers[0]; next && next.at <= until; next = this.timers[0]) {
       this.timers.shift();
       this.time = Math.max(this.time, next.at);
       next.fn();
-      await turns();
+      await turns(SETTLING_TURNS);
     }
     this.time = until;
   }
