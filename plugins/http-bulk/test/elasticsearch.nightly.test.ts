@@ -172,6 +172,18 @@ describe.each([
     expect(await copied()).toHaveLength(5);
   });
 
+  it.each([
+    ["a", "b"],
+    ["a", undefined],
+    [undefined, "b"],
+  ])("does not let one id with the routings %s and %s merge in one shard", async (first, second) => {
+    const { index } = freshIndex(url);
+    const send = await output("elasticsearch", { url, index });
+    const outcomes = await send({ _id: "1", _routing: first, n: 1 }, { _id: "1", _routing: second, n: 2 });
+    expect(outcomes).toEqual(["accepted", "config"]);
+    expect(await search(url, index, "size=2")).toMatchObject([{ _source: { n: 1 } }]);
+  });
+
   it("stores all events with one id in a data stream, and a redelivered one once", async () => {
     const index = randomUUID();
     await call("PUT", `${url}/_index_template/${index}`, { index_patterns: [index], data_stream: {} });
