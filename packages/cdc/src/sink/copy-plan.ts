@@ -38,6 +38,8 @@ export interface CopyPlan {
   readonly previous?: PreviousRows | undefined;
   /** The table's rows are not the mirror's, so the copy must have all of their keys. */
   readonly keepsKeys?: boolean;
+  /** The table does not exist yet. */
+  readonly isMissing?: boolean;
   /** Stored with the rows. */
   readonly record: MirrorRecord;
 }
@@ -158,7 +160,7 @@ async function planCreation(
   ddl: TableDdl,
   eventKey: readonly string[] | undefined,
 ): Promise<CopyPlan> {
-  const { config, database, table, source } = request;
+  const { config, table, source } = request;
   if (!config.auto_create_table) throw errors.NO_TABLE({ target: table.target });
   const description = await describeSource(request);
   const key = description?.primaryKey ?? [];
@@ -170,11 +172,11 @@ async function planCreation(
     id: undefined,
     columns: declaredColumns(ddl, description?.columns ?? [], key),
     key: description ? key : eventKey,
+    // Without a description, the sink records the columns that it infers during the copy.
+    ...(description && { inferred: [] }),
   };
   const definition = description && definitionOf(request, ddl, description);
-  // MySQL cannot create a table in the transaction that records it.
-  await table.update(database, { ...record, inferred: [] });
-  return { mode: definition ? "replace" : "create", definition, key, record };
+  return { mode: definition ? "replace" : "create", definition, key, record, isMissing: true };
 }
 
 function definitionOf(request: CopyRequest, ddl: TableDdl, description: TableDescription): TableDefinition {

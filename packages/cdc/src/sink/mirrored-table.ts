@@ -139,6 +139,12 @@ export class MirroredTable implements ManagedTable {
     this.owner.hasRegistry = true;
   }
 
+  /** Changes the record until the next `load`, for a copy that stores these fields when it commits. */
+  anticipate(fields: MirrorRecord): void {
+    this.invalidate();
+    this.record = { ...this.record, ...fields };
+  }
+
   /** Returns why a source table needs a new copy, as of the last `load`. */
   findStale(source: string): string | undefined {
     const { sources = [], known = [], displaced = [] } = this.record;

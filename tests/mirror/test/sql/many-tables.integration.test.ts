@@ -37,6 +37,11 @@ it("needs no connection per table, and no catalog query per table and batch", TI
   };
 
   await expect.poll(() => mirror.target.query(values), POLL).toEqual(["0"]);
+  // A new table is recorded by the transaction that creates it, and needs no earlier commit for that.
+  const texts = query.mock.calls.map(([config]) => (config as unknown as pg.QueryConfig).text ?? "");
+  const recordUpdates = texts.filter((text) => text.startsWith("UPDATE mqb_tables SET record")).length;
+  expect(recordUpdates).toBeGreaterThan(0);
+  expect(recordUpdates).toBeLessThan(2 * tables.length);
   await updateAll(1);
   expect(connect.mock.calls.length).toBeLessThan(tables.length);
   expect(catalogQueries().length).toBeGreaterThan(0);
