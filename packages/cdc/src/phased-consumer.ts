@@ -7,8 +7,8 @@ import {
   type OpenContext,
   sessionKey,
 } from "@mqb/sdk";
-import { declareResumedCopy } from "@mqb/sdk/tables";
-import { compareTables, type SourceTable } from "@mqb/sql";
+import { declareResumedCopy, scanErrors } from "@mqb/sdk/tables";
+import { compareTables, type SourceTable, sourceTableName } from "@mqb/sql";
 import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { SnapshotConsumer, type SnapshotProgress, type SnapshotReader } from "./snapshot-consumer.ts";
 
@@ -21,6 +21,8 @@ export const PROGRESS = sessionKey<Progress>("snapshot progress");
 export interface PhasedOptions {
   readonly reader: SnapshotReader;
   readonly tables: readonly SourceTable[];
+  /** The tables in which a target cannot recognize a repeated row. Not needed with `openStream`. */
+  readonly keyless?: readonly SourceTable[];
   /** Where an interrupted snapshot continues. A table without a single-column key is read from its start. */
   readonly from: SnapshotProgress | undefined;
   /** Opens the change stream, which then owns the resources. Absent if the input ends with the snapshot. */
@@ -49,6 +51,8 @@ export class PhasedConsumer implements Consumer {
   private readonly writer: LatestWriter<Progress>;
   private stream: Consumer | undefined;
   private closed = false;
+  /** Set if the snapshot must not continue. */
+  private readonly refusal: Error | undefined;
 
   constructor(setup: PhasedSetup) {
     const { reader, tables, from, checkpoint, context } = setup;
@@ -56,6 +60,7 @@ export class PhasedConsumer implements Consumer {
     const write = async (progress: Progress): Promise<void> => checkpoint?.writeDocument("backfill", progress);
     this.writer = new LatestWriter(write, context.log, "the snapshot progress");
     declareResumedCopy(context, from !== undefined);
+    this.refusal = checkRepeatedRows(setup);
     const scans = tables
       .toSorted(compareTables)
       .filter((table) => !from || compareTables(table, from) >= 0)
@@ -77,6 +82,7 @@ export class PhasedConsumer implements Consumer {
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
+    if (this.refusal) throw this.refusal;
     if (this.stream) return this.stream.receive(max, signal);
     try {
       return await this.snapshot.receive(max, signal);
@@ -108,4 +114,23 @@ export class PhasedConsumer implements Consumer {
   status(): EndpointStatus {
     return (this.stream ?? this.snapshot).status!();
   }
+}
+
+/**
+ * Warns if an interrupted table is read from its first row again. Returns an error instead if that would double rows in
+ * a plain copy. A stream or a stored progress must be able to continue, so these deliver at least once.
+ */
+function checkRepeatedRows({ from, keyless, openStream, checkpoint, context, target }: PhasedSetup): Error | undefined {
+  if (!from || from.key !== undefined) return undefined;
+
+  const table = `${sourceTableName(from)} of ${target}`;
+  if (!openStream && !checkpoint && keyless?.some((other) => compareTables(other, from) === 0)) {
+    const hint = "the table has no primary key; run the copy again with --overwrite, or into an empty target";
+    return scanErrors.INTERRUPTED({ target: table, rows: from.rows }, { hint });
+  }
+
+  context.log.warn(
+    `the interrupted snapshot reads ${table} from its first row again, so a target that does not update rows by a key gets some of them twice`,
+  );
+  return undefined;
 }

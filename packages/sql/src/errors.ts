@@ -60,7 +60,7 @@ export const errors = defineErrors("MQB_SQL", {
     kind: "connection",
     message: (p) =>
       `stopped reading ${p.target} to release its locks: the target is stalled, and ${p.waiter} needs them`,
-    hint: "a mirror or snapshot continues by itself; run any other copy again when the target accepts rows",
+    hint: "a mirror continues by itself; if a copy fails, run it again when the target accepts rows",
   }),
   LOAD: errorRow<DatabaseFailure>({
     kind: "config",

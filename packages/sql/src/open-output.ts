@@ -159,10 +159,33 @@ function loadOfTables(
     tables: async () => (await routing.expected()).map(([table]) => table),
     createTables: () => new RoutingPublisher(routing).flush(),
     // The transaction may have locked the tables, so nothing else must look at them.
-    openTables: (connection) =>
-      new RoutingPublisher({ ...routing, open: (table) => open(table, connection), expected: async () => [] }),
+    openTables: (connection, missing) =>
+      new RoutingPublisher({
+        ...routing,
+        open: (table) => open(table, connection),
+        expected: async () => [],
+        prepare: database.dialect === "mysql" ? creatingFromRows(routing, missing) : routing.prepare,
+      }),
   });
   return loadPublisher(load, { config, context, target: database.target, release: routing.release });
+}
+
+/** Creates each of these tables from its first rows, outside the load's transaction, which DDL would commit in MySQL. */
+function creatingFromRows(routing: RoutingSetup, tables: readonly TableName[]): RoutingSetup["prepare"] {
+  const missing = new Set(tables.map(({ written }) => written));
+  return async (batch) => {
+    await routing.prepare?.(batch);
+    if (missing.size === 0) return;
+
+    const indices = Array.from({ length: batch.length }, (_, index) => index);
+    const targets = indices.map((index) => routing.resolve(batch, index));
+    for (const table of new Set(targets)) {
+      if (!missing.has(table.written)) continue;
+
+      const rows = indices.filter((index) => targets[index] === table);
+      if (await routing.open(table).prepare(batch.select(Uint32Array.from(rows)))) missing.delete(table.written);
+    }
+  };
 }
 
 function hasSeveralTables(config: SqlxConfig): boolean {

@@ -58,3 +58,12 @@ describe.each(["sqlite", "postgres", "mysql"] as const)("a second copy of a data
     expect(await counts(target, "parent", "note")).toBe("2,1");
   });
 });
+
+it("creates MySQL tables with a computed column, although a load cannot contain DDL", async () => {
+  const { succeed } = await createShell();
+  await source.run(`CREATE TABLE one (id int PRIMARY KEY); CREATE TABLE two (a int);
+    INSERT INTO one VALUES (1); INSERT INTO two VALUES (2)`);
+
+  await succeed(`mqb copy '${source.url}?tables=one,two' '${my.url}|edit?set.origin=shop' --overwrite`);
+  expect(await my.run("SELECT * FROM one UNION ALL SELECT * FROM two ORDER BY 1")).toEqual(["1,shop", "2,shop"]);
+});

@@ -112,6 +112,29 @@ export function testStalledMirror(server: Server): void {
   });
 }
 
+export function testStalledKeylessSnapshot(server: Server): void {
+  it(`does not double the rows of a stalled snapshot of ${server} that has no key`, TIMEOUT, async () => {
+    const source = await createDatabase(server, "CREATE TABLE t (id int, v text)");
+    await fill(source);
+    const target = stall();
+    const input = {
+      [isPostgres(server) ? "postgres_cdc" : "mysql_cdc"]: { url: source.url, tables: "t", consume: "snapshot" },
+    };
+    const { route } = createRoute(
+      { input, output: { null: {} }, exit_on_empty: true, batch_size: 16, reconnect_interval_ms: 10 },
+      { handler: target.handler },
+    );
+    await route.start();
+    await target.reached();
+
+    await source.query("ALTER TABLE t ADD c int");
+    target.resume();
+    const { outcome, error } = await route.done;
+    expect(outcome).toBe("failed");
+    expect(describeError(error)).toContain("starting over would repeat them");
+  });
+}
+
 export function testIdleSnapshot(server: Server): void {
   it(`ends a snapshot of ${server} that is stalled between two tables`, TIMEOUT, async () => {
     const mirror = await createMirror(server, "sqlite", ...TABLES);

@@ -4,6 +4,7 @@ import {
   testIdleSnapshot,
   testOpenTransaction,
   testRowLock,
+  testStalledKeylessSnapshot,
   testStalledMirror,
   testStalledScan,
 } from "./locks-suite.ts";
@@ -17,6 +18,7 @@ describe("through PgBouncer", () =>
 
 for (const server of ["postgres", "mariadb", "mysql8"] as const) {
   testStalledMirror(server);
+  testStalledKeylessSnapshot(server);
   testIdleSnapshot(server);
   testRowLock(server);
 }

@@ -114,3 +114,22 @@ describe.each([
     expect((await drain({ cursor_safety: "snapshot" })).log.at("warn")).toEqual([]);
   });
 });
+
+it.each(["postgres", "mariadb", "sqlite"] as const)(
+  "warns of a cursor on Unix times of %s, but not on ids",
+  async (server) => {
+    const source = await createDatabase(
+      server,
+      "CREATE TABLE t (id bigint PRIMARY KEY, secs bigint NOT NULL, millis bigint NOT NULL, revision bigint NOT NULL)",
+      "INSERT INTO t VALUES (1700000000, 1700000000, 1700000000000, 7)",
+    );
+    const warnings = async (column: string) => {
+      const drain = await cursorOn(source.url, { cursor_column: column });
+      return (await drain()).log.at("warn");
+    };
+
+    for (const column of ["secs", "millis"])
+      expect(await warnings(column)).toEqual([expect.stringContaining("before its transaction")]);
+    for (const column of ["id", "revision"]) expect(await warnings(column)).toEqual([]);
+  },
+);

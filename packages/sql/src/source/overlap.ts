@@ -3,9 +3,14 @@ import { OverlappingCursor, outputUpserts } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 import type { PreparedPages, SqlDatabase } from "../contract.ts";
 import type { TableName } from "../table-name.ts";
-import { findColumn } from "./keyset.ts";
+import { findColumn, isUnique } from "./keyset.ts";
 
 const WARNED = sessionKey("late time warning");
+/** Seconds, milliseconds, microseconds and nanoseconds. */
+const UNITS_PER_SECOND = [1, 1e3, 1e6, 1e9];
+/** September 2001. */
+const MIN_EPOCH_SECS = 1e9;
+const DAY_SECS = 86_400;
 
 /**
  * Whether a cursor reads with an overlap, which is the default for a time if the target upserts. Warns about a time that
@@ -22,9 +27,13 @@ export async function needsOverlap(
   if (config.cursor_safety != null || (draining && config.cursor_id == null)) return false;
 
   const columns = pages.columns ?? [config.cursor_column!];
-  const kind = findColumn((await client.describe(table, signal))?.columns ?? [], columns[0]!)?.neutral?.kind;
+  const info = await client.describe(table, signal);
+  const kind = findColumn(info?.columns ?? [], columns[0]!)?.neutral?.kind;
   const isSingleText = pages.kind === "str" && columns.length === 1;
-  if (kind !== "timestamp") {
+  if (kind !== "timestamp" && pages.kind === "int") {
+    // An id can be as large as a Unix time, but it is unique.
+    if (!info || isUnique(info, columns) || !isUnixTime(await pages.last(signal), context.clock.now())) return false;
+  } else if (kind !== "timestamp") {
     // SQLite has no type for times.
     if (!isSingleText || (kind ?? "string") !== "string") return false;
     const last = await pages.last(signal);
@@ -40,4 +49,11 @@ export async function needsOverlap(
     );
   session.set(WARNED, true);
   return false;
+}
+
+function isUnixTime(value: string | undefined, nowMs: number): boolean {
+  return UNITS_PER_SECOND.some((units) => {
+    const seconds = Number(value) / units;
+    return seconds >= MIN_EPOCH_SECS && seconds <= nowMs / 1000 + DAY_SECS;
+  });
 }

@@ -84,7 +84,8 @@ async function open(resources: Resources, patterns: TablePatterns): Promise<Cons
     await reader.close();
     throw error;
   }
-  return resources.readTables({ reader, tables, from, openStream: stream });
+  const keyless = tables.filter(({ key }) => key.length === 0);
+  return resources.readTables({ reader, tables, keyless, from, openStream: stream });
 }
 
 async function warnOfCascades(resources: Resources, tables: readonly SelectedTable[]): Promise<void> {

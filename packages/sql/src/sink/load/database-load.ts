@@ -1,6 +1,6 @@
 import { describeError, kindOf, type MessageBatch, type Outcome, type Publisher } from "@mqb/sdk";
 import type { SqlxConfig } from "../../config.ts";
-import type { SqlConnection, SqlDatabase } from "../../contract.ts";
+import type { SqlConnection, SqlDatabase, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
 import type { TableLoad } from "./contract.ts";
@@ -12,8 +12,11 @@ interface DatabaseLoadSetup {
   /** The target of each table of the input, also of those without rows. */
   readonly tables: () => Promise<readonly TableName[]>;
   readonly createTables: () => Promise<void>;
-  /** Returns a publisher that writes each message to its table. */
-  readonly openTables: (connection: SqlConnection) => Publisher;
+  /**
+   * Returns a publisher that writes each message to its table.
+   * @param missing The route computes some of the columns of these tables, so their first rows create them.
+   */
+  readonly openTables: (connection: SqlConnection, missing: readonly TableName[]) => Publisher;
 }
 
 interface Started {
@@ -70,7 +73,7 @@ export class DatabaseLoad implements TableLoad {
   }
 
   private async start(signal: AbortSignal): Promise<Started> {
-    const { config, database, openTables } = this.setup;
+    const { database, openTables } = this.setup;
     const tables = await this.setup.tables();
     await this.setup.createTables();
 
@@ -80,15 +83,16 @@ export class DatabaseLoad implements TableLoad {
     if (hasForeignKeys) await connection.actAsReplica();
 
     await connection.begin(signal);
-    for (const table of tables) await this.prepare(connection, table, config.load_mode === "replace");
-    return { connection, publisher: openTables(connection), unchecked: hasForeignKeys ? tables : [] };
+    const missing: TableName[] = [];
+    for (const table of tables) {
+      const info = await connection.describe(table);
+      if (info) await this.prepare(connection, table, info);
+      else missing.push(table);
+    }
+    return { connection, publisher: openTables(connection, missing), unchecked: hasForeignKeys ? tables : [] };
   }
 
-  private async prepare(connection: SqlConnection, table: TableName, removesRows: boolean): Promise<void> {
-    const info = await connection.describe(table);
-    // The route computes some of its columns, so its first rows create it.
-    if (!info) return;
-
+  private async prepare(connection: SqlConnection, table: TableName, info: TableInfo): Promise<void> {
     const refusal = (reason: string, hint: string) =>
       errors.LOAD({ target: `${connection.target} ${table.written}`, reason }, { hint });
     if (info.nonTransactionalEngine !== undefined)
@@ -96,7 +100,7 @@ export class DatabaseLoad implements TableLoad {
         `its engine ${info.nonTransactionalEngine} has no transactions`,
         `run ALTER TABLE ${info.sql} ENGINE = InnoDB`,
       );
-    if (!removesRows) return;
+    if (this.setup.config.load_mode !== "replace") return;
     if ((await connection.traits(table))?.hidesRows)
       throw refusal("row-level security may keep the user from deleting its rows", "connect as a user with BYPASSRLS");
 

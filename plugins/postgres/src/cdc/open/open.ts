@@ -193,7 +193,8 @@ async function readSnapshot(
   const client = await beginSnapshot(resources, undefined);
   // There is no slot, and the end of a snapshot may close this source while its route continues.
   resources.firstStart.keep();
-  return resources.readTables({ reader: snapshotReader(resources, client, tables, lsn), tables, from });
+  const keyless = tables.filter(({ primaryKey }) => primaryKey.length === 0);
+  return resources.readTables({ reader: snapshotReader(resources, client, tables, lsn), tables, keyless, from });
 }
 
 function noTables(consume: string): Error {
