@@ -46,15 +46,28 @@ export function mirrorsPartitions(server: Server, viaRoot: boolean): void {
     await mirror.expectMirrored("parted");
     expect(await keyless()).toEqual(["1|2"]);
     expect(await target.query("SELECT to_regclass('low')")).toEqual(["NULL"]);
-    if (viaRoot) return;
+  });
+}
 
-    // The catalog shows only a new, empty partition.
-    await mirror.write(
-      "CREATE TABLE brief PARTITION OF parted FOR VALUES FROM (30) TO (40)",
-      "INSERT INTO parted VALUES (31, 'h')",
-      "TRUNCATE brief",
+export function noticesEmptiedPartitions(viaRoot: boolean): void {
+  it(`notices a new partition that was truncated with publish_via_partition_root = ${viaRoot}`, TIMEOUT, async () => {
+    const names = ["apart", "together"];
+    const mirror = await createReadOnlyMirror(
+      "postgres",
+      {},
+      ...names.map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY) PARTITION BY RANGE (id)`),
+      `CREATE PUBLICATION dba FOR ALL TABLES WITH (publish_via_partition_root = ${viaRoot})`,
     );
-    await mirror.expectMirrored("parted");
+    await mirror.expectMirrored(...names);
+
+    // The catalog shows only a new, empty partition. Within one transaction, it even keeps its storage.
+    const steps = (name: string): string[] => [
+      `CREATE TABLE ${name}_all PARTITION OF ${name} DEFAULT`,
+      `INSERT INTO ${name} VALUES (1)`,
+      `TRUNCATE ${name}_all`,
+    ];
+    await mirror.write(...steps("apart"), "BEGIN", ...steps("together"), "COMMIT");
+    await mirror.expectMirrored(...names);
   });
 }
 

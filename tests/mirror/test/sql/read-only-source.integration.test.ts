@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { createDatabase, type Database } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
-import { mirrorsMysqlWithReadOnlyUser, mirrorsPartitions } from "./read-only-source-suite.ts";
+import { mirrorsMysqlWithReadOnlyUser, mirrorsPartitions, noticesEmptiedPartitions } from "./read-only-source-suite.ts";
 import {
   createReadOnlyMirror,
   dropRoleLater,
@@ -23,6 +23,8 @@ const objectsOf = (source: Database): Promise<string[]> =>
 
 describe("a mirror over an existing publication", TIMEOUT, () => {
   mirrorsPartitions("postgres", false);
+  noticesEmptiedPartitions(false);
+  noticesEmptiedPartitions(true);
 
   it("follows the tables of a list, and leaves the publication to its owner", async () => {
     const mirror = await createReadOnlyMirror(
@@ -159,6 +161,21 @@ describe("a first start that fails", TIMEOUT, () => {
     expect(await objectsOf(source)).toEqual([]);
 
     await target.query("ALTER TABLE b ADD v int");
+    await mirror.expectMirrored("a", "b");
+  });
+
+  it("leaves no slot if row-level security applies to a later table", async () => {
+    const mirror = await createReadOnlyMirror(
+      "postgres",
+      {},
+      ...["a", "b"].flatMap((name) => [table(name), `INSERT INTO ${name} VALUES (1, 1)`]),
+      "ALTER TABLE b ENABLE ROW LEVEL SECURITY",
+      "CREATE PUBLICATION dba FOR ALL TABLES",
+    );
+    expect((await tryDrain(mirror.route)).error).toMatch(/may hide rows of public\.b.*BYPASSRLS/);
+    expect(await objectsOf(mirror.source)).toEqual(["dba"]);
+
+    await mirror.write(`ALTER ROLE ${mirror.role} BYPASSRLS`);
     await mirror.expectMirrored("a", "b");
   });
 

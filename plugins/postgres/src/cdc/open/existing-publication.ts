@@ -37,6 +37,13 @@ export function checkExistingPublication(config: CdcConfig, { tables, published 
     const hint = `grant USAGE on the schema and SELECT on the table, or exclude it as in ${exclusionOf(unreadable)}; the role pg_read_all_data also covers future tables`;
     throw cdcErrors.PERMISSION_DENIED({ target, reason: `the user may not read ${someOf(unreadable)}` }, { hint });
   }
+
+  const secured = tables.filter(({ membership, isUnlogged }) => membership?.hasRowSecurity && !isUnlogged);
+  if (secured.length > 0) {
+    const reason = `row-level security may hide rows of ${someOf(secured)} from the user`;
+    const hint = `run ALTER ROLE … BYPASSRLS, or exclude the table as in ${exclusionOf(secured)}`;
+    throw cdcErrors.PERMISSION_DENIED({ target, reason }, { hint });
+  }
 }
 
 /** The counterpart of `publishSelectedTables` for a publication that mqb only reads. Returns the tables to mirror. */

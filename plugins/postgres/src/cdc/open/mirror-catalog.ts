@@ -22,6 +22,8 @@ export class MirrorCatalog {
   private readonly unassigned = new Map<string, bigint>();
   /** The tables that the changes of a relation make stale, for the current catalog. */
   private conflicts = new WeakMap<ChangedTable, readonly SourceTable[]>();
+  /** Relations whose next change is to a partition that was found empty after that change. */
+  private readonly emptied = new WeakSet<RelationMessage>();
   /** The previous Relation message, if it describes a partitioned table. That of a partition follows it. */
   private root: RelationMessage | undefined;
 
@@ -50,7 +52,13 @@ export class MirrorCatalog {
     const relations =
       this.root && !table ? [relation, { ...this.root, partition: relation.oid }] : [this.asPartitionedTable(relation)];
     this.root = table?.isPartitioned ? relation : undefined;
-    if (this.conflictsOf(relations.at(-1)!).some((item) => this.state.isComplete(item))) await refresh();
+
+    const changed = relations.at(-1)!;
+    const hasConflict = this.conflictsOf(changed).some((item) => this.state.isComplete(item));
+    if (hasConflict || this.isEmptyPartition(changed)) await refresh();
+    // With `publish_via_partition_root`, the log lacks the truncation of a partition. In the transaction that created
+    // the partition, it does not even change the storage.
+    if (this.isEmptyPartition(changed)) this.emptied.add(changed);
     return relations;
   }
 
@@ -63,6 +71,7 @@ export class MirrorCatalog {
 
     const table = this.tableOf(described);
     if (!table) this.unassigned.set(String(described.oid), position);
+    else if (this.emptied.delete(described)) this.invalidateAt(table, position, "a partition was written and emptied");
     else if (operation === TRUNCATE) {
       // The event would empty the other partitions too.
       if (isPartition(described)) this.invalidateAt(table, position, "a partition was truncated");
@@ -72,6 +81,12 @@ export class MirrorCatalog {
 
   private invalidateAt(table: SourceTable, position: bigint, reason: string): void {
     if (!this.state.includes(table, position)) this.state.invalidate(table, reason);
+  }
+
+  private isEmptyPartition(relation: RelationMessage): boolean {
+    const table = this.tableOf(relation);
+    if (!table || !this.state.isComplete(table)) return false;
+    return table.emptyPartitions.includes(String(relation.partition));
   }
 
   private asPartitionedTable(relation: RelationMessage): RelationMessage {

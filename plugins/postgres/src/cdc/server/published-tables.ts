@@ -13,6 +13,8 @@ export interface Membership {
   /** A row filter or a column list applies to the table or to one of its partitions. */
   readonly isRestricted: boolean;
   readonly isReadable: boolean;
+  /** Row-level security applies to the user, so a copy could lack rows. */
+  readonly hasRowSecurity: boolean;
   /** The names of each partition's columns in its own order, by its oid. */
   readonly partitionColumns: ReadonlyMap<string, readonly string[]>;
 }
@@ -50,6 +52,7 @@ interface TableRow extends SourceTable {
   readonly schemaListing: string | null;
   readonly isRestricted: boolean;
   readonly isReadable: boolean;
+  readonly hasRowSecurity: boolean;
   /** For a partition: the tables that contain it, the root last. */
   readonly ancestors: readonly string[] | null;
   readonly columns: readonly string[] | null;
@@ -75,6 +78,7 @@ SELECT json_build_object(
   'schemaListing', ${version >= 150_000 ? SCHEMA_LISTING : "NULL"},
   'isRestricted', ${version >= 150_000 ? "r.prqual IS NOT NULL OR r.prattrs IS NOT NULL" : "false"},
   'isReadable', has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT'),
+  'hasRowSecurity', row_security_active(c.oid),
   'ancestors', CASE WHEN c.relispartition THEN ARRAY(
     SELECT relid::oid::text FROM pg_partition_ancestors(c.oid) WHERE relid <> c.oid) END,
   'columns', CASE WHEN c.relispartition THEN ARRAY(
@@ -136,6 +140,7 @@ function membershipOf(publication: PublicationRow, table: TableRow, partitions: 
     definition: `published ${publication.oid} ${publication.version} ${listing} ${listedPartitions.join()}`,
     isRestricted: [table, ...partitions].some(({ isRestricted }) => isRestricted),
     isReadable: table.isReadable,
+    hasRowSecurity: table.hasRowSecurity,
     partitionColumns: new Map(partitions.map(({ oid, columns }) => [oid, columns ?? []])),
   };
 }

@@ -12,6 +12,8 @@ export interface SelectedTable extends PublishedTable, MirrorTable {
   readonly isUnlogged: boolean;
   /** The oids of its leaf partitions. */
   readonly partitions: readonly string[];
+  /** Those that have no rows, and still have their first storage. */
+  readonly emptyPartitions: readonly string[];
   /** Differs between two reads of the catalog if the table was replaced or altered in between. */
   readonly definition: string;
   /** Set for a mirror over a publication that mqb only reads. */
@@ -88,8 +90,12 @@ const TYPE_PARTS = `(
     FROM pg_type u JOIN pg_attribute a ON a.attrelid = u.typrelid AND a.attnum > 0
     WHERE u.oid = ANY (ARRAY(SELECT oid FROM used)) AND u.oid <> c.reltype) part (definition, has_data))`;
 
-/** Reading the size would wait for a migration, which may itself be waiting for the mirror's snapshot. */
+/**
+ * A partition with new storage may have been filled and truncated, and the log may have only the inserts. Reading the
+ * size would wait for a migration, which may itself be waiting for the mirror's snapshot.
+ */
 const PARTITION_HAS_DATA = `CASE
+  WHEN p.relfilenode <> p.oid THEN true
   WHEN p.oid IN (SELECT relation FROM pg_locks WHERE mode = 'AccessExclusiveLock') THEN true
   ELSE coalesce(pg_relation_size(p.oid), 0) > 0 END`;
 
@@ -206,6 +212,7 @@ function toTable(details: Details): SelectedTable {
     estimatedRows: details.estimatedRows || undefined,
     columns: columns.map(({ name, type }) => ({ name, type, isKey: isFull || key.includes(name) })),
     partitions: partitions.map((partition) => partition.oid),
+    emptyPartitions: partitions.filter(({ hasData }) => !hasData).map((partition) => partition.oid),
     parts,
     definition: JSON.stringify(parts.map(({ definition }) => definition)),
     unloggedChanges: lacksIdentity ? details.modified : undefined,
