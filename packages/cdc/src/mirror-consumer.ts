@@ -19,7 +19,7 @@ import { cdcErrors } from "./errors.ts";
 import type { ChangeFilter } from "./log-consumer.ts";
 import { type MirrorContext, MirrorCopy } from "./mirror-copy.ts";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
-import { mirrorTargets, skipsReplays } from "./sink/target.ts";
+import { mirrorTargets, skipsReplays } from "./sink/attach.ts";
 import type { SnapshotConsumer, SnapshotReader } from "./snapshot-consumer.ts";
 import type { StreamConsumer } from "./stream-consumer.ts";
 

@@ -3,7 +3,7 @@ import type { TableDescription } from "@mqb/sdk/tables";
 import { sourceTableName, TABLE_SINKS } from "@mqb/sql";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
 import { CopyPartition } from "./partition.ts";
-import { mirrorTargets } from "./sink/target.ts";
+import { mirrorTargets } from "./sink/attach.ts";
 import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
 
 export type MirrorContext = Pick<OpenContext, "clock" | "deferredAcks" | "log" | "local" | "route">;

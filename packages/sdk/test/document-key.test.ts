@@ -1,5 +1,5 @@
 import { JsonNumber } from "@mqb/json";
-import { FakeClock } from "@mqb/testkit";
+import { FakeClock, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { batchOf, Message } from "../src/index.ts";
 import {
@@ -52,7 +52,10 @@ it("gives different keys different valid ids", () => {
 
 describe("Placement", () => {
   const placement = (template: string, within?: string) =>
-    new Placement({ option: "id_field", template, unique: true, within }, { target: "the index" });
+    new Placement(
+      { option: "id_field", template, unique: true, within },
+      { target: "the index", log: recordingLogger() },
+    );
   const update: ChangeEvent = { operation: "update", key: '{"id":1,"tenant":"eu"}' };
   const [key, fields] = [parseRowObject(update.key), row({ id: 1, tenant: "eu", sku: "B" })];
 

@@ -11,7 +11,8 @@ export { DDL_LOCK_TIMEOUT_SECS, type LockWatch } from "./locks.ts";
 export { SQL_CONTROL_KEYS } from "./metadata.ts";
 export { afterGrace, endPool, IDLE_LEASE_SECONDS, poolTimeout, unavailable } from "./pool.ts";
 export { IDLE_TRANSACTION_SECONDS, Reservation } from "./reservation.ts";
-export { type ConnectionWatch, type RowQuery, type ServerSession, SessionMonitor } from "./sessions.ts";
+export type { RowQuery, ServerSession } from "./server-session.ts";
+export { type ConnectionWatch, SessionMonitor } from "./sessions.ts";
 export { findShadowedTables } from "./shadowed-tables.ts";
 export { storageOf } from "./sink/cast.ts";
 export { ColumnMap, UNNAMED_COLUMN } from "./sink/column-map.ts";
@@ -19,6 +20,7 @@ export type { ForeignKey, LoadPlan, TableChanges, TableLoad } from "./sink/load/
 export { checkForeignKeys } from "./sink/load/foreign-keys.ts";
 export type { LoadJob } from "./sink/load/load-job.ts";
 export { beginLoad } from "./sink/load/table-load.ts";
+export type { ManagedTable } from "./sink/managed-table.ts";
 export { followsSourceTables } from "./sink/mode.ts";
 export type { TableSetup } from "./sink/open-table.ts";
 export { PositionTable } from "./sink/position/position-table.ts";
@@ -31,7 +33,6 @@ export { type TableRecord, TableRegistry } from "./sink/schema/registry.ts";
 export { TableSchema } from "./sink/schema/table-schema.ts";
 export {
   type ChangeSink,
-  type ManagedTable,
   type SinkController,
   TABLE_SINKS,
   type TableSink,

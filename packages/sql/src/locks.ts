@@ -2,7 +2,7 @@
 import { INSPECTION_TIMEOUT_MS, transferredBytes } from "@mqb/net";
 import { describeError, type Logger, sleep, systemClock } from "@mqb/sdk";
 import { errors } from "./errors.ts";
-import type { RowQuery, SessionDriver, WatchedConnection } from "./sessions.ts";
+import type { HeldLocks, RowQuery, SessionDriver, WatchedConnection } from "./server-session.ts";
 
 /**
  * The longest wait of DDL for its lock, during which new queries of the table queue behind it. It exceeds PostgreSQL's
@@ -13,14 +13,6 @@ const MAX_DDL_BACKOFF_MS = 8000;
 const TICK_MS = 500;
 /** A connection without traffic for this long is inspected. */
 const SILENCE_MS = 5000;
-
-/** The locks of a reader, for a server that does not list who waits for them. */
-export interface HeldLocks {
-  /** The quoted tables or subqueries that it has read so far. */
-  readonly tables: () => Iterable<string>;
-  /** The locks outlast the statement. */
-  readonly inTransaction: boolean;
-}
 
 interface LockSetup extends WatchedConnection {
   readonly driver: SessionDriver;

@@ -2,45 +2,14 @@ import type { Socket } from "node:net";
 import { INSPECTION_TIMEOUT_MS, type RequestState, transferredBytes, Watchdog } from "@mqb/net";
 import { type Clock, describeError, sleep, systemClock } from "@mqb/sdk";
 import type { ConnectContext } from "./contract.ts";
-import { type HeldLocks, LockWatch } from "./locks.ts";
+import { LockWatch } from "./locks.ts";
+import type { RowQuery, ServerSession, SessionDriver, WatchedConnection } from "./server-session.ts";
 
 /** How long a connection may take to close gracefully. */
 const CLOSE_TIMEOUT_MS = 1000;
 const MAX_ABANDONED = 100;
 /** A terminated session releases its locks asynchronously. */
 const TERMINATION = { attempts: 10, intervalMs: 50 };
-
-/** Runs a statement on a connection, and returns the first row as text. */
-export type RowQuery = (sql: string) => Promise<readonly unknown[] | undefined>;
-
-/** The server's side of a connection. Its methods run on another connection of the same user. */
-export interface ServerSession {
-  state(query: RowQuery): Promise<RequestState>;
-  /** Ends this session, and never another one that has its id. Returns whether it still existed. */
-  terminate(query: RowQuery): Promise<boolean>;
-  /** Describes the session for whose lock this one waits. The result contains no statement, which could have row values. */
-  blocker?(query: RowQuery): Promise<string | undefined>;
-  /** Describes a session that waits for a lock of this one, unless this one is executing. */
-  waiter?(query: RowQuery, held: HeldLocks): Promise<string | undefined>;
-}
-
-/** The dialect-specific access to one server. */
-export interface SessionDriver {
-  readonly target: string;
-  /** Opens a connection outside the pool, which is destroyed when `signal` aborts. */
-  connect(signal: AbortSignal): Promise<{ readonly query: RowQuery; close(): Promise<void> }>;
-  /** Whether the server itself reported the error. */
-  isServerError(error: unknown): boolean;
-}
-
-export interface WatchedConnection {
-  readonly socket: Socket;
-  readonly session: ServerSession;
-  /** Whether a request awaits its response. */
-  readonly isWaiting: () => boolean;
-  /** Report the lock waits of every statement. */
-  readonly isWriter?: boolean;
-}
 
 /** What a connection's owner reports to its monitor. */
 export interface ConnectionWatch {

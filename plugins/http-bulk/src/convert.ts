@@ -16,7 +16,6 @@ import type { Api, WriteKind } from "./api.ts";
 import { Cells } from "./cells.ts";
 import { type At, type Change, type ChangeOptions, PlainReader, readChange } from "./change.ts";
 import { Collisions } from "./collisions.ts";
-import type { BulkActions } from "./elasticsearch.ts";
 import { Identity, type IdRule } from "./identity.ts";
 import { textOf } from "./json.ts";
 import type { Mappings } from "./mappings.ts";
@@ -65,6 +64,12 @@ interface Place {
 const EMPTY = new Uint8Array(0);
 const NO_ID: IdRule = { isOptional: true, isGuess: true };
 
+/** Tells whether an index of Elasticsearch is a data stream. */
+interface DataStreams {
+  isKnownDataStream(index: string): boolean;
+  isDataStream(index: string, signal: AbortSignal): Promise<boolean>;
+}
+
 /** Converts messages, including change events, to writes. */
 export class Converter {
   private readonly api: Api;
@@ -85,12 +90,12 @@ export class Converter {
   private readonly identity: Identity;
   private readonly collisions: Collisions;
   private readonly mappings: Mappings | undefined;
-  private readonly actions: BulkActions | undefined;
+  private readonly actions: DataStreams | undefined;
 
   constructor(
     context: ConnectorContext<Api, HttpClient>,
     mappings: Mappings | undefined,
-    actions: BulkActions | undefined,
+    actions: DataStreams | undefined,
   ) {
     const api = context.config;
     const { product } = api;

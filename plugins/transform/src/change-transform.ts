@@ -5,7 +5,7 @@ import { ChangeStep, type ObjectShape, type RowStep } from "@mqb/sdk/unstable";
 import { fieldsOf, omittedFields, setUnchanged } from "./omitted.ts";
 import { renameJsonNulls } from "./renames.ts";
 import { keyField, omittedOutputs } from "./shape.ts";
-import type { RowTransformer, Stages } from "./transformer.ts";
+import type { RowTransformer, Stages } from "./row-transformer.ts";
 
 /** Applies the stages of a transform to the parts of a change event, so that its key and old row match the new payload. */
 export class ChangeTransform implements RowStep {

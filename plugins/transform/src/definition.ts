@@ -23,7 +23,8 @@ import { checkRule, compileMapping } from "./mapping.ts";
 import { type CompiledSchema, compileSchema } from "./schema/compile.ts";
 import { describeChecked } from "./schema/describe.ts";
 import { type SchemaOptions, SchemaStage } from "./schema/stage.ts";
-import { RowTransformer, type Stages, Transformer } from "./transformer.ts";
+import { RowTransformer, type Stages } from "./row-transformer.ts";
+import { Transformer } from "./transformer.ts";
 
 const SCHEMA = sessionKey<JsonValue>("schema");
 

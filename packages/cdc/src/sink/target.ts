@@ -1,7 +1,3 @@
-import type { OpenContext } from "@mqb/sdk";
-import { TABLE_SINKS } from "@mqb/sql";
-import { MirrorSink } from "./mirror-sink.ts";
-
 /**
  * An open SQL sink, as the mirror source of the same route sees it. Source tables are named as in `mqb.change.table`.
  * `beginCopy` and `commitCopy` are called only while no message is in flight. The other methods may overlap a send.
@@ -31,24 +27,4 @@ export interface MirrorTarget {
   commitCopy(): Promise<void>;
   /** The source table has gained columns that are NULL in all rows. Adds them, or marks the table as stale. */
   addColumns(source: string): Promise<void>;
-}
-
-type Context = Pick<OpenContext, "local" | "route">;
-
-/** Returns the route's SQL sinks that apply changes, and takes control of them if the mirror has not done so yet. */
-export function mirrorTargets(context: Context): MirrorTarget[] {
-  const targets: MirrorTarget[] = [];
-  for (const sink of TABLE_SINKS.of(context)) {
-    const { changes } = sink;
-    if (!changes) continue;
-    changes.controller ??= new MirrorSink(changes, sink);
-    if (changes.controller instanceof MirrorSink) targets.push(changes.controller);
-  }
-  return targets;
-}
-
-/** Whether all sinks skip a replayed change by its position, so that it cannot duplicate a row that has no key. */
-export function skipsReplays(context: Context): boolean {
-  const sinks = [...TABLE_SINKS.of(context)];
-  return sinks.length > 0 && sinks.every(({ changes }) => changes?.positions.skipsReplays);
 }

@@ -9,12 +9,12 @@ import { configErrors } from "../errors.ts";
 import { exactJson } from "../exact.ts";
 import { replacesPayload } from "./declarations.ts";
 import type { Flags } from "./flags.ts";
-import { isCodec } from "./order.ts";
 import { stateNames } from "./position.ts";
 import { stepTraitsOf, traitsOf, viewOf } from "./traits.ts";
 import {
   addedStep,
   type Endpoint,
+  isCodec,
   located,
   mapTree,
   optionsOf,

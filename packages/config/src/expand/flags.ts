@@ -6,8 +6,17 @@
 import type { CopyRequest, CopySource } from "@mqb/sdk/commands";
 import { configErrors } from "../errors.ts";
 import { effectsOf } from "./declarations.ts";
-import { isCodec, roleOf } from "./order.ts";
-import { addedStep, type Endpoint, located, optionsOf, type RouteTree, type Scope, type Step } from "./tree.ts";
+import {
+  addedStep,
+  type Endpoint,
+  isCodec,
+  located,
+  optionsOf,
+  roleOf,
+  type RouteTree,
+  type Scope,
+  type Step,
+} from "./tree.ts";
 
 const DECODING_ROLES: ReadonlySet<unknown> = new Set(["codec", "unwrap", "split"]);
 

@@ -12,7 +12,17 @@ import type { Side } from "@mqb/core/plugin";
 import { configErrors } from "../errors.ts";
 import { changesData, effectsOf } from "./declarations.ts";
 import { traitsOf } from "./traits.ts";
-import { type Endpoint, LocatedError, mapTree, type RouteTree, type Scope, type Step, stepsOf } from "./tree.ts";
+import {
+  type Endpoint,
+  isCodec,
+  LocatedError,
+  mapTree,
+  roleOf,
+  type RouteTree,
+  type Scope,
+  type Step,
+  stepsOf,
+} from "./tree.ts";
 
 const NOUNS: Readonly<Record<Side, string>> = { input: "source", output: "target" };
 const TWO_ROUTES = "change the order, or use two routes with a queue between them";
@@ -129,14 +139,6 @@ function wrapsWrite(step: Step): boolean {
 
 function writesDeadLetters({ definition }: Step): boolean {
   return definition?.deadLetters === true;
-}
-
-export function isCodec(step: Step): boolean {
-  return roleOf(step) === "codec";
-}
-
-export function roleOf({ definition }: Step) {
-  return definition?.commands?.role;
 }
 
 function misplaced({ name, configPath }: Step, reason: string, hint: string): LocatedError {

@@ -8,8 +8,17 @@ import type { CopyRequest, CopySource, EndpointTraits, StepTraits } from "@mqb/s
 import { exactJson } from "../exact.ts";
 import { effectsOf } from "./declarations.ts";
 import { longForm } from "./long-form.ts";
-import { isCodec, roleOf } from "./order.ts";
-import { addedStep, type Endpoint, located, optionsOf, type RouteTree, type Scope, type Step } from "./tree.ts";
+import {
+  addedStep,
+  type Endpoint,
+  isCodec,
+  located,
+  optionsOf,
+  roleOf,
+  type RouteTree,
+  type Scope,
+  type Step,
+} from "./tree.ts";
 
 const TABLE_TOKEN = "${metadata:mqb.change.table}";
 

@@ -127,3 +127,11 @@ function mapStep(step: Step, mapper: TreeMapper): Step {
 function mapChildren(children: readonly Child[], mapper: TreeMapper): Child[] {
   return children.map(({ at, endpoint }) => ({ at, endpoint: mapEndpoint(endpoint, mapper) }));
 }
+
+export function isCodec(step: Step): boolean {
+  return roleOf(step) === "codec";
+}
+
+export function roleOf({ definition }: Step) {
+  return definition?.commands?.role;
+}

@@ -1,8 +1,8 @@
 import { type MessageBatch, type OpenContext, type Outcome, type Publisher, routeKey, wrapPublisher } from "@mqb/sdk";
-import type { TableDescription } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import type { TableName } from "../table-name.ts";
+import type { ManagedTable } from "./managed-table.ts";
 import type { PositionStore } from "./position/position-store.ts";
 import { RoutingPublisher } from "./routing-publisher.ts";
 
@@ -22,29 +22,6 @@ export interface SinkController {
   manage(table: TableName): ManagedTable;
   /** Called before the sink closes. */
   close(): Promise<void>;
-}
-
-/**
- * A table that a `SinkController` keeps equal to a table of the source. The sink rounds no value in it, changes no type
- * because of a value, and leaves triggers and foreign keys to the controller.
- */
-export interface ManagedTable {
-  /** The table has never existed, so the sink may create it from the first messages. */
-  readonly isNew: boolean;
-  /** mqb created the table, and may alter it. */
-  readonly isOwned: boolean;
-  /** The columns follow the source's description, and are not inferred from messages. */
-  readonly isDescribed: boolean;
-  /** The columns that identify a row, if `isDescribed`. */
-  readonly key: readonly string[] | undefined;
-  /** The configuration asks to omit the fields that have no column. */
-  readonly omitsFields: boolean;
-  /** Called if `isDescribed` and a message has a field without a column. */
-  addColumns(database: SqlDatabase, description: TableDescription): Promise<void>;
-  /** Whether the table must be in exactly the state that this change of the source found. */
-  isInStep(source: string | undefined, position: string | undefined): boolean;
-  /** Reports evidence that the table differs from its source. */
-  markStale(reason: string): void;
 }
 
 /** An open SQL sink that writes fields to columns, as the source of the same route sees it. */

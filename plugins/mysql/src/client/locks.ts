@@ -1,5 +1,9 @@
-import { DDL_LOCK_TIMEOUT_SECS, type RowQuery } from "@mqb/sql";
-import type { Session } from "./session.ts";
+import { DDL_LOCK_TIMEOUT_SECS, type RowQuery, type LockWatch } from "@mqb/sql";
+
+interface Session {
+  readonly locks: LockWatch;
+  query(sql: string): Promise<unknown>;
+}
 
 const LOCK_WAIT_TIMEOUT = 1205;
 const THREADS = "information_schema.PROCESSLIST";

@@ -37,7 +37,11 @@ it("copies, verifies and switches over with only a publication in the URI", TIME
 async function onStandby(sql: string): Promise<unknown[]> {
   const client = new pg.Client(serverUrl("postgres_standby"));
   await client.connect();
-  return (await client.query({ text: sql, rowMode: "array" }).finally(() => client.end())).rows.flat();
+  try {
+    return (await client.query({ text: sql, rowMode: "array" })).rows.flat();
+  } finally {
+    await client.end();
+  }
 }
 
 async function replayed(primary: Database): Promise<void> {

@@ -34,7 +34,11 @@ export function dropRoleLater(server: Server, role: string): void {
   onTestFinished(async () => {
     const admin = new pg.Client(serverUrl(server));
     await admin.connect();
-    await admin.query(`DROP ROLE IF EXISTS ${role}`).finally(() => admin.end());
+    try {
+      await admin.query(`DROP ROLE IF EXISTS ${role}`);
+    } finally {
+      await admin.end();
+    }
   });
 }
 

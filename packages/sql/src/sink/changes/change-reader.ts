@@ -6,7 +6,7 @@ import { errors } from "../../errors.ts";
 import type { Mapping } from "../column-map.ts";
 import { RecordReader, type RecordSetup } from "../record-reader.ts";
 import { EncodedRow } from "../rows.ts";
-import type { ManagedTable } from "../table-sink.ts";
+import type { ManagedTable } from "../managed-table.ts";
 
 /** Encoded values by column. */
 export type Row = ReadonlyMap<ColumnInfo, Bound>;

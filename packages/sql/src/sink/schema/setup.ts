@@ -3,7 +3,7 @@ import type { ChangeMode, ColumnType, InferredType } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../../config.ts";
 import type { Dialect, SqlDatabase } from "../../contract.ts";
 import type { TableName } from "../../table-name.ts";
-import type { ManagedTable } from "../table-sink.ts";
+import type { ManagedTable } from "../managed-table.ts";
 
 /** What a sink has learned about its table. It survives reconnects. */
 export interface SchemaState {

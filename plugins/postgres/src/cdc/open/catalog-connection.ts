@@ -1,7 +1,13 @@
-import { Mutex } from "@mqb/sdk";
+import { Mutex, type OpenContext } from "@mqb/sdk";
 import type pg from "pg";
 import { classifyCdcError } from "../server/classify.ts";
-import type { Resources } from "./resources.ts";
+
+interface Resources {
+  readonly context: OpenContext;
+  readonly target: string;
+  connect(replication: boolean): Promise<pg.Client>;
+  disconnect(client: pg.Client): Promise<void>;
+}
 
 /** Long enough for the gaps between the tables of a copy, and too short for a proxy or the server to close it. */
 const IDLE_MS = 2000;

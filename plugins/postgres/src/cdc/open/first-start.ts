@@ -1,10 +1,13 @@
+import type { CaptureSource } from "@mqb/cdc";
 import { describeError, sleep } from "@mqb/sdk";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
+import type { CdcConfig } from "../config.ts";
 import { findSlot } from "../server/catalog.ts";
 import { connect, disconnect } from "../server/connection.ts";
-import type { Resources } from "./resources.ts";
+
+type Resources = CaptureSource<CdcConfig> & { readonly slot: string };
 
 const POLL_MS = 50;
 const MAX_POLLS = 100;
