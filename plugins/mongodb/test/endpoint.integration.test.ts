@@ -311,16 +311,18 @@ describe("capture", () => {
   it("fails the route if the stored event is not in the stream", async () => {
     const [other, { collection, endpoint }] = [testCollection(db), testCollection(db)];
     const { start, sink } = testBridge();
-    await start({ input: other.endpoint({ consume: "capture_new" }) });
+    const changes = other.collection.watch();
+    await changes.tryNext();
     await other.collection.insertOne({});
-    await sink.collected(1);
+    const { _id: token } = await changes.next();
+    await changes.close();
     await collection.insertOne({});
     const name = collection.collectionName;
-    const last_value = JSON.stringify({ _data: sink.messages[0]!.metadata.get(CHANGE_METADATA.position) });
+    const last_value = JSON.stringify(token);
     await db.collection<Doc>(`mqb_cursors_${name}`).insertOne({ _id: `${name}:c`, last_value });
     const { error } = await (await start({ input: endpoint({ cursor_id: "c" }) })).done;
     expect(describeError(error)).toContain("cannot resume");
-    expect(sink.messages).toHaveLength(1);
+    expect(sink.messages).toEqual([]);
   });
 
   it("reads a view, and fails if its _id cannot serve as the position", async () => {
