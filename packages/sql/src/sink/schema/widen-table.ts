@@ -153,8 +153,10 @@ export class TableWidener {
       return false;
     if (neutral.kind === "integer" && type.kind === "integer") return type.bits > neutral.bits;
     // A type such as `money` is described as a string without a length, but is not a longer one.
-    if (neutral.kind === "string" && type.kind === "string" && /char|text|^enum|^set/i.test(native?.type ?? "text"))
-      return (type.length ?? Infinity) > (neutral.length ?? Infinity);
+    if (type.kind === "string" && /char|text|^enum|^set/i.test(native?.type ?? "text")) {
+      if (neutral.kind === "integer") return true;
+      return neutral.kind === "string" && (type.length ?? Infinity) > (neutral.length ?? Infinity);
+    }
     if (neutral.kind !== "decimal" || type.kind !== "decimal" || neutral.precision === undefined) return false;
     const [scale, digits] = [type.scale ?? 0, (type.precision ?? 0) - (type.scale ?? 0)];
     return (
