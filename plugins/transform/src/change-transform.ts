@@ -1,4 +1,12 @@
-import { isJsonObject, type JsonObject, type JsonValue, parseJson, spliceFields, writeJson } from "@mqb/json";
+import {
+  isJsonObject,
+  JsonNumber,
+  type JsonObject,
+  type JsonValue,
+  parseJson,
+  spliceFields,
+  writeJson,
+} from "@mqb/json";
 import { Message, type Metadata, type MiddlewareContext } from "@mqb/sdk";
 import { CHANGE_METADATA, parseRowObject } from "@mqb/sdk/tables";
 import { ChangeStep, type ObjectShape, type RowStep } from "@mqb/sdk/unstable";
@@ -102,7 +110,9 @@ export class ChangeTransform implements RowStep {
 
   mapKey(key: JsonObject, event: Message): JsonObject | undefined {
     try {
-      return this.isOpaque && !this.keepsKey(event) ? undefined : this.reshapeKey(key, event.metadata);
+      if (this.isOpaque && !this.keepsKey(event)) return undefined;
+      const reshaped = this.reshapeKey(key, event.metadata);
+      return this.stages.schema && this.losesSpelling(reshaped) ? undefined : reshaped;
     } catch {
       // The formula of a key field has failed, which also rejects the row.
       return undefined;
@@ -111,6 +121,19 @@ export class ChangeTransform implements RowStep {
 
   mapRow(row: Message): Uint8Array | undefined {
     return this.rows.transform(row);
+  }
+
+  /** Whether the schema turns a string of the key into a number that another string would also give, as `07` and `7`. */
+  private losesSpelling(key: JsonObject): boolean {
+    const strings = [...key].filter(([, value]) => typeof value === "string");
+    const bytes = strings.length > 0 ? this.coerceKey(Buffer.from(writeJson(key)).toString()) : undefined;
+    const coerced = bytes && parseJson(bytes);
+    if (coerced === undefined || !isJsonObject(coerced)) return false;
+
+    return strings.some(([name, text]) => {
+      const value = coerced.get(name);
+      return value instanceof JsonNumber && value.text !== text;
+    });
   }
 
   private reshapeKey(received: JsonObject, metadata: Metadata): JsonObject {

@@ -106,6 +106,12 @@ describe("the key of a change event", () => {
     expect((await pass(event("insert", { id: "07" }, { id: "07" }), step)).error).toContain("overwrites id");
   });
 
+  it("is not coerced to such a number by a schema", async () => {
+    const step = { transform: { schema: { type: "object", properties: { id: { type: "integer" } } }, coerce: true } };
+    expect((await pass(event("insert", { id: "7" }, { id: "7" }), step)).payload).toBe('{"id":7}');
+    expect((await pass(event("insert", { id: "07" }, { id: "07" }), step)).error).toContain("overwrites id");
+  });
+
   it.each([{ transform: { mapping: { n: "n" } } }, { edit: { compute: { id: "id % 4" } } }])(
     "becomes a digest if %j loses it before a broker",
     async (step) => {

@@ -126,6 +126,11 @@ describe("the steps of a change stream", () => {
     ["a filter of events", ["error"], problemsOf([{ filter: { expression: PUBLIC, apply_changes: false } }])],
     ["a filter before a broker", ["warning"], problemsOf([{ filter: PUBLIC }], { memory: { topic: "a" } })],
     ["a switch on columns", ["error"], problemsOf([], { switch: { when: [{ if: PUBLIC, to: table }] } })],
+    [
+      "a switch before a broker",
+      ["warning"],
+      problemsOf([], { switch: { when: [{ if: PUBLIC, to: { memory: { topic: "a" } } }] } }),
+    ],
     ["a fanout of filters", [], problemsOf([], { fanout: [{ ...table, middlewares: [{ filter: PUBLIC }] }] })],
     ["a filter on a copy of a column", ["error"], problemsOf([{ filter: "meta.s == 'a'" }, copyColumn])],
     ["a split", ["error"], problemsOf([{ split: { path: "items" } }])],

@@ -57,6 +57,14 @@ function checkOutput(output: ResolvedEndpoint, received: Derived, problems: Prob
   const nested = nestedIn(output);
   const isApplied = nested.some((child) => child.output?.appliesChanges);
   checkStep({ name: output.type, path: output.configPath, effects: output.effects, isApplied }, derived, problems);
+  if (!isApplied && nested.length > 0 && output.effects?.selectsBy?.some(isColumn))
+    problems.at(...output.configPath).add({
+      level: "warning",
+      code: CODE,
+      path: [],
+      message: `"${output.type}" routes change events by their columns, but a delete has only the key, so it may not reach the output that has its row`,
+      hint: "use a fanout with a filter on each output, or route by a key column or by mqb.change.table",
+    });
   for (const child of nested) checkOutput(child, derived, problems);
 }
 
