@@ -110,7 +110,9 @@ describe("--filter", () => {
   };
 
   it("runs before the middlewares of the URI", async () => {
-    expect(await filtered("memory://a")).toEqual([{ filter: { expression: "good", lenient: true, apply_changes: true } }]);
+    expect(await filtered("memory://a")).toEqual([
+      { filter: { expression: "good", lenient: true, apply_changes: true } },
+    ]);
     expect(await filtered("memory://a|metrics|delay?delay_ms=1")).toEqual([
       { delay: { delay_ms: 1 } },
       { metrics: {} },
