@@ -10,7 +10,7 @@ import { ThirdPartyApp } from "./third-party-app.ts";
 
 const plugin = fileURLToPath(new URL("./fixtures/mqb-plugin-example", import.meta.url));
 
-const OPTIONAL = ["download", "http", "mcp", "sql", "sqlite", "verify"];
+const OPTIONAL = ["download", "http", "mcp", "sql", "cdc", "sqlite", "verify"];
 
 const CONFIG = `
 routes:

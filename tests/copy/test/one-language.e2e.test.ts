@@ -93,6 +93,13 @@ it("expands random commands alike in copy, init and the library, and metrics cha
     const command = `mqb copy "${from}" "${to}"`;
     const copy = await planCopy(from, to);
     if (!copy) continue;
+    // A copy scans a collection, but a route follows its changes, which must not be deduplicated by their columns.
+    const { problems } = bridge.check(NAME, { from, to });
+    if (
+      from.startsWith("mongodb") &&
+      problems.some(({ code, level }) => code === "MQB_CONFIG_CHANGES" && level === "error")
+    )
+      continue;
     counts.compared++;
 
     const { text } = await init.run({ from, to, name: NAME, file: "mqb.yaml" }, createContext());
