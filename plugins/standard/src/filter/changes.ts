@@ -1,5 +1,5 @@
 /**
- * A filter on columns selects the rows of a change stream, not its events: whoever applies the results must end up with
+ * A filter on columns selects the rows of a change stream, not its events: a sink that applies them must end up with
  * exactly the rows that match. The filter has no state, so it knows whether a row matched earlier only if the event has its
  * old values. In doubt it deletes the row, which is harmless if the target does not have it.
  * @module
