@@ -8,6 +8,7 @@ import {
   sessionKey,
 } from "@mqb/sdk";
 import { declareResumedCopy, scanErrors } from "@mqb/sdk/tables";
+import { ChangeStep } from "@mqb/sdk/unstable";
 import { compareTables, type SourceTable, sourceTableName } from "@mqb/sql";
 import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { SnapshotConsumer, type SnapshotProgress, type SnapshotReader } from "./snapshot-consumer.ts";
@@ -75,7 +76,7 @@ export class PhasedConsumer implements Consumer {
       if (context.load && !setup.openStream) return Promise.resolve();
       const progress = { position, ...last };
       context.session.set(PROGRESS, progress);
-      return this.writer.save(progress);
+      return this.writer.save(ChangeStep.hidesKeys(context) ? { ...progress, key: undefined } : progress);
     };
     const { clock, deferredAcks } = context;
     this.snapshot = new SnapshotConsumer({ reader, scans, rows: from?.rows, clock, deferredAcks, onProgress });

@@ -26,6 +26,7 @@ import {
 import { createHash } from "node:crypto";
 import { CHANGE_METADATA, formatChangeKey } from "./change-event.ts";
 import { errors } from "./errors.ts";
+import { routeKey } from "./route-key.ts";
 import { parseRowObject } from "./sink/document-key.ts";
 
 /** What a step does to the rows of a table. */
@@ -50,6 +51,7 @@ const OPAQUE_KEY = "_mqb_key";
 const INTEGER = /^(?:0|-?[1-9]\d*)$/;
 const KEYS = [CHANGE_METADATA.key, CHANGE_METADATA.previousKey];
 const EVENT_KEYS = [CHANGE_METADATA.operation, CHANGE_METADATA.key, CHANGE_METADATA.oldRow];
+const HIDDEN_KEYS = routeKey("@mqb/sdk hidden keys", () => ({ exist: false }));
 
 /** A metadata entry in which a connector repeats a key. */
 interface KeyCopy {
@@ -89,6 +91,14 @@ export class ChangeStep {
   /** Whether a message has metadata for {@link follow}. */
   static isEvent(metadata: Metadata): boolean {
     return metadata.size > 0 && EVENT_KEYS.some((name) => metadata.has(name));
+  }
+
+  /**
+   * Whether a step of the route has hashed or dropped a primary key so far. The source must then not store a key as the progress
+   * of its snapshot, because a copy keeps its position in the target.
+   */
+  static hidesKeys(context: Pick<OpenContext, "local" | "route">): boolean {
+    return HIDDEN_KEYS.of(context).exist;
   }
 
   /** Returns an update with the values that it omits as unchanged, as far as its old row has them. */
@@ -158,6 +168,7 @@ export class ChangeStep {
       replace(metadata, name, mapped && formatKey(mapped));
       if (!mapped || !hasSameValues(mapped, key)) changedKeys.set(name, mapped);
     }
+    if (changedKeys.size > 0 && !received.has(CHANGE_METADATA.isRowKey)) HIDDEN_KEYS.of(this.context).exist = true;
 
     // An update of a keyless row may have changed only columns that are now hidden.
     if (metadata.get(CHANGE_METADATA.previousKey) === metadata.get(CHANGE_METADATA.key))

@@ -28,11 +28,13 @@ import { FieldTypes } from "./field-types.ts";
 import {
   eventOrder,
   eventPosition,
+  isAt,
   offsetAfter,
   offsetOf,
   type Position,
   parsePosition,
   timeOf,
+  tokenPosition,
   tracksPositions,
 } from "./position.ts";
 import { parseFilter, streamFilter } from "./query.ts";
@@ -92,7 +94,7 @@ export async function openCapture(
   if (config.old_values) await requirePreImages(context, collection.collectionName);
   let start = restored ?? session.get(START);
   if (start === undefined) {
-    const token = mode === "snapshot" ? {} : await currentToken(collection);
+    const token = mode === "snapshot" ? {} : await currentToken(collection, config);
     const snapshot = mode === "snapshot" || mode === "capture_all" ? { index: 0 } : undefined;
     const after = config.last == null ? undefined : await idBeforeLast(context, collection, config.last);
     start = JSON.stringify({ ...token, snapshot: snapshot && { ...snapshot, after } });
@@ -170,11 +172,34 @@ function awaitMajority(client: MongoClient, collection: Collection): Promise<big
 }
 
 /** Returns a token that precedes every change made after this call. */
-export async function currentToken(collection: Collection): Promise<Token> {
+export async function currentToken(collection: Collection, config: Config): Promise<Token> {
   const stream = collection.watch([{ $project: { _id: 1 } }], { maxAwaitTimeMS: 1 });
   try {
     await stream.tryNext();
-    return { _data: (stream.resumeToken as Token)._data };
+    return { _data: tokenPosition((stream.resumeToken as Token)._data, config)._data! };
+  } finally {
+    await stream.close();
+  }
+}
+
+/**
+ * Reverses `tokenPosition`. If the event is not found, as after an upgrade that changes the format of tokens, the result
+ * repeats the changes of its transaction.
+ */
+async function findToken(collection: Collection, { _data, event }: Position, signal: AbortSignal): Promise<Token> {
+  const start = { _data: _data! };
+  if (event === undefined) return start;
+
+  const options = { startAfter: start, maxAwaitTimeMS: AWAIT_MS };
+  const stream = collection.watch<Document, Change>([{ $project: { operationType: 1 } }], options);
+  try {
+    for (;;) {
+      signal.throwIfAborted();
+      const change = await stream.tryNext();
+      const token = change?._id ?? (stream.resumeToken as Token);
+      if (eventPosition(token._data) === event) return token;
+      if (timeOf(token._data) > timeOf(start._data) || change?.operationType === "invalidate") return start;
+    }
   } finally {
     await stream.close();
   }
@@ -274,7 +299,7 @@ class CaptureReader implements CursorReader {
       if (!context.draining) await sleep(context.clock, AWAIT_MS, context.signal);
       return undefined;
     }
-    const { _data } = await currentToken(collection);
+    const { _data } = await currentToken(collection, context.config);
     await awaitMajority(context.client, collection);
     context.log.warn(`copying ${collection.namespace} again: the collection was replaced`);
     const metadata = new Map([["mongodb.operation", "truncate"]]);
@@ -351,8 +376,8 @@ class CaptureReader implements CursorReader {
     this.caughtUp = this.isPastBacklog(from);
     if (this.caughtUp) return undefined;
     if (text !== this.streamPosition) await this.close();
-    const stream = (this.stream ??= this.watch(from._data!, max));
-    const { clock } = this.context;
+    const { clock, config, signal } = this.context;
+    const stream = (this.stream ??= this.watch(await findToken(this.collection, from, signal), max));
     this.streamPosition = text;
     const changes = await this.takeChanges(stream, max);
     // A failed query must not leave the stream ahead of its position.
@@ -367,6 +392,8 @@ class CaptureReader implements CursorReader {
     const keepsOrdinals = this.stampsPositions || partition !== undefined;
     const table = this.mode === "subscriber" ? undefined : this.collection.namespace;
     let { _data, time, ordinal = 0 } = from;
+    const format = (position: Position): string =>
+      JSON.stringify({ ...position, ...tokenPosition(position._data!, config) });
     for (const change of selected) {
       const clusterTime = change.clusterTime.toString();
       const previous = partition && time !== undefined ? offsetOf(time, ordinal) : undefined;
@@ -383,12 +410,12 @@ class CaptureReader implements CursorReader {
       _data = (stream.resumeToken as Token | undefined)?._data ?? _data;
       // An empty response can also mean that the server is still scanning the oplog.
       this.caughtUp = timeOf(_data!) >= this.opened.openedAt;
-      if (_data === from._data || clock.monotonic() < this.nextIdleSave) return undefined;
+      if (isAt(from, _data!) || clock.monotonic() < this.nextIdleSave) return undefined;
       this.nextIdleSave = clock.monotonic() + IDLE_SAVE_MS;
     }
     const invalidated = (this.isMirror && changes.at(-1)?.operationType === "invalidate") || undefined;
-    this.streamPosition = JSON.stringify({ _data, invalidated, ...(keepsOrdinals && { time, ordinal }) });
-    const positionBefore = (index: number): string => JSON.stringify(positions[index - 1]);
+    this.streamPosition = format({ _data, invalidated, ...(keepsOrdinals && { time, ordinal }) });
+    const positionBefore = (index: number): string => format(positions[index - 1]!);
     const batch = batchOf(messages);
     const locate = (index: number): string => `event ${batch.id(index)} of ${this.collection.namespace}`;
     batch.locate = locate;
@@ -437,7 +464,7 @@ class CaptureReader implements CursorReader {
     });
   }
 
-  private watch(_data: string, max: number): ChangeStream<Document, Change> {
+  private watch(startAfter: Token, max: number): ChangeStream<Document, Change> {
     const operations = this.mode === "subscriber" ? ["insert"] : [...OPERATIONS.keys()];
     const filter = toFields(streamFilter(parseFilter(this.context.config.receive_query)));
     const selected = { $and: [{ operationType: { $in: operations } }, filter] };
@@ -454,7 +481,7 @@ class CaptureReader implements CursorReader {
       },
     ];
     return this.collection.watch<Document, Change>(pipeline, {
-      startAfter: { _data },
+      startAfter,
       fullDocument: "updateLookup",
       // A lookup could return a later version, which would not match the old one.
       ...(this.context.config.old_values && { fullDocument: "required", fullDocumentBeforeChange: "required" }),

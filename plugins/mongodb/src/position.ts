@@ -22,6 +22,8 @@ const position = z.object({
     .string()
     .regex(/^(?:[0-9A-Fa-f]{2}){9,}$/)
     .optional(),
+  /** Set if `_data` is only the cluster time of the last event. See {@link tokenPosition}. */
+  event: z.string().optional(),
   /** The last `_id` as canonical Extended JSON, the number of documents read, and whether a truncate preceded them. */
   snapshot: z.object({ after: z.string().optional(), index: z.int(), again: z.boolean().optional() }).optional(),
   /** The collection was dropped or renamed, and a mirror must copy the next one of its name. */
@@ -88,6 +90,21 @@ export function checkpointOf(
   );
 }
 
+/** Whether the position is in the database that is read, whose readers know the ids of its documents anyway. */
+export function isStoredInSource({ checkpoint_store: store }: Config): boolean {
+  return store == null || !storeScheme(store);
+}
+
+/** While `applies` returns true, skips the positions that have an `_id`. An interrupted snapshot then starts over. */
+export function withoutSnapshotProgress(checkpoint: Checkpoint, applies: () => boolean): Checkpoint {
+  return {
+    ...checkpoint,
+    async write(value, detail) {
+      if (!applies() || parsePosition(value).snapshot?.after === undefined) await checkpoint.write(value, detail);
+    },
+  };
+}
+
 export function identity({ url, database, collection, receive_query, pipeline }: Config): EndpointIdentity {
   const tokensOf = (json: unknown) =>
     selectionTokens(typeof json === "string" ? json : JSON.stringify(json ?? undefined));
@@ -107,6 +124,23 @@ export function restartWarning(written: RawConfig): string | undefined {
 
 /** The cluster time, the token's version and type, and the index in the transaction. The collection's UUID follows. */
 const TOKEN_START = /^82[\dA-F]{16}(?:[\dA-F]{2})+?(?=5A1004)/;
+
+/** The end of a token that precedes all events of its cluster time: version 1, no event, index 0, no invalidation. */
+const HIGH_WATER_MARK = "2B0229296E04";
+
+/**
+ * Returns the position after a token. An event's token has the document's `_id`, which the route may hide from the readers of
+ * another store, such as the target of a copy. Such a store gets the event's time and digest, from which the token is found again.
+ */
+export function tokenPosition(token: string, config: Config): Pick<Position, "_data" | "event"> {
+  if (isStoredInSource(config) || !TOKEN_START.test(token)) return { _data: token };
+  return { _data: token.slice(0, 18) + HIGH_WATER_MARK, event: eventPosition(token) };
+}
+
+/** Whether a position was made from this token. */
+export function isAt(position: Position, token: string): boolean {
+  return position._data === token || position.event === eventPosition(token);
+}
 
 /** The part of a resume token that sorts changes. The rest has the document's `_id` in hexadecimal, which a route may hide. */
 export function eventOrder(token: string): string {

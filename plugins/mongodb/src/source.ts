@@ -11,9 +11,10 @@ import {
 } from "@mqb/sdk";
 import { isRoutePosition } from "@mqb/sdk/commands";
 import { SOURCE_SNAPSHOT } from "@mqb/sdk/tables";
+import { ChangeStep } from "@mqb/sdk/unstable";
 import type { MongoClient } from "mongodb";
 import { type Config, capturesChanges, isAggregation, modeOf, usesChangeStream } from "./config.ts";
-import { checkpointOf, tracksPositions } from "./position.ts";
+import { checkpointOf, isStoredInSource, tracksPositions, withoutSnapshotProgress } from "./position.ts";
 import type { Claimed } from "./queue.ts";
 
 // The modules that import the driver are loaded when an endpoint opens.
@@ -35,6 +36,7 @@ const queue = pollSource<Config, MongoClient, Claimed>({
 /** Creates an adapter for one opening, whose reader gets the same checkpoint as the SDK. */
 function capture(): Source<Config, MongoClient> {
   let checkpoint: Checkpoint | undefined;
+  let hidesKeys = (): boolean => false;
   return cursorSource<Config, MongoClient>({
     capabilities(config) {
       const mode = modeOf(config);
@@ -53,9 +55,14 @@ function capture(): Source<Config, MongoClient> {
         stableIds: true,
       };
     },
-    checkpoint: (...args) => (checkpoint = checkpointOf(...args)),
-    open: async (context, position, partition) =>
-      (await import("./capture.ts")).openCapture(context, position, checkpoint, partition),
+    checkpoint(...args) {
+      checkpoint = checkpointOf(...args);
+      return checkpoint && withoutSnapshotProgress(checkpoint, () => hidesKeys());
+    },
+    async open(context, position, partition) {
+      hidesKeys = () => !isStoredInSource(context.config) && ChangeStep.hidesKeys(context);
+      return (await import("./capture.ts")).openCapture(context, position, checkpoint, partition);
+    },
   });
 }
 
