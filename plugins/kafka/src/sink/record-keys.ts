@@ -1,4 +1,5 @@
 import { errors, isTemplate, type MessageBatch, type OpenContext, sessionKey, Template } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { compileBatchFields, dottedPath } from "@mqb/sdk/unstable";
 import { RECORD } from "../wire/names.ts";
 
@@ -20,7 +21,8 @@ function templateKeys(text: string, { clock }: OpenContext): KeyReader {
   const template = new Template(text, { clock, env: process.env, counter: { next: 0 } });
   return (batch, index) => {
     const key = template.resolve(batch, index);
-    if (key !== undefined) return key;
+    // A truncate concerns all rows, so it has no values for a key.
+    if (key !== undefined || batch.metadata(index).get(CHANGE_METADATA.operation) === "truncate") return key;
     throw errors.REJECTED(
       {
         target: "the Kafka output",
