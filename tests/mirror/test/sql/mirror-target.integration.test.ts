@@ -1,7 +1,8 @@
 import { Message } from "@mqb/sdk";
+import { TempDir } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { mirrorUri, runCli, WAIT_FOR_SLOT } from "../../../sql/test/cli.ts";
-import { createDatabase, openSink } from "../../../sql/test/databases.ts";
+import { APPLIES_CHANGES, cdcInput, createDatabase, drain, openSink } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 import { attempt, inTarget, mirrorTargetSuite, TIMEOUT, withSink } from "./mirror-target-suite.ts";
 
@@ -186,3 +187,25 @@ it.each(["postgres", "mariadb", "sqlite"] as const)("widens inferred columns aft
   // Elsewhere the stored `true` would become the string "1".
   expect(await run(5, '"flag":"maybe"')).toMatch(server === "postgres" ? "ok" : "column flag cannot store");
 });
+
+it.each(["postgres", "mariadb"] as const)(
+  "lengthens only the prepared column that a value exceeds on %s",
+  async (server) => {
+    await using dir = await TempDir.create();
+    const source = await createDatabase(
+      "postgres",
+      "CREATE TABLE t (id int PRIMARY KEY, email text, note text)",
+      "INSERT INTO t VALUES (1, 'abcde', 'abcde'), (2, 'a', 'abcdef')",
+      "CREATE PUBLICATION p FOR TABLE t",
+    );
+    const target = await createDatabase(
+      server,
+      "CREATE TABLE t (id int PRIMARY KEY, email varchar(5) UNIQUE, note varchar(5))",
+    );
+
+    const output = { sqlx: { ...APPLIES_CHANGES, url: target.url, table: "t", auto_create_table: true } };
+    await drain({ input: cdcInput(source, dir), output });
+    expect(await target.query("SELECT note FROM t ORDER BY id")).toEqual(["abcde", "abcdef"]);
+    await expect(target.query("INSERT INTO t VALUES (3, 'abcdef', '')")).rejects.toThrow();
+  },
+);

@@ -1,3 +1,4 @@
+import { FieldKind } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
 import { type ColumnType, INFERRED_TYPES, type InferredType } from "@mqb/sdk/tables";
 import type { ColumnInfo } from "../../contract.ts";
@@ -51,4 +52,18 @@ export function sampleFields(
     for (let i = 0; i < shape.names.length; i++)
       samples.get(shape.names[i]!)?.add(kindAt(bytes, starts[i]!), bytes, starts[i]!, ends[i]!);
   }
+}
+
+/** Whether a value of `field` may have more than `length` characters. It counts the bytes of the JSON text. */
+export function hasLongerValue(batch: MessageBatch, field: string, length: number): boolean {
+  const members = new Members();
+  for (let index = 0; index < batch.length; index++) {
+    const { bytes, start, end } = payloadAt(batch, index);
+    const i = members.read(bytes, start, end) ? members.shape.names.lastIndexOf(field) : -1;
+    if (i < 0) continue;
+
+    const quotes = kindAt(bytes, members.starts[i]!) === FieldKind.string ? 2 : 0;
+    if (members.ends[i]! - members.starts[i]! - quotes > length) return true;
+  }
+  return false;
 }

@@ -6,7 +6,7 @@ import type { ColumnInfo, Dialect, TableInfo } from "../../contract.ts";
 import { ColumnMap } from "../column-map.ts";
 import type { TableDdl } from "./ddl.ts";
 import type { TableFields } from "./fields.ts";
-import { groupByFields, type RecordGroup } from "./infer.ts";
+import { groupByFields, hasLongerValue, type RecordGroup } from "./infer.ts";
 import { ColumnNames } from "./names.ts";
 import type { TableOwnership } from "./ownership.ts";
 import type { SchemaSetup, SchemaState } from "./setup.ts";
@@ -48,7 +48,7 @@ export class TableWidener {
       const existing = map.find(name);
       // A field whose column was just added may also match an older column that differs in case.
       if (existing && (existing.name === name || !this.state.inferred.has(existing.name)))
-        await this.widen(ddl, info, existing, this.fields.columnOf(name));
+        await this.widen(ddl, info, existing, this.fields.columnOf(name), batch);
     }
   }
 
@@ -132,12 +132,18 @@ export class TableWidener {
     this.state.unmeasured = [];
   }
 
-  private async widen(ddl: TableDdl, info: TableInfo, existing: ColumnInfo, column: ColumnDescription): Promise<void> {
+  private async widen(
+    ddl: TableDdl,
+    info: TableInfo,
+    existing: ColumnInfo,
+    column: ColumnDescription,
+    batch: MessageBatch,
+  ): Promise<void> {
     const { context, dialect, target } = this.setup;
     const inferred = this.state.inferred.get(column.name);
     // In a one-time load, another value in a boolean column is more likely a mistake than a new schema.
     if (inferred?.kind === "boolean" && !this.ownership.isRecorded) return;
-    if (inferred ? !canWiden(inferred, column.type, dialect) : !this.isOutgrown(existing, column)) return;
+    if (inferred ? !canWiden(inferred, column.type, dialect) : !this.isOutgrown(existing, column, batch)) return;
     if (!inferred || ddl.typeOf(column, []) !== existing.portableType) {
       // A key of another type would compare differently.
       if (info.primaryKey?.includes(existing.name) && (isText(column.type) || dialect === "sqlite")) return;
@@ -148,14 +154,16 @@ export class TableWidener {
   }
 
   /** Whether a migration of the source table has widened this column. SQLite does not enforce sizes. */
-  private isOutgrown({ neutral }: ColumnInfo, { name, type, native }: ColumnDescription): boolean {
+  private isOutgrown({ neutral }: ColumnInfo, { name, type, native }: ColumnDescription, batch: MessageBatch): boolean {
     if (!this.fields.hasChanges || !neutral || !this.fields.isDescribed(name) || this.setup.dialect === "sqlite")
       return false;
     if (neutral.kind === "integer" && type.kind === "integer") return type.bits > neutral.bits;
     // A type such as `money` is described as a string without a length, but is not a longer one.
     if (type.kind === "string" && /char|text|^enum|^set/i.test(native?.type ?? "text")) {
       if (neutral.kind === "integer") return true;
-      return neutral.kind === "string" && (type.length ?? Infinity) > (neutral.length ?? Infinity);
+      if (neutral.kind !== "string" || neutral.length === undefined) return false;
+      // A prepared column may be shorter than the source's on purpose, as MySQL cannot index unlimited text.
+      return (type.length ?? Infinity) > neutral.length && hasLongerValue(batch, name, neutral.length);
     }
     if (neutral.kind !== "decimal" || type.kind !== "decimal" || neutral.precision === undefined) return false;
     const [scale, digits] = [type.scale ?? 0, (type.precision ?? 0) - (type.scale ?? 0)];
