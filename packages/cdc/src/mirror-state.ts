@@ -9,6 +9,8 @@ export interface TablePart {
   readonly definition: string;
   /** Adding this part changes existing rows without change events, as a column with a default does. */
   readonly hasData: boolean;
+  /** For a partition without rows: a log position after every transaction that the catalog showed at that time. */
+  readonly emptyAt?: string | undefined;
 }
 
 export interface MirrorTable extends SourceTable {
@@ -36,6 +38,8 @@ interface Entry {
   /** The copy may also include changes up to this position. */
   readonly upperBound?: string | undefined;
   readonly parts: readonly string[];
+  /** For the parts that were added after the copy: their first `emptyAt`. */
+  readonly emptyAt?: Readonly<Record<string, string>>;
   readonly versions?: TableVersions | undefined;
   readonly unloggedChanges?: number | undefined;
   /** Why the table needs a new copy. */
@@ -121,6 +125,16 @@ export class MirrorState {
   }
 
   /**
+   * The position at which a part was found empty, if that is why the table was not copied again for it; otherwise 0. The
+   * rows that earlier changes wrote to it are gone, whether or not the log shows that.
+   */
+  emptyAt(table: SourceTable, part: TablePart): bigint {
+    const entry = this.entries.get(sourceTableName(table));
+    const key = digest(part);
+    return BigInt((entry?.parts.includes(key) ? entry.emptyAt?.[key] : part.emptyAt) ?? 0);
+  }
+
+  /**
    * Marks a table as incomplete, so that it is copied from the start.
    * @param reason A clause for the log, such as `its definition has changed`. The first one is kept.
    */
@@ -169,7 +183,12 @@ export class MirrorState {
   /** Records a harmless change of a table's definition. */
   accept(table: MirrorTable): void {
     const entry = this.entries.get(sourceTableName(table));
-    if (entry?.position !== undefined) this.set(sourceTableName(table), { ...entry, ...factsOf(table) });
+    if (entry?.position === undefined) return;
+
+    const emptyAt = { ...entry.emptyAt };
+    for (const part of table.parts)
+      if (part.emptyAt !== undefined && !entry.parts.includes(digest(part))) emptyAt[digest(part)] = part.emptyAt;
+    this.set(sourceTableName(table), { ...entry, ...factsOf(table), emptyAt });
   }
 
   /** Resolves when all changes so far are stored. */

@@ -1,5 +1,7 @@
+import { createBridge } from "@mqb/core";
+import { recordingLogger } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
-import type { Server } from "../../../sql/test/databases.ts";
+import { registry, type Server } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 import { createReadOnlyMirror, recipeStatements, TIMEOUT, tryDrain, uniqueUser, withUser } from "./read-only-source.ts";
 
@@ -49,9 +51,19 @@ export function mirrorsPartitions(server: Server, viaRoot: boolean): void {
   });
 }
 
+/** Lets a mirror read the catalog without delivering a change. */
+async function openAndClose(input: object): Promise<void> {
+  const bridge = createBridge({ registry, log: recordingLogger() });
+  try {
+    await (await bridge.openConsumer(input)).close();
+  } finally {
+    await bridge.stop();
+  }
+}
+
 export function noticesEmptiedPartitions(viaRoot: boolean): void {
   it(`notices a new partition that was truncated with publish_via_partition_root = ${viaRoot}`, TIMEOUT, async () => {
-    const names = ["apart", "together"];
+    const names = ["apart", "together", "refilled", "later", "attached", "dropped", "detached", "unused"];
     const mirror = await createReadOnlyMirror(
       "postgres",
       {},
@@ -66,8 +78,31 @@ export function noticesEmptiedPartitions(viaRoot: boolean): void {
       `INSERT INTO ${name} VALUES (1)`,
       `TRUNCATE ${name}_all`,
     ];
-    await mirror.write(...steps("apart"), "BEGIN", ...steps("together"), "COMMIT");
-    await mirror.expectMirrored(...names);
+    await mirror.write(...steps("apart"));
+    const transactions = [
+      steps("together"),
+      [...steps("refilled"), "INSERT INTO refilled VALUES (2)"],
+      steps("later"),
+      [
+        "CREATE TABLE attached_all (id int NOT NULL)",
+        "ALTER TABLE attached ATTACH PARTITION attached_all DEFAULT",
+        ...steps("attached").slice(1),
+      ],
+      [...steps("dropped").slice(0, 2), "DROP TABLE dropped_all"],
+      [...steps("detached").slice(0, 2), "ALTER TABLE detached DETACH PARTITION detached_all"],
+      steps("unused").slice(0, 1),
+    ];
+    for (const statements of transactions) await mirror.write("BEGIN", ...statements, "COMMIT");
+
+    // The mirror finds the partitions empty, and they get rows before its stream reaches these transactions.
+    await openAndClose(mirror.route.input);
+    await mirror.write("INSERT INTO later VALUES (2)", "INSERT INTO unused VALUES (2)");
+
+    const { error, warnings } = await tryDrain(mirror.route);
+    expect(error).toBe("");
+    expect(warnings).not.toContain("copying public.unused again");
+    for (const name of names)
+      expect.soft(await mirror.targetRows(name), name).toEqual(await mirror.source.query(`SELECT * FROM ${name}`));
   });
 }
 

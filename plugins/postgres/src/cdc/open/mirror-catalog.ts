@@ -22,8 +22,8 @@ export class MirrorCatalog {
   private readonly unassigned = new Map<string, bigint>();
   /** The tables that the changes of a relation make stale, for the current catalog. */
   private conflicts = new WeakMap<ChangedTable, readonly SourceTable[]>();
-  /** Relations whose next change is to a partition that was found empty after that change. */
-  private readonly emptied = new WeakSet<RelationMessage>();
+  /** For the relation of a new partition: the position at which that partition was found empty. */
+  private readonly emptyAt = new WeakMap<RelationMessage, bigint>();
   /** The previous Relation message, if it describes a partitioned table. That of a partition follows it. */
   private root: RelationMessage | undefined;
 
@@ -35,7 +35,9 @@ export class MirrorCatalog {
     this.byOid = new Map(tables.map((table) => [table.oid, table]));
     this.byName = new Map(tables.map((table) => [sourceTableName(table), table]));
     this.byPartition = new Map(
-      tables.flatMap((table) => (table.membership ? table.partitions.map((oid) => [oid, table] as const) : [])),
+      tables.flatMap((table) =>
+        table.membership ? Array.from(table.partitions.keys(), (oid) => [oid, table] as const) : [],
+      ),
     );
     this.conflicts = new WeakMap();
 
@@ -48,17 +50,22 @@ export class MirrorCatalog {
 
   /** Returns the relations that a Relation message defines. */
   async onRelation(relation: RelationMessage, refresh: () => Promise<void>): Promise<RelationMessage[]> {
-    const table = this.byOid.get(String(relation.oid));
-    const relations =
-      this.root && !table ? [relation, { ...this.root, partition: relation.oid }] : [this.asPartitionedTable(relation)];
-    this.root = table?.isPartitioned ? relation : undefined;
+    const isPartitioned = this.byOid.get(String(relation.oid))?.isPartitioned;
+    const relations = [this.asPartitionedTable(relation)];
+    // The partition may have been detached since, and be a selected table now. An unrelated table follows only after a
+    // truncation of the partitioned table, which is then copied again anyway.
+    if (this.root && !isPartitioned) relations.push({ ...this.root, partition: relation.oid });
+    this.root = isPartitioned ? relation : undefined;
 
-    const changed = relations.at(-1)!;
-    const hasConflict = this.conflictsOf(changed).some((item) => this.state.isComplete(item));
-    if (hasConflict || this.isEmptyPartition(changed)) await refresh();
+    const conflicts = relations.flatMap((described) => this.conflictsOf(described));
+    if (conflicts.some((table) => this.state.isComplete(table))) await refresh();
+
     // With `publish_via_partition_root`, the log lacks the truncation of a partition. In the transaction that created
     // the partition, it does not even change the storage.
-    if (this.isEmptyPartition(changed)) this.emptied.add(changed);
+    const changed = relations.at(-1)!;
+    const table = this.tableOf(changed);
+    const partition = table?.partitions.get(String(changed.partition));
+    if (table && partition) this.emptyAt.set(changed, this.state.emptyAt(table, partition));
     return relations;
   }
 
@@ -71,7 +78,8 @@ export class MirrorCatalog {
 
     const table = this.tableOf(described);
     if (!table) this.unassigned.set(String(described.oid), position);
-    else if (this.emptied.delete(described)) this.invalidateAt(table, position, "a partition was written and emptied");
+    else if (position <= (this.emptyAt.get(described) ?? 0n))
+      this.invalidateAt(table, position, "a partition was written and emptied");
     else if (operation === TRUNCATE) {
       // The event would empty the other partitions too.
       if (isPartition(described)) this.invalidateAt(table, position, "a partition was truncated");
@@ -81,12 +89,6 @@ export class MirrorCatalog {
 
   private invalidateAt(table: SourceTable, position: bigint, reason: string): void {
     if (!this.state.includes(table, position)) this.state.invalidate(table, reason);
-  }
-
-  private isEmptyPartition(relation: RelationMessage): boolean {
-    const table = this.tableOf(relation);
-    if (!table || !this.state.isComplete(table)) return false;
-    return table.emptyPartitions.includes(String(relation.partition));
   }
 
   private asPartitionedTable(relation: RelationMessage): RelationMessage {
@@ -121,7 +123,7 @@ function isPartition({ oid, partition }: RelationMessage): boolean {
 /** The table may have gained columns since the change. */
 function matches(relation: RelationMessage, table: SelectedTable): boolean {
   const { columns, isFull, partition } = relation;
-  if (partition !== undefined && !table.partitions.includes(String(partition))) return false;
+  if (partition !== undefined && !table.partitions.has(String(partition))) return false;
 
   // A partition can have its columns in another order.
   const order = isPartition(relation) ? table.membership?.partitionColumns.get(String(partition)) : undefined;

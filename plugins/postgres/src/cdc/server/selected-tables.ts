@@ -10,10 +10,8 @@ import { findPublishedTables, type Membership, type PublishedTables } from "./pu
 export interface SelectedTable extends PublishedTable, MirrorTable {
   readonly oid: string;
   readonly isUnlogged: boolean;
-  /** The oids of its leaf partitions. */
-  readonly partitions: readonly string[];
-  /** Those that have no rows, and still have their first storage. */
-  readonly emptyPartitions: readonly string[];
+  /** Its leaf partitions, by their oids. */
+  readonly partitions: ReadonlyMap<string, TablePart>;
   /** Differs between two reads of the catalog if the table was replaced or altered in between. */
   readonly definition: string;
   /** Set for a mirror over a publication that mqb only reads. */
@@ -42,6 +40,8 @@ interface Details {
   /** The enum labels and the attributes of composite types that the columns can contain. */
   readonly typeParts: readonly TablePart[];
   readonly serverVersion: number;
+  /** See `CATALOG_POSITION`. */
+  readonly position: string;
   readonly columns: readonly {
     readonly name: string;
     readonly type: number;
@@ -99,6 +99,10 @@ const PARTITION_HAS_DATA = `CASE
   WHEN p.oid IN (SELECT relation FROM pg_locks WHERE mode = 'AccessExclusiveLock') THEN true
   ELSE coalesce(pg_relation_size(p.oid), 0) > 0 END`;
 
+/** Not before any commit that the query sees. A standby shows a commit just before it counts it as replayed. */
+const CATALOG_POSITION = `CASE WHEN pg_is_in_recovery() THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
+  ELSE pg_current_wal_insert_lsn() END`;
+
 /**
  * Changes with every `ALTER COLUMN … TYPE`, which updates the column's row and recreates its default. The default is the
  * better sign, because `VACUUM FULL` also updates the row of a column that was added with one.
@@ -118,6 +122,7 @@ SELECT json_build_object(
   'isUnlogged', c.relpersistence <> 'p', 'identity', c.relreplident, 
   'keyConstraint', (SELECT oid::text FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'),
   'serverVersion', current_setting('server_version_num')::int,
+  'position', ((${CATALOG_POSITION}) - '0/0')::text,
   'versions', json_build_object('storage', c.relfilenode::text, 'columns', ${COLUMNS_VERSION}),
   'typeParts', ${TYPE_PARTS},
   'primaryKey', ${indexColumns("indisprimary")},
@@ -182,7 +187,8 @@ function asMember(table: SelectedTable, membership: Membership): SelectedTable {
 }
 
 function toTable(details: Details): SelectedTable {
-  const { oid, schema, table, isPartitioned, partitions } = details;
+  const { oid, schema, table, isPartitioned, position } = details;
+  const partitions = details.partitions.map((part) => ({ ...part, emptyAt: part.hasData ? undefined : position }));
   const usableKey = identityKey(details);
   const lacksIdentity = usableKey === undefined;
   const key = usableKey ?? [];
@@ -211,8 +217,7 @@ function toTable(details: Details): SelectedTable {
     hasKey: key.length > 0,
     estimatedRows: details.estimatedRows || undefined,
     columns: columns.map(({ name, type }) => ({ name, type, isKey: isFull || key.includes(name) })),
-    partitions: partitions.map((partition) => partition.oid),
-    emptyPartitions: partitions.filter(({ hasData }) => !hasData).map((partition) => partition.oid),
+    partitions: new Map(partitions.map((partition) => [partition.oid, partition])),
     parts,
     definition: JSON.stringify(parts.map(({ definition }) => definition)),
     unloggedChanges: lacksIdentity ? details.modified : undefined,
