@@ -32,6 +32,7 @@ import { hasUniqueKey } from "./schema/keys.ts";
 import type { SchemaSetup, SchemaState } from "./schema/setup.ts";
 import { TableSchema } from "./schema/table-schema.ts";
 import { type Loaded, SchemaCache } from "./schema-cache.ts";
+import { LACKS_ROLLBACK } from "./table-sink.ts";
 import type { TableVersions } from "./table-versions.ts";
 import { TokenValues, templateRows } from "./token-values.ts";
 import { conversionsOf, explainingRejections } from "./unstorable.ts";
@@ -187,6 +188,7 @@ async function loadWriter(sink: Sink, signal: AbortSignal): Promise<Loaded<Batch
 /** A position can only be committed together with rows that a rollback would remove. */
 function checkEngine({ config, context, target, warnings }: Sink, info: TableInfo | undefined): void {
   if (info?.nonTransactionalEngine === undefined || !storedPositionsOf(config, context)) return;
+  context.session.set(LACKS_ROLLBACK, true);
   const problem = `its engine, ${info.nonTransactionalEngine}, has no transactions`;
   const remedy = `run ALTER TABLE ${info.sql} ENGINE = InnoDB`;
   if (config.exactly_once)

@@ -1,4 +1,13 @@
-import { type MessageBatch, type OpenContext, type Outcome, type Publisher, routeKey, wrapPublisher } from "@mqb/sdk";
+import {
+  kindOf,
+  type MessageBatch,
+  type OpenContext,
+  type Outcome,
+  type Publisher,
+  routeKey,
+  sessionKey,
+  wrapPublisher,
+} from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import type { TableName } from "../table-name.ts";
@@ -39,6 +48,9 @@ export interface TableSink {
 /** The SQL sinks of a route. Each registers itself while it is open, which begins before the source opens. */
 export const TABLE_SINKS = routeKey<Set<TableSink>>("@mqb/sql table sinks", () => new Set());
 
+/** Set once the sink has opened a table whose writes a rollback does not undo. */
+export const LACKS_ROLLBACK = sessionKey("a table without transactions");
+
 interface ChangeSinkSetup {
   readonly config: SqlxConfig;
   readonly context: OpenContext;
@@ -64,6 +76,8 @@ export class ChangeSink {
   controller: SinkController | undefined;
   private readonly setup: ChangeSinkSetup;
   private tables: Publisher | undefined;
+  /** The batches that were sent, except those that are known to have stored nothing. */
+  private writes = 0;
 
   constructor(setup: ChangeSinkSetup) {
     this.setup = setup;
@@ -80,13 +94,17 @@ export class ChangeSink {
       close: () => setup.tables.close(),
     });
     this.publisher = wrapPublisher(this.stream, {
-      send: (batch, signal) =>
-        (batch.length > 0 && this.controller ? this.controller : this.stream).send(batch, signal),
+      send: (batch, signal) => (batch.length > 0 ? this.write(batch, signal) : this.stream.send(batch, signal)),
       close: async () => {
         await this.controller?.close();
         await this.stream.close();
       },
     });
+  }
+
+  /** `false` if it is certain that this sink has stored no message since it opened. */
+  get mayHaveWritten(): boolean {
+    return this.writes > 0 || this.context.session.has(LACKS_ROLLBACK);
   }
 
   /** Makes the next batch read the definition of this table again, or by default those of all tables. */
@@ -99,6 +117,19 @@ export class ChangeSink {
   forget(table: TableName): void {
     this.setup.forget(table);
     this.reopen(table);
+  }
+
+  private async write(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    this.writes++;
+    try {
+      const outcomes = await (this.controller ?? this.stream).send(batch, signal);
+      if (outcomes?.every(({ type }) => type === "failed")) this.writes--;
+      return outcomes;
+    } catch (error) {
+      // The transaction was rolled back. After other errors, such as a lost connection, it may have committed.
+      if (kindOf(error, "retryable") === "config") this.writes--;
+      throw error;
+    }
   }
 
   private current(): Publisher {

@@ -200,6 +200,54 @@ describe("a first start that fails", TIMEOUT, () => {
     await mirror.expectMirrored("t");
   });
 
+  it.each([
+    ["SELECT", "permission denied for table t"],
+    ["ALL", "t_v_check"],
+  ])("of capture_all leaves nothing if a writer with %s privileges stores no row", async (privileges, reason) => {
+    const writer = uniqueUser();
+    dropRoleLater("postgres", writer);
+    const mirror = await createMirror("postgres", "postgres", table("t"), "INSERT INTO t VALUES (1, 1), (2, 2)");
+    Object.assign(mirror.route.input.postgres_cdc!, { consume: "capture_all" });
+    mirror.route.output.sqlx.url = withUser(mirror.target.url, writer);
+    for (const sql of [
+      `CREATE ROLE ${writer} LOGIN PASSWORD 'secret'`,
+      `ALTER DATABASE ${mirror.target.name} OWNER TO ${writer}`,
+      "CREATE TABLE t (id int PRIMARY KEY, v int CHECK (v > 1))",
+      `GRANT ${privileges} ON t TO ${writer}`,
+    ])
+      await mirror.target.query(sql);
+
+    expect((await tryDrain(mirror.route)).error).toContain(reason);
+    expect(await mirror.targetRows("t")).toEqual([]);
+    expect(await objectsOf(mirror.source)).toEqual([]);
+
+    await mirror.target.query("DROP TABLE t");
+    await mirror.write("DELETE FROM t WHERE id = 1");
+    await mirror.expectMirrored("t");
+  });
+
+  it("of capture_all keeps the slot if the target has stored a part of the first batch", async () => {
+    const mirror = await createMirror("postgres", "postgres", table("t"), "INSERT INTO t VALUES (1, 1), (2, 2)");
+    Object.assign(mirror.route.input.postgres_cdc!, { consume: "capture_all" });
+    await mirror.target.query("CREATE TABLE t (id int PRIMARY KEY, v int CHECK (v < 2))");
+
+    expect((await tryDrain(mirror.route)).error).toContain("t_v_check");
+    expect(await mirror.targetRows("t")).toEqual(["1|1"]);
+
+    await mirror.write("DELETE FROM t");
+    await mirror.expectMirrored("t");
+  });
+
+  it("of capture_all keeps the slot if another target has stored the rejected row", async () => {
+    const mirror = await createMirror("postgres", "postgres", table("t"), "INSERT INTO t VALUES (1, 1)");
+    Object.assign(mirror.route.input.postgres_cdc!, { consume: "capture_all" });
+    await mirror.target.query("CREATE TABLE t (id int PRIMARY KEY, v int CHECK (v > 1))");
+    const output = { fanout: [{ file: { path: mirror.dir.file("rows.jsonl") } }, mirror.route.output] };
+
+    expect((await tryDrain({ ...mirror.route, output })).error).toContain("t_v_check");
+    expect(await objectsOf(mirror.source)).toHaveLength(3);
+  });
+
   it("removes a slot whose creation still waits for a transaction", async () => {
     const { source, route: config } = await createMirror("postgres", "postgres", table("t"));
     const other = await createDatabase("postgres");

@@ -1,6 +1,6 @@
 import type { CaptureSource } from "@mqb/cdc";
-import { describeError, sleep } from "@mqb/sdk";
-import { quoteIdentifier } from "@mqb/sql";
+import { type Consumer, describeError, sleep } from "@mqb/sdk";
+import { quoteIdentifier, TABLE_SINKS } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import type { CdcConfig } from "../config.ts";
@@ -40,6 +40,38 @@ export class FirstStart {
   keep(): void {
     this.slotCreator = undefined;
     this.publications.length = 0;
+  }
+
+  /** Keeps the slot once a target may have stored a row of this snapshot, because only the slot has its later delete. */
+  watchSnapshot(consumer: Consumer): Consumer {
+    const receive = consumer.receive.bind(consumer);
+    let hasDelivered = false;
+    /** The deliveries that are in flight, or of which a row was acked. */
+    let notNacked = 0;
+    this.holdsPosition = () => hasDelivered && (notNacked > 0 || this.mayTargetHaveRows());
+
+    consumer.receive = async (max, signal) => {
+      const delivery = await receive(max, signal);
+      if (delivery.batch.length === 0 || this.slotCreator === undefined) return delivery;
+
+      hasDelivered = true;
+      notNacked++;
+      return {
+        ...delivery,
+        commit(dispositions) {
+          if (dispositions?.every(({ type }) => type === "nack")) notNacked--;
+          return delivery.commit(dispositions);
+        },
+      };
+    };
+    return consumer;
+  }
+
+  /** A nack alone proves nothing: a handler or one of several targets may have the row, or its response was lost. */
+  private mayTargetHaveRows(): boolean {
+    const sinks = [...TABLE_SINKS.of(this.resources.context)];
+    const only = sinks.find(({ changes }) => changes?.context.path === "output" && changes.context.receivesAllTables);
+    return only?.changes?.mayHaveWritten ?? true;
   }
 
   /** Never rejects, so that the caller reports the failure that led to it. */

@@ -161,25 +161,13 @@ async function readThenStream(
   const client = await beginSnapshot(resources, exported);
   // Never later than a streamed change, because a sink may keep the newest position of each row.
   const lsn = exported?.lsn ?? parseLsn(from?.position ?? found!.confirmed!)!;
-  const reader = snapshotReader(resources, client, tables, lsn);
-  return resources.readTables({
-    reader: {
-      ...reader,
-      read: (scan, output) =>
-        reader.read(scan, {
-          log: output.log,
-          drained: () => output.drained(),
-          append(write) {
-            // A sink may store this row, and then only the slot has its later delete.
-            resources.firstStart.keep();
-            output.append(write);
-          },
-        }),
-    },
+  const consumer = resources.readTables({
+    reader: snapshotReader(resources, client, tables, lsn),
     tables,
     from,
     openStream: () => resources.withConnection((other) => openStream(resources, other, { requiresSlot: true })),
   });
+  return resources.firstStart.watchSnapshot(consumer);
 }
 
 /** `snapshot`: reads the current rows. */
