@@ -35,10 +35,18 @@ interface SessionSetup {
   readonly isReplication?: boolean;
 }
 
-/** What `startSession` adds to a client. */
-interface StartedClient extends SettingsContext {
+/** What `startSession` has set up for a client. */
+interface StartedSession extends SettingsContext {
   readonly watch: ConnectionWatch;
   readonly settings: Settings;
+}
+
+const sessions = new WeakMap<pg.ClientBase, StartedSession>();
+
+function sessionOf(client: pg.ClientBase): StartedSession {
+  const session = sessions.get(client);
+  if (!session) throw new Error("the session of this PostgreSQL connection has not started");
+  return session;
 }
 
 export interface MonitorSetup extends Pick<ConnectContext, "log" | "local" | "clock"> {
@@ -48,11 +56,11 @@ export interface MonitorSetup extends Pick<ConnectContext, "log" | "local" | "cl
 
 /** The watch of a client whose session has started. */
 export function watchOf(client: pg.ClientBase): ConnectionWatch | undefined {
-  return (client as { readonly watch?: ConnectionWatch }).watch;
+  return sessions.get(client)?.watch;
 }
 
 export function locksOf(client: pg.ClientBase): LockWatch {
-  return (client as unknown as StartedClient).watch.locks;
+  return sessionOf(client).watch.locks;
 }
 
 /**
@@ -61,7 +69,7 @@ export function locksOf(client: pg.ClientBase): LockWatch {
  * @param extra Settings for this transaction only.
  */
 export function transactionSetup(client: pg.ClientBase, extra?: Settings): string[] {
-  const started = client as unknown as StartedClient;
+  const started = sessionOf(client);
   const tag = tagStatementOf(client);
   if (tag !== undefined) return [setStatements("LOCAL", { ...started.settings, ...extra }, started), tag];
   return extra ? [setStatements("LOCAL", extra, started)] : [];
@@ -111,8 +119,9 @@ export async function startSession(
     isWaiting: () => internals.readyForQuery === false,
     isWriter,
   });
-  const started: StartedClient = { watch, settings, overrides, hasTransactionTimeout: knowsTimeout === "t" };
-  Object.assign(client, started, { tagStatement: tag && `SET LOCAL application_name = ${tag}` });
+  const started: StartedSession = { watch, settings, overrides, hasTransactionTimeout: knowsTimeout === "t" };
+  sessions.set(client, started);
+  Object.assign(client, { tagStatement: tag && `SET LOCAL application_name = ${tag}` });
   if (!isShared) await client.query(setStatements("SESSION", settings, started));
 }
 
