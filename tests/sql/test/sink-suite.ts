@@ -361,6 +361,61 @@ function testReplay(server: Server): void {
     expect(await db.query(ALL)).toEqual(["1|a", "2|a"]);
   });
 
+  describe("in a table without a key", () => {
+    const KEYLESS = "CREATE TABLE t (id int, v text)";
+    const APPLY = { columns: "auto", apply_changes: true };
+    const ofRow = (operation: ChangeOperation, row: Record<string, unknown>, order: string, more: object = {}) =>
+      change(operation, row, { key: JSON.stringify(row), isRowKey: true, order, ...more });
+
+    it("skips a repeat of only the last event", async () => {
+      const db = await createDatabase(server, KEYLESS);
+      const [first, second] = [ofRow("insert", { id: 1, v: "a" }, "1"), ofRow("insert", { id: 1, v: "a" }, "2")];
+      const removal = ofRow("delete", { id: 1, v: "a" }, "3");
+      const sink = await openSink(db, APPLY);
+      await sink.send(first, first, second);
+      await sink.send(second);
+      expect(await db.query(ALL)).toEqual(["1|a", "1|a"]);
+      await sink.send(removal);
+      await sink.send(removal);
+      expect(await db.query(ALL)).toEqual(["1|a"]);
+    });
+
+    it("skips snapshot rows after a restart, unless a truncate precedes them", async () => {
+      const db = await createDatabase(server, KEYLESS);
+      const row = (order: string) => ofRow("insert", { id: 1, v: "a" }, order, { position: undefined });
+      const events = [row("1"), row("1"), ofRow("insert", { id: 2, v: "b" }, "2")];
+      await (await openSink(db, APPLY)).send(...events.slice(0, 1));
+      await (await openSink(db, APPLY)).send(...events);
+      await (await openSink(db, APPLY)).send(...events);
+      expect(await db.query(ALL)).toEqual(["1|a", "1|a", "2|b"]);
+
+      const snapshot = [change("truncate", {}, { position: undefined, order: "3" }), row("3")];
+      const sink = await openSink(db, APPLY);
+      await sink.send(...snapshot);
+      await sink.send(...snapshot);
+      expect(await db.query(ALL)).toEqual(["1|a"]);
+    });
+
+    it("applies equal events of Debezium, whose positions may be equal too", async () => {
+      const db = await createDatabase(server, KEYLESS);
+      const event = change("insert", { id: 1, v: "a" }, { key: undefined, order: "1" });
+      const decoded = event.with({ metadata: { "debezium.source": "{}" } });
+      await (await openSink(db, APPLY)).send(decoded, decoded);
+      expect(await db.query(ALL)).toEqual(["1|a", "1|a"]);
+    });
+
+    it("rejects an update or delete whose old row it cannot find", async () => {
+      const db = await createDatabase(server, KEYLESS, "INSERT INTO t VALUES (1, 'a')");
+      const sink = await openSink(db, APPLY);
+      const missing = ofRow("update", { id: 2, v: "b" }, "1", { previousKey: '{"id":2,"v":"a"}' });
+      const rewritten = ofRow("update", { id: 1, v: "b" }, "2", { previousKey: '{"id":1,"v":"a"}' });
+      expect(await sink.send(missing)).toEqual([rejected("no row")]);
+      expect(await sink.send(rewritten.with({ payload: '{"id":1,"v":"B"}' }))).toEqual([rejected("old values")]);
+      expect(await sink.send(ofRow("delete", { id: 2, v: "a" }, "3"))).toEqual([rejected("no row")]);
+      expect(await db.query(ALL)).toEqual(["1|a"]);
+    });
+  });
+
   it.each([false, true])("reapplies an event that had overtaken an earlier one (with orders: %s)", async (hasOrder) => {
     const db = await createDatabase(server, TABLE);
     const first = change("insert", { id: 1, v: "a" }, hasOrder ? { order: "1" } : {});

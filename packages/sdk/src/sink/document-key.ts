@@ -60,7 +60,9 @@ export function sourceKey(
  */
 export function withoutRowKey(event: ChangeEvent, table: TableDescription | undefined, row: JsonObject): ChangeEvent {
   const key = table?.primaryKey.length === 0 ? parseRowObject(event.key) : undefined;
-  if (!key || row.size === 0 || ![...row.keys()].every((name) => key.has(name))) return event;
+  const coversRow = key !== undefined && row.size > 0 && [...row.keys()].every((name) => key.has(name));
+  // Behind a broker the table has no description, so only the event shows that it has no primary key.
+  if (!coversRow && !event.isRowKey) return event;
   return { ...event, key: undefined, previousKey: undefined, oldRow: event.oldRow ?? event.previousKey ?? event.key };
 }
 

@@ -185,7 +185,8 @@ export class ChangeFilter {
     }
 
     if (before === "matched" || (before === "unknown" && event.oldRow === undefined)) return message;
-    if (before === "hidden" && this.isCertain) return asInsert(message);
+    // A row without a key is found by its values, so the target has none that the filter hides.
+    if (before === "hidden" && (this.isCertain || (event.isRowKey && this.isRepeatable))) return asInsert(message);
 
     // The target may have the row, so a changed key must still remove it. Only a sink can need the old values for that.
     return this.setup.targetAppliesChanges

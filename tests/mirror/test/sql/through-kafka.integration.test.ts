@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { createBridge, createRegistry } from "@mqb/core";
 import debezium from "@mqb/debezium";
+import expression from "@mqb/expression";
 import http from "@mqb/http";
 import kafka from "@mqb/kafka";
 import postgres from "@mqb/postgres";
@@ -11,7 +12,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { cdcInput, createDatabase, type Database, serverUrl } from "../../../sql/test/databases.ts";
 import { ALL, TABLE } from "../../../sql/test/sink-suite.ts";
 
-const registry = createRegistry([standard, debezium, http, kafka, postgres]);
+const registry = createRegistry([standard, debezium, expression, http, kafka, postgres]);
 const ROWS = "INSERT INTO t VALUES (1, 'a'), (2, 'b')";
 
 async function start(config: object) {
@@ -49,6 +50,37 @@ it("mirrors deletes through Kafka with apply_changes, and keeps the events in th
   const applied = await drain({ input: consume(topic), output: table(target, { apply_changes: true }) });
   expect(applied).toMatchObject({ outcome: "completed", accounting: { delivered: 3 } });
   expect(await target.query(ALL)).toEqual(["2|b"]);
+});
+
+it.each([
+  ["an existing table", ["CREATE TABLE t (id int, v text)"], {}, []],
+  ["a new table, behind a filter", [], { auto_create_table: true }, [{ filter: "v != 'hidden'" }]],
+])("keeps the equal rows of a table without a key in %s, although events repeat", async (_, ddl, options, steps) => {
+  await using dir = await TempDir.create();
+  const source = await createDatabase(
+    "postgres",
+    "CREATE TABLE t (id int, v text)",
+    "ALTER TABLE t REPLICA IDENTITY FULL",
+    "INSERT INTO t VALUES (1, 'a'), (1, 'a'), (1, 'a'), (2, 'b'), (2, 'b'), (4, 'hidden')",
+    "CREATE PUBLICATION p FOR TABLE t",
+  );
+  const target = await createDatabase("postgres", ...ddl);
+  const topic = newTopic();
+  const input = cdcInput(source, dir);
+  await drain({ input, output: { kafka: topic } });
+  const oneRow = (id: number) => `ctid = (SELECT min(ctid) FROM t WHERE id = ${id})`;
+  await source.query(`UPDATE t SET id = 3 WHERE ${oneRow(2)}`);
+  await source.query("UPDATE t SET v = 'shown' WHERE id = 4");
+  await drain({ input, output: { kafka: topic } });
+
+  // The topic gets this event twice, as after a crash between its write and its acknowledgment.
+  await source.query(`DELETE FROM t WHERE ${oneRow(1)}`);
+  await drain({ input, output: { fanout: [{ kafka: topic }, { kafka: topic }] } });
+
+  const output = table(target, { key: undefined, apply_changes: true, ...options });
+  const { error } = await drain({ input: { ...consume(topic), middlewares: steps }, output });
+  expect(error && describeError(error)).toBeUndefined();
+  expect(await target.query(ALL)).toEqual(["1|a", "1|a", "2|b", "3|b", "4|shown"]);
 });
 
 it.each([
@@ -107,6 +139,7 @@ describe("with three partitions", () => {
 
   it.each([
     ["a unique value that moves", BY_ROW, REUSED_VALUES, "either row may be the newer one"],
+    ["a truncate", BY_ROW, [ROWS, "TRUNCATE t"], "cannot apply the truncate event"],
     ["a key change", BY_ROW, [ROWS, "UPDATE t SET id = 3 WHERE id = 1"], "it changes the key"],
     ["an update of the record's key", { key: "v" }, [ROWS, "UPDATE t SET v = v || 'x'"], "other changes of its row"],
   ])("stops at %s in a divided topic", async (_, options, statements, reason) => {

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { errors as commonErrors, type MessageBatch } from "@mqb/sdk";
 import { type ChangeEvent, changeToApply } from "@mqb/sdk/tables";
 import type { Bound, ColumnInfo, Encoder, KeyedTable, TableInfo } from "../../contract.ts";
@@ -19,6 +20,8 @@ export interface Write {
   readonly keyText: string;
   /** Identifies the stored row if its key may have changed. */
   readonly previous: Row | undefined;
+  /** For an update in a table without a key: the values of the one row that it replaces. */
+  readonly replaced?: Row;
   /** Unchanged columns are omitted, so the row must already exist. */
   readonly isPartial: boolean;
   /** See `ChangeEvent.requiresRow`. */
@@ -36,13 +39,15 @@ export type Change = (
   | Write
   | { readonly type: "delete"; readonly key: Row }
   /** Deletes one row with exactly these values from a table without a key. */
-  | { readonly type: "remove"; readonly row: Row }
+  | { readonly type: "remove"; readonly row: Row; readonly requiresRow: boolean }
   | { readonly type: "truncate" }
 ) & {
   /** See `ManagedTable.isInStep`. */
   isInStep?: boolean;
-  /** Identifies the event in the journal; absent if it has no log position. */
+  /** Identifies the event in the journal; absent if it has no log position and is harmless to repeat. */
   readonly digest?: string;
+  /** Another event with the same order may have this digest too. */
+  readonly mayShareDigest?: boolean;
   /** The event's `order`, if the journal is used. */
   readonly order?: string | undefined;
 };
@@ -96,12 +101,18 @@ export class ChangeReader {
     else change = await this.readWrite(batch, index, event, verifySchema);
     change.isInStep = this.setup.managed?.isInStep(event?.table, event?.position) === true;
     if (!event || !this.setup.usesJournal) return change;
-    if (event.position === undefined) return { ...change, order: event.order };
+
+    // A snapshot row has no position. Without a key it would be added again, and only its message id tells it from an equal row.
+    const isAppended = change.type === "write" && change.key.size === 0 && event.order !== undefined;
+    const position = event.position ?? (isAppended ? `${event.order} ${batch.at(index).id}` : undefined);
+    if (position === undefined) return { ...change, order: event.order };
 
     // An event counts as new if it is replayed through another transform or into a table with more columns.
-    const identity = `${event.table}\0${event.position}\0${change.type === "write" ? change.row.size : 0}\0`;
+    const identity = `${event.table}\0${position}\0${change.type === "write" ? change.row.size : 0}\0`;
     const digest = hash("sha256", Buffer.concat([Buffer.from(identity), batch.payload(index)]), "buffer");
-    return { ...change, digest: digest.toString("base64", 0, 12), order: event.order };
+    // If the transport has no stable ids, equal envelopes of Debezium get equal positions.
+    const mayShareDigest = event.position !== undefined && batch.metadata(index).has("debezium.source");
+    return { ...change, digest: digest.toString("base64", 0, 12), mayShareDigest, order: event.order };
   }
 
   /** Warns if several source tables share the target, and then rejects a truncate. */
@@ -118,11 +129,12 @@ export class ChangeReader {
   private async readKeyless(
     batch: MessageBatch,
     index: number,
-    { operation, key }: ChangeEvent,
+    { operation, key, previousKey, isRowKey }: ChangeEvent,
     verifySchema: () => Promise<void>,
   ): Promise<Change> {
+    const rowKey = isRowKey ? key : undefined;
     // Every such event would fail, so this must not drop them one by one.
-    if (operation === "update" || (operation === "delete" && key !== undefined))
+    if (rowKey === undefined && (operation === "update" || (operation === "delete" && key !== undefined)))
       throw errors.ENVIRONMENT({
         target: this.setup.info.sql,
         reason: `it has no primary key, so ${operation} events cannot be applied; add one, set key, or set apply_changes: false to append them`,
@@ -130,7 +142,19 @@ export class ChangeReader {
     const write = await this.readWrite(batch, index, undefined, verifySchema);
     if (write.row.size === 0)
       throw commonErrors.REJECTED({ target: this.setup.info.sql, reason: "no field of the payload has a column" });
-    return operation === "delete" ? { type: "remove", row: write.row } : write;
+    if (operation === "delete") return { type: "remove", row: write.row, requiresRow: rowKey !== undefined };
+    if (operation === "insert" || rowKey === undefined) return write;
+
+    // The old values describe the stored row only if the route has treated the event's keys like its payload.
+    const read = (json: string) =>
+      this.encode(this.payloads, this.payloads.read(batch, index, true, Buffer.from(json)));
+    if (!isDeepStrictEqual(read(rowKey), write.row))
+      throw errors.CHANGE({
+        operation,
+        reason: `${this.setup.info.sql} has no primary key, and a step changes the row but not the old values that identify it`,
+        hint: "add a primary key to both tables, or change the rows only with edit or transform",
+      });
+    return { ...write, replaced: read(previousKey ?? rowKey) };
   }
 
   private async readWrite(

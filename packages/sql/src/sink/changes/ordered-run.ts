@@ -8,8 +8,8 @@ const STORABLE_ORDER = /^[\da-f-]{1,100}$/;
  * crash, the route that fills a topic appends the events that it had not acknowledged a second time.
  *
  * No event in the run was followed by an older one, so skipping it cannot leave an older value in the table. An event that
- * is older than the run's last one, or that has no order, therefore ends the run. A snapshot row has no digest, so it is
- * never skipped, but it continues the run.
+ * is older than the run's last one, or that has no order, therefore ends the run. An event without a digest, such as
+ * a snapshot row of a table with a key, is never skipped, but it continues the run.
  */
 export class OrderedRun {
   private readonly capacity: number;
@@ -33,11 +33,10 @@ export class OrderedRun {
       if (order === undefined) return [...remaining, ...changes.slice(index)];
 
       const isKnown = digest !== undefined && (this.digests.has(digest) || added.has(digest));
-      // The parts into which a step splits one event have the same order, and may be equal. So the last event counts as
-      // repeated only if it follows other repeats.
-      isRepeating = isKnown && (order < last || isRepeating);
+      // If two events can have one digest, the last event counts as repeated only if it follows other repeats.
+      isRepeating = isKnown && (!change.mayShareDigest || order < last || isRepeating);
       if (isRepeating) continue;
-      if (order < last) return [...remaining, ...changes.slice(index)];
+      if (!continues(change, last)) return [...remaining, ...changes.slice(index)];
 
       remaining.push(change);
       if (digest !== undefined) added.add(digest);
@@ -49,9 +48,9 @@ export class OrderedRun {
   /** Returns the order with which the run would end after `changes`, or `undefined` if they do not continue it. */
   endAfter(changes: readonly Change[]): string | undefined {
     let { last } = this;
-    for (const { order } of changes) {
-      if (order === undefined || order < last) return undefined;
-      last = order;
+    for (const change of changes) {
+      if (change.order === undefined || !continues(change, last)) return undefined;
+      last = change.order;
     }
     return STORABLE_ORDER.test(last) ? last : undefined;
   }
@@ -70,4 +69,9 @@ export class OrderedRun {
       this.digests.delete(oldest);
     }
   }
+}
+
+/** A truncate that is applied again removes the rows that share its order, so their repeats must not be skipped. */
+function continues({ type, order = "" }: Change, last: string): boolean {
+  return type === "truncate" ? order > last : order >= last;
 }

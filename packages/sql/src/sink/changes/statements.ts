@@ -41,7 +41,9 @@ export class ChangeStatements {
       else {
         // TRUNCATE would commit the transaction in MySQL, and needs another privilege in PostgreSQL.
         if (change.type === "truncate") await this.delete(["1 = 1"]);
-        else await (change.type === "remove" ? this.remove(change.row, change.isInStep) : this.update(change));
+        else if (change.type === "remove") await this.remove(change.row, change);
+        else if (change.replaced) await this.replace(change.replaced, change.row);
+        else await this.update(change);
         next++;
       }
     }
@@ -65,7 +67,7 @@ export class ChangeStatements {
   }
 
   private isUpsert(change: Change): change is Write & { readonly isPartial: false } {
-    if (change.type !== "write" || change.isPartial || change.previous !== undefined) return false;
+    if (change.type !== "write" || change.isPartial || change.previous || change.replaced) return false;
     return !this.info.rejectsUpserts || change.key.size === 0;
   }
 
@@ -143,13 +145,33 @@ export class ChangeStatements {
     return ["(", ...join([this.matches(key), ...exact], " AND "), ")"];
   }
 
-  private async remove(row: Row, isInStep = false): Promise<void> {
+  private async remove(row: Row, { isInStep = false, requiresRow = false }): Promise<void> {
+    if (await this.deleteOne(row)) return;
+    if (isInStep) this.onDivergence?.("an update or delete matched no row of the target");
+    else if (requiresRow) throw this.oldRowMissing("delete");
+  }
+
+  private async replace(oldRow: Row, row: Row): Promise<void> {
+    if (!(await this.deleteOne(oldRow))) throw this.oldRowMissing("update");
+    await this.transaction.upsert([...row.keys()], [[...row.values()]]);
+  }
+
+  /** The row may be stored with other values, and would then stay in the table permanently. */
+  private oldRowMissing(operation: string): Error {
+    return errors.CHANGE({
+      operation,
+      reason: `${this.info.sql} has no primary key, and no row with the old values`,
+      hint: "copy the existing rows with consume: capture_all and without steps whose result varies, or add a primary key to both tables",
+    });
+  }
+
+  /** Deletes one row with exactly these values. Returns whether there was one. */
+  private async deleteOne(row: Row): Promise<boolean> {
     const { quote, identical, firstRow } = this.table;
     const conditions = Array.from(row, ([column, value]) =>
       value === null ? [`${quote(column.name)} IS NULL`] : identical(column, value),
     );
-    const deleted = await this.delete(firstRow(join(conditions, " AND ")));
-    if (deleted === 0 && isInStep) this.onDivergence?.("an update or delete matched no row of the target");
+    return (await this.delete(firstRow(join(conditions, " AND ")))) > 0;
   }
 
   /** Updates in place, which preserves unchanged and target-only columns and lets foreign keys cascade. */

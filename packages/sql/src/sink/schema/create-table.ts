@@ -135,10 +135,11 @@ export class TableCreator {
   }
 }
 
-/** Returns `undefined` for a malformed event, which fails when it is written. */
+/** Returns `undefined` for a key that is the whole row, because rows can be equal, and for a malformed event, which fails later. */
 function keyOf(batch: MessageBatch, index: number): string | undefined {
   try {
-    return readChangeEvent(batch.metadata(index))?.key;
+    const event = readChangeEvent(batch.metadata(index));
+    return event?.isRowKey ? undefined : event?.key;
   } catch {
     return undefined;
   }
