@@ -7,7 +7,7 @@ import type { Api } from "./api.ts";
 import { at, tryParse } from "./json.ts";
 import { ResultReader } from "./result.ts";
 
-type Request = readonly [method: string, path: string, json: object];
+type Request = readonly [method: string, path: string, json?: object];
 
 interface Requests {
   /** Creates the index, in which only `at` can be searched. */
@@ -18,6 +18,7 @@ interface Requests {
 }
 
 const INDEX = "mqb_journal";
+const CONFLICT = 409;
 const DAY_MS = 86_400_000;
 const RETENTION_MS = 7 * DAY_MS;
 
@@ -33,6 +34,12 @@ const REQUESTS: Partial<Record<string, Requests>> = {
     expire: (before) => ["POST", `/indexes/${INDEX}/documents/delete`, { filter: `at < ${before}` }],
     get: (id) => `/indexes/${INDEX}/documents/${id}`,
     put: (id, entry) => ["POST", `/indexes/${INDEX}/documents?primaryKey=id`, [{ id, ...entry }]],
+  },
+  typesense: {
+    create: ["POST", "/collections", { name: INDEX, fields: [{ name: "at", type: "int64" }] }],
+    expire: (before) => ["DELETE", `/collections/${INDEX}/documents?filter_by=${encodeURIComponent(`at:<${before}`)}`],
+    get: (id) => `/collections/${INDEX}/documents/${id}`,
+    put: (id, entry) => ["POST", `/collections/${INDEX}/documents?action=upsert`, { id, ...entry }],
   },
 };
 
@@ -92,10 +99,12 @@ export class Journal {
     }
   }
 
-  private async send([method, path, json]: Request, signal: AbortSignal): Promise<void> {
-    const headers = { "content-type": "application/json" };
-    const response = await this.context.client.request({ method, path, headers, body: JSON.stringify(json), signal });
-    if (response.body.includes("resource_already_exists_exception")) return;
+  private async send(request: Request, signal: AbortSignal): Promise<void> {
+    const [method, path, json] = request;
+    const content = json && { headers: { "content-type": "application/json" }, body: JSON.stringify(json) };
+    const response = await this.context.client.request({ method, path, ...content, signal });
+    const exists = response.status === CONFLICT || response.body.includes("resource_already_exists_exception");
+    if (exists && request === this.requests.create) return;
     // Like a truncate, each request has one result, which may be a task.
     await new ResultReader("truncate", this.context).read(response, 1, signal);
   }

@@ -2,7 +2,7 @@ import { Message, type OpenContext } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import { httpStub, type StubResponse } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { change, input, output, readAll } from "./support.ts";
+import { change, input, output, readAll, SWAP } from "./support.ts";
 
 const KEY = '{"id":1,"tenant":"eu"}';
 
@@ -200,6 +200,34 @@ it("typesense keeps a column id that is only a part of the key", async () => {
     'POST /collections/c/documents/import?action=upsert {"id":"1_eu","tenant":"eu","_mqb_id":1}',
     "DELETE /collections/c/documents?filter_by=id:[`1_eu`]",
   ]);
+});
+
+it("typesense keeps the omitted columns of rows that swap their keys, also when that is redelivered", async () => {
+  const stored = new Map<string, { body?: string }>();
+  const respond = (path: string, text: string): StubResponse | undefined => {
+    if (path === "/collections")
+      return { status: 409, json: { message: "A collection with that name already exists." } };
+    const [, collection, id] = /^\/collections\/(\w+)\/documents(?:\/(\w+))?/.exec(path) ?? [];
+    const deleted = /filter_by=id:\[`(\w+)`]/.exec(decodeURIComponent(path));
+    if (deleted) stored.delete(`${collection}/${deleted[1]}`);
+    if (path.includes("action=upsert")) stored.set(`${collection}/${JSON.parse(text).id}`, JSON.parse(text));
+    else if (id)
+      return { status: stored.has(`${collection}/${id}`) ? 200 : 404, json: stored.get(`${collection}/${id}`) };
+    return undefined;
+  };
+  const { send } = await open("typesense", { collection: "c" }, respond);
+  for (const row of SWAP.rows) await send(row);
+
+  for (let delivery = 0; delivery < 2; delivery++) {
+    expect(await send(...SWAP.events)).toEqual(["accepted", "accepted", "accepted"]);
+    expect(["c/1", "c/2", "c/9"].map((id) => stored.get(id)?.body)).toEqual(["long 2", "long 1", undefined]);
+  }
+});
+
+it("rejects a row whose only key is the whole row, because equal rows would share a document", async () => {
+  const { send, sent } = await open("elasticsearch", { index: "a" });
+  const row = () => change("insert", { v: "a" }, { key: '{"v":"a"}', isRowKey: true });
+  expect([await send(row(), row()), sent()]).toEqual([["permanent", "permanent"], []]);
 });
 
 it("qdrant derives a UUID for a point without an id", async () => {
