@@ -30,6 +30,9 @@ export const CHANGE_CONTROL_KEYS: readonly ControlKey[] = [
   { key: CHANGE_METADATA.previousKey, effect: "removes the row with that key", hostileValue: '{"id":2}' },
   { key: CHANGE_METADATA.unchanged, effect: "keeps the stored values of fields", hostileValue: '["payload"]' },
   { key: CHANGE_METADATA.position, effect: "skips a change that was already applied", hostileValue: "0" },
+  { key: CHANGE_METADATA.isRowKey, effect: "selects the row by all of its values", hostileValue: "true" },
+  { key: CHANGE_METADATA.requiresRow, effect: "fails an update whose row is missing", hostileValue: "true" },
+  { key: CHANGE_METADATA.ordering, effect: "fails an update, delete or truncate", hostileValue: "none" },
 ].map((control) => ({ ...control, enabledBy: ENABLED_BY }));
 
 /**
