@@ -11,6 +11,7 @@ import {
 import { compileBatchFields, FieldKind, formatPath, isJsonObject, type JsonValue, parseJson } from "@mqb/json";
 import { CHANGE_METADATA } from "./change-event.ts";
 import { fieldErrors } from "./errors.ts";
+import { routeKey } from "./route-key.ts";
 import { parseTemplate } from "./template/token.ts";
 
 /** The messages from which the names of existing fields are collected. */
@@ -23,6 +24,8 @@ const MIN_TYPO_LENGTH = 4;
 /** Senders choose names, so only plain ones are quoted. */
 const PLAIN_NAME = /^[^\p{C}"]{1,100}$/u;
 const WATCH = sessionKey<FieldWatch>("field watch");
+/** By the path of their component. */
+const MIRROR_WATCHES = routeKey("@mqb/sdk field watches of a mirror", () => new Map<string, FieldWatch>());
 
 /** The fields and metadata keys that a template reads. */
 export function templateReferences(template: string): FieldReference[] {
@@ -55,6 +58,8 @@ export class FieldWatch {
   private readonly fields = new Set<string>();
   private readonly keys = new Set<string>();
   private unseen: readonly FieldReference[];
+  /** The top-level fields of each table of a mirror at its start. Set only with `OpenContext.columnChecks`. */
+  private mirroredFields: ReadonlyMap<string | undefined, readonly string[]> | undefined;
   private count = 0;
   private hasWarned = false;
   /** Fails the batches that were already in flight too. */
@@ -63,12 +68,33 @@ export class FieldWatch {
   /** @param subject The component in a sentence, such as `the filter`. */
   static of(subject: string, references: readonly FieldReference[], context: OpenContext): FieldWatch {
     const watch = context.session.ensure(WATCH, () => new FieldWatch(subject, references, context));
-    const { changes, isPipe, rereadsRows } = context.routeInput ?? {};
+    const { changes, isPipe, mirrors, rereadsRows } = context.routeInput ?? {};
     // A change stream and a followed folder can gain columns, and the header of a pipe may not have arrived.
     const hasFixedColumns = !changes && !isPipe && (context.draining || rereadsRows);
-    if (hasFixedColumns && references.length > 0)
-      context.columnChecks?.add(async () => watch.checkColumns(await context.describeInput()));
+    // A mirror begins with the tables as they are now, and replaces each of them long before the route ends.
+    if (references.length === 0 || !(hasFixedColumns || mirrors)) return watch;
+
+    context.columnChecks?.add(async () => {
+      const tables = await context.describeInput();
+      if (mirrors) {
+        watch.mirroredFields = new Map(tables.map((table) => [table.name, fieldsOf(table)]));
+        MIRROR_WATCHES.of(context).set(context.path, watch);
+      }
+      return watch.checkColumns(tables);
+    });
     return watch;
+  }
+
+  /**
+   * Call it before a mirror replaces rows that it has not written, once the steps have seen every row of the source table.
+   * @param table The source table, as in `mqb.change.table`.
+   * @throws A `config` error, only with `OpenContext.columnChecks`, if no row had a field that this table should have.
+   */
+  static checkTable(table: string, context: Pick<OpenContext, "local" | "route">): void {
+    for (const watch of MIRROR_WATCHES.of(context).values()) {
+      const error = watch.errorFor(watch.unseen.filter((reference) => watch.isExpectedIn(table, reference)));
+      if (error) throw error;
+    }
   }
 
   private constructor(subject: string, references: readonly FieldReference[], context: OpenContext) {
@@ -101,7 +127,7 @@ export class FieldWatch {
 
   private checkColumns(tables: readonly TableDescription[]): MqbError | undefined {
     if (tables.length === 0 || !tables.every(listsAllFields)) return undefined;
-    const names = tables.flatMap(({ columns, fields }) => fields ?? columns.map(({ name }) => name));
+    const names = tables.flatMap(fieldsOf);
     const isAbsent = ([first]: FieldReference["paths"][number]): boolean =>
       typeof first === "string" && !names.includes(first);
     const absent = this.unseen.filter(
@@ -111,6 +137,18 @@ export class FieldWatch {
     for (const name of names) addName(this.fields, name);
     const problem = `${this.naming(absent)}, which the source does not have; fields: ${list(this.fields)}`;
     return fieldErrors.UNKNOWN({ problem });
+  }
+
+  /** A column that any table lists exists, and a path into the column of another table may occur when that is read. */
+  private isExpectedIn(table: string, reference: FieldReference): boolean {
+    if (reference.isOptional) return false;
+
+    const ownFields = this.mirroredFields?.get(table) ?? [];
+    const allFields = [...(this.mirroredFields?.values() ?? [])].flat();
+    return !reference.paths.some(
+      ([first, ...nested]) =>
+        typeof first === "string" && allFields.includes(first) && (nested.length === 0 || !ownFields.includes(first)),
+    );
   }
 
   private isRequired(reference: FieldReference): boolean {
@@ -123,7 +161,7 @@ export class FieldWatch {
     const { log, fieldChecks } = this.context;
     this.hasWarned = true;
     log.warn(problem);
-    if (!fieldChecks) this.unseen = [];
+    if (!fieldChecks && !this.mirroredFields) this.unseen = [];
   }
 
   private errorFor(references: readonly FieldReference[]): MqbError | undefined {
@@ -186,6 +224,10 @@ export class FieldWatch {
       return ` (write $root["${name}"] in a filter, or ["${name}"] in edit, for a name with a dot)`;
     return field === undefined ? "" : ` (did you mean ${path ? "" : "the field "}"${field}"?)`;
   }
+}
+
+function fieldsOf({ columns, fields }: TableDescription): readonly string[] {
+  return fields ?? columns.map(({ name }) => name);
 }
 
 function occursIn(batch: MessageBatch, { paths, key }: FieldReference): boolean {

@@ -38,6 +38,8 @@ export interface CopyPlan {
   readonly previous?: PreviousRows | undefined;
   /** The table's rows are not the mirror's, so the copy must have all of their keys. */
   readonly keepsKeys?: boolean;
+  /** The copy replaces rows that are no earlier copy of this source, so it could not restore them. */
+  readonly replacesOtherRows?: boolean;
   /** The table does not exist yet. */
   readonly isMissing?: boolean;
   /** Stored with the rows. */
@@ -89,7 +91,7 @@ export async function planCopy(request: CopyRequest, eventKey: readonly string[]
     throw refusal(request, "it already has rows, and no key to compare them by", OVERWRITE_HINT);
   const needsPrevious = keepsKeys || (hasRows && key.length > 0 && kept.length > 0);
   const previous = needsPrevious ? new PreviousRows(info, key, kept, ddl.dialect.quote) : undefined;
-  return { mode: "replace", definition, key, previous, keepsKeys, record };
+  return { mode: "replace", definition, key, previous, keepsKeys, replacesOtherRows: hasRows && !isOwn, record };
 }
 
 /** Throws those errors of `planCopy` that depend only on the definitions of the two tables and on the user. */

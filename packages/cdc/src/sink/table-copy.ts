@@ -9,7 +9,7 @@ import {
   type Publisher,
 } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
-import { Coverage } from "@mqb/sdk/unstable";
+import { Coverage, FieldWatch } from "@mqb/sdk/unstable";
 import {
   beginLoad,
   changeMetadata,
@@ -78,8 +78,9 @@ export class TableCopy {
   }
 
   async commit(): Promise<void> {
-    const { context, database, table } = this.setup;
+    const { context, database, source, table } = this.setup;
     if (!this.plan && this.isExpected) await this.start(undefined);
+    if (this.plan?.replacesOtherRows) FieldWatch.checkTable(source.table, context);
     if (this.load) await this.load.commit(context.signal);
     else if (this.plan) await this.finish(database);
     else await this.markKnown();
