@@ -27,7 +27,7 @@ it("the next connection stores an acked position even if no further row arrives"
   const read = async (after: string | undefined) =>
     slabOf(after === undefined ? [new Message('{"id":7}')] : []).unsafeSlab;
   const database = {
-    preparePages: async () => ({ kind: "int", read }),
+    preparePages: async () => ({ kind: "int", read, last: async () => "7" }),
     describe: async () => {},
     close: async () => {},
   };

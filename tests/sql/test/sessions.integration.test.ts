@@ -115,6 +115,54 @@ describe.each([
   });
 });
 
+describe.each([
+  ["postgres", "timestamptz"],
+  ["mariadb", "datetime(3)"],
+  ["sqlite", "text"],
+] as const)("a late row on %s", (server, timeType) => {
+  const unique = "PRIMARY KEY (id), UNIQUE (at)";
+  const now = Date.now();
+
+  it.each([
+    ["seconds", "bigint", "PRIMARY KEY (id)", "at,id", "1700000020", "1700000000"],
+    ["unique milliseconds", "bigint", unique, "at", "1700000000007", "1699999980123"],
+    ["unique nanoseconds and an id", "bigint", unique, "at,id", "1700000000000000003", "1700000000000000001"],
+    ["a primary key of milliseconds", "bigint", "PRIMARY KEY (at), UNIQUE (id)", "at", `${now}`, `${now - 5000}`],
+    ["a unique time and an id", timeType, unique, "at,id", LATER, NOON],
+  ])("is delivered once by a cursor on %s", async (_, type, keys, column, first, late) => {
+    await using dir = await TempDir.create();
+    const table = `CREATE TABLE t (id int NOT NULL, at ${type} NOT NULL, v text, ${keys})`;
+    const source = await createDatabase(server, table, `INSERT INTO t VALUES (1, ${first}, 'first')`);
+    const target = await createDatabase("sqlite", "CREATE TABLE t (id int PRIMARY KEY, at text, v text)");
+    const cursor = { cursor_column: column, cursor_id: "c", checkpoint_store: `file://${dir.file("position.json")}` };
+    const drain = async () => {
+      const { outcome, log } = await run({
+        input: { sqlx: { url: source.url, table: "t", ...cursor } },
+        output: { sqlx: { url: target.url, table: "t", columns: "auto", key: "id" } },
+      });
+      expect([outcome, log.at("warn")]).toEqual(["completed", []]);
+    };
+    await drain();
+
+    await target.query("UPDATE t SET v = 'not written again'");
+    await source.query(`INSERT INTO t VALUES (2, ${late}, 'late')`);
+    await drain();
+    expect(await target.query("SELECT v FROM t ORDER BY id")).toEqual(["not written again", "late"]);
+  });
+
+  it("causes a warning if a composite cursor cannot overlap", async () => {
+    const source = await createDatabase(
+      server,
+      `CREATE TABLE t (id int PRIMARY KEY, at ${timeType} NOT NULL, secs bigint NOT NULL, n int)`,
+      `INSERT INTO t VALUES (1, ${NOON}, 1700000000, 1)`,
+    );
+    for (const column of ["at,n", "secs,n"]) {
+      const drain = await cursorOn(source.url, { cursor_column: column });
+      expect((await drain()).log.at("warn")).toEqual([expect.stringContaining("before its transaction")]);
+    }
+  });
+});
+
 it.each(["postgres", "mariadb", "sqlite"] as const)(
   "warns of a cursor on Unix times of %s, but not on ids",
   async (server) => {

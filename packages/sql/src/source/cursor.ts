@@ -7,7 +7,7 @@ import {
   sessionKey,
   type SourceBacklog,
 } from "@mqb/sdk";
-import { type OpenPass, OverlappingCursor, parseTypedPosition, TiedCursor } from "@mqb/sdk/tables";
+import { type OpenPass, parseTypedPosition, TiedCursor } from "@mqb/sdk/tables";
 import { checkpointErrors, MAX_COUNTED, type SourcePartition, splitPosition } from "@mqb/sdk/unstable";
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
@@ -22,7 +22,7 @@ import { warnAboutCursor } from "./cursor-warnings.ts";
 import { Horizon, lagFences } from "./horizon.ts";
 import { isUnique, splitCursor } from "./keyset.ts";
 import { hasNulls, includingNulls } from "./null-rows.ts";
-import { needsOverlap } from "./overlap.ts";
+import { type Overlap, overlapOf, overlappingCursor } from "./overlap.ts";
 import { CursorValues, PageReader } from "./page-reader.ts";
 import { andWhere, checkWhere } from "./selection.ts";
 
@@ -74,28 +74,28 @@ async function openCursor(
   const isProvisional = (): boolean => horizon.isProvisional;
   const options = { pages, column, table: table.written, target, addPositions, warnings, offsets, isProvisional };
   let reader = new PageReader({ ...options, horizon: fences || context.endsAtBacklog ? horizon : undefined });
-  let overlaps: boolean | undefined;
+  let overlap: Overlap | false | undefined;
   const openPass: OpenPass = async (from, signal) => {
     await reader.close();
     const upTo = await horizon.latest(signal);
     if (upTo === undefined) return undefined;
     const range = { start: from && { ...from, position: untyped(from.position) }, upTo };
     // A sink that stores offsets would skip a late row as a replay.
-    const pass = (reader = new PageReader({ ...options, tieBreakers, range, offsets: overlaps ? undefined : offsets }));
+    const pass = (reader = new PageReader({ ...options, tieBreakers, range, offsets: overlap ? undefined : offsets }));
     return (max, reading) => pass.next(max, reading);
   };
   const tied = tieBreakers && new TiedCursor(openPass, context);
-  const overlapping = new OverlappingCursor(openPass, context);
+  let overlapping: Pick<CursorReader, "read"> | undefined;
   const { dialect: driver } = driverFor(config.url, context.service);
   const ordered: CursorReader = {
     intervalMs: config.polling_interval_ms ?? undefined,
     maxIntervalMs: config.max_polling_interval_ms ?? undefined,
     async read(from, max, signal) {
-      overlaps ??= await needsOverlap(context, table, pages, signal);
-      if (overlaps === undefined) return undefined;
+      overlap ??= await overlapOf(context, table, pages, signal);
+      if (overlap === undefined) return undefined;
 
       const after = from ?? tail;
-      const passes = overlaps ? overlapping : tied;
+      const passes = overlap ? (overlapping ??= overlappingCursor(overlap, openPass, context)) : tied;
       const value = after && untyped(splitPosition(after).value);
       const page = await (passes ? passes.read(after, max, signal) : reader.read(value, max, signal));
       return page && horizon.isProvisional ? { ...page, isProvisional: true } : page;
@@ -169,8 +169,13 @@ async function preparePages(
   if (info) await checkWhere(config, client, info);
   // Source positions require unique values, which the reader verifies.
   if (!info || addPositions) return { pages };
-  const { cursor, tieBreakers } = splitCursor(info, pages.columns ?? [source.cursor]);
-  if (isUnique(info, cursor)) return { pages };
+  const columns = pages.columns ?? [source.cursor];
+  const { cursor, tieBreakers } = splitCursor(info, columns);
+  // A unique first column has no ties to break, and only a single column can be read with an overlap.
+  if (isUnique(info, cursor))
+    return {
+      pages: cursor.length < columns.length ? await client.preparePages({ ...source, cursor: cursor.join() }) : pages,
+    };
   // SQLite allows NULL in a primary key.
   if (tieBreakers.length === 0 || (await hasNulls(context, info, tieBreakers))) return { pages, tieBreakers: [] };
   try {

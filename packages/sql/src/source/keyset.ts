@@ -73,7 +73,7 @@ export function splitCursor(info: TableInfo, columns: readonly string[]): { curs
   const [first = "", ...rest] = columns;
   // In `updated_at,id`, the next row can have the same time and a smaller id.
   const onlyFirstIncreases = rest.every(isRequired) && (kindOf(first) === "timestamp" || isUnique(info, rest));
-  const cursor = onlyFirstIncreases && !isUnique(info, [first]) ? [first] : [...columns];
+  const cursor = onlyFirstIncreases ? [first] : [...columns];
   const needsKey = !isUnique(info, columns) && primaryKey.every((name) => ORDERED_KINDS.has(kindOf(name)));
   const order = new Set([...columns, ...(needsKey ? primaryKey : [])]);
   return { cursor, tieBreakers: [...order].slice(cursor.length) };

@@ -1,47 +1,41 @@
-import { type ConnectorContext, sessionKey } from "@mqb/sdk";
-import { OverlappingCursor, outputUpserts } from "@mqb/sdk/tables";
+import { type ConnectorContext, type CursorReader, sessionKey } from "@mqb/sdk";
+import { type OpenPass, OverlappingCursor, outputUpserts } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 import type { PreparedPages, SqlDatabase } from "../contract.ts";
 import type { TableName } from "../table-name.ts";
-import { findColumn, isUnique } from "./keyset.ts";
+import { findColumn, positionValues } from "./keyset.ts";
+import { fractionDigitsOf, UnixTimeCursor } from "./unix-time.ts";
+
+type Context = ConnectorContext<SqlxConfig, SqlDatabase>;
 
 const WARNED = sessionKey("late time warning");
-/** Seconds, milliseconds, microseconds and nanoseconds. */
-const UNITS_PER_SECOND = [1, 1e3, 1e6, 1e9];
-/** September 2001. */
-const MIN_EPOCH_SECS = 1e9;
-const DAY_SECS = 86_400;
+
+/** How a cursor column stores its time. */
+export interface Overlap {
+  /** Set for a Unix time: 0 for seconds, 3 for milliseconds, and so on. */
+  readonly fractionDigits?: number;
+}
 
 /**
  * Whether a cursor reads with an overlap, which is the default for a time if the target upserts. Warns about a time that
  * gets none. Returns `undefined` while the table is empty and only its values can show whether they are times.
  */
-export async function needsOverlap(
-  context: ConnectorContext<SqlxConfig, SqlDatabase>,
+export async function overlapOf(
+  context: Context,
   table: TableName,
   pages: PreparedPages,
   signal: AbortSignal,
-): Promise<boolean | undefined> {
-  const { config, client, session, log, target, draining } = context;
+): Promise<Overlap | false | undefined> {
+  const { config, session, log, target, draining } = context;
   // A drain without a stored position has no later read that could miss a row.
   if (config.cursor_safety != null || (draining && config.cursor_id == null)) return false;
 
   const columns = pages.columns ?? [config.cursor_column!];
-  const info = await client.describe(table, signal);
-  const kind = findColumn(info?.columns ?? [], columns[0]!)?.neutral?.kind;
-  const isSingleText = pages.kind === "str" && columns.length === 1;
-  if (kind !== "timestamp" && pages.kind === "int") {
-    // An id can be as large as a Unix time, but it is unique.
-    if (!info || isUnique(info, columns) || !isUnixTime(await pages.last(signal), context.clock.now())) return false;
-  } else if (kind !== "timestamp") {
-    // SQLite has no type for times.
-    if (!isSingleText || (kind ?? "string") !== "string") return false;
-    const last = await pages.last(signal);
-    if (last === undefined) return undefined;
-    if (!OverlappingCursor.isTime(last)) return false;
-  }
+  const time = await leadingTime(context, table, pages, columns, signal);
+  if (!time) return time;
 
-  if (isSingleText && !context.positionLink?.isRequired && (await outputUpserts(context))) return true;
+  const canOverlap = columns.length === 1 && (pages.kind === "str" || time.fractionDigits !== undefined);
+  if (canOverlap && !context.positionLink?.isRequired && (await outputUpserts(context))) return time;
 
   if (!session.has(WARNED) && !context.readOnly)
     log.warn(
@@ -51,9 +45,39 @@ export async function needsOverlap(
   return false;
 }
 
-function isUnixTime(value: string | undefined, nowMs: number): boolean {
-  return UNITS_PER_SECOND.some((units) => {
-    const seconds = Number(value) / units;
-    return seconds >= MIN_EPOCH_SECS && seconds <= nowMs / 1000 + DAY_SECS;
-  });
+/** Returns the reader for a result of `overlapOf`. */
+export function overlappingCursor(
+  { fractionDigits }: Overlap,
+  openPass: OpenPass,
+  context: Context,
+): Pick<CursorReader, "read"> {
+  if (fractionDigits === undefined) return new OverlappingCursor(openPass, context);
+  return new UnixTimeCursor(fractionDigits, openPass, context);
+}
+
+/** Returns `false` if the first column is no time, and `undefined` if it has no value yet that could show it. */
+async function leadingTime(
+  { client, clock }: Context,
+  table: TableName,
+  pages: PreparedPages,
+  columns: readonly string[],
+  signal: AbortSignal,
+): Promise<Overlap | false | undefined> {
+  const info = await client.describe(table, signal);
+  const column = findColumn(info?.columns ?? [], columns[0]!);
+  // SQLite has no type for times.
+  const kind = column?.neutral?.kind ?? "string";
+  if (kind === "timestamp") return {};
+  if (pages.kind !== "int" && kind !== "string" && kind !== "integer") return false;
+
+  const last = await pages.last(signal);
+  if (last === undefined) return undefined;
+
+  const [value = ""] = positionValues(last, columns.length);
+  if (OverlappingCursor.isTime(value)) return {};
+  if (columns.length === 1 && pages.kind !== "int") return false;
+
+  const isKey = info?.primaryKey?.length === 1 && info.primaryKey[0] === column?.name;
+  const fractionDigits = fractionDigitsOf(value, clock.now(), isKey);
+  return fractionDigits !== undefined && { fractionDigits };
 }
