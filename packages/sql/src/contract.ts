@@ -224,6 +224,12 @@ export interface SchemaDialect {
   columnType(type: ColumnType, native: string | undefined, keyColumns: number): string;
   /** @param table The quoted name. */
   changeType(table: string, column: string, type: string): Promise<void>;
+  /**
+   * Returns the statement that makes other writers of a table wait for this transaction, but not its readers. Absent if a
+   * DELETE of all rows also removes those of the transactions that it has waited for.
+   * @param table The quoted name.
+   */
+  lockForWriting?(table: string): string;
   /** Runs ALTER TABLE, and throws a `retryable` error if it waits longer for its lock. Absent if open queries do not block it. */
   alterWithin?(sql: string, seconds: number): Promise<void>;
 }

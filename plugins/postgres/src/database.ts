@@ -85,6 +85,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
         const using = type === "jsonb" ? ` USING to_jsonb(${name})` : "";
         await alter(pool, `ALTER TABLE ${table} ALTER ${name} TYPE ${type}${using}`);
       },
+      lockForWriting: (table) => `LOCK TABLE ${table} IN SHARE ROW EXCLUSIVE MODE`,
       async alterWithin(sql, seconds) {
         await pool.transaction(async (client) => {
           await client.query(`SET LOCAL lock_timeout = '${seconds}s'`);

@@ -104,10 +104,10 @@ export class DatabaseLoad implements TableLoad {
     if ((await connection.traits(table))?.hidesRows)
       throw refusal("row-level security may keep the user from deleting its rows", "connect as a user with BYPASSRLS");
 
-    // In PostgreSQL, a DELETE that waits for another load would not see that load's rows.
+    // A DELETE that waits for another load might not see that load's rows.
     const rows = info.ownRows ?? info.sql;
-    if (connection.dialect === "postgres")
-      await connection.execute(`LOCK TABLE ${rows} IN SHARE ROW EXCLUSIVE MODE`, []);
+    const lock = (await connection.schemaDialect()).lockForWriting?.(rows);
+    if (lock !== undefined) await connection.execute(lock, []);
     await connection.execute(`DELETE FROM ${rows}`, []);
   }
 }
