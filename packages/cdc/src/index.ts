@@ -20,7 +20,7 @@ export type { ChangeFilter } from "./log-consumer.ts";
 export { MirrorConsumer, type MirrorSource } from "./mirror-consumer.ts";
 export { isRewritten, MirrorState, type MirrorTable, type TablePart } from "./mirror-state.ts";
 export { checkTargetNames, rejectSelfMirror, rejectSwitchedOver, type SessionLock } from "./mirror-target.ts";
-export type { PartialProgress } from "./phased-consumer.ts";
+export type { Overlap, PartialProgress } from "./phased-consumer.ts";
 export {
   labelOf,
   NULL_VALUE,

@@ -13,9 +13,17 @@ import { compareTables, type SourceTable, sourceTableName } from "@mqb/sql";
 import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { SnapshotConsumer, type SnapshotProgress, type SnapshotReader } from "./snapshot-consumer.ts";
 
+/** The changes that a snapshot includes although the stream delivers them too, because it was taken after the stream's start. */
+export interface Overlap {
+  /** The log position of the last snapshot. */
+  readonly end: string;
+  /** The tables before this one were read at the stream's start. */
+  readonly firstTable?: SourceTable | undefined;
+}
+
 /** An unfinished snapshot. `position` is the log position at which it began. */
-export type PartialProgress = SnapshotProgress & { readonly position: string };
-export type Progress = PartialProgress | { readonly done: true };
+export type PartialProgress = SnapshotProgress & { readonly position: string; readonly overlap?: Overlap | undefined };
+export type Progress = PartialProgress | { readonly done: true; readonly overlap?: Overlap | undefined };
 
 export const PROGRESS = sessionKey<Progress>("snapshot progress");
 
@@ -26,6 +34,8 @@ export interface PhasedOptions {
   readonly keyless?: readonly SourceTable[];
   /** Where an interrupted snapshot continues. A table without a single-column key is read from its start. */
   readonly from: SnapshotProgress | undefined;
+  /** Is stored with the progress, for the stream of a later run. */
+  readonly overlap?: Overlap | undefined;
   /** Opens the change stream, which then owns the resources. Absent if the input ends with the snapshot. */
   readonly openStream?: (() => Promise<Consumer>) | undefined;
 }
@@ -74,7 +84,7 @@ export class PhasedConsumer implements Consumer {
     const onProgress = (last: SnapshotProgress): Promise<void> => {
       // The rows of a load are not stored before its commit, so no later run may skip them.
       if (context.load && !setup.openStream) return Promise.resolve();
-      const progress = { position, ...last };
+      const progress = { position, ...last, overlap: setup.overlap };
       context.session.set(PROGRESS, progress);
       return this.writer.save(ChangeStep.hidesKeys(context) ? { ...progress, key: undefined } : progress);
     };
@@ -89,14 +99,14 @@ export class PhasedConsumer implements Consumer {
       return await this.snapshot.receive(max, signal);
     } catch (error) {
       if (!isEndOfInput(error)) throw error;
-      const { openStream, checkpoint, context, target } = this.setup;
+      const { openStream, overlap, checkpoint, context, target } = this.setup;
       if (!openStream) {
         await checkpoint?.clear();
         context.session.delete(PROGRESS);
         throw context.draining ? error : errors.FINISHED({ target: `the snapshot of ${target}` });
       }
-      context.session.set(PROGRESS, { done: true });
-      await checkpoint?.writeDocument("backfill", { done: true });
+      context.session.set(PROGRESS, { done: true, overlap });
+      await checkpoint?.writeDocument("backfill", { done: true, overlap });
       if (this.closed) throw error;
       await this.snapshot.close();
       this.stream = await openStream();

@@ -10,6 +10,7 @@ import type { ChangeFilter } from "./log-consumer.ts";
 import { MirrorConsumer } from "./mirror-consumer.ts";
 import { LogPartition } from "./partition.ts";
 import {
+  type Overlap,
   type PartialProgress,
   PhasedConsumer,
   type PhasedOptions,
@@ -115,12 +116,18 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
   }
 
   /** Whether the snapshot of `capture_all` is complete, or else where an interrupted snapshot continues. */
-  async snapshotProgress(): Promise<{ readonly isDone: boolean; readonly from?: PartialProgress | undefined }> {
+  async snapshotProgress(): Promise<{
+    readonly isDone: boolean;
+    readonly from?: PartialProgress | undefined;
+    readonly overlap?: Overlap | undefined;
+  }> {
     // A load needs all rows, wherever an earlier copy has stopped.
     if (this.consume === "snapshot" && this.context.load) return { isDone: false };
 
     const progress = this.context.session.get(PROGRESS) ?? (await this.checkpoint?.readDocument<Progress>("backfill"));
-    return progress && "done" in progress ? { isDone: true } : { isDone: false, from: progress };
+    return progress && "done" in progress
+      ? { isDone: true, overlap: progress.overlap }
+      : { isDone: false, from: progress };
   }
 
   /** The options for the ids and the metadata of changes. */

@@ -49,6 +49,12 @@ export const errors = defineErrors("MQB_POSTGRES", {
       `the replication slot "${p.slot}" of ${p.target} was dropped or lost in a failover; a new slot would skip the changes since then`,
     hint: "connect to a server that has the slot, or accept the gap: run mqb checkpoint reset if there is a checkpoint_store, empty the target, and restart with consume: capture_all",
   }),
+  REPEATED_KEY_CHANGE: errorRow<{ table: string }>({
+    kind: "config",
+    message: (p) =>
+      `an update of ${p.table} from before the end of its interrupted snapshot changes the key and omits large values, so the target could take them from another row`,
+    hint: "use consume: mirror, or drop the replication slot, run mqb checkpoint reset and empty the target; REPLICA IDENTITY FULL prevents this. If no target applies the changes, continue with consume: capture_new",
+  }),
   SLOT_INVALIDATED: errorRow<OfSlot>({
     kind: "permanent",
     message: (p) =>

@@ -133,6 +133,43 @@ describe("a snapshot under concurrent writes", () => {
   });
 });
 
+describe("a key change that omits a large value", () => {
+  /** Interrupts the snapshot within `large`, which follows `early`, and runs the statements before and after its end. */
+  async function streamAfter(during: string, after: string): Promise<Message[]> {
+    await using dir = await TempDir.create();
+    const withStore = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
+    for (const table of ["early", "large"])
+      await db.sql(`CREATE TABLE ${table} (id int PRIMARY KEY, body text);
+        ALTER TABLE ${table} ALTER body SET STORAGE EXTERNAL;
+        INSERT INTO ${table} SELECT n, repeat(n::text, 9000) FROM generate_series(1, 3) n;
+        ALTER PUBLICATION p ADD TABLE ${table}`);
+    const first = await openCapture(withStore);
+    await first.take(4, 1);
+    await first.close();
+
+    await db.sql(during);
+    const second = await openCapture(withStore, { draining: true });
+    await second.take(2);
+    // This stores the end of the snapshot. The change stays unacked, so the next run must know the overlap too.
+    await second.receive().catch(() => {});
+    await second.close();
+
+    await db.sql(after);
+    const third = await openCapture(withStore, { draining: true });
+    return await third.drain().finally(() => third.close());
+  }
+
+  it("fails if the resumed snapshot already has its result", async () => {
+    const swap = "UPDATE large SET id = 0 WHERE id = 2; UPDATE large SET id = 2 WHERE id = 3";
+    await expect(streamAfter(swap, "SELECT 1")).rejects.toThrow("an update of public.large from before the end");
+  });
+
+  it("is delivered for a table that was complete, and after the snapshot", async () => {
+    const changes = await streamAfter("UPDATE early SET id = 7 WHERE id = 2", "UPDATE large SET id = 8 WHERE id = 2");
+    expect(changes.map((change) => change.json())).toEqual([{ id: 7 }, { id: 8 }]);
+  });
+});
+
 it("repeats rows as changes if they changed during an interruption", async () => {
   await using dir = await TempDir.create();
   const withStore = config({ checkpoint_store: `file://${dir.file("cp.json")}` });

@@ -1,5 +1,8 @@
-import { type ChangeLog, DecodeError } from "@mqb/cdc";
+import { type ChangeLog, DecodeError, type Overlap } from "@mqb/cdc";
+import { compareTables, sourceTableName } from "@mqb/sql";
+import { errors } from "../../errors.ts";
 import { ValueForms } from "../../values/forms.ts";
+import { parseLsn } from "../server/lsn.ts";
 import { FieldReader, type Relation, type RelationMessage, readDescription, relationOf } from "./relation.ts";
 import { RowDecoder } from "./rows.ts";
 import type { Spool, Spools } from "./spool.ts";
@@ -48,6 +51,9 @@ export class Decoder {
   private readonly rows: RowDecoder;
   private readonly spools: Spools;
   private readonly relations = new Map<number, Relation>();
+  private readonly overlap: Overlap | undefined;
+  /** The position of the open transaction's commit. */
+  private commitLsn = 0n;
   private lastOid = -1;
   private last: Relation | undefined;
   private ordinal = 0;
@@ -64,7 +70,9 @@ export class Decoder {
     splitsKeyChange: boolean,
     types: ValueForms = new ValueForms(),
     isMirror = false,
+    overlap?: Overlap,
   ) {
+    this.overlap = overlap;
     this.isMirror = isMirror;
     this.types = types;
     this.log = log;
@@ -84,7 +92,7 @@ export class Decoder {
       case TRUNCATE:
         return void this.change(bytes, at, end);
       case BEGIN:
-        readBegin(new FieldReader(bytes, at + 1, end));
+        this.commitLsn = readBegin(new FieldReader(bytes, at + 1, end));
         if (this.log.isOpen) throw new DecodeError("nested transaction");
         this.log.begin();
         this.log.timeMs = timeAt(bytes, at + BEGIN_TIME);
@@ -126,6 +134,7 @@ export class Decoder {
   beginReplay(replay: Replay): void {
     if (!this.log.isOpen) this.log.begin();
     this.ordinal = replay.ordinal;
+    this.commitLsn = replay.lsn;
     this.log.release(replay.lsn);
   }
 
@@ -168,6 +177,7 @@ export class Decoder {
         return;
       case UPDATE:
         this.ordinal += this.rows.update(relation, bytes, at + 5, end, this.ordinal);
+        if (this.overlap && this.rows.isPartialMove(bytes, at + 5)) this.rejectRepeatedMove(relation, this.overlap);
         return;
       case DELETE:
         if (tuple !== 75 && tuple !== 79) throw new DecodeError("a delete without its row");
@@ -176,6 +186,12 @@ export class Decoder {
       default:
         throw new DecodeError(`a message of unknown type ${kind}`);
     }
+  }
+
+  /** The target takes the omitted values from the row with the old key. After a later snapshot, that may be another row. */
+  private rejectRepeatedMove(table: Relation, { end, firstTable }: Overlap): void {
+    const isRepeated = this.commitLsn <= parseLsn(end)! && (!firstTable || compareTables(table, firstTable) >= 0);
+    if (isRepeated) throw errors.REPEATED_KEY_CHANGE({ table: sourceTableName(table) });
   }
 
   private truncate(fields: FieldReader): void {
@@ -255,10 +271,12 @@ export function needsCatalog({ isFull, columns }: RelationMessage, types: ValueF
   return isFull || columns.some(({ type }) => !types.has(type));
 }
 
-function readBegin(fields: FieldReader): void {
-  fields.long();
+/** Returns the position of the transaction's commit. */
+function readBegin(fields: FieldReader): bigint {
+  const lsn = fields.long();
   fields.long();
   fields.int();
+  return lsn;
 }
 
 /** Returns the end position of the commit. */

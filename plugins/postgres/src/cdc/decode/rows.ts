@@ -76,6 +76,11 @@ export class RowDecoder {
     return 1;
   }
 
+  /** Whether the update that was just decoded from `at` changes the key and omits unchanged values. */
+  isPartialMove(bytes: Buffer, at: number): boolean {
+    return bytes[at] === OLD_KEY && this.omitsValues();
+  }
+
   private omitsValues(): boolean {
     return this.tuple.some((kind, k) => k % 3 === 0 && kind === UNCHANGED && this.old[k] !== PRESENT);
   }

@@ -1,4 +1,4 @@
-import { ACKED, type ChangeFilter, type StreamConsumer } from "@mqb/cdc";
+import { ACKED, type ChangeFilter, type Overlap, type StreamConsumer } from "@mqb/cdc";
 import { sessionKey } from "@mqb/sdk";
 import { checkpointErrors, logStart } from "@mqb/sdk/unstable";
 import { quoteIdentifier } from "@mqb/sql";
@@ -23,6 +23,7 @@ interface StreamOptions {
   /** A snapshot relies on the slot, so a missing one must not be created. */
   readonly requiresSlot: boolean;
   readonly skips?: ChangeFilter;
+  readonly overlap?: Overlap | undefined;
   /** Called for each Relation message of a mirror. Returns it, and any other relation that it changes. */
   readonly onRelation?: (relation: RelationMessage) => Promise<readonly RelationMessage[]>;
 }
@@ -30,7 +31,7 @@ interface StreamOptions {
 export async function openStream(
   resources: Resources,
   admin: pg.Client,
-  { requiresSlot, skips, onRelation }: StreamOptions,
+  { requiresSlot, skips, overlap, onRelation }: StreamOptions,
 ): Promise<StreamConsumer> {
   const { config, context, target, slot } = resources;
   const found = await existingSlot(admin, config, target);
@@ -53,6 +54,7 @@ export async function openStream(
     slot,
     publication: publicationsOf(config)[0],
     isMirror,
+    overlap,
     target,
     ...heartbeatOf(config.status_interval_ms, timeoutMs),
     splitsKeyChange: config.split_key_change === true,

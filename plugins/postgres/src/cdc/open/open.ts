@@ -1,11 +1,11 @@
-import { cdcErrors, consumeOf, type PartialProgress, rejectSwitchedOver } from "@mqb/cdc";
+import { cdcErrors, consumeOf, type Overlap, type PartialProgress, rejectSwitchedOver } from "@mqb/cdc";
 import { type Consumer, endOfInput, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
 import { type CdcConfig, mirrorsPublication } from "../config.ts";
 import { findPublication, findSlot, type PublishedTable } from "../server/catalog.ts";
-import { parseLsn } from "../server/lsn.ts";
+import { formatLsn, parseLsn } from "../server/lsn.ts";
 import { preparePublication, publicationWarnings } from "../server/publication.ts";
 import { findSelectedTables } from "../server/selected-tables.ts";
 import { checkServer, currentPosition, identifyServer, isStandby } from "../server/server.ts";
@@ -119,9 +119,9 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
   await resources.loadTypes(admin, tables);
   if (consume === "capture_new") return openStream(resources, admin, { requiresSlot: false });
   if (tables.length === 0) throw noTables(consume);
-  const { isDone, from } = await resources.snapshotProgress();
+  const { isDone, from, overlap } = await resources.snapshotProgress();
   if (consume === "snapshot") return readSnapshot(resources, admin, tables, from);
-  if (isDone) return openStream(resources, admin, { requiresSlot: false });
+  if (isDone) return openStream(resources, admin, { requiresSlot: false, overlap });
   return readThenStream(resources, admin, tables, from);
 }
 
@@ -161,13 +161,21 @@ async function readThenStream(
   const client = await beginSnapshot(resources, exported);
   // Never later than a streamed change, because a sink may keep the newest position of each row.
   const lsn = exported?.lsn ?? parseLsn(from?.position ?? found!.confirmed!)!;
+  const overlap = found && overlapOf(from, await currentPosition(admin));
   const consumer = resources.readTables({
     reader: snapshotReader(resources, client, tables, lsn),
     tables,
     from,
-    openStream: () => resources.withConnection((other) => openStream(resources, other, { requiresSlot: true })),
+    overlap,
+    openStream: () =>
+      resources.withConnection((other) => openStream(resources, other, { requiresSlot: true, overlap })),
   });
   return resources.firstStart.watchSnapshot(consumer);
+}
+
+function overlapOf(from: PartialProgress | undefined, end: bigint): Overlap {
+  const interrupted = from && { schema: from.schema, table: from.table };
+  return { end: formatLsn(end), firstTable: from?.overlap ? from.overlap.firstTable : interrupted };
 }
 
 /** `snapshot`: reads the current rows. */

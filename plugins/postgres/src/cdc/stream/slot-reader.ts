@@ -1,4 +1,4 @@
-import { DecodeError, type LogReader, type StreamHost } from "@mqb/cdc";
+import { DecodeError, type LogReader, type Overlap, type StreamHost } from "@mqb/cdc";
 import { type EndpointStatus, isMqbError, type OpenContext, sessionKey } from "@mqb/sdk";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
@@ -30,6 +30,7 @@ export interface SlotReaderSetup extends KeepAliveSetup, Pick<OpenContext, "log"
   readonly queryCatalog: (table: RelationMessage) => Promise<readonly RelationMessage[]>;
   readonly splitsKeyChange: boolean;
   readonly isMirror?: boolean;
+  readonly overlap?: Overlap | undefined;
   /** Drop the slot when the route ends with no unacked change. */
   readonly isTemporary: boolean;
 }
@@ -56,7 +57,14 @@ export class SlotReader implements LogReader {
         host.fail(errors.SPOOL({ folder: this.spools.folder, reason: (cause as Error).message }, { cause })),
       drained: () => this.decodeAvailable(),
     });
-    this.decoder = new Decoder(host.log, this.spools, setup.splitsKeyChange, setup.types, setup.isMirror);
+    this.decoder = new Decoder(
+      host.log,
+      this.spools,
+      setup.splitsKeyChange,
+      setup.types,
+      setup.isMirror,
+      setup.overlap,
+    );
   }
 
   get isResolving(): boolean {
