@@ -161,7 +161,7 @@ describe("a key change that omits a large value", () => {
 
   it("fails if the resumed snapshot already has its result", async () => {
     const swap = "UPDATE large SET id = 0 WHERE id = 2; UPDATE large SET id = 2 WHERE id = 3";
-    await expect(streamAfter(swap, "SELECT 1")).rejects.toThrow("an update of public.large from before the end");
+    await expect(streamAfter(swap, "SELECT 1")).rejects.toThrow("an update of public.large from before its resumed");
   });
 
   it("is delivered for a table that was complete, and after the snapshot", async () => {
