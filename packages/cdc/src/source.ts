@@ -127,7 +127,13 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
     const progress = this.context.session.get(PROGRESS) ?? (await this.checkpoint?.readDocument<Progress>("backfill"));
     return progress && "done" in progress
       ? { isDone: true, overlap: progress.overlap }
-      : { isDone: false, from: progress };
+      : { isDone: false, from: progress ?? undefined };
+  }
+
+  /** Makes the next start of `capture_all` read all rows again. The stream keeps its position. */
+  async resetSnapshot(): Promise<void> {
+    this.context.session.delete(PROGRESS);
+    await this.checkpoint?.writeDocument("backfill", null);
   }
 
   /** The options for the ids and the metadata of changes. */

@@ -52,7 +52,7 @@ export const errors = defineErrors("MQB_POSTGRES", {
   REPEATED_KEY_CHANGE: errorRow<{ table: string }>({
     kind: "config",
     message: (p) =>
-      `an update of ${p.table} from before its resumed or repeated snapshot changes the key and omits large values, so the target could take them from another row`,
+      `before a resumed or repeated snapshot, a key of ${p.table} passed to another row, and the update omits large values, so the target could take them from the wrong row`,
     hint: "use consume: mirror, or drop the replication slot, run mqb checkpoint reset and empty the target; REPLICA IDENTITY FULL prevents this. If no target applies the changes, continue with consume: capture_new",
   }),
   SLOT_INVALIDATED: errorRow<OfSlot>({

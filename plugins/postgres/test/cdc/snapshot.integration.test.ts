@@ -135,7 +135,7 @@ describe("a snapshot under concurrent writes", () => {
 
 describe("a key change that omits a large value", () => {
   /** Interrupts the snapshot within `large`, which follows `early`, and runs the statements before and after its end. */
-  async function streamAfter(during: string, after: string): Promise<Message[]> {
+  async function streamAfter(during: string, after: string, read: (next: Capture) => Promise<Message[]>) {
     await using dir = await TempDir.create();
     const withStore = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
     for (const table of ["early", "large"])
@@ -151,22 +151,28 @@ describe("a key change that omits a large value", () => {
     const second = await openCapture(withStore, { draining: true });
     await second.take(2);
     // This stores the end of the snapshot. The change stays unacked, so the next run must know the overlap too.
-    await second.receive().catch(() => {});
+    const error = await second.receive().then(() => undefined, String);
     await second.close();
 
     await db.sql(after);
     const third = await openCapture(withStore, { draining: true });
-    return await third.drain().finally(() => third.close());
+    return { error, messages: await read(third).finally(() => third.close()) };
   }
 
-  it("fails if the resumed snapshot already has its result", async () => {
-    const swap = "UPDATE large SET id = 0 WHERE id = 2; UPDATE large SET id = 2 WHERE id = 3";
-    await expect(streamAfter(swap, "SELECT 1")).rejects.toThrow("an update of public.large from before its resumed");
+  it("fails if another row has taken the old key, and then reads all rows again", async () => {
+    const swap = "UPDATE large SET id = 7 WHERE id = 2; UPDATE large SET id = 2 WHERE id = 3";
+    const { error, messages } = await streamAfter(swap, "SELECT 1", (next) => next.take(6));
+    expect(error).toContain("a key of public.large passed to another row");
+    expect(messages.map(({ metadata }) => metadata.get("postgres.snapshot"))).toEqual(Array(6).fill("true"));
   });
 
-  it("is delivered for a table that was complete, and after the snapshot", async () => {
-    const changes = await streamAfter("UPDATE early SET id = 7 WHERE id = 2", "UPDATE large SET id = 8 WHERE id = 2");
-    expect(changes.map((change) => change.json())).toEqual([{ id: 7 }, { id: 8 }]);
+  it("is delivered if the key stays vacant, in a table that was complete, and after the snapshot", async () => {
+    const { messages } = await streamAfter(
+      "UPDATE early SET id = 7 WHERE id = 2; UPDATE early SET id = 2 WHERE id = 3; UPDATE large SET id = 9 WHERE id = 3",
+      "UPDATE large SET id = 3 WHERE id = 2",
+      (next) => next.drain(),
+    );
+    expect(messages.map((change) => change.json())).toEqual([{ id: 7 }, { id: 2 }, { id: 9 }, { id: 3 }]);
   });
 });
 

@@ -1,10 +1,8 @@
 import { type ChangeLog, DecodeError, type Overlap } from "@mqb/cdc";
-import { compareTables, sourceTableName } from "@mqb/sql";
-import { errors } from "../../errors.ts";
 import { ValueForms } from "../../values/forms.ts";
-import { parseLsn } from "../server/lsn.ts";
 import { FieldReader, type Relation, type RelationMessage, readDescription, relationOf } from "./relation.ts";
-import { RowDecoder } from "./rows.ts";
+import { RepeatedMoves } from "./repeated-moves.ts";
+import { OLD_KEY, RowDecoder } from "./rows.ts";
 import type { Spool, Spools } from "./spool.ts";
 
 /** The memory limit for an open transaction. The rest is spooled to a file until the commit. */
@@ -51,7 +49,7 @@ export class Decoder {
   private readonly rows: RowDecoder;
   private readonly spools: Spools;
   private readonly relations = new Map<number, Relation>();
-  private readonly overlap: Overlap | undefined;
+  private readonly moves: RepeatedMoves | undefined;
   /** The position of the open transaction's commit. */
   private commitLsn = 0n;
   private lastOid = -1;
@@ -72,7 +70,7 @@ export class Decoder {
     isMirror = false,
     overlap?: Overlap,
   ) {
-    this.overlap = overlap;
+    this.moves = overlap && new RepeatedMoves(overlap);
     this.isMirror = isMirror;
     this.types = types;
     this.log = log;
@@ -174,10 +172,11 @@ export class Decoder {
       case INSERT:
         if (tuple !== 78) throw new DecodeError("an insert without its row");
         this.ordinal += this.rows.insert(relation, bytes, at + 6, end, this.ordinal);
+        this.moves?.check(relation, this.commitLsn, this.rows, bytes, false);
         return;
       case UPDATE:
         this.ordinal += this.rows.update(relation, bytes, at + 5, end, this.ordinal);
-        if (this.overlap && this.rows.isPartialMove(bytes, at + 5)) this.rejectRepeatedMove(relation, this.overlap);
+        if (tuple === OLD_KEY) this.moves?.check(relation, this.commitLsn, this.rows, bytes, true);
         return;
       case DELETE:
         if (tuple !== 75 && tuple !== 79) throw new DecodeError("a delete without its row");
@@ -186,12 +185,6 @@ export class Decoder {
       default:
         throw new DecodeError(`a message of unknown type ${kind}`);
     }
-  }
-
-  /** The target takes the omitted values from the row with the old key. After a later snapshot, that may be another row. */
-  private rejectRepeatedMove(table: Relation, { end, firstTable }: Overlap): void {
-    const isRepeated = this.commitLsn <= parseLsn(end)! && (!firstTable || compareTables(table, firstTable) >= 0);
-    if (isRepeated) throw errors.REPEATED_KEY_CHANGE({ table: sourceTableName(table) });
   }
 
   private truncate(fields: FieldReader): void {

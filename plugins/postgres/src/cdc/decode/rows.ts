@@ -14,7 +14,7 @@ import { MAX_EXPANSION, MAX_OVERHEAD, writeValue } from "../../values/write.ts";
 import type { Column, Relation } from "./relation.ts";
 
 /** The types of an update's tuples. */
-const OLD_KEY = 75; // K
+export const OLD_KEY = 75; // K
 const OLD_ROW = 79; // O
 const NEW_ROW = 78; // N
 
@@ -76,12 +76,15 @@ export class RowDecoder {
     return 1;
   }
 
-  /** Whether the update that was just decoded from `at` changes the key and omits unchanged values. */
-  isPartialMove(bytes: Buffer, at: number): boolean {
-    return bytes[at] === OLD_KEY && this.omitsValues();
+  /** A key of the last change, only for comparisons. */
+  keyText({ columns }: Relation, bytes: Buffer, version: "old" | "new"): string {
+    const tuple = version === "old" ? this.old : this.tuple;
+    const valueAt = (i: number): string => `\0${bytes.toString("latin1", tuple[3 * i + 1], tuple[3 * i + 2])}`;
+    return columns.map(({ isKey }, i) => (isKey ? valueAt(i) : "")).join("");
   }
 
-  private omitsValues(): boolean {
+  /** Whether the last update, which must have an old tuple, omits unchanged values. */
+  omitsValues(): boolean {
     return this.tuple.some((kind, k) => k % 3 === 0 && kind === UNCHANGED && this.old[k] !== PRESENT);
   }
 

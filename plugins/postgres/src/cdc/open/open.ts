@@ -1,5 +1,5 @@
 import { cdcErrors, consumeOf, type Overlap, type PartialProgress, rejectSwitchedOver } from "@mqb/cdc";
-import { type Consumer, endOfInput, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
+import { codeOf, type Consumer, endOfInput, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
@@ -121,7 +121,7 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
   if (tables.length === 0) throw noTables(consume);
   const { isDone, from, overlap } = await resources.snapshotProgress();
   if (consume === "snapshot") return readSnapshot(resources, admin, tables, from);
-  if (isDone) return openStream(resources, admin, { requiresSlot: false, overlap });
+  if (isDone) return openStreamAfter(resources, admin, false, overlap);
   return readThenStream(resources, admin, tables, from);
 }
 
@@ -167,10 +167,29 @@ async function readThenStream(
     tables,
     from,
     overlap,
-    openStream: () =>
-      resources.withConnection((other) => openStream(resources, other, { requiresSlot: true, overlap })),
+    openStream: () => resources.withConnection((other) => openStreamAfter(resources, other, true, overlap)),
   });
   return resources.firstStart.watchSnapshot(consumer);
+}
+
+/** Opens the stream that follows a snapshot. */
+async function openStreamAfter(
+  resources: Resources,
+  admin: pg.Client,
+  requiresSlot: boolean,
+  overlap: Overlap | undefined,
+): Promise<Consumer> {
+  const stream = await openStream(resources, admin, { requiresSlot, overlap });
+  if (!overlap) return stream;
+
+  const receive = stream.receive.bind(stream);
+  stream.receive = (max, signal) =>
+    receive(max, signal).catch(async (error: unknown) => {
+      // The first key change may be acked, so the next run would not fail again. A new snapshot corrects its row.
+      if (codeOf(error) === errors.REPEATED_KEY_CHANGE.code) await resources.resetSnapshot();
+      throw error;
+    });
+  return stream;
 }
 
 function overlapOf(from: PartialProgress | undefined, end: bigint): Overlap {
