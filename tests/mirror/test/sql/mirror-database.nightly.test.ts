@@ -138,7 +138,8 @@ it.each(["postgres", "mariadb", "mysql9"] as const)(
     let interruptedSnapshots = 0;
     for (let kill = 0; kill < KILLS; kill++) {
       await using mirror = startCli(dir.path, "copy", ...uris, "--verbose", "--startup-timeout", "120");
-      if (kill === 0) await expect.poll(bulkRows, { timeout: 120_000, interval: 10 }).toBeGreaterThan(0);
+      // The rows of a table become visible only when its copy is complete.
+      if (kill === 0) await mirror.line(/copying \S*bulk/);
       else if (kill < 3) await mirror.line(/copying/).then(() => sleep(randomInt(1500)));
       else {
         // The first marker may arrive in a snapshot. The second one shows that this run is streaming.
