@@ -156,7 +156,9 @@ describe("a key change that omits a large value", () => {
 
     await db.sql(after);
     const third = await openCapture(withStore, { draining: true });
-    return { error, messages: await read(third).finally(() => third.close()) };
+    const messages = await read(third);
+    await third.close();
+    return { error, messages };
   }
 
   it("fails if another row has taken the old key, and then reads all rows again", async () => {
