@@ -29,8 +29,8 @@ export function partitionParts(config: KafkaConfig, partitioner: PartitionerName
 }
 
 /**
- * Returns the order that an event has after it is written. With `table` and without `parts`, the caller must choose the
- * partition by the event's table.
+ * Returns the order that an event has after it is written. With `table` and without `parts`, the caller must write all
+ * events of the table to one partition.
  */
 export function orderingOf(metadata: Metadata, parts: readonly MessagePart[] | undefined): Ordering {
   // A record from a topic that another producer divided keeps its key, and with it the order of its row.

@@ -1,7 +1,7 @@
 import { idToBytes, type MessageBatch, type MessagePart, type Metadata } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { RECORD, TOMBSTONE } from "../wire/names.ts";
-import { type Partitioner, partitionerOf } from "../wire/partitioner.ts";
+import type { Partitioner } from "../wire/partitioner.ts";
 import { RecordWriter } from "../wire/record-writer.ts";
 import { orderingOf } from "./change-ordering.ts";
 import type { Identity } from "./identity.ts";
@@ -53,8 +53,8 @@ export interface EncodeOptions {
 /** Approximate bytes per record in addition to the payload. */
 export const OVERHEAD = 100;
 
-/** Independent of the configured partitioner, so that a copy and a route agree on the partition of a table. */
-const TABLE_PARTITIONER = partitionerOf("murmur2");
+/** A hash of the table's name would change when partitions are added, and newer changes could then overtake older ones. */
+const ORDERED_PARTITION = 0;
 
 /** Encodes the messages at `positions` (default: all), preserving their order within each partition. */
 export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positions?: readonly number[]): Chunk[] {
@@ -129,10 +129,7 @@ function partitionOf(key: Uint8Array | null, metadata: Metadata, options: Encode
   const chosen = sourcePartition?.(metadata, key !== null, partitions);
   if (chosen !== undefined) return chosen;
 
-  if (!options.partitionParts && metadata.get(CHANGE_METADATA.ordering) === "table") {
-    const table = Buffer.from(metadata.get(CHANGE_METADATA.table) ?? "");
-    return TABLE_PARTITIONER(table, 0, table.length, partitions);
-  }
+  if (!options.partitionParts && metadata.get(CHANGE_METADATA.ordering) === "table") return ORDERED_PARTITION;
   return partitioner(key, 0, key?.length ?? 0, partitions);
 }
 

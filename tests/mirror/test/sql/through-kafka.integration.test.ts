@@ -7,12 +7,14 @@ import kafka from "@mqb/kafka";
 import postgres from "@mqb/postgres";
 import { describeError } from "@mqb/sdk";
 import standard from "@mqb/standard";
-import { freePort, TempDir } from "@mqb/testkit";
+import { CollectingPublisher, fakePlugin, freePort, TempDir } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { cdcInput, createDatabase, type Database, serverUrl } from "../../../sql/test/databases.ts";
 import { ALL, TABLE } from "../../../sql/test/sink-suite.ts";
 
-const registry = createRegistry([standard, debezium, expression, http, kafka, postgres]);
+const collected = new CollectingPublisher();
+const collect = fakePlugin({ collect: { publisher: collected } });
+const registry = createRegistry([standard, collect, debezium, expression, http, kafka, postgres]);
 const ROWS = "INSERT INTO t VALUES (1, 'a'), (2, 'b')";
 
 async function start(config: object) {
@@ -128,6 +130,16 @@ describe("with three partitions", () => {
     const { error, expected, actual } = await hop({}, [...before, ...REUSED_VALUES, "UPDATE t SET id = id + 100"]);
     expect([error, actual.length]).toEqual([undefined, 30]);
     expect(actual).toEqual(expected);
+  });
+
+  it("writes to the partition that a topic has at any size", async () => {
+    await using dir = await TempDir.create();
+    const source = await createDatabase("postgres", USERS, ROWS, "CREATE PUBLICATION p FOR TABLE t");
+    const topic = { ...newTopic(), partitions: 7 };
+    await drain({ input: cdcInput(source, dir), output: { kafka: topic } });
+
+    await drain({ input: { kafka: { ...consume(topic).kafka, source_metadata: true } }, output: { collect: {} } });
+    expect(collected.messages.map(({ metadata }) => metadata.get("mqb.src.kafka_partition"))).toEqual(["0", "0"]);
   });
 
   it("applies the changes of independent rows from a topic that is divided by key", async () => {
