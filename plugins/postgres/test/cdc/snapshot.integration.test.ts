@@ -168,10 +168,17 @@ describe("a key change that omits a large value", () => {
     expect(messages.map(({ metadata }) => metadata.get("postgres.snapshot"))).toEqual(Array(6).fill("true"));
   });
 
-  it("is delivered if the key stays vacant, in a table that was complete, and after the snapshot", async () => {
+  it("is delivered if the key stays vacant, and makes the next run read all rows again", async () => {
+    const move = "UPDATE large SET id = 9 WHERE id = 3";
+    const { error, messages } = await streamAfter(move, "SELECT 1", (next) => next.take(6));
+    expect(error).toBeUndefined();
+    expect(messages.map(({ metadata }) => metadata.get("postgres.snapshot"))).toEqual(Array(6).fill("true"));
+  });
+
+  it("is delivered in a table that was complete, and after the snapshot", async () => {
     const { messages } = await streamAfter(
-      "UPDATE early SET id = 7 WHERE id = 2; UPDATE early SET id = 2 WHERE id = 3; UPDATE large SET id = 9 WHERE id = 3",
-      "UPDATE large SET id = 3 WHERE id = 2",
+      "UPDATE early SET id = 7 WHERE id = 2; UPDATE early SET id = 2 WHERE id = 3",
+      "UPDATE large SET id = 9 WHERE id = 3; UPDATE large SET id = 3 WHERE id = 2",
       (next) => next.drain(),
     );
     expect(messages.map((change) => change.json())).toEqual([{ id: 7 }, { id: 2 }, { id: 9 }, { id: 3 }]);

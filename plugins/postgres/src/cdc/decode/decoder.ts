@@ -1,7 +1,7 @@
-import { type ChangeLog, DecodeError, type Overlap } from "@mqb/cdc";
+import { type ChangeLog, DecodeError } from "@mqb/cdc";
 import { ValueForms } from "../../values/forms.ts";
 import { FieldReader, type Relation, type RelationMessage, readDescription, relationOf } from "./relation.ts";
-import { RepeatedMoves } from "./repeated-moves.ts";
+import type { RepeatedMoves } from "./repeated-moves.ts";
 import { OLD_KEY, RowDecoder } from "./rows.ts";
 import type { Spool, Spools } from "./spool.ts";
 
@@ -68,9 +68,9 @@ export class Decoder {
     splitsKeyChange: boolean,
     types: ValueForms = new ValueForms(),
     isMirror = false,
-    overlap?: Overlap,
+    moves?: RepeatedMoves,
   ) {
-    this.moves = overlap && new RepeatedMoves(overlap);
+    this.moves = moves;
     this.isMirror = isMirror;
     this.types = types;
     this.log = log;

@@ -22,6 +22,11 @@ export class RepeatedMoves {
     this.firstTable = firstTable;
   }
 
+  /** Whether a key was vacated, so that the check depends on what only this object knows. */
+  get hasVacatedKeys(): boolean {
+    return this.vacated.size > 0;
+  }
+
   /**
    * Call it after `rows` has decoded an insert, or an update that changes the key.
    * @throws `REPEATED_KEY_CHANGE` if the row takes a vacated key.

@@ -1,4 +1,4 @@
-import { ACKED, type ChangeFilter, type Overlap, type StreamConsumer } from "@mqb/cdc";
+import { ACKED, type ChangeFilter, type StreamConsumer } from "@mqb/cdc";
 import { sessionKey } from "@mqb/sdk";
 import { checkpointErrors, logStart } from "@mqb/sdk/unstable";
 import { quoteIdentifier } from "@mqb/sql";
@@ -7,6 +7,7 @@ import { errors } from "../../errors.ts";
 import { publicationsOf } from "../config.ts";
 import { needsCatalog } from "../decode/decoder.ts";
 import type { RelationMessage } from "../decode/relation.ts";
+import type { RepeatedMoves } from "../decode/repeated-moves.ts";
 import { primaryKeyOf, type SlotState, versionOf } from "../server/catalog.ts";
 import { formatLsn, METADATA_NAMES, parseLsn } from "../server/lsn.ts";
 import { currentPosition, endOfLog, identifyServer, senderTimeout } from "../server/server.ts";
@@ -23,7 +24,7 @@ interface StreamOptions {
   /** A snapshot relies on the slot, so a missing one must not be created. */
   readonly requiresSlot: boolean;
   readonly skips?: ChangeFilter;
-  readonly overlap?: Overlap | undefined;
+  readonly moves?: RepeatedMoves | undefined;
   /** Called for each Relation message of a mirror. Returns it, and any other relation that it changes. */
   readonly onRelation?: (relation: RelationMessage) => Promise<readonly RelationMessage[]>;
 }
@@ -31,7 +32,7 @@ interface StreamOptions {
 export async function openStream(
   resources: Resources,
   admin: pg.Client,
-  { requiresSlot, skips, overlap, onRelation }: StreamOptions,
+  { requiresSlot, skips, moves, onRelation }: StreamOptions,
 ): Promise<StreamConsumer> {
   const { config, context, target, slot } = resources;
   const found = await existingSlot(admin, config, target);
@@ -54,7 +55,7 @@ export async function openStream(
     slot,
     publication: publicationsOf(config)[0],
     isMirror,
-    overlap,
+    moves,
     target,
     ...heartbeatOf(config.status_interval_ms, timeoutMs),
     splitsKeyChange: config.split_key_change === true,

@@ -1,9 +1,10 @@
 import { cdcErrors, consumeOf, type Overlap, type PartialProgress, rejectSwitchedOver } from "@mqb/cdc";
-import { codeOf, type Consumer, endOfInput, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
+import { type Consumer, endOfInput, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
 import { type CdcConfig, mirrorsPublication } from "../config.ts";
+import { RepeatedMoves } from "../decode/repeated-moves.ts";
 import { findPublication, findSlot, type PublishedTable } from "../server/catalog.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
 import { preparePublication, publicationWarnings } from "../server/publication.ts";
@@ -179,16 +180,21 @@ async function openStreamAfter(
   requiresSlot: boolean,
   overlap: Overlap | undefined,
 ): Promise<Consumer> {
-  const stream = await openStream(resources, admin, { requiresSlot, overlap });
-  if (!overlap) return stream;
+  const moves = overlap && new RepeatedMoves(overlap);
+  const stream = await openStream(resources, admin, { requiresSlot, moves });
+  if (!moves) return stream;
 
+  // A later run would not know the vacated keys, so it must take a new snapshot, which corrects a wrong row. That is stored
+  // before such a key change is delivered.
   const receive = stream.receive.bind(stream);
-  stream.receive = (max, signal) =>
-    receive(max, signal).catch(async (error: unknown) => {
-      // The first key change may be acked, so the next run would not fail again. A new snapshot corrects its row.
-      if (codeOf(error) === errors.REPEATED_KEY_CHANGE.code) await resources.resetSnapshot();
-      throw error;
-    });
+  let reset: Promise<void> | undefined;
+  stream.receive = async (max, signal) => {
+    try {
+      return await receive(max, signal);
+    } finally {
+      if (moves.hasVacatedKeys) await (reset ??= resources.resetSnapshot());
+    }
+  };
   return stream;
 }
 

@@ -1,4 +1,4 @@
-import { DecodeError, type LogReader, type Overlap, type StreamHost } from "@mqb/cdc";
+import { DecodeError, type LogReader, type StreamHost } from "@mqb/cdc";
 import { type EndpointStatus, isMqbError, type OpenContext, sessionKey } from "@mqb/sdk";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
@@ -6,6 +6,7 @@ import { errors } from "../../errors.ts";
 import type { ValueForms } from "../../values/forms.ts";
 import { Decoder } from "../decode/decoder.ts";
 import type { RelationMessage } from "../decode/relation.ts";
+import type { RepeatedMoves } from "../decode/repeated-moves.ts";
 import { Spools } from "../decode/spool.ts";
 import { classifyCdcError } from "../server/classify.ts";
 import { formatLsn } from "../server/lsn.ts";
@@ -30,7 +31,7 @@ export interface SlotReaderSetup extends KeepAliveSetup, Pick<OpenContext, "log"
   readonly queryCatalog: (table: RelationMessage) => Promise<readonly RelationMessage[]>;
   readonly splitsKeyChange: boolean;
   readonly isMirror?: boolean;
-  readonly overlap?: Overlap | undefined;
+  readonly moves?: RepeatedMoves | undefined;
   /** Drop the slot when the route ends with no unacked change. */
   readonly isTemporary: boolean;
 }
@@ -57,14 +58,7 @@ export class SlotReader implements LogReader {
         host.fail(errors.SPOOL({ folder: this.spools.folder, reason: (cause as Error).message }, { cause })),
       drained: () => this.decodeAvailable(),
     });
-    this.decoder = new Decoder(
-      host.log,
-      this.spools,
-      setup.splitsKeyChange,
-      setup.types,
-      setup.isMirror,
-      setup.overlap,
-    );
+    this.decoder = new Decoder(host.log, this.spools, setup.splitsKeyChange, setup.types, setup.isMirror, setup.moves);
   }
 
   get isResolving(): boolean {
