@@ -214,6 +214,8 @@ export interface SchemaDialect {
   /** The column names that no table can have, in the form of `foldName`. */
   readonly systemColumns?: readonly string[];
   readonly maxColumns: number;
+  /** A column stores a value of any size, whatever its declared type. Such a table is not widened with its source, and its key never is. */
+  readonly ignoresTypes?: boolean;
   /** Whether an error of CREATE TABLE or ALTER TABLE is caused by the names, number or total size of the columns. */
   rejectsColumns?(error: unknown): boolean;
   /**

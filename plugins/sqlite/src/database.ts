@@ -60,6 +60,7 @@ export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"])
       ownerMark: { element: MARK_COMMENT },
       foldName: (name) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
       maxColumns: 2000,
+      ignoresTypes: true,
       columnType: (type, native) => native ?? sqliteType(type),
       changeType: (table, column, type) => session.transaction(() => changeType(session, table, column, type)),
     }),

@@ -77,7 +77,7 @@ export class TableSchema {
       this.fields.source = "primaryKey" in input ? input : await this.describe(input);
       // Piped rows have exactly the described columns, so they need not be converted for a sample.
       const isDescribed =
-        "primaryKey" in input || (this.fields.source && copyLinesOf(input) && this.setup.dialect === "postgres");
+        "primaryKey" in input || (this.fields.source && copyLinesOf(input) && "copyLines" in this.setup.database);
       const batch = isDescribed ? undefined : input;
       this.fields.hasChanges =
         this.fields.source?.name !== undefined || (batch !== undefined && hasChangeEvents(batch));

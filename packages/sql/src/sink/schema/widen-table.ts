@@ -141,22 +141,22 @@ export class TableWidener {
   ): Promise<void> {
     const { context, dialect, target } = this.setup;
     const inferred = this.state.inferred.get(column.name);
+    if (!inferred && ddl.dialect.ignoresTypes) return;
     // In a one-time load, another value in a boolean column is more likely a mistake than a new schema.
     if (inferred?.kind === "boolean" && !this.ownership.isRecorded) return;
     if (inferred ? !canWiden(inferred, column.type, dialect) : !this.isOutgrown(existing, column, batch)) return;
     if (!inferred || ddl.typeOf(column, []) !== existing.portableType) {
       // A key of another type would compare differently.
-      if (info.primaryKey?.includes(existing.name) && (isText(column.type) || dialect === "sqlite")) return;
+      if (info.primaryKey?.includes(existing.name) && (isText(column.type) || ddl.dialect.ignoresTypes)) return;
       const type = await ddl.widenColumn(info.sql, { ...column, name: existing.name });
       context.log.warn(`changed the column ${existing.name} of ${target} to ${type}, because a value did not fit`);
     }
     this.fields.remember(column);
   }
 
-  /** Whether a migration of the source table has widened this column. SQLite does not enforce sizes. */
+  /** Whether a migration of the source table has widened this column. */
   private isOutgrown({ neutral }: ColumnInfo, { name, type, native }: ColumnDescription, batch: MessageBatch): boolean {
-    if (!this.fields.hasChanges || !neutral || !this.fields.isDescribed(name) || this.setup.dialect === "sqlite")
-      return false;
+    if (!this.fields.hasChanges || !neutral || !this.fields.isDescribed(name)) return false;
     if (neutral.kind === "integer" && type.kind === "integer") return type.bits > neutral.bits;
     // A type such as `money` is described as a string without a length, but is not a longer one.
     if (type.kind === "string" && /char|text|^enum|^set/i.test(native?.type ?? "text")) {
