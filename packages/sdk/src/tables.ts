@@ -5,8 +5,17 @@
 
 // Descriptions of tables, and the types of undescribed input.
 export { type ColumnDescription, type ColumnType, type TableDescription, withComputedFields } from "@mqb/core/plugin";
-export { CellTypes } from "./cell-types.ts";
-export { conventionHint, fitsInferred, INFERRED_TYPES, InferredType, valueFitsInferred } from "./inferred-type.ts";
+export { CellTypes } from "./inference/cell-types.ts";
+export { conventionHint } from "./inference/convention-hint.ts";
+export {
+  fitsInferred,
+  INFERRED_TYPES,
+  InferredType,
+  type StringRule,
+  toInferredValue,
+  valueFitsInferred,
+} from "./inference/inferred-type.ts";
+export { inferFields, readPrefix, stringRuleOf } from "./inference/prefix.ts";
 export { InputTables } from "./sink/input-tables.ts";
 
 // Exact values of each column type.

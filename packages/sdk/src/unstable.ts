@@ -169,3 +169,4 @@ export type { Failure } from "./errors.ts";
 export { decimal, type FieldMeta, formatField, MAX_TIMER_MS } from "./fields.ts";
 export { DEFAULT_MODES, type FileModes, fileModes, PRIVATE_MODES } from "./file-modes.ts";
 export { DeadLetterWriter, redeliveryKey } from "@mqb/core/unstable";
+export { shortenName } from "./shorten-name.ts";

@@ -106,6 +106,7 @@ export function nestedOutputScope(parent: Component, side: Side, scope: OpenScop
   return {
     ...(carriesRouteMessages ? scope : withoutLinks(scope)),
     describeInput: forwardsPayloads ? scope.describeInput : undefined,
+    peekInput: carriesRouteMessages && forwardsAll(parent) ? scope.peekInput : undefined,
     failsToRoute: forwardsPayloads && isEndpoint(parent) && scope.failsToRoute,
     receivesAll: isEndpoint(parent) && scope.receivesAll && forwardsAll(parent),
     receivesAllTables: isEndpoint(parent) && scope.receivesAllTables && forwardsAllTables(parent),
@@ -120,6 +121,7 @@ export function nestedOutputScope(parent: Component, side: Side, scope: OpenScop
 export function withoutLinks(scope: OpenScope): OpenScope {
   return {
     ...scope,
+    peekInput: undefined,
     positionLink: undefined,
     load: undefined,
     deferredAcks: undefined,

@@ -226,6 +226,7 @@ function scopeBelow(middlewares: readonly ResolvedMiddleware[], outer: OpenScope
   return {
     ...outer,
     describeInput: describeBelow(middlewares, outer),
+    peekInput: middlewares.every(forwardsAll) ? outer.peekInput : undefined,
     receivesAll: outer.receivesAll && middlewares.every(forwardsAll),
     receivesAllTables: outer.receivesAllTables && middlewares.every(forwardsAllTables),
     failsToRoute: outer.failsToRoute && !takesFailures,

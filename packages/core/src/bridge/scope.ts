@@ -52,6 +52,7 @@ export interface OpenScope
     | "ownership"
     | "retries"
     | "deadLetters"
+    | "peekInput"
     | "receivesAll"
     | "receivesAllTables"
     | "beforeSend"

@@ -164,6 +164,13 @@ export interface OpenContext {
    */
   describeInput(table?: string): Promise<readonly TableDescription[]>;
   /**
+   * For a sink, during `send`: reads ahead until the unwritten batches have that many messages or payload bytes, and returns
+   * them in order. They are still sent as usual. It returns fewer at the end of the input, at `max_in_flight_bytes`, or after
+   * waiting for one second. Absent if a handler, middleware or endpoint changes or selects the messages after the input.
+   * @returns An empty array unless the route drains a source with cumulative positions and without change events.
+   */
+  readonly peekInput?: ((messages: number, bytes: number) => Promise<readonly MessageBatch[]>) | undefined;
+  /**
    * For a source that allows one reader and is waiting in `open` for another process to release it. Until the returned
    * function is called, the route is in the healthy state `standby` and the startup timeout does not apply.
    */

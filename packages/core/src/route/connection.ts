@@ -13,6 +13,7 @@ import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.t
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError } from "../errors/mqb-error.ts";
+import type { MessageBatch } from "../message/batch.ts";
 import { Accounting } from "./accounting.ts";
 import { AckGate } from "./ack-gate.ts";
 import { DeadLetterWriter } from "./dead-letters.ts";
@@ -127,6 +128,7 @@ export class Connection {
       stopRequest: settings.stopRequest,
       standby: (reason) => this.standby?.(reason) ?? (() => {}),
       describeInput: settings.handler ? undefined : async (table) => (await this.consumer?.describe?.(table)) ?? [],
+      peekInput: settings.handler ? undefined : (messages, bytes) => this.peek(messages, bytes),
     };
   }
 
@@ -228,6 +230,14 @@ export class Connection {
     const end = this.load ? await this.load.finish(pumped, this.aborting.signal) : pumped;
     this.reachedEnd &&= !isFailure(end);
     return end;
+  }
+
+  /** A queue would count a delivery for each message that is read ahead, and a change stream mixes several tables. */
+  private async peek(messages: number, bytes: number): Promise<readonly MessageBatch[]> {
+    const { orderedCommit, redelivery, changes, listener } = this.settings.plan.input.input!;
+    const ends = this.scope.draining || this.hasFiniteInput;
+    const mayReadAhead = ends && orderedCommit && redelivery !== "none" && !changes && !listener;
+    return mayReadAhead && this.pump ? await this.pump.peek(messages, bytes) : [];
   }
 
   /** Ignores a stop and a failure of the input, which the pump then reports. */

@@ -15,6 +15,7 @@ import { FINISH_MS, type Turn } from "./dispatcher.ts";
 import type { HealthMonitor } from "./health.ts";
 import type { Injector } from "./injector.ts";
 import type { LagTracker, TrackedBatch } from "./lag.ts";
+import { Lookahead } from "./lookahead.ts";
 import { repliesOvertake } from "./order.ts";
 import { isOneToOne, SLICE_MS } from "./pacer.ts";
 import { ProgressTracker } from "./progress.ts";
@@ -117,6 +118,8 @@ export class Pump {
   private readonly runContext: RunContext;
   private readonly orderedCommit: boolean;
   private readonly commitOrder = new Sequencer();
+  private readonly lookahead: Lookahead;
+  private readonly yielder = new Yielder();
   private readonly reading = new AbortController();
   private readonly timers = new Set<() => void>();
   /** `publishing` counts the batches in the handler or the sink, and `held` those that are not durable. The others commit. */
@@ -140,6 +143,7 @@ export class Pump {
     this.settings = settings;
     this.clock = settings.bridge.clock;
     this.options = settings.plan.options;
+    this.lookahead = new Lookahead(this.clock);
     this.orderedCommit = needsOrderedCommit(settings.plan, consumer);
     this.progress = new ProgressTracker(this.orderedCommit);
     settings.accounting.source.onHeld = (isHeld) => this.trackHeld(isHeld);
@@ -194,6 +198,7 @@ export class Pump {
     this.state = { phase: "stopping", end };
     this.settings.accounting.beginClosing();
     this.reading.abort();
+    this.lookahead.finishPeeks();
     this.wakeReader?.();
     this.startTimer(RECEIVE_GRACE_MS, () => this.readerFinished());
     this.settings.gate?.demand();
@@ -225,6 +230,14 @@ export class Pump {
     this.wakeReader?.();
   }
 
+  /** See `OpenContext.peekInput`. */
+  peek(messages: number, bytes: number): Promise<readonly MessageBatch[]> {
+    const batches = this.lookahead.peek(messages, bytes);
+    if (this.state.phase === "running") this.wakeReader?.();
+    else this.lookahead.finishPeeks();
+    return batches;
+  }
+
   /** Aborts pending sends and, after a short grace period, abandons the batches in flight. */
   abort(reason: unknown): void {
     if (this.state.phase === "done") return;
@@ -251,17 +264,17 @@ export class Pump {
   }
 
   private async readLoop(): Promise<void> {
-    const yielder = new Yielder();
     while (!this.state.end) {
       const allowed = this.settings.remaining() - this.inFlight.messages;
       if (allowed <= 0 && this.inFlight.batches === 0) this.stop({ reason: "limit" });
       else if (allowed > 0 && this.hasCapacity() && !this.settings.isPaused?.()) await this.read(allowed);
       else {
-        if (allowed <= 0) this.beginFlushing();
+        this.lookahead.finishPeeks();
+        if (allowed <= 0 && this.lookahead.queued === 0) this.beginFlushing();
         else if (this.inFlight.held > 0) this.demandCapacity();
         await this.nextSettlement();
       }
-      const pause = yielder.yieldIfDue();
+      const pause = this.yielder.yieldIfDue();
       if (pause) await pause;
     }
     this.readerFinished();
@@ -288,10 +301,28 @@ export class Pump {
       if (delivery.batch.length === 0 && source.reads === reads)
         await sleep(this.clock, this.options.emptyBatchDelayMs, signal);
     } catch (error) {
+      if (this.lookahead.isUsed) await this.catchUp();
       if (!isEndOfInput(error)) return this.stop(toPumpEnd(error));
       this.nextSequence = sequence;
       await this.handleEndOfInput();
     }
+  }
+
+  /** An end of input or an error that was read ahead takes effect only when the sink has reached it. */
+  private async catchUp(): Promise<void> {
+    const { dispatcher } = this.settings;
+    this.lookahead.finishPeeks();
+    while (!this.state.end && this.inFlight.publishing - dispatcher.parked.batches >= dispatcher.concurrency) {
+      await this.nextSettlement();
+      this.lookahead.finishPeeks();
+    }
+  }
+
+  /** Starts as many of the batches that were read ahead as `concurrency` allows. */
+  private admitQueued(): void {
+    const { parked, concurrency } = this.settings.dispatcher;
+    const working = this.inFlight.publishing - parked.batches - this.lookahead.queued;
+    this.lookahead.admit(concurrency - working);
   }
 
   /** Includes a batch in the lag while an input middleware waits, for example for its store. */
@@ -333,7 +364,10 @@ export class Pump {
     const turn = dispatcher.takeTurn();
     const withinLimit = batch.length <= allowed;
     this.inFlight.publishing += 1;
-    if (turn.pending && withinLimit && !handler && !this.state.end) this.publisher.unsafePrepareSend?.(batch);
+    const isReadAhead = this.lookahead.isUsed && this.inFlight.publishing > dispatcher.concurrency;
+    this.lookahead.add(batch);
+    if (turn.pending && withinLimit && !handler && !isReadAhead && !this.state.end)
+      this.publisher.unsafePrepareSend?.(batch);
 
     const result = await (withinLimit
       ? this.publish(batch, turn, { delivery, receipt })
@@ -346,7 +380,9 @@ export class Pump {
     }
     turn.leave();
     this.inFlight.publishing -= 1;
+    this.lookahead.remove(batch);
     this.settle(delivery, receipt, result);
+    this.admitQueued();
     this.wakeReader?.();
   }
 
@@ -401,7 +437,7 @@ export class Pump {
     const { accounting, plan, retries, injector, gate } = this.settings;
     const redelivers = plan.input.input!.redelivery !== "none";
     let partial: PartialResult | undefined;
-    let stopWatchdog = this.startWatchdog();
+    let stopWatchdog = (): void => {};
 
     const owner: RunOwner = {
       turn,
@@ -422,6 +458,7 @@ export class Pump {
       },
       onWaiting: (isWaiting) => {
         stopWatchdog();
+        this.admitQueued();
         if (isWaiting) this.wakeReader?.();
         else stopWatchdog = this.startWatchdog();
       },
@@ -429,6 +466,14 @@ export class Pump {
 
     try {
       const run = new BatchRun(batch, this.runContext, owner);
+      if (this.lookahead.isUsed) {
+        const admitted = this.lookahead.enqueue();
+        this.admitQueued();
+        await admitted;
+        await this.yielder.yieldIfDue();
+      }
+
+      stopWatchdog = this.startWatchdog();
       const outcomes = await run.run();
       injector?.published(batch, outcomes);
       if (!outcomes) return undefined;
@@ -594,7 +639,7 @@ export class Pump {
     if (parked.batches > 0 && (parked.messages >= RETRY_WINDOW.waiting || messages >= RETRY_WINDOW.unsettled))
       return false;
     return (
-      publishing - parked.batches < concurrency &&
+      (publishing - parked.batches < concurrency || this.lookahead.needsMore) &&
       batches - publishing - held < commitConcurrencyLimit &&
       bytes < maxInFlightBytes
     );

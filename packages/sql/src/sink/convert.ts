@@ -53,7 +53,7 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
   const checksDigits = types.isStrict && described?.type.kind === "decimal" && column.coercion?.type === "float64";
   if (!isEmptyNull && !checked && !cast && !readsBoolean && !checkString && !checksDigits) return undefined;
   return (kind, bytes, start, end) => {
-    if (checked && !fitsInferred(checked, untyped, kind, bytes, start, end))
+    if (checked && !fitsInferred(checked, untyped ? "cells" : "text", kind, bytes, start, end))
       throw errors.INEXACT(
         { column: column.name, reason: `its type, ${checked.kind}, was inferred from earlier rows` },
         { hint: "create the table first, with a text column for this field" },

@@ -60,7 +60,7 @@ export class TableFields {
   sample(batch: MessageBatch | undefined, groups: readonly RecordGroup[], added: Iterable<string>): void {
     const { samples } = this.state;
     for (const name of added)
-      if (!samples.has(name)) samples.set(name, new InferredType(this.source?.untyped === true));
+      if (!samples.has(name)) samples.set(name, new InferredType(this.source?.untyped ? "cells" : "text"));
     if (batch) sampleFields(batch, groups, samples);
   }
 

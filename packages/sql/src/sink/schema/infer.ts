@@ -5,7 +5,8 @@ import type { ColumnInfo } from "../../contract.ts";
 import { kindAt, Members, type Shape } from "../members.ts";
 import { payloadAt } from "../rows.ts";
 
-const { BOOLEAN, INTEGER, JSON_VALUE, STRING, WIDE_DECIMAL } = INFERRED_TYPES;
+const { BOOLEAN, INTEGER, JSON_VALUE, STRING } = INFERRED_TYPES;
+const WIDE_DECIMAL: ColumnType = { kind: "decimal", precision: 38, scale: 16 };
 
 /** Returns the inferred type from which a column was created, or `undefined` if there is none. */
 export function inferredTypeOf({ neutral, type }: ColumnInfo): ColumnType | undefined {

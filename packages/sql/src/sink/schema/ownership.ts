@@ -51,7 +51,7 @@ export class TableOwnership {
       const type = inferred.includes(column.name) && !this.fields.isDescribed(column.name) && inferredTypeOf(column);
       if (!type) continue;
       this.state.inferred.set(column.name, type);
-      this.state.samples.set(column.name, InferredType.of(type));
+      this.state.samples.set(column.name, InferredType.of(type, "text"));
       if (type.kind === "integer" || type.kind === "decimal") (this.state.unmeasured ??= []).push(column.name);
     }
   }
