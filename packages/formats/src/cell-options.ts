@@ -4,6 +4,12 @@ import type { CsvConfig } from "./config.ts";
 export const CELL_OPTIONS = ["null_values", "decimal", "thousands", "date_format", "epoch", "text"] as const;
 export type CellOptions = Pick<CsvConfig, (typeof CELL_OPTIONS)[number]>;
 
+/** The columns that `csv.text` lists. A single name may itself contain commas. */
+export function textColumns(text: CellOptions["text"], header: readonly string[]): readonly string[] {
+  if (text == null) return [];
+  return header.includes(text) ? [text] : text.split(",");
+}
+
 const DATE_TOKEN = /%-?[dembBYy]|yyyy|yy|m{1,4}|dd?/gi;
 /** The time of day needs no format. */
 const TIME_FORMAT = /(?:[ ,]+|'?T'?)(?:%-?[HIT]|hh?).*$/i;

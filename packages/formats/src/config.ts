@@ -99,7 +99,7 @@ export const csvConfig = z
         examples: [{ created_at: "ms" }],
       }),
     text: sourceText(
-      "the columns that `decimal`, `thousands` and `date_format` leave as written, separated by commas.",
+      "the columns that are strings, separated by commas. No target infers another type for them, and `decimal`, `thousands` and `date_format` leave them as written.",
       "sku",
     ),
     encoding: z.enum(CSV_ENCODINGS).nullish().meta({

@@ -10,6 +10,7 @@ export {
   openEncryption,
   SNIFF_BYTES,
 } from "./at-rest.ts";
+export { textColumns } from "./cell-options.ts";
 export {
   type CsvConfig,
   compressionConfig,

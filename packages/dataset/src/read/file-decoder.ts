@@ -11,6 +11,7 @@ import {
   type Packing,
   type RecordDecoder,
   readStreamHeader,
+  textColumns,
 } from "@mqb/formats";
 import { ParquetReader } from "@mqb/parquet";
 import { errors, type MessageBatch, type OpenContext } from "@mqb/sdk";
@@ -52,9 +53,14 @@ export interface Records {
 
 export type DecoderContext = Pick<OpenContext, "log" | "session" | "accounting" | "positions" | "service" | "baseDir">;
 
-/** The description of a CSV file with this header. */
-export function describeCsv(header: readonly string[] = []): TableDescription {
-  return { columns: [], fields: [...new Set(header)], primaryKey: [], untyped: true };
+/** The description of a CSV file with this header. Only the columns of `csv.text` have a type. */
+export function describeCsv(header: readonly string[] = [], csv?: ReadOptions["csv"]): TableDescription {
+  const fields = [...new Set(header)];
+  const text = textColumns(csv?.text, fields);
+  const columns = fields
+    .filter((name) => text.includes(name))
+    .map((name): ColumnDescription => ({ name, type: { kind: "string" }, nullable: true }));
+  return { columns, fields, primaryKey: [], untyped: true };
 }
 
 /** Decodes and describes the files of a bucket. */
@@ -105,7 +111,7 @@ export class FileDecoder {
     if (options.format === "parquet" || options.format === "csv") {
       const own =
         options.format === "csv"
-          ? describeCsv((await this.readHeader(file, options, signal))?.columns)
+          ? describeCsv((await this.readHeader(file, options, signal))?.columns, options.csv)
           : (await this.openParquet(file, PEEK_BYTES, signal)).description;
       const { columns, fields = columns.map(({ name }) => name) } = own;
       const added = partitions.filter(({ name }) => !fields.includes(name));

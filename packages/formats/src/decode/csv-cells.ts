@@ -1,7 +1,7 @@
 /** Rewrites CSV cells from local conventions to the forms that typed columns accept. The cells stay strings. */
 import { asBuffer } from "@mqb/core/plugin";
 import { fieldsFrom, GrowingBuffer, slabBatch } from "@mqb/core/unstable";
-import { type CellOptions, datePattern } from "../cell-options.ts";
+import { type CellOptions, datePattern, textColumns } from "../cell-options.ts";
 import { formatErrors } from "../errors.ts";
 import type { DecodedBatch, DecoderOptions } from "./decoder.ts";
 
@@ -95,6 +95,10 @@ export class CellConverter {
 
   /** With an `error`, `converted` has the rows before the invalid one. */
   convert(decoded: DecodedBatch, names: readonly string[]): { converted: DecodedBatch; error: unknown } {
+    // With only `csv.text`, the first batch has checked the names, and no cell changes.
+    if (this.nulls.size === 0 && this.columns?.every(({ conventions }) => conventions.length === 0))
+      return { converted: decoded, error: undefined };
+
     const { batch, offsetAfter } = decoded;
     const out = new GrowingBuffer(batch.byteLength);
     const bounds = [0];
@@ -117,7 +121,7 @@ export class CellConverter {
   private columnsOf(names: readonly string[]): Column[] {
     const { thousands, decimal = thousands === "." ? "," : undefined, date_format: format, text } = this.cells;
     const epoch = new Map(Object.entries(this.cells.epoch ?? {}));
-    const kept = text?.split(",") ?? [];
+    const kept = textColumns(text, names);
     const unknown = [...epoch.keys(), ...kept].find((name) => !names.includes(name));
     if (unknown !== undefined)
       throw formatErrors.UNKNOWN_COLUMN({ source: this.options.source, column: unknown, columns: names });

@@ -77,7 +77,7 @@ async function openFile(written: FileConfig, context: OpenContext): Promise<Cons
   const describe = async (): Promise<TableDescription[]> => {
     if (config.format !== "csv") return [];
     const header = consumer.header?.();
-    return [(header ? undefined : await readHeader(config, context)) ?? describeCsv(header?.columns)];
+    return [(header ? undefined : await readHeader(config, context)) ?? describeCsv(header?.columns, config.csv)];
   };
   return Object.assign(consumer, { describe });
 }
