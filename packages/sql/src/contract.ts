@@ -214,7 +214,7 @@ export interface SchemaDialect {
   /** The column names that no table can have, in the form of `foldName`. */
   readonly systemColumns?: readonly string[];
   readonly maxColumns: number;
-  /** A column stores a value of any size, whatever its declared type. Such a table is not widened with its source, and its key never is. */
+  /** A column stores a value of any size, whatever its declared type. Such a table is not widened with its source. */
   readonly ignoresTypes?: boolean;
   /** Whether an error of CREATE TABLE or ALTER TABLE is caused by the names, number or total size of the columns. */
   rejectsColumns?(error: unknown): boolean;
@@ -224,8 +224,14 @@ export interface SchemaDialect {
    * @param keyColumns The number of key columns if this is one of them, otherwise 0.
    */
   columnType(type: ColumnType, native: string | undefined, keyColumns: number): string;
-  /** @param table The quoted name. */
-  changeType(table: string, column: string, type: string): Promise<void>;
+  /** A decimal without a precision stores any number and compares as one, so inferred decimals get none. Default: `false`. */
+  readonly hasUnboundedDecimal?: boolean;
+  /**
+   * Gives a column a wider type, and keeps its values. As text, a boolean is `true` or `false`, and an instant has its offset.
+   * @param table The quoted name.
+   * @param from The column's type so far, if it was inferred.
+   */
+  changeType(table: string, column: string, type: string, from?: ColumnType): Promise<void>;
   /**
    * Returns the statement that makes other writers of a table wait for this transaction, but not its readers. Absent if a
    * DELETE of all rows also removes those of the transactions that it has waited for.

@@ -1,3 +1,4 @@
+import type { ColumnType } from "@mqb/sdk/tables";
 import {
   followColumns,
   OWNER_MARK,
@@ -116,17 +117,45 @@ function schemaDialect(pool: Connections, isMariaDb: boolean): SchemaDialect {
       const declared = isUsable ? native : mysqlType(type, keyColumns);
       return keyColumns > 0 && /^(?:var)?char\(/.test(declared) ? `${declared} COLLATE ${exact}` : declared;
     },
-    async changeType(table, column, type) {
-      // MySQL converts only text to JSON.
-      for (const step of type === "json" ? ["longtext", type] : [type])
-        await pool.define((session) =>
-          untilLocked(session, () => session.query(`ALTER TABLE ${table} MODIFY ${quoteName(column)} ${step}`)),
-        );
+    async changeType(table, column, type, from) {
+      for (const sql of changeTypeStatements(table, quoteName(column), type, from))
+        await pool.define((session) => untilLocked(session, () => session.query(sql)));
     },
     async alterWithin(sql, seconds) {
       await pool.define((session) => withLockTimeout(session, seconds, () => session.query(sql)));
     },
   };
+}
+
+/** MySQL converts only text to JSON, and has no clause that chooses how values are converted. */
+function changeTypeStatements(table: string, column: string, type: string, from: ColumnType | undefined): string[] {
+  const modify = (next: string): string => `ALTER TABLE ${table} MODIFY ${column} ${next}`;
+  const isJson = type === "json";
+  if (!isJson && !type.startsWith("longtext")) return [modify(type)];
+
+  const statements = [modify(isJson ? "longtext" : type)];
+  const text = from && respelled(column, from, isJson);
+  if (text !== undefined) statements.push(`UPDATE ${table} SET ${column} = ${text} WHERE ${column} IS NOT NULL`);
+  if (isJson) statements.push(modify(type));
+  return statements;
+}
+
+/** Corrects the text that MySQL makes of a value: a boolean is 1 or 0, a time is padded, and an instant has no offset. */
+function respelled(column: string, from: ColumnType, isJson: boolean): string | undefined {
+  const quoted = (text: string): string => (isJson ? `JSON_QUOTE(${text})` : text);
+  const withoutPadding = `TRIM(TRAILING '.000000' FROM ${column})`;
+  switch (from.kind) {
+    case "boolean":
+      return `CASE ${column} WHEN '1' THEN 'true' WHEN '0' THEN 'false' ELSE ${column} END`;
+    case "date":
+      return isJson ? quoted(column) : undefined;
+    case "time":
+      return quoted(withoutPadding);
+    case "timestamp":
+      return quoted(from.utc ? `CONCAT(${withoutPadding}, 'Z')` : withoutPadding);
+    default:
+      return undefined;
+  }
 }
 
 const LAYOUTS: Readonly<Record<TablePurpose, Layout>> = {

@@ -80,6 +80,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       // Dropped columns count toward the limit.
       rejectsColumns: (error) => (error as { cause?: { code?: unknown } }).cause?.code === TOO_MANY_COLUMNS,
       columnType: (type, native) => native ?? postgresType(type),
+      hasUnboundedDecimal: true,
       async changeType(table, column, type) {
         const name = quoteIdentifier(column);
         const using = type === "jsonb" ? ` USING to_jsonb(${name})` : "";

@@ -39,6 +39,8 @@ export function columnEncoder({ name, type }: ColumnInfo): Encoder {
         const text = readText(bytes, start, end);
         if (isBytes) return asBytes(text);
         if (affinity === "real" && /^-?Infinity$/.test(text)) return Number(text);
+        // SQLite's own parser does not always find the nearest double.
+        if (affinity === "real" && NUMBER.test(text)) return numberValue(text, affinity, name);
         // SQLite's date functions cannot read PostgreSQL's offsets without minutes.
         if (isTime && /\d:\d\d(?:\.\d+)?[+-]\d\d$/.test(text)) return textValue(`${text}:00`);
         // The column's affinity converts this string to a number.

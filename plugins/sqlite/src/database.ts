@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import type { ColumnType } from "@mqb/sdk/tables";
 import {
   type Coercion,
   type ColumnInfo,
@@ -62,7 +63,8 @@ export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"])
       maxColumns: 2000,
       ignoresTypes: true,
       columnType: (type, native) => native ?? sqliteType(type),
-      changeType: (table, column, type) => session.transaction(() => changeType(session, table, column, type)),
+      changeType: (table, column, type, from) =>
+        session.transaction(() => changeType(session, table, column, type, from)),
     }),
     async prepareInsert(plan) {
       const insert = prepareInsert(session, plan);
@@ -105,7 +107,7 @@ async function validateStatement(session: Access, whole: readonly (string | numb
 }
 
 /** SQLite cannot alter a column, so the table is rebuilt with its indexes and triggers. */
-function changeType(session: Access, table: string, column: string, type: string): void {
+function changeType(session: Access, table: string, column: string, type: string, from: ColumnType | undefined): void {
   const name = parseTableName(table, "table");
   const { columns, primaryKey = [] } = describeTable(session, name)!;
   const definitions = columns.map(
@@ -113,17 +115,34 @@ function changeType(session: Access, table: string, column: string, type: string
       `${quoteIdentifier(item.name)} ${item.name === column ? type : item.type}${item.notNull ? " NOT NULL" : ""}`,
   );
   if (primaryKey.length > 0) definitions.push(`PRIMARY KEY (${primaryKey.map(quoteIdentifier).join(", ")})`);
+  const values = columns.map((item) =>
+    item.name === column && from ? converted(quoteIdentifier(column), from, type) : quoteIdentifier(item.name),
+  );
   const dependents = session
     .prepare("SELECT sql FROM sqlite_schema WHERE tbl_name = ? AND type <> 'table' AND sql IS NOT NULL")
     .all(name.table) as [string][];
   for (const sql of [
     `CREATE TABLE mqb_rebuilt (${definitions.join(", ")}${traitsOf(session, name)!.isMarked ? MARK_COMMENT : ""})`,
-    `INSERT INTO mqb_rebuilt SELECT * FROM ${table}`,
+    `INSERT INTO mqb_rebuilt SELECT ${values.join(", ")} FROM ${table}`,
     `DROP TABLE ${table}`,
     `ALTER TABLE mqb_rebuilt RENAME TO ${quoteIdentifier(name.table)}`,
     ...dependents.flat(),
   ])
     session.prepare(sql).run();
+}
+
+/** As text, SQLite would write a boolean as 1 or 0, and round a double to 15 digits. */
+function converted(column: string, from: ColumnType, type: string): string {
+  if (!type.endsWith("TEXT")) return column;
+  if (from.kind === "boolean") return `CASE ${column} WHEN 1 THEN 'true' WHEN 0 THEN 'false' ELSE ${column} END`;
+  if (from.kind === "date" || from.kind === "time" || from.kind === "timestamp")
+    return type === "JSON_TEXT" ? `iif(${column} IS NULL, NULL, json_quote(${column}))` : column;
+
+  const printed = (digits: number): string => `printf('%!.${digits}g', ${column})`;
+  const shortest = [15, 16].map(
+    (digits) => `WHEN CAST(${printed(digits)} AS REAL) = ${column} THEN ${printed(digits)}`,
+  );
+  return `CASE WHEN typeof(${column}) <> 'real' THEN ${column} ${shortest.join(" ")} ELSE ${printed(17)} END`;
 }
 
 function describeTable(session: Access, table: TableName): TableInfo | undefined {

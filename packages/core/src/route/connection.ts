@@ -234,9 +234,9 @@ export class Connection {
 
   /** A queue would count a delivery for each message that is read ahead, and a change stream mixes several tables. */
   private async peek(messages: number, bytes: number): Promise<readonly MessageBatch[]> {
-    const { orderedCommit, redelivery, changes, listener } = this.settings.plan.input.input!;
+    const { orderedCommit, redelivery, changes, listener, awaitsAcks } = this.settings.plan.input.input!;
     const ends = this.scope.draining || this.hasFiniteInput;
-    const mayReadAhead = ends && orderedCommit && redelivery !== "none" && !changes && !listener;
+    const mayReadAhead = ends && orderedCommit && redelivery !== "none" && !changes && !listener && !awaitsAcks;
     return mayReadAhead && this.pump ? await this.pump.peek(messages, bytes) : [];
   }
 

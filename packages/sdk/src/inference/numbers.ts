@@ -108,7 +108,8 @@ export function fitsNumber(type: ColumnType, digits: Digits): boolean {
   if (type.kind === "float") return digits.fitsDouble;
   if (type.kind !== "decimal") return false;
 
-  const { precision = Infinity, scale = 0 } = type;
+  const { precision, scale = 0 } = type;
+  if (precision === undefined) return true;
   if (digits.form === "code" && scale === 0) return false;
   return digits.scale <= scale && digits.integerDigits <= precision - scale;
 }

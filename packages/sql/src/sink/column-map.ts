@@ -1,8 +1,19 @@
+import { shortenName } from "@mqb/sdk/unstable";
 import type { ColumnInfo } from "../contract.ts";
 import type { Shape } from "./members.ts";
 
 /** The column for a field with an empty name, such as the index that pandas and R write to a CSV file. */
 export const UNNAMED_COLUMN = "_unnamed";
+
+/** PostgreSQL's limit, which is the lowest. */
+const SHORT_NAME_BYTES = 63;
+/** The sink keeps the full name of each field in memory. */
+const MAX_SHORTENED_LENGTH = 4096;
+
+/** The column for a field whose name is too long for the database. Other names are returned unchanged. */
+export function shortColumnName(field: string): string {
+  return field.length > MAX_SHORTENED_LENGTH ? field : shortenName(field, SHORT_NAME_BYTES);
+}
 
 /** Maps the members of an object shape to columns. */
 export interface Mapping {
@@ -15,7 +26,7 @@ export interface Mapping {
   readonly isExact: boolean;
 }
 
-/** Matches fields to columns by exact name, or else ignoring case if that is unambiguous. */
+/** Matches fields to columns by exact name, or else ignoring case if that is unambiguous, or else by `shortColumnName`. */
 export class ColumnMap {
   private readonly exact = new Map<string, ColumnInfo>();
   /** `undefined` if several columns differ only by case. */
@@ -47,7 +58,7 @@ export class ColumnMap {
   }
 
   find(name: string): ColumnInfo | undefined {
-    return this.exact.get(name) ?? this.loose.get(name.toLowerCase());
+    return this.exact.get(name) ?? this.loose.get(name.toLowerCase()) ?? this.exact.get(shortColumnName(name));
   }
 
   private map({ names }: Shape): Mapping {
@@ -64,7 +75,7 @@ export class ColumnMap {
     }
     for (const [name, position] of last) {
       if (this.exact.has(name)) continue;
-      const column = this.loose.get(name.toLowerCase());
+      const column = this.find(name);
       if (column && !found.has(column)) found.set(column, position);
       else if (this.extra !== undefined || !this.computed.has(name.toLowerCase())) unmapped.push(position);
     }

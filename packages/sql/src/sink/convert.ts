@@ -1,10 +1,10 @@
 import { FieldKind, JsonNumber, readString } from "@mqb/json";
-import { type ColumnType, conventionHint, fitsInferred } from "@mqb/sdk/tables";
+import { type ColumnType, conventionHint, fitsInferred, type StringRule, toInferredValue } from "@mqb/sdk/tables";
 import type { Coercion, ColumnInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { BOOLEANS, type Converter, castByKind, castFor, type SourceType, storageOf } from "./cast.ts";
 import { isInteger } from "./row-text.ts";
-import { type Field, textOf, trailingSpaces } from "./values.ts";
+import { type Field, stringField, textOf, trailingSpaces } from "./values.ts";
 
 /** What is known about the types of the input's fields. */
 export interface FieldTypes {
@@ -14,6 +14,7 @@ export interface FieldTypes {
   readonly inferred: ReadonlyMap<string, ColumnType>;
   /** Every value is a string, as in CSV. */
   readonly untyped: boolean;
+  readonly stringRule: StringRule;
   /** Reject a time with more fractional digits than its column has, instead of warning about it. */
   readonly rejectsRounding: boolean;
   /** Also reject a floating-point number or an interval that its column would round. `isStrict` does for described fields. */
@@ -39,35 +40,57 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
   const { untyped } = types;
   const inferred = types.inferred.get(field);
   const described = types.described.get(field);
-  const source = described ?? (inferred && { type: inferred });
+  if (inferred && !described) return inferredConverter(inferred, types.stringRule, column);
+
   const target = column.neutral;
   const takesStrings = (type: ColumnType | undefined): boolean =>
     !type || type.kind === "string" || type.kind === "binary";
-  const isEmptyNull = untyped && !takesStrings(inferred ?? target);
-  const checked = takesStrings(inferred) || inferred?.kind === "json" ? undefined : inferred;
-  const cast = source ? castFor(source, column) : types.isStrict && castByKind(column);
+  const isEmptyNull = untyped && !takesStrings(target);
+  const cast = described ? castFor(described, column) : types.isStrict && castByKind(column);
   const readsBoolean = untyped && (target?.kind === "boolean" || (target?.kind === "integer" && target.bits === 8));
   const checkString =
-    types.isStrict && (!source || (source.type.kind === "string" && !cast)) ? stringCheck(column) : undefined;
-  const checkCell = untyped && types.isStrict && !source ? cellCheck(field, column) : undefined;
+    types.isStrict && (!described || (described.type.kind === "string" && !cast)) ? stringCheck(column) : undefined;
+  const checkCell = untyped && types.isStrict && !described ? cellCheck(field, column) : undefined;
   const checksDigits = types.isStrict && described?.type.kind === "decimal" && column.coercion?.type === "float64";
-  if (!isEmptyNull && !checked && !cast && !readsBoolean && !checkString && !checksDigits) return undefined;
+  if (!isEmptyNull && !cast && !readsBoolean && !checkString && !checksDigits) return undefined;
   return (kind, bytes, start, end) => {
-    if (checked && !fitsInferred(checked, untyped ? "cells" : "text", kind, bytes, start, end))
-      throw errors.INEXACT(
-        { column: column.name, reason: `its type, ${checked.kind}, was inferred from earlier rows` },
-        { hint: "create the table first, with a text column for this field" },
-      );
     if (checksDigits) checkDouble(column.name, textOf(kind, bytes, start, end));
     if (kind === FieldKind.string) {
       checkCell?.(bytes, start, end);
       checkString?.(bytes, start, end);
       if (isEmptyNull && end - start === 2) return NULL;
-      if (readsBoolean) return BOOLEANS.get(readString(bytes, start, end));
+      if (readsBoolean) return BOOLEANS.get(readString(bytes, start, end).toLowerCase());
     }
     return cast ? cast(kind, bytes, start, end) : undefined;
   };
 }
+
+/** Rejects a value that does not fit an inferred column, which makes the sink widen it. */
+function inferredConverter(type: ColumnType, rule: StringRule, column: ColumnInfo): Converter | undefined {
+  if (type.kind === "json") return castFor({ type }, column);
+  if (type.kind === "string") return booleanAsText;
+
+  return (kind, bytes, start, end) => {
+    const fit = fitsInferred(type, rule, kind, bytes, start, end);
+    if (!fit)
+      throw errors.INEXACT(
+        { column: column.name, reason: `its type, ${type.kind}, was inferred from earlier rows` },
+        { hint: "create the table first, with a text column for this field" },
+      );
+
+    if (kind === FieldKind.string && end - start === 2) return NULL;
+    if (type.kind === "boolean") return BOOLEANS.get(textOf(kind, bytes, start, end).toLowerCase());
+    if (fit === "as written") return undefined;
+
+    // A time is left to the driver, as in an existing table, so that a later run writes the same keys.
+    const value = toInferredValue(type, textOf(kind, bytes, start, end));
+    return value instanceof JsonNumber ? { kind: FieldKind.number, bytes: Buffer.from(value.text) } : undefined;
+  };
+}
+
+/** Some drivers would write 1 or 0. */
+const booleanAsText: Converter = (kind) =>
+  kind === FieldKind.true || kind === FieldKind.false ? stringField(String(kind === FieldKind.true)) : undefined;
 
 /** Any number of up to 17 digits may be the spelling of a double, but a decimal means exactly its digits. */
 function checkDouble(column: string, text: string): void {
@@ -175,6 +198,7 @@ export function jsonStringsOf(field: string, types: FieldTypes): "parse" | "keep
 export function isFullyChecked(field: string, { coercion }: ColumnInfo, types: FieldTypes): boolean {
   if (holdsFloats(coercion, types.described.get(field)?.type)) return true;
   const type = types.inferred.get(field);
+  if (holdsFloats(coercion, type)) return true;
   if (type?.kind !== "timestamp" || coercion?.type !== "time") return false;
   return coercion.scale >= type.precision && !coercion.dropsDate && !(type.utc && coercion.dropsZone);
 }

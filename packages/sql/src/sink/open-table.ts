@@ -71,7 +71,7 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
     warnings: new Warnings(context.log, target),
     sourceTables: new Set<string>(),
     addedColumns: new AddedColumns(),
-    schemaState: { samples: new Map(), inferred: new Map() },
+    schemaState: { inferred: new Map() },
   };
   if (states.size < MAX_TABLE_STATES) states.set(table.written, state);
   const mode = changeModeOf(config, context);
@@ -108,6 +108,7 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
     stopsAtFailure: context.stopsAtFailure,
     schema: {
       prepare: (input) => schema.prepare(input).catch(asEnvironmentFault),
+      mayWiden: () => state.schemaState.inferred.size > 0,
       evolve: (batch) => schema.evolve(batch).catch(asEnvironmentFault),
       rejectionWithoutTable: (batch, index) => schema.rejectionWithoutTable(batch, index),
       describeInput: async () =>

@@ -15,6 +15,7 @@ import type { TableDescription } from "@mqb/sdk/tables";
 import { Attempt, type BatchWriter } from "./attempt.ts";
 import type { Preparation } from "./schema/table-schema.ts";
 import type { SchemaCache } from "./schema-cache.ts";
+import { type Exclusively, SchemaLock } from "./schema-lock.ts";
 
 export interface PublisherSetup {
   readonly writers: SchemaCache<BatchWriter>;
@@ -33,6 +34,8 @@ export interface PublisherSetup {
 /** See `TableSchema`. */
 interface SchemaHooks {
   prepare(input: MessageBatch | TableDescription): Promise<Preparation>;
+  /** Whether `evolve` may change the type of a column because of a value. */
+  mayWiden(): boolean;
   evolve(batch: MessageBatch): Promise<void>;
   rejectionWithoutTable(batch: MessageBatch, index: number): unknown;
   /** Describes the input if the table may still have to be created. */
@@ -47,6 +50,7 @@ interface SchemaHooks {
  */
 export class SqlPublisher implements Publisher {
   private readonly setup: PublisherSetup;
+  private readonly lock = new SchemaLock();
   private closing: Promise<void> | undefined;
   private lastError: string | undefined;
 
@@ -129,25 +133,35 @@ export class SqlPublisher implements Publisher {
     return outcomes;
   }
 
-  private async write(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+  private async attempt(batch: MessageBatch, signal: AbortSignal, exclusively: Exclusively): Promise<Attempt> {
     const { writers, reclassify, schema, stopsAtFailure, target } = this.setup;
+    const writer = await writers.get(signal);
+    const verifySchema = async (): Promise<void> => {
+      await schema?.evolve(batch);
+      await writers.verify(writer, signal);
+    };
+
+    const attempt = new Attempt(
+      signal,
+      () => exclusively(verifySchema),
+      (error) => reclassify(error, batch),
+      stopsAtFailure ? () => commonErrors.NOT_ATTEMPTED({ target }) : undefined,
+    );
+    await writer(batch, attempt);
+    return attempt;
+  }
+
+  private async write(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const { reclassify, schema } = this.setup;
     if (!(await orAborted(this.prepare(batch), signal))) {
       return Array.from({ length: batch.length }, (_, index) => {
         const error = schema?.rejectionWithoutTable(batch, index);
         return error ? failed(error) : ACCEPTED;
       });
     }
-    const writer = await writers.get(signal);
-    const attempt = new Attempt(
-      signal,
-      async () => {
-        await schema?.evolve(batch);
-        await writers.verify(writer, signal);
-      },
-      (error) => reclassify(error, batch),
-      stopsAtFailure ? () => commonErrors.NOT_ATTEMPTED({ target }) : undefined,
-    );
-    await writer(batch, attempt);
+    const attempt = schema?.mayWiden()
+      ? await this.lock.write((exclusively) => this.attempt(batch, signal, exclusively))
+      : await this.attempt(batch, signal, (change) => change());
     const { failures, results, stopped } = attempt;
     if (failures.size === 0 && results.size === 0) return undefined;
     const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);

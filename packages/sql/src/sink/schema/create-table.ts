@@ -15,7 +15,7 @@ import type { SchemaSetup, SchemaState } from "./setup.ts";
 const NOT_COPIED =
   "; the source's defaults, sequences, other indexes and constraints are not copied: to have them, create the table first";
 
-/** Creates a missing table from the input's description, or from the first batch. */
+/** Creates a missing table from the input's description, and from the values of the fields that it omits. */
 export class TableCreator {
   private readonly setup: SchemaSetup;
   private readonly state: SchemaState;
@@ -31,6 +31,7 @@ export class TableCreator {
 
   /** Creates nothing if no column is known yet. Otherwise it sets `SchemaState.writes`. */
   async create(batch: MessageBatch | undefined): Promise<void> {
+    if (batch) await this.fields.inferPrefix(batch);
     const ddl = await this.fields.ddl();
     const primaryKey = this.primaryKey(batch);
     const groups = batch ? groupByFields(batch).filter((group) => !isConnectWrapper(batch, group)) : [];
@@ -42,7 +43,7 @@ export class TableCreator {
       if (columns.length === 0) continue;
       const inferred = columns
         .map(({ name }) => name)
-        .filter((name) => this.state.samples.has(name) && !this.fields.isDescribed(name));
+        .filter((name) => name !== this.setup.config.extra_column && !this.fields.isDescribed(name));
       try {
         await this.createWith(ddl, { columns, primaryKey });
         for (const name of textFields) this.fields.warnOfText(name);
@@ -74,12 +75,19 @@ export class TableCreator {
       throw errors.DEFINITION({ target, reason: "on_conflict needs a key, so add key=COLUMN" });
     if (table.schema !== undefined && (await database.createSchema?.(table.schema)))
       creationLog(context.log).info(`created the schema ${table.schema} for ${target}`);
-    await this.ownership.recordInferred(description.columns, true);
-    const definition = { ...allowingNulls(description, this.setup.config), isMarked: this.ownership.isRecorded };
+
+    const fieldColumns = description.columns.filter(({ name }) => name !== config.extra_column);
+    const isMarked = await this.ownership.recordInferred(description.columns, true);
+    const named = {
+      columns: this.fields.withColumnNames(description.columns, ddl.dialect),
+      primaryKey: description.primaryKey.map((field) => this.fields.columnName(field, ddl.dialect)),
+    };
+    const definition = { ...allowingNulls(named, config), isMarked };
+
     // A copy of several tables reports this once.
     const omitted = this.fields.source?.primaryKey.length && !this.fields.hasChanges ? NOT_COPIED : "";
     creationLog(context.log).info(`created the table ${target} ${await ddl.create(definition)}${omitted}`);
-    for (const column of description.columns) this.fields.remember(column);
+    for (const column of fieldColumns) this.fields.remember(column);
     this.state.writes = "columns";
     this.state.isCreated = true;
   }
@@ -93,7 +101,7 @@ export class TableCreator {
   ): ColumnDescription[] {
     const { config, target } = this.setup;
     const { describedFields } = this.fields;
-    const names = new ColumnNames(dialect, []);
+    const names = new ColumnNames(dialect, [], (field) => this.fields.columnName(field, dialect));
     const fields = new Set<string>();
     const admitted: RecordGroup[] = [];
     this.fields.addDescribed(names, describedFields);
@@ -114,9 +122,8 @@ export class TableCreator {
     if (untypedFields.length > 0 && !this.fields.source!.untyped) return [];
     this.fields.addDescribed(names, untypedFields);
     for (const name of untypedFields) fields.add(name);
-    this.state.samples.clear();
     this.fields.sample(batch, admitted, fields);
-    const columns = this.inOrder(fields).map((name) => this.fields.columnOf(name));
+    const columns = this.inOrder(fields).map((name) => this.fields.columnOf(name, dialect));
     const missing = primaryKey.find((key) => !columns.some(({ name }) => name === key));
     if (missing !== undefined && describedFields.length > 0 && !this.fields.source!.partial)
       throw errors.DEFINITION({ target, reason: `the input has no field for the key column ${missing}` });

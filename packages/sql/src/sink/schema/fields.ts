@@ -1,10 +1,23 @@
 import { hash } from "node:crypto";
 import { describeError, type MessageBatch } from "@mqb/sdk";
-import { type ColumnDescription, InferredType, type TableDescription } from "@mqb/sdk/tables";
+import {
+  type ColumnDescription,
+  type ColumnType,
+  INFERRED_TYPES,
+  inferFields,
+  InferredType,
+  readPrefix,
+  type StringRule,
+  stringRuleOf,
+  type TableDescription,
+} from "@mqb/sdk/tables";
+import type { SchemaDialect } from "../../contract.ts";
 import { errors } from "../../errors.ts";
+import { shortColumnName } from "../column-map.ts";
+import { isTemplated } from "../mode.ts";
 import { MAX_NAME_LENGTH } from "../record-reader.ts";
 import { TableDdl } from "./ddl.ts";
-import { type RecordGroup, sampleFields } from "./infer.ts";
+import { forEachValue, type RecordGroup } from "./infer.ts";
 import type { ColumnNames, FieldProblem } from "./names.ts";
 import { asText, hasNanoseconds, overflowingColumns } from "./overflow.ts";
 import type { SchemaSetup, SchemaState } from "./setup.ts";
@@ -25,6 +38,7 @@ export class TableFields {
   private readonly state: SchemaState;
   /** Why the new fields of a message got no columns, by `digestOf` those fields. */
   private readonly problems = new Map<string, FieldProblem>();
+  private samples = new Map<string, InferredType>();
 
   constructor(setup: SchemaSetup) {
     this.setup = setup;
@@ -43,32 +57,59 @@ export class TableFields {
     return this.source?.columns.some(({ name }) => name === field) ?? false;
   }
 
-  /** The described column, or one of the inferred type. */
-  columnOf(name: string): ColumnDescription {
+  get stringRule(): StringRule {
+    return this.hasChanges && !this.source?.untyped ? "text" : stringRuleOf(this.setup.context, this.source);
+  }
+
+  /** The column of a described field, or the new column of a field that was passed to `sample`. */
+  columnOf(name: string, dialect: SchemaDialect): ColumnDescription {
     let described = this.source?.columns.find((column) => column.name === name);
     if (described && this.state.textFields?.has(name))
       described = { ...described, type: asText(described.type), native: undefined };
     // Delete events omit columns, and the source may relax its constraints later.
     if (described) return this.hasChanges ? { ...described, nullable: true } : described;
-    const { type } = this.state.samples.get(name)!;
-    // Without a scale, PostgreSQL keeps each number as it was written.
-    const native = type.kind === "decimal" ? { system: "postgres", type: "numeric" } : undefined;
-    return { name, type, nullable: true, native };
+
+    const inPrefix = this.state.prefix?.get(name);
+    const sample = inPrefix?.hasValues ? inPrefix : this.samples.get(name);
+    return inferredColumn(name, sample?.type ?? INFERRED_TYPES.STRING, dialect);
   }
 
-  /** Infers the types of `added`, and widens those of the fields that already have a sample. */
+  /** The name of the column that is created for a field. Change events need the source's names. */
+  columnName(field: string, dialect: SchemaDialect): string {
+    const needsShortName = !this.hasChanges && dialect.nameProblem?.(field) !== undefined;
+    return needsShortName ? shortColumnName(field) : field;
+  }
+
+  /** Gives these columns their `columnName`, with one warning for those that are shortened. */
+  withColumnNames(columns: readonly ColumnDescription[], dialect: SchemaDialect): ColumnDescription[] {
+    const named = columns.map((column) => ({ ...column, name: this.columnName(column.name, dialect) }));
+    const shortened = named.filter(({ name }, index) => name !== columns[index]?.name);
+    if (shortened[0]) {
+      this.setup.context.log.warn(
+        `shortened ${shortened.length} of the column names of ${this.setup.target} to the database's limit, such as ${JSON.stringify(shortened[0].name)}; to choose the names, rename the fields with edit`,
+      );
+    }
+    return named;
+  }
+
+  /** Infers the initial types, if the route can read ahead for this table. Call it with the first batch. */
+  async inferPrefix(batch: MessageBatch): Promise<void> {
+    const { config, context } = this.setup;
+    const isFullyDescribed = this.source !== undefined && !this.source.untyped && !this.source.partial;
+    if (this.state.prefix || isFullyDescribed || this.hasChanges || isTemplated(config)) return;
+
+    this.state.prefix = inferFields(await readPrefix(context, batch), this.stringRule);
+  }
+
+  /** Infers the types of new fields from these messages. They apply to a field that has no value in the prefix. */
   sample(batch: MessageBatch | undefined, groups: readonly RecordGroup[], added: Iterable<string>): void {
-    const { samples } = this.state;
-    for (const name of added)
-      if (!samples.has(name)) samples.set(name, new InferredType(this.source?.untyped ? "cells" : "text"));
-    if (batch) sampleFields(batch, groups, samples);
+    this.samples = new Map(Array.from(added, (name) => [name, new InferredType(this.stringRule)]));
+    if (batch) forEachValue(batch, groups, (field, ...value) => this.samples.get(field)?.add(...value));
   }
 
+  /** Records the type of a column that was created or widened. */
   remember({ name, type }: ColumnDescription): void {
-    const sample = this.state.samples.get(name);
-    if (!sample || this.isDescribed(name)) return;
-    sample.settle();
-    this.state.inferred.set(name, type);
+    if (!this.isDescribed(name)) this.state.inferred.set(name, type);
   }
 
   /** Records and returns the fields that need a text column from now on. A managed table's columns follow only its source. */
@@ -119,6 +160,12 @@ export class TableFields {
     const { database, dialect, table, target } = this.setup;
     return new TableDdl(database, await database.schemaDialect(), dialect, table, target);
   }
+}
+
+export function inferredColumn(name: string, type: ColumnType, dialect: SchemaDialect): ColumnDescription {
+  // Such a column keeps each number as it was written, and no later number has to widen it.
+  const isUnbounded = type.kind === "decimal" && dialect.hasUnboundedDecimal;
+  return { name, type: isUnbounded ? { kind: "decimal" } : type, nullable: true };
 }
 
 function digestOf(fields: readonly string[]): string {

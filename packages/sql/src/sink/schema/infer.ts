@@ -1,22 +1,29 @@
 import { FieldKind } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
-import { type ColumnType, INFERRED_TYPES, type InferredType } from "@mqb/sdk/tables";
-import type { ColumnInfo } from "../../contract.ts";
+import { type ColumnType, INFERRED_TYPES } from "@mqb/sdk/tables";
+import type { ColumnInfo, Kind } from "../../contract.ts";
 import { kindAt, Members, type Shape } from "../members.ts";
 import { payloadAt } from "../rows.ts";
 
-const { BOOLEAN, INTEGER, JSON_VALUE, STRING } = INFERRED_TYPES;
-const WIDE_DECIMAL: ColumnType = { kind: "decimal", precision: 38, scale: 16 };
+const { BOOLEAN, DATE, DOUBLE, INSTANT, INTEGER, JSON_VALUE, LOCAL_TIME, STRING, TIME } = INFERRED_TYPES;
 
-/** Returns the inferred type from which a column was created, or `undefined` if there is none. */
-export function inferredTypeOf({ neutral, type }: ColumnInfo): ColumnType | undefined {
+/**
+ * Returns the inferred type that a column has now, or `undefined` if there is none.
+ * @param holdsInstants It was created for instants. Not every database has a separate type for them.
+ */
+export function inferredTypeOf({ neutral, type }: ColumnInfo, holdsInstants: boolean): ColumnType | undefined {
   // SQLite reports the digits only in the declared type.
   const [, precision, scale] = /^decimal\((\d+),(\d+)\)/i.exec(type) ?? [];
   if (precision !== undefined) return { kind: "decimal", precision: Number(precision), scale: Number(scale) };
-  if (neutral?.kind === "decimal") return WIDE_DECIMAL;
+  if (neutral?.kind === "decimal") return neutral;
   // MySQL stores a boolean as tinyint.
   if (neutral?.kind === "integer") return neutral.bits === 8 ? BOOLEAN : INTEGER;
-  return [BOOLEAN, STRING, JSON_VALUE].find(({ kind }) => kind === neutral?.kind);
+  if (neutral?.kind === "timestamp") return neutral.utc || holdsInstants ? INSTANT : LOCAL_TIME;
+  return [BOOLEAN, DOUBLE, DATE, TIME, STRING, JSON_VALUE].find(({ kind }) => kind === neutral?.kind);
+}
+
+export function isInstant(type: ColumnType): boolean {
+  return type.kind === "timestamp" && type.utc;
 }
 
 /** The messages of a batch that have the same field names. */
@@ -39,19 +46,19 @@ export function groupByFields(batch: MessageBatch): RecordGroup[] {
   return [...groups.values()];
 }
 
-/** Widens the types in `samples` for the values of these groups. Ignores other fields. */
-export function sampleFields(
+/** Calls `visit` for each field of the messages in these groups, with the range of its JSON text. */
+export function forEachValue(
   batch: MessageBatch,
   groups: readonly RecordGroup[],
-  samples: ReadonlyMap<string, InferredType>,
+  visit: (field: string, kind: Kind, bytes: Buffer, start: number, end: number) => void,
 ): void {
   const members = new Members();
   for (const index of groups.flatMap(({ indices }) => indices)) {
     const { bytes, start, end } = payloadAt(batch, index);
     members.read(bytes, start, end);
     const { shape, starts, ends } = members;
-    for (let i = 0; i < shape.names.length; i++)
-      samples.get(shape.names[i]!)?.add(kindAt(bytes, starts[i]!), bytes, starts[i]!, ends[i]!);
+    for (const [i, field] of shape.names.entries())
+      visit(field, kindAt(bytes, starts[i]!), bytes, starts[i]!, ends[i]!);
   }
 }
 

@@ -17,15 +17,18 @@ export class ColumnNames {
   private readonly dialect: SchemaDialect;
   /** By the form in which the database compares them. */
   private readonly names = new Map<string, string>();
+  private readonly columnName: (field: string) => string;
   private map: ColumnMap | undefined;
 
-  constructor(dialect: SchemaDialect, names: readonly string[]) {
+  /** @param columnName Returns the name of the column that a field gets. */
+  constructor(dialect: SchemaDialect, names: readonly string[], columnName = (field: string): string => field) {
+    this.columnName = (field) => columnName(field) || UNNAMED_COLUMN;
     this.dialect = dialect;
     this.add(names);
   }
 
   add(fields: readonly string[]): void {
-    for (const field of fields) this.names.set(this.fold(field), field || UNNAMED_COLUMN);
+    for (const field of fields) this.names.set(this.fold(field), this.columnName(field));
     if (fields.length > 0) this.map = undefined;
   }
 
@@ -38,7 +41,7 @@ export class ColumnNames {
 
   /** Returns those of these fields for which columns can be added. */
   usable(fields: readonly string[]): string[] {
-    const names = new ColumnNames(this.dialect, [...this.names.values()]);
+    const names = new ColumnNames(this.dialect, [...this.names.values()], this.columnName);
     const usable: string[] = [];
     for (const field of fields) {
       // One column is left for `extra_column`.
@@ -57,7 +60,7 @@ export class ColumnNames {
     for (const field of fields) {
       const folded = this.fold(field);
       const other = names.get(folded) ?? added.get(folded);
-      let reason = nameProblem(field || UNNAMED_COLUMN, dialect);
+      let reason = nameProblem(this.columnName(field), dialect);
       if (dialect.systemColumns?.includes(folded)) reason = "the name is reserved for a system column";
       if (other !== undefined) reason = `the database does not distinguish it from ${JSON.stringify(other)}`;
       if (names.size + added.size >= dialect.maxColumns) reason = `a table has at most ${dialect.maxColumns} columns`;
@@ -68,7 +71,7 @@ export class ColumnNames {
   }
 
   private fold(field: string): string {
-    const name = field || UNNAMED_COLUMN;
+    const name = this.columnName(field);
     return this.dialect.foldName?.(name) ?? name;
   }
 }

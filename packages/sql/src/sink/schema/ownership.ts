@@ -1,8 +1,10 @@
-import { type ColumnDescription, InferredType } from "@mqb/sdk/tables";
+import { codeOf, describeError } from "@mqb/sdk";
+import type { ColumnDescription } from "@mqb/sdk/tables";
 import type { TableInfo } from "../../contract.ts";
-import { UNNAMED_COLUMN } from "../column-map.ts";
+import { errors } from "../../errors.ts";
+import { ColumnMap, UNNAMED_COLUMN } from "../column-map.ts";
 import type { TableFields } from "./fields.ts";
-import { inferredTypeOf } from "./infer.ts";
+import { inferredTypeOf, isInstant } from "./infer.ts";
 import { TableRegistry } from "./registry.ts";
 import type { SchemaSetup, SchemaState } from "./setup.ts";
 
@@ -29,7 +31,7 @@ export class TableOwnership {
   get mayAlter(): boolean {
     const { managed } = this.setup;
     if (this.state.isCreated) return true;
-    if (!this.isRecorded) return false;
+    if (!this.followsChanges) return false;
     if (!managed) return true;
 
     // The controller adds the columns of a described table itself.
@@ -37,42 +39,72 @@ export class TableOwnership {
   }
 
   /** A table that follows a change source outlives the route, so the registry has what a later run must know. */
-  get isRecorded(): boolean {
+  private get followsChanges(): boolean {
     const { config, mode, isOneTime } = this.setup;
     return this.fields.hasChanges && !isOneTime && mode === "apply" && config.auto_create_table === true;
   }
 
-  /** Takes the types from the table, because the record is written before a column is created or widened. */
+  /** Whether a later run continues this one, and so must be able to widen its inferred columns. */
+  private get isLasting(): boolean {
+    const { config, context, managed } = this.setup;
+    const resumes = context.routeInput?.advances === true && !context.routeInput.isPipe;
+    return (resumes || !context.draining) && config.auto_create_table === true && config.load_mode == null && !managed;
+  }
+
+  /** Continues with the inferred columns of an earlier run. Their types come from the table, because widening is not recorded. */
   async restoreInferred({ columns }: TableInfo): Promise<void> {
     const { database, table } = this.setup;
-    if (!(await database.traits(table))?.isMarked) return;
-    const { inferred = [] } = (await new TableRegistry(database).read(table))?.record ?? {};
-    for (const column of columns) {
-      const type = inferred.includes(column.name) && !this.fields.isDescribed(column.name) && inferredTypeOf(column);
-      if (!type) continue;
-      this.state.inferred.set(column.name, type);
-      this.state.samples.set(column.name, InferredType.of(type, "text"));
-      if (type.kind === "integer" || type.kind === "decimal") (this.state.unmeasured ??= []).push(column.name);
+    if (!(this.followsChanges || this.isLasting) || !(await database.traits(table))?.isMarked) return;
+
+    const { inferred = [], instants = [], isCreated } = (await new TableRegistry(database).read(table))?.record ?? {};
+    if (!this.followsChanges) {
+      // The table of a mirror is not this route's to alter.
+      if (isCreated || inferred.length === 0) return;
+      this.state.isCreated = true;
+    }
+
+    const map = new ColumnMap(columns, undefined);
+    for (const field of inferred) {
+      const column = this.fields.isDescribed(field) ? undefined : map.find(field);
+      const type = column && inferredTypeOf(column, instants.includes(field));
+      if (type) this.state.inferred.set(field, type);
     }
   }
 
-  /** Call it before the DDL. */
-  async recordInferred(columns: readonly ColumnDescription[], isNewTable: boolean): Promise<void> {
-    const { database, table } = this.setup;
-    const added = columns.map(({ name }) => name).filter((name) => !this.fields.isDescribed(name));
-    if (!this.isRecorded || (!isNewTable && !(await database.traits(table))?.isMarked)) return;
-    const inferred = isNewTable ? added : [...this.state.inferred.keys(), ...added];
-    const before = isNewTable ? [] : ((await this.registry.read(table))?.record.columns ?? []);
-    const written = [...before, ...columns.map(({ name }) => [name || UNNAMED_COLUMN, ""] as const)];
-    await this.registry.update(table, {
-      inferred,
-      ...(isNewTable && { isCreated: true }),
-      ...(this.setup.managed && { columns: written }),
-    });
+  /** Call it before the DDL that creates these columns. Returns whether the table has a record, and so needs `OWNER_MARK`. */
+  async recordInferred(columns: readonly ColumnDescription[], isNewTable: boolean): Promise<boolean> {
+    const { config, context, database, table, target } = this.setup;
+    const added = columns.filter(({ name }) => !this.fields.isDescribed(name) && name !== config.extra_column);
+    if (!this.followsChanges && !(this.isLasting && added.length > 0)) return false;
+    if (!isNewTable && !(await database.traits(table))?.isMarked) return false;
+
+    try {
+      const before = isNewTable ? undefined : (await this.registry.read(table))?.record;
+      const instants = added.filter(({ type }) => isInstant(type));
+      const written = columns.map(({ name }) => [name || UNNAMED_COLUMN, ""] as const);
+      await this.registry.update(table, {
+        inferred: withNames(before?.inferred, added),
+        instants: withNames(before?.instants, instants),
+        isCreated: isNewTable ? this.followsChanges : before?.isCreated,
+        ...(this.setup.managed && { columns: [...(before?.columns ?? []), ...written] }),
+      });
+      return true;
+    } catch (error) {
+      // The user may have privileges only in the schema of the table.
+      if (this.followsChanges || codeOf(error) !== errors.ENVIRONMENT.code) throw error;
+      context.log.warn(
+        `after a restart, ${target} will reject the values that need a new or wider column, because mqb_tables cannot be written: ${describeError(error)}`,
+      );
+      return false;
+    }
   }
 
   private get registry(): TableRegistry {
     const { database, pool = database } = this.setup;
     return TableRegistry.forWrites(database, pool);
   }
+}
+
+function withNames(names: readonly string[] | undefined, columns: readonly ColumnDescription[]): string[] {
+  return [...new Set([...(names ?? []), ...columns.map(({ name }) => name)])];
 }

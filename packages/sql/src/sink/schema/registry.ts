@@ -20,6 +20,8 @@ export interface TableRecord {
   readonly receives?: string | undefined;
   /** The columns whose types mqb inferred from values. */
   readonly inferred?: readonly string[] | undefined;
+  /** Those of `inferred` that were created for instants. */
+  readonly instants?: readonly string[] | undefined;
 }
 
 interface RegistryEntry<Fields> {

@@ -9,21 +9,22 @@ import type { ManagedTable } from "../managed-table.ts";
 export interface SchemaState {
   /** Decided once, so that a table or column that is dropped later is an environment fault. */
   writes?: "columns" | "payload";
-  /** This route created the table. */
+  /** This route created the table, possibly in an earlier run. */
   isCreated?: boolean;
-  /** The inference for each field that has a column. */
-  readonly samples: Map<string, InferredType>;
-  /** The current types of the columns that were created from `samples`. */
+  /** The types in the prefix of the input. A field that is missing from the first batch gets its column later. */
+  prefix?: ReadonlyMap<string, InferredType>;
+  /** The current types of the inferred columns, by field. */
   readonly inferred: Map<string, ColumnType>;
-  /** The numeric columns whose `samples` lack the values that an earlier run stored. */
-  unmeasured?: string[];
   /** The described fields that need a text column. See `overflowingColumns`. */
   textFields?: Set<string>;
 }
 
 export interface SchemaSetup {
   readonly config: SqlxConfig;
-  readonly context: Pick<OpenContext, "describeInput" | "log" | "routeInput" | "receivesAll">;
+  readonly context: Pick<
+    OpenContext,
+    "describeInput" | "peekInput" | "draining" | "log" | "routeInput" | "receivesAll"
+  >;
   /** See `isOneTimeCopy`. */
   readonly isOneTime?: boolean;
   readonly database: SqlDatabase;

@@ -59,6 +59,7 @@ export class TableSchema {
       described: new Map(source?.columns.map((column) => [column.name, column])),
       inferred: new Map(state.inferred),
       untyped: source?.untyped === true,
+      stringRule: this.fields.stringRule,
       rejectsRounding: isStrict || state.isCreated === true || followsSourceTables(config) || managed !== undefined,
       rejectsAllRounding: managed !== undefined,
       isStrict,
@@ -127,7 +128,7 @@ export class TableSchema {
     if (info) this.state.writes ??= this.writesPayloads(info, batch) ? "payload" : "columns";
     else if (this.ownership.mayCreate) await this.creator.create(batch);
     else throw errors.NO_TABLE({ target });
-    if (info && this.ownership.isRecorded && this.state.inferred.size === 0) await this.ownership.restoreInferred(info);
+    if (info && this.state.inferred.size === 0) await this.ownership.restoreInferred(info);
     if (info && this.state.writes === "columns") await this.widener.addSourceColumns(info, batch);
     if (info && this.fields.hasChanges && this.setup.mode === "apply" && !this.setup.managed)
       await this.warnOfTriggers();
