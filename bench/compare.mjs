@@ -10,7 +10,8 @@ import { comparisonTable, missedTargets, profileList } from "./report.mjs";
  * @property {string} title
  * @property {number} count  Rows, messages or requests per run.
  * @property {Sample[]} tools  The median run of each tool; the first is mqb.
- * @property {{ tool: string, ratio: number } | { p99: number }} [target]  The least `tool's time ÷ mqb's`, or a latency.
+ * @property {{ tool: string, ratio: number, mebibytes?: number } | { p99: number }} [target]  The least `tool's time ÷ mqb's`
+ *   with a memory limit other than the usual one, or a latency.
  * @property {{ name: string, share: number }[]} [profile]  Present if mqb missed a target.
  *
  * @typedef {object} Sample
