@@ -65,5 +65,7 @@ async function convert(from, to) {
 function verify(output, message) {
   const columns = "id, amount, created_at, customer, note, status, email, quantity, is_gift, due";
   const checksum = (file) => `(SELECT (count(*), sum(hash(${columns}))) FROM '${file}')`;
-  exec(duck(`CREATE TABLE result AS SELECT if(${checksum(output)} = ${checksum("in.parquet")}, 1, error('${message}'))`));
+  exec(
+    duck(`CREATE TABLE result AS SELECT if(${checksum(output)} = ${checksum("in.parquet")}, 1, error('${message}'))`),
+  );
 }

@@ -1,10 +1,13 @@
-import { batchOf, isMqbError, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { isMqbError, type MessageBatch, type Metadata } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
+import { GrowingBuffer, slabBatch } from "@mqb/sdk/unstable";
 import type * as Library from "hyparquet";
 import { describeField } from "./column-types.ts";
+import { type DecodedColumn, joinPages } from "./decoded-column.ts";
 import { parquetErrors } from "./errors.ts";
 import { type ChunkVerifier, loadChunkVerifier } from "./pages.ts";
-import { alias, type FieldPlan, planField } from "./to-json.ts";
+import { TextPool } from "./text-pool.ts";
+import { alias, type FieldPlan, memberPrefix, planField } from "./to-json.ts";
 
 /** Random access to the bytes of a Parquet file. */
 export interface ParquetSource {
@@ -19,7 +22,8 @@ export interface ParquetSource {
 
 const METADATA: Metadata = new Map([["mq_bridge.original_format", "parquet"]]);
 const MAX_ROW_GROUP_BYTES = 1024 ** 3;
-const MAX_BATCH_CHARACTERS = 8 * 1024 * 1024;
+const LINE_FEED = Buffer.from("\n");
+const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 const MIN_FILE_BYTES = 12;
 /** The length of the footer and the magic number. */
 const TRAILER_BYTES = 8;
@@ -37,7 +41,9 @@ class Damage extends Error {}
 interface RowGroup {
   readonly start: number;
   readonly end: number;
-  readonly columns: readonly (readonly unknown[])[];
+  readonly columns: readonly DecodedColumn[];
+  /** The `memberPrefix` of each column in the pool of strings. Copying is fastest from a single buffer. */
+  readonly prefixIds: readonly number[];
 }
 
 /** Reads the rows of a Parquet file as JSON objects. Holds one decoded row group in memory. */
@@ -52,7 +58,9 @@ export class ParquetReader {
   private readonly verify: ChunkVerifier;
   /** The path of each column chunk, for errors. */
   private readonly columnNames: readonly string[];
-  private readonly fields: readonly (FieldPlan & { readonly name: string; readonly key: string })[];
+  private readonly fields: readonly (FieldPlan & { readonly name: string; readonly prefix: Uint8Array })[];
+  private readonly strings = new TextPool();
+  private readonly out = new GrowingBuffer();
   private group: RowGroup | undefined;
 
   private constructor(
@@ -75,9 +83,9 @@ export class ParquetReader {
     const tree = library.parquetSchema(metadata);
     this.description = { columns: tree.children.flatMap((child) => describeField(child) ?? []), primaryKey: [] };
     this.fields = tree.children.map((child, index) => ({
-      ...planField(child, index, source.name),
+      ...planField(child, index, source.name, this.strings),
       name: child.element.name,
-      key: `${index > 0 ? "," : ""}${JSON.stringify(child.element.name)}:`,
+      prefix: memberPrefix(child, index),
     }));
     const paths = leafPaths(tree, []);
     this.columnNames =
@@ -92,7 +100,7 @@ export class ParquetReader {
       }
     }
     if (SHORT_CHUNK_WRITER.test(metadata.created_by ?? "")) extendChunks(metadata, source.size);
-    this.metadata = { ...metadata, schema: [tree.element, ...this.fields.flatMap((field) => field.elements)] };
+    this.metadata = metadata;
   }
 
   /**
@@ -107,9 +115,12 @@ export class ParquetReader {
     ]);
     try {
       if (source.size < MIN_FILE_BYTES) throw new Damage(`it has only ${source.size} bytes`);
-      const file = asyncBuffer(source, (bytes, start) => {
-        if (start + bytes.length === source.size) checkMagic(bytes, source.name);
-      });
+      const slice = async (start: number, end = source.size): Promise<ArrayBuffer> => {
+        const bytes = await readRange(source, start, end);
+        if (end === source.size) checkMagic(bytes, source.name);
+        return toArrayBuffer(bytes);
+      };
+      const file = { byteLength: source.size, slice };
       const metadata = await library.parquetMetadataAsync(file, { geoparquet: false });
       return new ParquetReader(library, source, metadata, compressors, verify);
     } catch (error) {
@@ -134,26 +145,39 @@ export class ParquetReader {
     }
   }
 
-  private format({ columns, start: first }: RowGroup, start: number, end: number): MessageBatch {
-    const messages: Message[] = [];
-    for (let row = start, size = 0; row < end && size < MAX_BATCH_CHARACTERS; row++) {
-      let text = "{";
+  private format({ columns, prefixIds, start: first }: RowGroup, start: number, end: number): MessageBatch {
+    const { out, fields, strings } = this;
+    const starts = new Uint32Array(end - start);
+    const ends = new Uint32Array(end - start);
+    let count = 0;
+
+    out.length = 0;
+    for (let row = start; row < end && out.length < MAX_BATCH_BYTES; row++) {
+      starts[count] = out.length;
+      out.ascii("{");
       for (let index = 0; index < columns.length; index++) {
-        const { name, key, format } = this.fields[index]!;
+        const { name, write } = fields[index]!;
+        const { values, nulls } = columns[index]!;
+        strings.write(prefixIds[index]!, out);
         try {
-          text += key + format(columns[index]![row - first]);
+          write(nulls[row - first] === 1 ? null : values[row - first], out);
         } catch {
           throw new Damage(`the column ${JSON.stringify(name)} of row ${row + 1} has an invalid value`);
         }
       }
-      size += text.length;
-      messages.push(new Message(`${text}}`, METADATA));
+      out.ascii("}");
+      ends[count++] = out.length;
+      out.put(LINE_FEED);
     }
-    return batchOf(messages);
+
+    // The batch gets a copy, because it is still in use when the next one is written.
+    const bytes = Buffer.from(out.written());
+    const slab = { bytes, starts: starts.subarray(0, count), ends: ends.subarray(0, count), terminator: LINE_FEED };
+    return slabBatch(slab, undefined, METADATA);
   }
 
   private async decodeGroup(row: number): Promise<RowGroup> {
-    const { metadata, source, compressors } = this;
+    const { metadata, source, compressors, strings } = this;
     let start = 0;
     const group = metadata.row_groups.find(({ num_rows: rows }) => {
       if (row < start + Number(rows)) return true;
@@ -168,34 +192,64 @@ export class ParquetReader {
       group.columns.reduce((sum, column) => sum + size(column), 0),
       source,
     );
-    const pages = new Map(this.fields.map((_, index) => [alias(index), [] as ArrayLike<unknown>[]]));
-    const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+    const file = await this.fetchGroup(group);
+    strings.clear();
+    const prefixIds = this.fields.map(({ prefix }) => strings.add(prefix));
     const parsers = {
-      stringFromBytes: (bytes: Uint8Array | undefined) => bytes && decoder.decode(bytes),
-      timestampFromNanoseconds: (nanoseconds: bigint) => nanoseconds,
+      stringFromBytes(bytes: unknown) {
+        if (!(bytes instanceof Uint8Array)) throw new Damage("a column of strings has another value");
+        // Escapes and shared prefixes make strings larger than the footer says.
+        checkSize(strings.byteLength, source);
+        return strings.addString(bytes);
+      },
     };
-    await this.library.parquetRead({
-      file: asyncBuffer(source, (bytes, offset) => this.verifyChunks(group, bytes, offset)),
-      metadata: { ...metadata, row_groups: [group], num_rows: group.num_rows },
-      compressors,
-      utf8: false,
-      parsers: parsers as Library.ParquetParsers,
-      onChunk: ({ columnName, columnData }) => void pages.get(columnName)!.push(columnData),
-    });
-    const columns = Array.from(pages.values(), (chunks) => chunks.flatMap((chunk) => Array.from(chunk)));
-    if (columns.some((column) => column.length !== rows)) throw new Damage("a column has the wrong number of values");
-    return { start, end: start + rows, columns };
+
+    // The library holds all that one call decodes until it returns, so each call sees a file with a single field.
+    const root = { name: "root", num_children: 1 };
+    const columns: DecodedColumn[] = [];
+    let firstChunk = 0;
+    for (const { elements } of this.fields) {
+      const leaves = elements.filter((element) => !element.num_children).length;
+      const narrowed = { ...group, columns: group.columns.slice(firstChunk, firstChunk + leaves) };
+      firstChunk += leaves;
+
+      const pages: ArrayLike<unknown>[] = [];
+      await this.library.parquetRead({
+        file,
+        metadata: { ...metadata, schema: [root, ...elements], row_groups: [narrowed], num_rows: group.num_rows },
+        compressors,
+        utf8: false,
+        parsers: parsers as Library.ParquetParsers,
+        onChunk: ({ columnData }) => void pages.push(columnData),
+      });
+      const column = joinPages(pages);
+      if (column.nulls.length !== rows) throw new Damage("a column has the wrong number of values");
+      columns.push(column);
+    }
+    return { start, end: start + rows, columns, prefixIds };
   }
 
-  /** Verifies the column chunks within the bytes at `offset`. The library reads each chunk in one piece. */
-  private verifyChunks(group: Library.RowGroup, bytes: Uint8Array, offset: number): void {
-    for (const [index, { meta_data: column }] of group.columns.entries()) {
-      const start = chunkStart(column!) - offset;
-      const end = start + Number(column!.total_compressed_size);
-      if (start < 0 || end > bytes.length || this.verify(bytes.subarray(start, end), column!)) continue;
+  /** Reads the column chunks of a row group with one request, and verifies them. */
+  private async fetchGroup(group: Library.RowGroup): Promise<Library.AsyncBuffer> {
+    const { source } = this;
+    const chunks = group.columns.map((column) => column.meta_data!);
+    const end = chunks.reduce((last, chunk) => Math.max(last, chunkEnd(chunk)), 0);
+    const start = chunks.reduce((first, chunk) => Math.min(first, chunkStart(chunk)), end);
+    if (end <= source.size) checkSize(end - start, source);
+
+    const bytes = await readRange(source, start, end);
+    const range = (from: number, to: number): Uint8Array => bytes.subarray(from - start, to - start);
+    for (const [index, chunk] of chunks.entries()) {
+      if (this.verify(range(chunkStart(chunk), chunkEnd(chunk)), chunk)) continue;
       throw new Damage(`a page of the column ${JSON.stringify(this.columnNames[index])} does not match its checksum`);
     }
+    return { byteLength: source.size, slice: (from, to = end) => toArrayBuffer(range(from, to)) };
   }
+}
+
+function chunkEnd(column: Library.ColumnMetaData): number {
+  return chunkStart(column) + Number(column.total_compressed_size);
 }
 
 function chunkStart(column: Library.ColumnMetaData): number {
@@ -207,7 +261,7 @@ function extendChunks(metadata: Library.FileMetaData, fileSize: number): void {
   const columns = metadata.row_groups.flatMap((group) => group.columns.map((column) => column.meta_data!));
   let next = fileSize - metadata.metadata_length - TRAILER_BYTES;
   for (const column of columns.sort((a, b) => chunkStart(b) - chunkStart(a))) {
-    const missing = next - chunkStart(column) - Number(column.total_compressed_size);
+    const missing = next - chunkEnd(column);
     if (missing > 0 && missing <= MAX_DICTIONARY_HEADER_BYTES) column.total_compressed_size += BigInt(missing);
     next = chunkStart(column);
   }
@@ -248,26 +302,18 @@ async function loadDecompressors(source: ParquetSource): Promise<Library.Compres
   return Object.fromEntries(bounded) as Library.Compressors;
 }
 
-/** @param inspect Sees each range before the library does, and may throw. */
-function asyncBuffer(source: ParquetSource, inspect: (bytes: Uint8Array, start: number) => void): Library.AsyncBuffer {
-  const slice = async (start: number, end: number): Promise<ArrayBuffer> => {
-    if (!(start >= 0 && start <= end && end <= source.size))
-      throw new Damage("its footer refers to data outside the file");
-    const bytes = await source.read(start, end).catch((cause: unknown) => {
-      throw new ReadFailure("", { cause });
-    });
-    inspect(bytes, start);
-    return (bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)).buffer as ArrayBuffer;
-  };
-  return {
-    byteLength: source.size,
-    slice(start, end = source.size) {
-      const reading = slice(start, end);
-      // The library prefetches ranges, and abandons the rest after a failure.
-      reading.catch(() => {});
-      return reading;
-    },
-  };
+async function readRange(source: ParquetSource, start: number, end: number): Promise<Uint8Array> {
+  if (!(start >= 0 && start <= end && end <= source.size))
+    throw new Damage("its footer refers to data outside the file");
+  if (start === end) return new Uint8Array();
+
+  return await source.read(start, end).catch((cause: unknown) => {
+    throw new ReadFailure("", { cause });
+  });
+}
+
+function toArrayBuffer(bytes: Uint8Array): ArrayBuffer {
+  return (bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)).buffer as ArrayBuffer;
 }
 
 /** @param reason Replaces the message of an error of the library. */
