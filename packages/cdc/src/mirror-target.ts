@@ -42,7 +42,8 @@ export async function rejectSelfMirror(
   const names = tables.map(sourceTableName);
   const folded = new Set(names.map((name) => name.toLowerCase()));
   for (const target of TABLE_SINKS.of(context)) {
-    const [row] = target.database.dialect === lock.dialect ? await target.database.execute(lock.probe(id), []) : [];
+    const [row] =
+      target.database.dialect.name === lock.dialect.name ? await target.database.execute(lock.probe(id), []) : [];
     if (!row) continue;
     for (const { schema = String(row[0]), table } of names.map(target.tableFor))
       if (folded.has(`${schema}.${table}`.toLowerCase())) throw cdcErrors.SELF_MIRROR({ table: `${schema}.${table}` });

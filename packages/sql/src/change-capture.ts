@@ -38,7 +38,7 @@ export function changesOf(config: SqlxConfig, service: FindService): Changes | u
 
 export function captureOf({ changes, dialect }: SqlDriver): ChangeCapture {
   if (changes) return changes;
-  throw invalidConfig(`publication is not supported: ${dialect} has no publications`);
+  throw invalidConfig(`publication is not supported: ${dialect.name} has no publications`);
 }
 
 export function settingsOf(config: SqlxConfig, publication: string): ChangeSettings {

@@ -15,27 +15,88 @@ import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
 import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import type { PassStart } from "@mqb/sdk/tables";
 import type { CheckpointStorage } from "@mqb/sdk/unstable";
-import type { TableName } from "./table-name.ts";
+import type { SqlxConfig } from "./config.ts";
+import type { NameRules, TableName } from "./table-name.ts";
 import type { ValueConfig, ValueOptions } from "./value-format.ts";
 
 declare module "@mqb/core/plugin" {
-  /** The drivers that the database plugins provide. */
+  /** The drivers that the database plugins provide, by URL scheme. */
   interface PluginServices {
-    readonly "sql:postgres": SqlDriver;
-    readonly "sql:mysql": SqlDriver;
-    readonly "sql:sqlite": SqlDriver;
+    readonly [driver: `sql:${string}`]: SqlDriver;
   }
 }
 
-export type Dialect = "postgres" | "mysql" | "sqlite";
+/**
+ * What distinguishes a database, as far as it is known without a connection. Shared code decides by these members and never
+ * by the name. An absent member means standard SQL, or that the database lacks the feature. The modules that have hooks
+ * of their own, such as `foreign-keys.ts`, add them to this interface.
+ */
+export interface Dialect extends NameRules {
+  /** For messages, and the `system` of its native types. */
+  readonly name: string;
+  /** The port of a server. Without it, a URL names a file. */
+  readonly defaultPort?: number;
+  /** The endpoint that reads several tables from one snapshot. It takes the place of the option `tables`. */
+  readonly snapshotEndpoint?: string;
+
+  /** Supports `bulk_copy` and `SqlDatabase.copyLines`. */
+  readonly hasCopy?: boolean;
+  /** Supports `select_query`. */
+  readonly hasCustomClaims?: boolean;
+  /** Supports `timestamps` and `value_format`. */
+  readonly formatsValues?: boolean;
+  /** `SqlConnection.actAsReplica` also suspends triggers. */
+  readonly suspendsTriggers?: boolean;
+  /** ALTER TABLE takes several actions, and applies them atomically. Default: one statement for each. */
+  readonly combinesAlterations?: boolean;
+  /** An UPDATE reads another table with JOIN. Default: with FROM. */
+  readonly updatesWithJoin?: boolean;
+  /** The statement that drops a temporary table within a transaction. Default: `DROP TABLE`. */
+  readonly dropTemporary?: string;
+
+  /** A column stores any value, whatever its declared type. */
+  readonly ignoresTypes?: boolean;
+  /** An array has typed elements. Default: it is stored as JSON. */
+  readonly hasArrays?: boolean;
+  /** Supports `interval_unit`. */
+  readonly hasIntervals?: boolean;
+  /** The digits of the column for a decimal without a precision. A longer value needs a text column. Default: unlimited. */
+  readonly decimalLimit?: { readonly integerDigits: number; readonly scale: number };
+  /** The first and last timestamp of a date or timestamp column, for `invalid_dates`. Default: unlimited. */
+  dateRange?(type: ColumnType): readonly [min: string, max: string];
+
+  readonly rejections?: Rejections;
+  /** With a search path: selects the name and the schema of each table that a name without a schema refers to. */
+  readonly visibleTables?: string;
+  /**
+   * Lists the referencing table and the ON DELETE action of each foreign key to a table, or to one of its partitions. The
+   * action is `hidden` if the user cannot see it. An outbox needs it.
+   */
+  listReferences?(database: SqlDatabase, name: TableName, table: TableInfo): Promise<string[][]>;
+  /** Implements `advance_sequences` after a table was written, and never rejects. Absent if an insert advances the counters. */
+  reconcileSequences?(database: SqlDatabase, table: TableName, config: SqlxConfig, context: OpenContext): Promise<void>;
+}
+
+/** Recognizes why the database rejected a row, in order to name a remedy or to blame a migration. `text` describes the error. */
+export interface Rejections {
+  /** Matches a unique violation. */
+  readonly duplicate: RegExp;
+  /** Captures the name of a required column that a statement may have omitted. */
+  readonly missingValue: RegExp;
+  violatesNotNull(text: string, column: string): boolean;
+  /** Whether the default of a column failed, and not a value of the row. */
+  isFailedDefault?(error: unknown): boolean;
+  /** The options that may prevent this error. Default: none, because the database stores all such values. */
+  conversions?(text: string): readonly ("invalid_dates" | "invalid_times" | "nul_characters")[];
+}
 
 /** A database plugin's implementation of the `sqlx` endpoint. `connect` imports the vendor client. */
 export interface SqlDriver {
   readonly dialect: Dialect;
-  /** Supports COPY. */
-  readonly bulkCopy: boolean;
   /** Options of the endpoint that have no effect with this driver. */
-  readonly unused: readonly string[];
+  readonly unused?: readonly (keyof SqlxConfig)[];
+  /** Options of the endpoint that are an error with this driver, unless they are `false`. */
+  readonly unsupported?: readonly (keyof SqlxConfig)[];
   /** Explains why a URL is invalid. Does no I/O. */
   validateUrl(url: string): string | undefined;
   /** A canonical name without credentials, such as `postgres://host:5432/db`, for status and messages. */
@@ -133,13 +194,15 @@ export interface SqlDatabase {
    * of queries does not depend on the number of tables.
    */
   schemaVersions(tables: readonly TableName[], signal?: AbortSignal): Promise<readonly string[]>;
+  /** Lists the tables of the default schema. A row has a table's name, and may have that of a table that it references. */
+  listTables?(): Promise<readonly (readonly unknown[])[]>;
   /** Creates the queue table of `auto_create_table` unless it exists. */
   createQueueTable(table: TableName): Promise<void>;
   /** Creates a schema unless it exists, and returns whether it did. Absent if the database has no schemas. */
   createSchema?(name: string): Promise<boolean>;
   schemaDialect(): Promise<SchemaDialect>;
   prepareInsert(insert: InsertPlan, signal?: AbortSignal): Promise<PreparedInsert>;
-  /** PostgreSQL only: inserts lines in the text format of COPY, atomically. `table` is the quoted name. */
+  /** With `Dialect.hasCopy`: inserts lines in the text format of COPY, atomically. `table` is the quoted name. */
   copyLines?(table: string, columns: readonly string[], lines: Buffer, signal: AbortSignal): Promise<void>;
   prepareLookup(query: StatementPieces, options: ValueOptions, signal?: AbortSignal): Promise<PreparedLookup>;
   /** `key` names the columns of a unique index. */
@@ -148,7 +211,7 @@ export interface SqlDatabase {
   preparePages(source: PageSource): Promise<PreparedPages>;
   /** Prepares to read every row of a table or query once. */
   prepareScan(source: ScanSource): Promise<PreparedScan>;
-  /** @param select PostgreSQL only: a custom claim statement, whose only parameter is the limit. */
+  /** @param select With `Dialect.hasCustomClaims`: a custom claim statement, whose only parameter is the limit. */
   queue(table: TableName, select?: string): Promise<SqlQueue>;
   outbox(source: OutboxSource): Promise<SqlOutbox>;
   /** Runs a small statement, such as one for checkpoints or state. The placeholder is `?` in every dialect. */

@@ -11,6 +11,7 @@ import {
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { cursorTable } from "@mqb/sdk/unstable";
 import { DEFAULT_SLOT, slotEffect } from "./change-capture.ts";
+import { dialectFor } from "./database.ts";
 import { invalidConfig } from "./errors.ts";
 
 const TABLE_TOKEN = `\${metadata:${CHANGE_METADATA.table}}`;
@@ -53,9 +54,10 @@ export const copy: CopyDefinition = {
     const table = isNamed || isSameDatabase(written, peer) || peer.manyTables ? undefined : peer.name;
     const named = table === undefined ? written : withTable(written, table);
     const config = { ...columnDefaults(named, request), ...named };
-    const writesPostgres = /^postgres(?:ql)?:/i.test(String(written["url"])) && written["lookup_query"] == null;
+    const dialect = dialectFor(written["url"], request.service);
+    const passesSequences = dialect.reconcileSequences !== undefined && written["lookup_query"] == null;
     // A remote sender could exhaust a sequence with one large key.
-    return { config: isSourceStored && writesPostgres ? { advance_sequences: true, ...config } : config };
+    return { config: isSourceStored && passesSequences ? { advance_sequences: true, ...config } : config };
   },
 };
 
@@ -77,22 +79,20 @@ function columnDefaults(config: RawConfig, { peer, sameType, overwrite, isSource
 /** A database without a table stands for all its tables, if the target can keep them apart. */
 function severalTables(written: RawConfig, request: CopyRequest): CopySource {
   const { peer, drain } = request;
-  const system = /^(postgres|mysql|mariadb)/i.exec(String(written["url"]))?.[1]?.toLowerCase();
+  const { name, namespaces, snapshotEndpoint: endpoint } = dialectFor(written["url"], request.service);
   const isDatabase = peer.storage === "database" && peer.manyTables === true;
   if (written["tables"] == null && (!peer.manyTables || isSameDatabase(written, peer))) {
     const all = peer.storage === "files" ? `write one file per table, as in ${FILE_PER_TABLE}` : "tables=* for all";
     throw invalidConfig("the source names no table", { hint: `add table=NAME or query=SELECT …, or ${all}` });
   }
   const cannotFollow =
-    system === undefined ? `name one table, and ${FOLLOW_REMEDY}` : `write ${system}-cdc://…?tables=*`;
+    endpoint === undefined ? `name one table, and ${FOLLOW_REMEDY}` : `write ${name}-cdc://…?tables=*`;
   if (drain === false)
     throw invalidConfig("--follow is not possible: the tables are read once", { hint: cannotFollow });
-  const config = { tables: system === "postgres" ? "*.*" : "*", ...written };
+  const config = { tables: namespaces === "schemas" ? "*.*" : "*", ...written };
   requireFilePerTable(config, request);
   return {
-    ...(system === undefined
-      ? { config }
-      : { endpoint: system === "postgres" ? "postgres_cdc" : "mysql_cdc", config: { ...config, consume: "snapshot" } }),
+    ...(endpoint === undefined ? { config } : { endpoint, config: { ...config, consume: "snapshot" } }),
     starts: "the first row of each table",
     ends: "the last row of the last table",
     endsByDefault: true,

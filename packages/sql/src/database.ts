@@ -2,7 +2,7 @@ import type { FindService, OpenContext, Shared, Side } from "@mqb/core/plugin";
 import { DEFAULT_RESPONSE_TIMEOUT_MS } from "@mqb/net";
 import type { TableDescription } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "./config.ts";
-import type { ConnectSettings, Dialect, SqlDatabase, SqlDriver, TableInfo } from "./contract.ts";
+import type { ConnectSettings, Dialect, SqlDatabase, SqlDriver, SqlValue, TableInfo } from "./contract.ts";
 import { errors, invalidConfig } from "./errors.ts";
 import type { TableName } from "./table-name.ts";
 
@@ -68,7 +68,8 @@ export function requiringTable<T>(
 }
 
 /** Converts the result of a driver's catalog query to the description that `Consumer.describe` returns. */
-export function toDescription(table: TableInfo, system: Dialect, name?: string): TableDescription {
+export function toDescription(table: TableInfo, dialect: Dialect, name?: string): TableDescription {
+  const origin = dialect.ignoresTypes ? { system: dialect.name, unenforced: true } : { system: dialect.name };
   return {
     name,
     columns: table.columns
@@ -77,7 +78,7 @@ export function toDescription(table: TableInfo, system: Dialect, name?: string):
         name: column.name,
         type: column.neutral!,
         nullable: !column.notNull,
-        native: column.portableType === undefined ? undefined : { system, type: column.portableType },
+        native: column.portableType === undefined ? undefined : { ...origin, type: column.portableType },
       })),
     ...(table.columns.some(({ neutral }) => !neutral) && { fields: table.columns.map(({ name }) => name) }),
     primaryKey: table.primaryKey ?? [],
@@ -86,29 +87,39 @@ export function toDescription(table: TableInfo, system: Dialect, name?: string):
   };
 }
 
-interface DriverPackage {
-  readonly dialect: Dialect;
-  readonly package: string;
+/** The packages to suggest for a scheme whose driver is not installed. */
+const PACKAGES: Readonly<Record<string, string>> = {
+  postgres: "@mqb/postgres",
+  postgresql: "@mqb/postgres",
+  mysql: "@mqb/mysql",
+  mariadb: "@mqb/mysql",
+  sqlite: "@mqb/sqlite",
+};
+
+export function schemeOf(url: string): string | undefined {
+  return /^([a-z][a-z0-9+.-]*):/i.exec(url)?.[1]?.toLowerCase();
 }
 
-const SCHEMES: Readonly<Record<string, DriverPackage>> = {
-  postgres: { dialect: "postgres", package: "@mqb/postgres" },
-  postgresql: { dialect: "postgres", package: "@mqb/postgres" },
-  mysql: { dialect: "mysql", package: "@mqb/mysql" },
-  mariadb: { dialect: "mysql", package: "@mqb/mysql" },
-  sqlite: { dialect: "sqlite", package: "@mqb/sqlite" },
-};
+/** The dialect of a URL that has not been validated yet. Without a driver, it has no features. */
+export function dialectFor(url: unknown, service: FindService): Dialect {
+  const name = schemeOf(String(url)) ?? "";
+  return service(`sql:${name}`)?.dialect ?? { name };
+}
 
 /** The driver for a URL's scheme. Throws a `config` error that names the package to install when there is none. */
 export function driverFor(url: string, service: FindService): SqlDriver {
-  const scheme = /^([a-z][a-z0-9+.-]*):/i.exec(url)?.[1]?.toLowerCase();
+  const scheme = schemeOf(url);
   if (scheme === undefined) throw invalidConfig("url: it has no scheme, such as postgres: or sqlite:");
-  const entry = Object.hasOwn(SCHEMES, scheme) ? SCHEMES[scheme] : undefined;
-  if (!entry)
-    throw invalidConfig(`unknown SQL database scheme "${scheme}:"`, {
-      hint: "use postgres, postgresql, mysql, mariadb or sqlite",
-    });
-  const driver = service(`sql:${entry.dialect}`);
-  if (!driver) throw errors.DRIVER({ scheme, package: entry.package });
-  return driver;
+  const driver = service(`sql:${scheme}`);
+  if (driver) return driver;
+
+  if (Object.hasOwn(PACKAGES, scheme)) throw errors.DRIVER({ scheme, package: PACKAGES[scheme]! });
+  throw invalidConfig(`unknown SQL database scheme "${scheme}:"`, {
+    hint: `use one of ${Object.keys(PACKAGES).join(", ")}, or install a plugin with a driver for it`,
+  });
+}
+
+/** Runs a catalog query, and returns its values as strings. NULL is the empty string. */
+export async function textRows(database: SqlDatabase, sql: string, ...values: SqlValue[]): Promise<string[][]> {
+  return (await database.execute(sql, values)).map((row) => row.map((value) => String(value ?? "")));
 }

@@ -1,5 +1,3 @@
-import { identity, restartWarning, tableLocation } from "./identity.ts";
-import { openBacklog } from "./source/backlog.ts";
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
 import { withLogin } from "@mqb/net";
 import { codeOf, resumeCursor } from "@mqb/sdk";
@@ -10,13 +8,15 @@ import { check } from "./check/check.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 import { copy, traits } from "./copy.ts";
 import { errors, invalidConfig } from "./errors.ts";
+import { identity, restartWarning, tableLocation } from "./identity.ts";
 import { CURSOR_KEY, TABLE_KEY } from "./metadata.ts";
 import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
 import { ROUTE_SOURCE } from "./route-source.ts";
 import { replayCapabilities } from "./sink/idempotence.ts";
-import { changeModeOf, isLoad, followsSourceTables, isTemplated, storedPositionsOf } from "./sink/mode.ts";
+import { changeModeOf, followsSourceTables, isLoad, isTemplated, storedPositionsOf } from "./sink/mode.ts";
+import { openBacklog } from "./source/backlog.ts";
 import { STATE_TABLE } from "./state/state-store.ts";
 import { isOutbox, isQueue } from "./statement/select.ts";
 import { outputDefaults } from "./uri.ts";
@@ -33,7 +33,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   reserve(config, context) {
     const source = ROUTE_SOURCE.of(context);
     source.url = config.url;
-    if (isOutbox(config) && !config.peek) source.outbox = tableLocation(config, context.baseDir);
+    if (isOutbox(config) && !config.peek) source.outbox = tableLocation(config, context);
   },
   input: {
     capabilities: inputCapabilities,

@@ -18,6 +18,15 @@ export function invalidConfig(message: string, options?: MqbErrorOptions): MqbEr
   return new MqbError(code, kind, message, options);
 }
 
+/** Returns `MQB_INVALID_CONFIG` for a feature that needs an optional part of a driver. */
+export function notImplemented(
+  dialect: { readonly name: string },
+  feature: string,
+  options?: MqbErrorOptions,
+): MqbError {
+  return invalidConfig(`${feature} is not supported by the ${dialect.name} driver`, options);
+}
+
 /** Returns `MQB_REJECTED` for a value whose table is not known, or for a statement, which may be a read. */
 export function rejected(message: string, options?: MqbErrorOptions): MqbError {
   const { code, kind } = commonErrors.REJECTED;

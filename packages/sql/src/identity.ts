@@ -1,22 +1,34 @@
 import { resolve } from "node:path";
 import { percentDecode } from "@mqb/core/plugin";
-import { addressOf, type EndpointIdentity, type RawConfig, selectionTokens } from "@mqb/sdk/commands";
+import {
+  addressOf,
+  type EndpointIdentity,
+  type IdentityContext,
+  type RawConfig,
+  selectionTokens,
+} from "@mqb/sdk/commands";
 import type { SqlxConfig } from "./config.ts";
+import type { Dialect } from "./contract.ts";
+import { dialectFor } from "./database.ts";
 
-const POSTGRES = /^postgres/i;
+type Context = Pick<IdentityContext, "baseDir" | "service">;
+
+/** The path in the URL of a database file, as in `sqlite://data/shop.db`. */
+export function filePathOf(url: string): string {
+  return percentDecode(/:(?:\/\/)?([^?]*)/.exec(url)?.[1] ?? "");
+}
 
 /** The server and name of a database, or the absolute path of its file. */
-export function databaseIdentity(url: string, baseDir: string): EndpointIdentity {
-  const file = /^sqlite:(?:\/\/)?([^?]*)/i.exec(url)?.[1];
-  if (file !== undefined) return { database: resolve(baseDir, percentDecode(file)) };
+export function databaseIdentity(url: string, dialect: Dialect, baseDir: string): EndpointIdentity {
+  if (dialect.defaultPort === undefined) return { database: resolve(baseDir, filePathOf(url)) };
 
-  const { server, path } = addressOf(url, POSTGRES.test(url) ? 5432 : 3306);
+  const { server, path } = addressOf(url, dialect.defaultPort);
   // These parameters replace parts of the URL, or decide which table a name means.
   const params = new URLSearchParams(/\?(.*)/s.exec(url)?.[1]);
   const overrides = ["host", "port", "socket"].flatMap((name) => params.get(name) ?? []);
   return {
     // Two systems on one host have the same address once their default ports are omitted.
-    system: POSTGRES.test(url) ? "postgres" : "mysql",
+    system: dialect.name,
     server: [server, ...overrides].join(":"),
     database: params.get("dbname") ?? path,
     schema: /search_path=(\S+)/.exec(params.get("options") ?? "")?.[1],
@@ -24,19 +36,22 @@ export function databaseIdentity(url: string, baseDir: string): EndpointIdentity
 }
 
 /** For `CheckpointOptions.location`. */
-export function databaseLocation(url: string, baseDir: string): string {
-  const { system, server, database, schema } = databaseIdentity(url, baseDir);
+export function databaseLocation(url: string, dialect: Dialect, baseDir: string): string {
+  const { system, server, database, schema } = databaseIdentity(url, dialect, baseDir);
   return [server && `${system}://${server}`, database, schema].filter((part) => part !== undefined).join("/");
 }
 
-/** A table's name without PostgreSQL's default schema. */
-export function plainTable(table: string, url: string): string {
-  return POSTGRES.test(url) && !url.includes("search_path") ? table.replace(/^public\./, "") : table;
+/** A table's name without the default schema. */
+export function plainTable(table: string, url: string, { namespaces, defaultSchema }: Dialect): string {
+  const prefix = `${defaultSchema}.`;
+  const isDefault = namespaces === "schemas" && table.startsWith(prefix) && !url.includes("search_path");
+  return isDefault ? table.slice(prefix.length) : table;
 }
 
 /** Equal for two endpoints that name one table through the same address. */
-export function tableLocation({ url, table }: SqlxConfig, baseDir: string): string {
-  return `${databaseLocation(url, baseDir)} ${plainTable(table ?? "", url)}`;
+export function tableLocation({ url, table }: SqlxConfig, { baseDir, service }: Context): string {
+  const dialect = dialectFor(url, service);
+  return `${databaseLocation(url, dialect, baseDir)} ${plainTable(table ?? "", url, dialect)}`;
 }
 
 /** Implements `EndpointCommands.identity` for a change stream. */
@@ -50,24 +65,26 @@ export function captureIdentity(
     readonly tables?: string | readonly string[] | null | undefined;
     readonly publication?: unknown;
   },
-  { baseDir }: { readonly baseDir: string },
+  { baseDir, service }: Context,
 ): EndpointIdentity {
+  const dialect = dialectFor(url, service);
   return {
-    ...databaseIdentity(url, baseDir),
+    ...databaseIdentity(url, dialect, baseDir),
     publication,
     tables: tables
       ?.toString()
       .split(",")
-      .map((table) => plainTable(table.trim(), url))
+      .map((table) => plainTable(table.trim(), url, dialect))
       .sort(),
   };
 }
 
-export function identity(config: SqlxConfig, { baseDir }: { readonly baseDir: string }): EndpointIdentity {
+export function identity(config: SqlxConfig, { baseDir, service }: Context): EndpointIdentity {
   const { url, table, cursor_column, publication } = config;
+  const dialect = dialectFor(url, service);
   return {
-    ...databaseIdentity(url, baseDir),
-    table: table && plainTable(table, url),
+    ...databaseIdentity(url, dialect, baseDir),
+    table: table && plainTable(table, url, dialect),
     tableSchema: config.schema ?? undefined,
     cursor_column,
     publication,

@@ -1,6 +1,6 @@
 import {
-  Destination,
   errors as commonErrors,
+  Destination,
   kindOf,
   type MessageBatch,
   type OpenContext,
@@ -11,7 +11,7 @@ import {
 } from "@mqb/sdk";
 import { CHANGE_METADATA, changeToApply, declareEmptiness, declareUpserts, isOneTimeCopy } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "./config.ts";
-import type { SchemaDialect, SqlDatabase } from "./contract.ts";
+import type { Dialect, SchemaDialect, SqlDatabase } from "./contract.ts";
 import { changeMetadata, offerCopyPipe } from "./copy-pipe.ts";
 import { driverFor, openDatabase } from "./database.ts";
 import { errors, invalidConfig, rejected } from "./errors.ts";
@@ -22,16 +22,15 @@ import { lacksRows } from "./sink/emptiness.ts";
 import { DatabaseLoad } from "./sink/load/database-load.ts";
 import { loadedTable, loadPublisher, openLoad } from "./sink/load/load-publisher.ts";
 import { reportingLockWaits } from "./sink/lock-status.ts";
-import { changeModeOf, isLoad, followsSourceTables, isTemplated, writesColumns } from "./sink/mode.ts";
+import { changeModeOf, followsSourceTables, isLoad, isTemplated, writesColumns } from "./sink/mode.ts";
 import { openTable, type TableState, upsertsRows } from "./sink/open-table.ts";
 import { offersCopyPipe } from "./sink/pipe.ts";
 import { PositionStore } from "./sink/position/position-store.ts";
-import { rejectRepeatedCopy, warnOfRepeatedCopy } from "./sink/repeated-copy.ts";
 import type { SqlPublisher } from "./sink/publisher.ts";
+import { rejectRepeatedCopy, warnOfRepeatedCopy } from "./sink/repeated-copy.ts";
 import { RoutingPublisher, type RoutingSetup } from "./sink/routing-publisher.ts";
 import { nameProblem } from "./sink/schema/names.ts";
 import { TableRegistry } from "./sink/schema/registry.ts";
-import { reconcileSequences } from "./sink/sequences.ts";
 import { ChangeSink, TABLE_SINKS, type TableSink } from "./sink/table-sink.ts";
 import { TableVersions } from "./sink/table-versions.ts";
 import { mirrorTableName, parseTableName, type TableName, tryParseTableName } from "./table-name.ts";
@@ -48,7 +47,7 @@ type TableValidator = (name: TableName) => string | undefined;
 /** An upsert would leave each row as it is, and the relay would then delete its only copy. */
 function rejectOwnOutbox(config: SqlxConfig, context: OpenContext): void {
   const { outbox } = ROUTE_SOURCE.of(context);
-  if (outbox !== undefined && writesColumns(config) && outbox === tableLocation(config, context.baseDir))
+  if (outbox !== undefined && writesColumns(config) && outbox === tableLocation(config, context))
     throw invalidConfig("the target is the outbox itself, whose rows are deleted", { hint: "name another table" });
 }
 
@@ -74,7 +73,8 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     await positions?.close();
     // Also after a failure, because the earlier batches are committed. A table that follows changes gets its sequences at the switchover.
     if (!changes || config.advance_sequences)
-      for (const table of sequenceTables.values()) await reconcileSequences(shared.value, table, config, context);
+      for (const table of sequenceTables.values())
+        await dialect.reconcileSequences?.(shared.value, table, config, context);
     return shared.release();
   };
   const versions = sharedVersions(config, context, database);
@@ -164,7 +164,7 @@ function loadOfTables(
         ...routing,
         open: (table) => open(table, connection),
         expected: async () => [],
-        prepare: database.dialect === "mysql" ? creatingFromRows(routing, missing) : routing.prepare,
+        prepare: connection.hasTransactionalDdl ? routing.prepare : creatingFromRows(routing, missing),
       }),
   });
   return loadPublisher(load, { config, context, target: database.target, release: routing.release });
@@ -209,17 +209,18 @@ function bySourceTable(
   config: SqlxConfig,
   context: OpenContext,
   registry: TableRegistry,
-  dialect: string,
+  dialect: Dialect,
   target: string,
   validate: TableValidator,
 ): Routing {
   const mode = changeModeOf(config, context);
-  const hasSchemas = dialect === "postgres" && config.schema == null;
+  const hasSchemas = dialect.namespaces === "schemas" && config.schema == null;
   const tables = new Map<string, TableName>();
   const sources = new Map<string, string>();
   // The tables of a CDC input are part of the configuration. With any other input, a sender chooses them.
   const isForwarded = !context.routeInput?.changes || context.routeInput.forwardsChanges === true;
-  const keyOf = ({ written }: TableName): string => (dialect === "sqlite" ? written.toLowerCase() : written);
+  const keyOf = ({ written }: TableName): string =>
+    dialect.tableCase === "insensitive" ? written.toLowerCase() : written;
   /** Without schemas, several source tables have one name. The first keeps the table, also after a restart. */
   const claimTables = async (batch: MessageBatch): Promise<void> => {
     for (let index = 0; index < batch.length; index++) {

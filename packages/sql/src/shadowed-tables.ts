@@ -4,11 +4,6 @@ import { errors } from "./errors.ts";
 import { followsSourceTables } from "./sink/mode.ts";
 import type { TableName } from "./table-name.ts";
 
-/** The tables that a name without a schema refers to. */
-const VISIBLE_TABLES = `
-SELECT c.relname, n.nspname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-WHERE c.relkind IN ('r', 'p') AND n.nspname !~ '^pg_' AND pg_table_is_visible(c.oid)`;
-
 /** A table that an application does not find by its bare name, because the search path leads to another. */
 export interface ShadowedTable {
   readonly table: TableName;
@@ -25,8 +20,9 @@ export async function findShadowedTables(
   database: SqlDatabase,
   tables: readonly TableName[],
 ): Promise<ShadowedTable[]> {
-  if (database.dialect !== "postgres" || tables.length === 0) return [];
-  const rows = await database.execute(VISIBLE_TABLES, []);
+  const { visibleTables } = database.dialect;
+  if (visibleTables === undefined || tables.length === 0) return [];
+  const rows = await database.execute(visibleTables, []);
   const visibleSchemas = new Map(rows.map(([table, schema]) => [String(table).toLowerCase(), String(schema)]));
 
   const shadowed: ShadowedTable[] = [];

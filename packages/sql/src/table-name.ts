@@ -10,6 +10,19 @@ export interface TableName {
   readonly exact?: boolean;
 }
 
+/** How a database names its tables. */
+export interface NameRules {
+  /**
+   * What qualifies a table's name: one of the database's `schemas`, or one of the server's `databases`. Only a target with
+   * schemas keeps the qualifier of a copied table. Default: tables are copied by their bare names.
+   */
+  readonly namespaces?: "schemas" | "databases";
+  /** The schema of a table whose name has none, unless the URL selects another. Default: the name of the database. */
+  readonly defaultSchema?: string;
+  /** Whether table names that differ in case are different tables. Default: it depends on the server. */
+  readonly tableCase?: "sensitive" | "insensitive";
+}
+
 const PART = '"(?:[^"]|"")+"|`(?:[^`]|``)+`|[^."`][^.]*';
 const QUALIFIED = new RegExp(`^(?:(${PART})\\.)?(${PART})$`);
 
@@ -45,7 +58,7 @@ export function parsePlainTableName(written: string, field: string): TableName {
  * @param source A name as in `mqb.change.table`.
  * @param targetSchema The target's option `schema`, which replaces that of the source.
  */
-export function mirrorTableName(source: string, dialect: string, targetSchema?: string | null): TableName {
+export function mirrorTableName(source: string, { namespaces }: NameRules, targetSchema?: string | null): TableName {
   const dot = source.indexOf(".");
   const parsed = source.startsWith('"') ? tryParseTableName(source) : undefined;
   const { schema: sourceSchema, table } = parsed ?? {
@@ -53,9 +66,14 @@ export function mirrorTableName(source: string, dialect: string, targetSchema?: 
     table: source.slice(dot + 1),
   };
   const schema = targetSchema ?? sourceSchema;
-  return dialect === "postgres" && schema !== undefined
+  return namespaces === "schemas" && schema !== undefined
     ? { schema, table, written: `${schema}.${table}`, exact: true }
     : { table, written: table, exact: true };
+}
+
+/** The name of a table that a catalog lists. */
+export function catalogName(table: string, schema?: string): TableName {
+  return schema === undefined ? { table, written: table } : { schema, table, written: `${schema}.${table}` };
 }
 
 function unquote(part: string): string {
@@ -78,9 +96,9 @@ export function qualifiedName({ schema, table }: TableName, quote: (name: string
   return schema === undefined ? quote(table) : `${quote(schema)}.${quote(table)}`;
 }
 
-/** Whether a name from the catalog is one of `names`. A missing schema matches any, and only PostgreSQL tells case apart. */
-export function isAmong(name: TableName, names: readonly TableName[], dialect: string): boolean {
-  const fold = (text: string): string => (dialect === "postgres" ? text : text.toLowerCase());
+/** Whether a name from the catalog is one of `names`. A missing schema matches any. */
+export function isAmong(name: TableName, names: readonly TableName[], { tableCase }: NameRules): boolean {
+  const fold = (text: string): string => (tableCase === "sensitive" ? text : text.toLowerCase());
   return names.some(
     ({ schema, table }) =>
       fold(table) === fold(name.table) && (schema === undefined || name.schema === undefined || schema === name.schema),

@@ -11,13 +11,14 @@ export function outputDefaults(fields: readonly string[]): RawConfig {
 /**
  * Maps `postgres://host/db?table=orders` to the `sqlx` endpoint. `urlParams` stay on the connection URL. An output
  * creates its table and writes fields to columns by default.
+ * @param snapshotScheme For a server: the scheme of its CDC endpoint. See `rewriteUri`.
  */
-export function sqlScheme(scheme: string, urlParams: readonly string[]): SchemeDefinition {
+export function sqlScheme(scheme: string, urlParams: readonly string[], snapshotScheme?: string): SchemeDefinition {
   return {
     endpoint: "sqlx",
     driverParams: "url",
     driverParamNames: () => urlParams,
-    rewrite: rewriteUri,
+    rewrite: (uri, side) => (snapshotScheme === undefined ? uri : rewriteUri(uri, side, snapshotScheme)),
     config({ body, params }: EndpointUri, side) {
       const url = `${scheme}:${body}`;
       const fields = params.map(([name]) => name);
@@ -31,10 +32,9 @@ export function sqlScheme(scheme: string, urlParams: readonly string[]): SchemeD
  * Accepts `/DATABASE/TABLE`, and `schema` as the qualifier of the named tables. For a target that names none, `schema` is
  * an option. On a server, `tables` selects a snapshot of the CDC endpoint.
  */
-function rewriteUri(uri: EndpointUri, side: Side): EndpointUri {
+function rewriteUri(uri: EndpointUri, side: Side, snapshotScheme: string): EndpointUri {
   const paramOf = (wanted: string): string | undefined => uri.params.find(([name]) => name === wanted)?.[1];
   let params = [...uri.params];
-  if (uri.scheme === "sqlite") return uri;
   const [, database, inPath] = paramOf("table") ? [] : (/^(\/\/[^/]*\/[^/@]+)\/([^/@]+)$/.exec(uri.body) ?? []);
   const table = inPath === undefined ? paramOf("table") : percentDecode(inPath);
   const schema = paramOf("schema") ?? paramOf("currentSchema");
@@ -51,7 +51,7 @@ function rewriteUri(uri: EndpointUri, side: Side): EndpointUri {
   if (side === "output" || tables === undefined) return { ...uri, params };
   replace(["tables", tables.split(",").map(qualified).join()]);
   if (paramOf("consume") === undefined) params.push(["consume", "snapshot"]);
-  return { scheme: `${uri.scheme.replace("postgresql", "postgres")}-cdc`, body: uri.body, params };
+  return { scheme: snapshotScheme, body: uri.body, params };
 }
 
 /**

@@ -13,7 +13,7 @@ const changes = {
     return Promise.reject(new Error("opened"));
   },
 } as unknown as ChangeCapture;
-const driver = { dialect: "postgres", bulkCopy: false, unused: [], validateUrl: () => undefined, changes };
+const driver = { dialect: { name: "postgres", formatsValues: true }, validateUrl: () => undefined, changes };
 const config = (more: Readonly<Record<string, unknown>>): SqlxConfig =>
   sqlxSchema.parse({ url: "postgres://u@h/d", table: "s.t", publication: "p", ...more });
 
@@ -46,7 +46,7 @@ describe("an input with a publication", () => {
 
   it("is rejected if the database has no publications", () => {
     const { changes: _, ...without } = driver;
-    expect(codes({}, { ...without, dialect: "mysql" })).toEqual(["error publication MQB_INVALID_CONFIG"]);
+    expect(codes({}, { ...without, dialect: { name: "mysql" } })).toEqual(["error publication MQB_INVALID_CONFIG"]);
   });
 
   it("is required by slot_name and create_publication", () => {

@@ -8,7 +8,7 @@ function codes(
   config: Readonly<Record<string, unknown>>,
   context: Partial<CheckContext> = {},
 ): string[] {
-  const driver = { bulkCopy: false, unused: [], validateUrl: () => undefined, dialect: scheme };
+  const driver = { validateUrl: () => undefined, dialect: { name: scheme } };
   const options = { url: `${scheme}://h/d`, table: "t", cursor_column: "id", cursor_id: "c", ...config };
   const at = { side: "input", draining: false, service: () => driver, ...context } as unknown as CheckContext;
   return check(options as unknown as SqlxConfig, at).map(

@@ -12,7 +12,7 @@ it("closes the checkpoint store if the input fails to open", async () => {
     describe: async () => {},
     close: async () => void closed.push("database"),
   };
-  const driver = { dialect: "postgres", target: () => "postgres://h/d", connect: async () => database };
+  const driver = { dialect: { name: "postgres" }, target: () => "postgres://h/d", connect: async () => database };
   const store = new FakeStateStore(new FakeClock());
   await store.putMany([{ key: "t:c", value: Buffer.from("str:abc") }]);
   vi.spyOn(store, "close").mockImplementation(async () => void closed.push("store"));
@@ -31,7 +31,7 @@ it("the next connection stores an acked position even if no further row arrives"
     describe: async () => {},
     close: async () => {},
   };
-  const driver = { dialect: "postgres", target: () => "postgres://h/d", connect: async () => database };
+  const driver = { dialect: { name: "postgres" }, target: () => "postgres://h/d", connect: async () => database };
   const store = new FakeStateStore(new FakeClock());
   vi.spyOn(store, "close").mockResolvedValue();
   const stored = async () => Buffer.from((await store.getMany(["t:c"]))[0]?.value ?? []).toString();

@@ -5,7 +5,8 @@ import { checkSelect } from "../src/statement/select.ts";
 
 const SELECT = "SELECT id, payload FROM t LIMIT";
 
-function checking(select: string, dialect = "postgres", more = {}): () => void {
+function checking(select: string, name = "postgres", more = {}): () => void {
+  const dialect = { name, hasCustomClaims: name === "postgres" };
   return () => checkSelect({ select_query: select, ...more } as SqlxConfig, { dialect } as SqlDriver);
 }
 
@@ -21,7 +22,7 @@ it.each(["5", "$10", "'$1'", "5 -- $1", "$1 OFFSET $2", "$1; DELETE FROM t"])(
 );
 
 it.each(["mysql", "sqlite"])("select_query is rejected for %s", (dialect) => {
-  expect(checking(`${SELECT} $1`, dialect)).toThrow(/PostgreSQL only/);
+  expect(checking(`${SELECT} $1`, dialect)).toThrow(`not supported by the ${dialect} driver`);
 });
 
 it("select_query is rejected together with a cursor", () => {

@@ -13,6 +13,7 @@ import { untilLocked, withLockTimeout } from "./client/locks.ts";
 import type { Connections } from "./client/pool.ts";
 import { reserve } from "./client/reserve.ts";
 import { mysqlType } from "./column-types.ts";
+import { dialect } from "./dialect/dialect.ts";
 import { quoteName } from "./literal.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
@@ -34,7 +35,7 @@ export function mysqlDatabase(pool: Connections): SqlDatabase {
     pool.use((session) => describeTable(session, table), signal);
   const existing = requiringTable(describe, pool.target);
   const database: SqlDatabase = {
-    dialect: "mysql",
+    dialect,
     target: pool.target,
     describe,
     traits: (table) => pool.use((session) => traitsOf(session, table)),

@@ -6,6 +6,7 @@ import { mysqlCdc } from "./cdc/endpoint.ts";
 import { MysqlPool } from "./client/pool.ts";
 import { parseAddress, target, URL_PARAMETERS } from "./client/url.ts";
 import { mysqlDatabase } from "./database.ts";
+import { dialect } from "./dialect/dialect.ts";
 
 export type { SqlxOptions } from "@mqb/sql";
 export type { CdcOptions } from "./cdc/config.ts";
@@ -20,9 +21,7 @@ declare module "@mqb/core/plugin" {
 }
 
 const mysqlDriver: SqlDriver = {
-  dialect: "mysql",
-  bulkCopy: false,
-  unused: [],
+  dialect,
   validateUrl(url) {
     const address = parseAddress(url);
     return typeof address === "string" ? address : undefined;
@@ -53,11 +52,11 @@ export default definePlugin({
   endpoints: { sqlx: { ...sqlx, commands: { ...sqlx.commands, examples } }, mysql_cdc: mysqlCdc },
   stores: { mysql: store, mariadb: store },
   schemes: {
-    mysql: sqlScheme("mysql", URL_PARAMETERS),
-    mariadb: sqlScheme("mariadb", URL_PARAMETERS),
+    mysql: sqlScheme("mysql", URL_PARAMETERS, "mysql-cdc"),
+    mariadb: sqlScheme("mariadb", URL_PARAMETERS, "mariadb-cdc"),
     "mysql-cdc": cdcScheme("mysql_cdc", "mysql", URL_PARAMETERS),
     "mariadb-cdc": cdcScheme("mysql_cdc", "mariadb", URL_PARAMETERS),
   },
   controlMetadata: SQL_CONTROL_KEYS,
-  services: { "sql:mysql": mysqlDriver },
+  services: { "sql:mysql": mysqlDriver, "sql:mariadb": mysqlDriver },
 });

@@ -11,11 +11,12 @@ import {
 import type pg from "pg";
 import { describe as describeTable, resolve } from "./catalog.ts";
 import { copyIn } from "./client/copy.ts";
+import { alter, locksTable } from "./client/ddl.ts";
 import type { Connections } from "./client/pool.ts";
 import { execute, raw } from "./client/query.ts";
-import { alter, locksTable } from "./client/ddl.ts";
 import { reserve } from "./client/reserve.ts";
 import { postgresType } from "./column-types.ts";
+import { dialect } from "./dialect/dialect.ts";
 import { copyInto, prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
@@ -36,7 +37,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
     pool.use((client) => describeTable(client, table), signal);
   const existing = requiringTable(describe, pool.target);
   return {
-    dialect: "postgres",
+    dialect,
     target: pool.target,
     describe,
     traits: (table) => pool.use((client) => traitsOf(client, table)),

@@ -7,6 +7,7 @@ import { changeCapture } from "./cdc/sqlx-capture.ts";
 import { PostgresPool } from "./client/pool.ts";
 import { parseAddress, target, URL_PARAMETERS } from "./client/url.ts";
 import { postgresDatabase } from "./database.ts";
+import { dialect } from "./dialect/dialect.ts";
 
 export type { SqlxOptions } from "@mqb/sql";
 export type { CdcOptions } from "./cdc/config.ts";
@@ -21,9 +22,7 @@ declare module "@mqb/core/plugin" {
 }
 
 const postgresDriver: SqlDriver = {
-  dialect: "postgres",
-  bulkCopy: true,
-  unused: [],
+  dialect,
   validateUrl(url) {
     const address = parseAddress(url);
     return typeof address === "string" ? address : undefined;
@@ -59,11 +58,11 @@ export default definePlugin({
   endpoints: { sqlx: { ...sqlx, commands: { ...sqlx.commands, examples } }, postgres_cdc: postgresCdc },
   stores: { postgres: store, postgresql: store },
   schemes: {
-    postgres: sqlScheme("postgres", URL_PARAMETERS),
-    postgresql: sqlScheme("postgresql", URL_PARAMETERS),
+    postgres: sqlScheme("postgres", URL_PARAMETERS, "postgres-cdc"),
+    postgresql: sqlScheme("postgresql", URL_PARAMETERS, "postgres-cdc"),
     "postgres-cdc": cdcScheme("postgres_cdc", "postgres", URL_PARAMETERS),
     pgcdc: cdcScheme("postgres_cdc", "postgres", URL_PARAMETERS),
   },
   controlMetadata: SQL_CONTROL_KEYS,
-  services: { "sql:postgres": postgresDriver },
+  services: { "sql:postgres": postgresDriver, "sql:postgresql": postgresDriver },
 });

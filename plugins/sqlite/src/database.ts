@@ -19,6 +19,7 @@ import { isTransient } from "./client/classify.ts";
 import { type Access, execute } from "./client/session.ts";
 import { neutralType, sqliteType } from "./column-types.ts";
 import { affinityOf } from "./convert.ts";
+import { dialect } from "./dialect/dialect.ts";
 import { prepareInsert } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
@@ -29,17 +30,22 @@ import { openOutbox } from "./source/outbox.ts";
 import { preparePages, prepareScan } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 
+/** Excludes views, virtual tables and the tables that implement them. */
+const TABLES = `SELECT t.name, k."table" FROM pragma_table_list AS t LEFT JOIN pragma_foreign_key_list(t.name) AS k
+WHERE t.schema = 'main' AND t.type = 'table' AND t.name NOT GLOB 'sqlite_*' ORDER BY 1`;
+
 export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"]): SqlDatabase {
   const describe = (table: TableName): Promise<TableInfo | undefined> =>
     session.use(() => describeTable(session, table));
   const existing = requiringTable(describe, session.target);
   const run = (sql: string, values: readonly SqlValue[]): SqlValue[][] => execute(session, sql, values);
   return {
-    dialect: "sqlite",
+    dialect,
     target: session.target,
     describe,
     traits: (table) => session.use(() => traitsOf(session, table)),
     exists: async (table) => (await describe(table)) !== undefined,
+    listTables: () => session.use(() => run(TABLES, [])),
     schemaVersions: (tables) => session.use(() => schemaVersions(session, tables)),
     async createQueueTable(table) {
       const name = qualifiedName(table);

@@ -15,11 +15,11 @@ import { reserve } from "./client/reserve.ts";
 import { type Access, BLOCKING_MS, Session } from "./client/session.ts";
 import { absolute, type Location, parseLocation } from "./client/url.ts";
 import { sqliteDatabase } from "./database.ts";
+import { dialect } from "./dialect/dialect.ts";
 import { sqliteErrors } from "./errors.ts";
 
 export const sqliteDriver: SqlDriver = {
-  dialect: "sqlite",
-  bulkCopy: false,
+  dialect,
   unused: [
     "username",
     "password",

@@ -22,6 +22,7 @@ export default definePlugin({
   stores: {
     sqlite: sqlStateStore({
       description: "Stores entries in a table of a SQLite database",
+      isFile: true,
       bytesType: "BLOB",
       target,
       isMissing: (url, baseDir) => sqliteDriver.wouldCreate!({ url, create: true }, baseDir),

@@ -103,7 +103,7 @@ export class MirroredTable implements ManagedTable {
     const object = this.traits?.trigger ?? this.traits?.constraint;
     if (object === undefined) return undefined;
     const hint = `drop ${object}, and create it again when you switch over`;
-    if (database.dialect !== "postgres") return { reason: `it has ${object}, which cannot be suspended`, hint };
+    if (!database.dialect.suspendsTriggers) return { reason: `it has ${object}, which cannot be suspended`, hint };
     if (replicaError === undefined) return undefined;
     return {
       reason: `it has ${object}, which only a replica can suspend: ${describeError(replicaError)}`,

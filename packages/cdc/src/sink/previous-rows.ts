@@ -31,9 +31,9 @@ export class PreviousRows {
 
   /** Writes the saved values to the new rows with the same keys. */
   async restore(connection: SqlDatabase): Promise<void> {
-    const isMysql = connection.dialect === "mysql";
-    if (this.kept.length > 0) await connection.execute(isMysql ? this.joinedUpdate : this.update, []);
-    await connection.execute(`DROP ${isMysql ? "TEMPORARY " : ""}TABLE ${this.saved}`, []);
+    const { updatesWithJoin, dropTemporary = "DROP TABLE" } = connection.dialect;
+    if (this.kept.length > 0) await connection.execute(updatesWithJoin ? this.joinedUpdate : this.update, []);
+    await connection.execute(`${dropTemporary} ${this.saved}`, []);
   }
 
   private get update(): string {

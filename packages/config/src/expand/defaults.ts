@@ -24,7 +24,7 @@ import {
   stepsOf,
 } from "./tree.ts";
 
-type Request = Omit<CopyRequest, "uri" | "peer" | "sameType">;
+type Request = Omit<CopyRequest, "uri" | "peer" | "sameType" | "service">;
 
 /** A reference to a field or to metadata that has no filter, such as `default`, to handle a missing value. */
 const PLAIN_TOKEN = /(?<!\$)\$\{(?:payload|metadata):[^}|\\]*\}/g;
@@ -78,9 +78,10 @@ export function targetDefaults(tree: RouteTree, described: CopySource | undefine
  */
 function configure(role: keyof CopyDefinition, written: Endpoint, other: Endpoint, request: Request, scope: Scope) {
   const { side, uri, definition, configPath } = written;
+  const { service } = scope.registry;
   const hook = definition?.commands?.copy?.[role];
   const options = optionsOf(written);
-  const result = located(configPath, () => hook?.(options, { ...request, ...viewOf(other, written), uri }));
+  const result = located(configPath, () => hook?.(options, { ...request, ...viewOf(other, written), uri, service }));
   const results: (CopyTarget | undefined)[] = [result];
 
   const children = written.children.map((child) => {

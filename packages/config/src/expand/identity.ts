@@ -18,6 +18,7 @@ import { type Endpoint, type RouteTree, type Scope, type Step, stepsOf } from ".
  * @param written The same route without them.
  */
 export function copyId(tree: RouteTree, written: RouteTree, baseDir: string, scope: Scope): string {
+  const { service } = scope.registry;
   const servers: string[] = [];
 
   const identify = (endpoint: Endpoint, asWritten: Endpoint): unknown => {
@@ -28,7 +29,8 @@ export function copyId(tree: RouteTree, written: RouteTree, baseDir: string, sco
     ]);
 
     const config = definition?.commands?.identity && validConfig(endpoint);
-    const declared = config === undefined ? undefined : definition?.commands?.identity?.(config, { side, baseDir });
+    const declared =
+      config === undefined ? undefined : definition?.commands?.identity?.(config, { side, baseDir, service });
     const { server, ...resource } = declared ?? { options: writtenOptions(asWritten, baseDir) };
     if (server !== undefined) servers.push(server);
 

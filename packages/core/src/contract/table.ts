@@ -30,9 +30,9 @@ export interface ColumnDescription {
   readonly nullable: boolean;
   /**
    * The declared type, if every database of that system has it, such as `{ system: "postgres", type: "inet" }`. A sink
-   * of the same system prefers it to `type`.
+   * of the same system prefers it to `type`. `unenforced` means that the column may also hold other values, as in SQLite.
    */
-  readonly native?: { readonly system: string; readonly type: string } | undefined;
+  readonly native?: { readonly system: string; readonly type: string; readonly unenforced?: boolean } | undefined;
 }
 
 /** The structure of the JSON objects that a source reads from one table, query or file. */

@@ -1,4 +1,4 @@
-import type { EndpointUri } from "@mqb/core/plugin";
+import type { EndpointUri, FindService } from "@mqb/core/plugin";
 import type { EndpointTraits, StepTraits } from "./traits.ts";
 
 /** An endpoint's configuration as the user wrote it, before validation and without defaults. */
@@ -13,6 +13,8 @@ export interface CopyRequest {
   /** The options of the other end, if it has the same type as this endpoint. For several branches, those that they share. */
   readonly sameType?: RawConfig | undefined;
   readonly steps: StepTraits;
+  /** Finds a service of another plugin, such as the driver for a URL. */
+  readonly service: FindService;
   /**
    * Set if the endpoint is inside a structural one. A `branch`, as of `fanout` or `switch`, is a target like any other. The replies
    * of a `part` are data for the endpoint around it: see `CopyTarget.usesRepliesOf`.

@@ -1,4 +1,4 @@
-import { isSecretName, percentDecode, type Side } from "@mqb/core/plugin";
+import { type FindService, isSecretName, percentDecode, type Side } from "@mqb/core/plugin";
 
 /** What an endpoint reads or writes, in one spelling. See `EndpointCommands.identity`. */
 export interface EndpointIdentity {
@@ -9,6 +9,8 @@ export interface EndpointIdentity {
 }
 
 export interface IdentityContext {
+  /** Finds a service of another plugin, such as the driver for a URL. */
+  readonly service: FindService;
   readonly side: Side;
   /** The folder against which relative paths are resolved. */
   readonly baseDir: string;

@@ -1,12 +1,13 @@
 import { checkTls } from "@mqb/net";
 import type { CheckContext, Diagnostic } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
+import type { SqlDriver } from "../contract.ts";
 import { driverFor } from "../database.ts";
-import { invalidConfig } from "../errors.ts";
+import { invalidConfig, notImplemented } from "../errors.ts";
 import { checkInput } from "./input.ts";
 import { inputModeOf, outputModeOf } from "./mode.ts";
 import { checkOutput } from "./output.ts";
-import { type Option, Report, valueOptions } from "./report.ts";
+import { Report, valueOptions } from "./report.ts";
 
 /** Validates the rules that the schema cannot express, without connecting. */
 export function check(config: SqlxConfig, context: CheckContext): readonly Diagnostic[] {
@@ -15,18 +16,25 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Diagn
   const driver = report.attempt("url", () => driverFor(config.url, context.service));
   const reason = driver?.validateUrl(config.url);
   if (reason !== undefined) report.error("url", invalidConfig(`url: ${reason}`));
-  for (const option of (driver?.unused ?? []) as readonly Option[])
-    if (config[option] != null) report.unused(option, driver!.dialect);
-  // Without a pool, it is the lock timeout, which may be 0.
-  if (config.acquire_timeout_ms === 0 && driver && !driver.unused.includes("max_connections"))
-    report.needs("acquire_timeout_ms", "more than 0, because it includes the time to connect");
-  if (driver?.dialect === "sqlite")
-    for (const option of valueOptions(config)) report.unsupported(option, "SQLite returns values as they were stored");
+  if (driver) checkDriverOptions(config, driver, report);
 
   if (reportMistakenOption(config, context, report)) return report.diagnostics;
   if (context.side === "output") checkOutput(outputModeOf(config, context), config, driver, report, context);
   else checkInput(inputModeOf(config), config, driver, report);
   return report.diagnostics;
+}
+
+function checkDriverOptions(config: SqlxConfig, driver: SqlDriver, report: Report): void {
+  const { dialect, unused = [], unsupported = [] } = driver;
+  for (const option of unused) if (config[option] != null) report.unused(option, dialect.name);
+  for (const option of report.enabled(unsupported)) report.error(option, notImplemented(dialect, option));
+
+  // Without a pool, it is the lock timeout, which may be 0.
+  if (config.acquire_timeout_ms === 0 && !unused.includes("max_connections"))
+    report.needs("acquire_timeout_ms", "more than 0, because it includes the time to connect");
+  if (!dialect.formatsValues)
+    for (const option of valueOptions(config))
+      report.unsupported(option, `${dialect.name} returns values as they were stored`);
 }
 
 /** Reports an option that was written in place of a similar one. Further checks would only report the consequences. */

@@ -81,8 +81,8 @@ export function checkInput(mode: InputMode, config: SqlxConfig, driver: SqlDrive
 function checkTables(tables: string, driver: SqlDriver | undefined, report: Report): void {
   const problem = TablePatterns.validate(tables);
   if (problem !== undefined) report.error("tables", invalidConfig(`tables: ${problem}`));
-  if (driver && driver.dialect !== "sqlite")
-    report.unsupported("tables", `use the endpoint ${driver.dialect}_cdc with consume: snapshot`);
+  if (driver?.dialect.snapshotEndpoint)
+    report.unsupported("tables", `use the endpoint ${driver.dialect.snapshotEndpoint} with consume: snapshot`);
   for (const option of report.enabled(["table", "publication", "source_metadata", ...TABLE_OPTIONS]))
     report.conflict(option, "tables", "it applies to one table");
 }

@@ -2,8 +2,8 @@ import type { CheckContext } from "@mqb/sdk";
 import { isOneTimeCopy } from "@mqb/sdk/tables";
 import { parseTemplate } from "@mqb/sdk/unstable";
 import { keyNames, type SqlxConfig } from "../config.ts";
-import type { SqlDriver } from "../contract.ts";
-import { errors } from "../errors.ts";
+import type { Dialect, SqlDriver } from "../contract.ts";
+import { errors, notImplemented } from "../errors.ts";
 import { loadedTable } from "../sink/load/load-publisher.ts";
 import { splitScript } from "../sink/load/script.ts";
 import { CONVERSION_OPTIONS } from "../sink/unstorable.ts";
@@ -26,10 +26,6 @@ const WRITE_OPTIONS = [
 ] as const;
 
 const ENDS_TRANSACTION = /^(?:begin|start|commit|end|abort|rollback(?!\s+to\b)|prepare\s+transaction)\b/i;
-const ENDS_MYSQL_TRANSACTION =
-  /^(?:begin|start|commit|rollback(?!\s+to\b)|lock|alter|rename|truncate|(?:create|drop)(?!\s+temporary\b))\b/i;
-/** On MySQL, the statements that these run may commit, which would make the rest of the load visible row by row. */
-const RUNS_OTHER_STATEMENTS = /^(?:call|execute|set\s+statement)\b/i;
 
 export function checkOutput(
   mode: OutputMode,
@@ -59,13 +55,29 @@ export function checkOutput(
   checkDuplicates(mode, config, report, context);
   checkLoad(mode, config, driver, report, context);
 
-  if (config.bulk_copy && driver && !driver.bulkCopy) report.unsupported("bulk_copy", `${driver.dialect} has no COPY`);
-  if (config.advance_sequences && driver && driver.dialect !== "postgres")
-    report.unused("advance_sequences", `${driver.dialect}, which advances its counters itself`);
-  if (config.interval_unit != null && driver && driver.dialect !== "postgres")
-    report.unused("interval_unit", `${driver.dialect}, which has no interval type`);
+  if (driver) checkFeatures(mode, config, driver.dialect, report);
   if (mode.type !== "lookup")
     for (const option of valueOptions(config)) report.unused(option, "an output that has no lookup_query");
+}
+
+function checkFeatures(mode: OutputMode, config: SqlxConfig, dialect: Dialect, report: Report): void {
+  const { name } = dialect;
+  if (config.bulk_copy && !dialect.hasCopy) report.unsupported("bulk_copy", `${name} has no COPY`);
+  if (config.advance_sequences && !dialect.reconcileSequences)
+    report.unused("advance_sequences", `${name}, which advances its counters itself`);
+  if (config.interval_unit != null && !dialect.hasIntervals)
+    report.unused("interval_unit", `${name}, which has no interval type`);
+
+  if (dialect.positionLocks) return;
+  if (config.exactly_once)
+    report.error(
+      "exactly_once",
+      notImplemented(dialect, "exactly_once", { hint: "set key, so that a repeated row replaces itself" }),
+    );
+  if (mode.type === "columns" && (mode.changes === "apply" || (mode.table === "source" && mode.isLoad))) {
+    const hint = "copy one table at a time, or set apply_changes=false to append each row";
+    report.error("apply_changes", notImplemented(dialect, "a target for change events or several tables", { hint }));
+  }
 }
 
 function checkTable(
@@ -87,7 +99,7 @@ function checkTable(
       break;
     case "source":
       if (context.routeInput && mode.type === "columns" && mode.changes === "reject")
-        report.error("table", errors.NO_DESTINATION({ target: driver?.dialect ?? "sqlx" }));
+        report.error("table", errors.NO_DESTINATION({ target: driver?.dialect.name ?? "sqlx" }));
       break;
     case "query":
       if (mode.type === "statement" && config.auto_create_table) report.needs("auto_create_table", "table");
@@ -96,8 +108,8 @@ function checkTable(
 
 function checkSchema(mode: OutputMode, driver: SqlDriver | undefined, report: Report): void {
   if (mode.table !== "source") report.conflict("schema", "a table or a query", "write the name as SCHEMA.TABLE");
-  else if (driver && driver.dialect !== "postgres")
-    report.unsupported("schema", `${driver.dialect} puts the tables into the database of the URL`);
+  else if (driver && driver.dialect.namespaces !== "schemas")
+    report.unsupported("schema", `${driver.dialect.name} puts the tables into the database of the URL`);
 }
 
 function checkColumns(config: SqlxConfig, report: Report): void {
@@ -193,18 +205,15 @@ function checkLoad(
   } else if (mode.type !== "lookup" && report.attempt("load_mode", () => loadedTable(config) === undefined))
     report.needs("load_mode", "table");
 
-  const ending = driver?.dialect === "mysql" ? ENDS_MYSQL_TRANSACTION : ENDS_TRANSACTION;
+  const { endsTransaction = ENDS_TRANSACTION, mayCommit } = driver?.dialect.scripts ?? {};
   for (const option of scripts) {
     const statements = splitScript(config[option] as string, driver?.dialect);
     const reject = (pattern: RegExp, reason: string): void => {
       const verb = statements.find(({ outline }) => pattern.test(outline))?.outline.split(/\s/)[0];
       if (verb !== undefined) report.unsupported(option, reason, `${verb.toUpperCase()} in ${option}`);
     };
-    reject(ending, "it would end the load's transaction");
-    if (driver?.dialect === "mysql" && option === "before_load")
-      reject(
-        RUNS_OTHER_STATEMENTS,
-        "it could commit the load before its rows are written; list the statements instead",
-      );
+    reject(endsTransaction, "it would end the load's transaction");
+    if (mayCommit && option === "before_load")
+      reject(mayCommit, "it could commit the load before its rows are written; list the statements instead");
   }
 }

@@ -11,6 +11,7 @@ import { parseTypedPosition } from "@mqb/sdk/tables";
 import { creationLog, cursorTable } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
+import { dialectFor } from "../database.ts";
 import { databaseIdentity, databaseLocation, plainTable } from "../identity.ts";
 import { parsePlainTableName, parseTableName } from "../table-name.ts";
 import { CheckpointTable } from "./checkpoint-table.ts";
@@ -38,15 +39,16 @@ export function cursorCheckpoint(
   const { url, cursor_column: column, cursor_id: id } = config;
   if (config.table == null || column == null || id == null) return undefined;
 
+  const dialect = dialectFor(url, context.service);
   // mq-bridge's key has the table as it is written.
-  const table = isCopyPosition(id) || isRoutePosition(id) ? plainTable(config.table, url) : config.table;
+  const table = isCopyPosition(id) || isRoutePosition(id) ? plainTable(config.table, url, dialect) : config.table;
   const location = checkpointLocation({ ...config, table });
   const key = checkpointKey(table, id);
   return storedCheckpoint(
     {
       key,
       source: `sqlx:${table}:${column}`,
-      location: databaseLocation(url, context.baseDir),
+      location: databaseLocation(url, dialect, context.baseDir),
       parse(text) {
         const { type, value } = parseTypedPosition(text, key);
         return `${type === "str" ? "str" : "int"}:${value}`;
@@ -68,9 +70,9 @@ export function cursorCheckpoint(
  */
 export function outboxCheckpoint(config: SqlxConfig, context: CheckpointContext, database: SqlDatabase): Checkpoint {
   const { schema, table } = parseTableName(config.table, "table");
-  const identity = databaseIdentity(config.url, context.baseDir);
-  const defaultSchema = { postgres: identity["schema"] ?? "public", mysql: identity["database"], sqlite: "main" };
-  const isDefault = schema === undefined || schema === defaultSchema[database.dialect];
+  const identity = databaseIdentity(config.url, database.dialect, context.baseDir);
+  const defaultSchema = identity["schema"] ?? database.dialect.defaultSchema ?? identity["database"];
+  const isDefault = schema === undefined || schema === defaultSchema;
   const name = (isDefault ? table : `${schema}.${table}`).toLowerCase();
 
   return storedCheckpoint(

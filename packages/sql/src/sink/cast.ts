@@ -202,9 +202,9 @@ function jsonArrayCast(element: ColumnType, { coercion }: ColumnInfo): Cast | un
 
 /** A CHAR column does not keep trailing spaces. They are insignificant only if they are the padding of another CHAR. */
 function paddedCast({ native }: SourceType, column: ColumnInfo): Cast | undefined {
-  if (!column.coercion || (native?.system === "postgres" && native.type === column.portableType)) return undefined;
-  const isPadding = PADDED_TYPE.test(native?.type ?? "") && native?.system !== "sqlite";
-  const { coercion } = column;
+  const { coercion, portableType } = column;
+  const isPadding = PADDED_TYPE.test(native?.type ?? "") && !native?.unenforced;
+  if (!coercion || (isPadding && coercion.type === "string" && native?.type === portableType)) return undefined;
   // A file has no CHAR type, so its values keep their padding. PostgreSQL returns them as they were.
   const paddedLength = !native && coercion.type === "string" && coercion.padded ? coercion.length : undefined;
   return (text) => {
@@ -253,7 +253,7 @@ function arrayCast({ native }: SourceType, element: ColumnType, column: ColumnIn
     portableType: portableType?.replace("[]", ""),
     coercion: coercion?.type === "array" ? coercion.element : undefined,
   };
-  if (native?.system === "postgres" && native.type === portableType) return undefined;
+  if (native && native.type === portableType) return undefined;
   const source = { type: innermost(element), native: native && { ...native, type: native.type.replace("[]", "") } };
   const cast = castFor(source, target);
   if (!cast) return undefined;

@@ -1,7 +1,7 @@
 import {
   codeOf,
-  describeError,
   errors as commonErrors,
+  describeError,
   kindOf,
   type MessageBatch,
   MqbError,
@@ -9,7 +9,7 @@ import {
 } from "@mqb/sdk";
 import { changeToApply, isOneTimeCopy } from "@mqb/sdk/tables";
 import { keyNames } from "../config.ts";
-import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
+import type { ColumnInfo, PreparedInsert, Rejections, TableInfo } from "../contract.ts";
 import { changeMetadata } from "../copy-pipe.ts";
 import { errors, invalidConfig } from "../errors.ts";
 import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
@@ -58,11 +58,6 @@ interface Sink extends TableSetup, TableState, Pick<SchemaSetup, "mode"> {
 }
 
 const MAX_TABLE_STATES = 10_000;
-/** A NOT NULL violation in PostgreSQL, MySQL and SQLite. */
-const REQUIRED_COLUMN =
-  /(?:null value in column "|Field '(?=\w+' doesn't have a default)|NOT NULL constraint failed: \w+\.)(\w+)/;
-/** A unique violation in the same three. */
-const DUPLICATE_ROW = /SQLSTATE 23505|Duplicate entry |UNIQUE constraint failed/;
 
 /** Creates the publisher for one table, without any I/O. */
 export function openTable(setup: TableSetup, states: Map<string, TableState>): SqlPublisher {
@@ -94,7 +89,7 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
   return new SqlPublisher({
     writers: new SchemaCache(load, context.clock, target, versions && { table, versions }),
     target,
-    details: () => ({ driver: dialect, ...state.warnings.counts }),
+    details: () => ({ driver: dialect.name, ...state.warnings.counts }),
     reclassify(cause, batch) {
       if (isEnvironmentFault(sink, cause, batch)) {
         // The general hint about privileges would hide the remedy for an invalid option.
@@ -119,10 +114,12 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
   });
 }
 
-function isDuplicateWithoutKey({ config, mode, schemaState, managed }: Sink, error: unknown): boolean {
+function isDuplicateWithoutKey({ config, dialect, mode, schemaState, managed }: Sink, error: unknown): boolean {
   // A managed table's rows are distinct in the source, so an update would lose one.
   if (managed || config.key != null || mode === "apply" || schemaState.writes !== "columns") return false;
-  return codeOf(error) === commonErrors.REJECTED.code && DUPLICATE_ROW.test(describeError(error));
+  return (
+    codeOf(error) === commonErrors.REJECTED.code && dialect.rejections?.duplicate.test(describeError(error)) === true
+  );
 }
 
 /** The remedy is also in the message, because an error that wraps this one has its own hint. */
@@ -136,6 +133,7 @@ function suggestKey({ code, kind, message, cause }: MqbError): MqbError {
 
 function isEnvironmentFault(sink: Sink, error: unknown, batch: MessageBatch): boolean {
   const { config, mode, addedColumns, schemaState } = sink;
+  const { rejections } = sink.dialect;
   switch (kindOf(error, "retryable")) {
     case "config":
       // The configuration worked when the sink opened. A deleted SQLite file stays fatal: reopening would hide the loss.
@@ -146,25 +144,22 @@ function isEnvironmentFault(sink: Sink, error: unknown, batch: MessageBatch): bo
       // Only a reconnect keeps later batches from overtaking nacked change events.
       return mode === "apply" && hasChangeEvents(batch);
     case "permanent":
-      if (addedColumns.isRequiredBy(error)) return true;
-      if (config.insert_query == null && config.lookup_query == null && overflowsDefault(error)) return true;
-      return schemaState.writes !== "columns" && omitsRequiredColumn(config.insert_query ?? config.lookup_query, error);
+      if (!rejections) return false;
+      if (addedColumns.isRequiredBy(error, rejections)) return true;
+      if (config.insert_query == null && config.lookup_query == null && rejections.isFailedDefault?.(error))
+        return true;
+      return (
+        schemaState.writes !== "columns" &&
+        omitsRequiredColumn(config.insert_query ?? config.lookup_query, error, rejections)
+      );
     default:
       return false;
   }
 }
 
-/**
- * PostgreSQL parses supplied values as their column's type, so a failed cast from bigint comes from a default: an
- * integer key has outgrown its type, while its sequence has not.
- */
-function overflowsDefault(error: unknown): boolean {
-  return /^int8[24]$/.test(String((error as { cause?: { routine?: unknown } }).cause?.routine));
-}
-
 /** No message can supply a value for a column that the statement does not list. */
-function omitsRequiredColumn(statement: string | null | undefined, error: unknown): boolean {
-  const column = REQUIRED_COLUMN.exec(describeError(error))?.[1]?.toLowerCase();
+function omitsRequiredColumn(statement: string | null | undefined, error: unknown, rejections: Rejections): boolean {
+  const column = rejections.missingValue.exec(describeError(error))?.[1]?.toLowerCase();
   if (column === undefined) return false;
   if (statement == null) return column !== "payload";
   return /\binto\s+[^\s(]+\s*\(/i.test(statement) && !statement.toLowerCase().split(/\W+/).includes(column);
@@ -262,7 +257,7 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   // A table that this route created has no rules or row security, which COPY would bypass.
   const copy =
     config.bulk_copy ??
-    (sink.dialect === "postgres" && key.length === 0 && !skipsDuplicates && sink.schemaState.isCreated === true);
+    (sink.dialect.hasCopy === true && key.length === 0 && !skipsDuplicates && sink.schemaState.isCreated === true);
   const prepare = (used: readonly ColumnInfo[]): Promise<PreparedInsert> =>
     database.prepareInsert({ kind: "columns", table: sql, columns: used, key, skipsDuplicates, copy });
   const conversions = conversionsOf(config, sink.dialect);
@@ -363,18 +358,7 @@ class AddedColumns {
   }
 
   /** Whether `error` is a NOT NULL violation in an added column. The message was valid before the migration. */
-  isRequiredBy(error: unknown): boolean {
-    return this.added.some((column) => violatesNotNull(error, column));
+  isRequiredBy(error: unknown, rejections: Rejections): boolean {
+    return this.added.some((column) => rejections.violatesNotNull(describeError(error), column));
   }
-}
-
-/** Recognizes the errors of PostgreSQL, MySQL and SQLite, in that order. */
-function violatesNotNull(error: unknown, column: string): boolean {
-  const text = describeError(error);
-  // The driver appends the column's name if the server's message is not in English.
-  if (text.includes("SQLSTATE 23502")) return text.includes(`column "${column}"`) || text.includes(`column ${column},`);
-  if (text.includes(`Field '${column}' doesn't have a default`) || text.includes(`Column '${column}' cannot be null`))
-    return true;
-  const rest = /NOT NULL constraint failed: [^.]+\.(.*)/.exec(text)?.[1];
-  return rest?.startsWith(column) === true && !/^\w/.test(rest.slice(column.length));
 }

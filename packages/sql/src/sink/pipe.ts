@@ -10,8 +10,7 @@ import { conversionsOf } from "./unstorable.ts";
 
 /** Whether the options let the sink insert the values of a row unchanged. */
 export function allowsCopyPipe(config: SqlxConfig, dialect: Dialect): boolean {
-  if (dialect !== "postgres" || !writesColumns(config) || isTemplated(config) || config.bulk_copy === false)
-    return false;
+  if (!dialect.hasCopy || !writesColumns(config) || isTemplated(config) || config.bulk_copy === false) return false;
   const inserts = config.key == null && (config.on_conflict ?? "fail") === "fail";
   return inserts && config.json_strings !== "parse" && !conversionsOf(config, dialect);
 }

@@ -49,9 +49,6 @@ const NULL: Field = { kind: FieldKind.null, bytes: Buffer.from("null") };
 const NUL_ESCAPE = "\\u0000";
 const DATE = /^([+-]?\d{4,})-(\d\d)-(\d\d)(.*)$/s;
 const TIME = /^(-?)(\d+):(\d\d(?::\d\d)?(?:\.\d+)?)$/;
-/** The limits of MySQL's DATETIME, and of its TIMESTAMP on every version. */
-const DATETIME_RANGE = ["0001-01-01 00:00:00", "9999-12-31 23:59:59"] as const;
-const TIMESTAMP_RANGE = ["1970-01-01 00:00:01", "2038-01-19 03:14:07"] as const;
 
 /** Returns `undefined` if no option asks for a conversion. */
 export function conversionsOf(options: ConversionOptions, dialect: Dialect): Conversions | undefined {
@@ -118,9 +115,8 @@ function explain(
   payload: Uint8Array,
   { config: options, dialect, target, map }: ExplainSetup,
 ): Error | undefined {
-  // SQLite stores all of these values, and MySQL all but the dates that its sql_mode excludes.
-  const isDateError = /Incorrect date(?:time)? value/.test(describeError(cause));
-  if (dialect !== "postgres" && !isDateError) return undefined;
+  const candidates = dialect.rejections?.conversions?.(describeError(cause)) ?? [];
+  if (candidates.length === 0) return undefined;
   const converting = conversionsOf(
     { invalid_dates: "clamp", invalid_times: "clamp", nul_characters: "remove" },
     dialect,
@@ -129,7 +125,7 @@ function explain(
     const column = map.find(field);
     const option = optionFor(column?.neutral);
     if (!column || !option || (options[option] ?? "reject") !== "reject") continue;
-    if (dialect !== "postgres" && option !== "invalid_dates") continue;
+    if (!candidates.includes(option)) continue;
     if (convertValue(converting(column)!, value, true) === value) continue;
     const { value: subject, modes } = SUBJECTS[option];
     const usable = column.notNull && option !== "nul_characters" ? NOT_NULL_MODES : modes;
@@ -229,8 +225,8 @@ function clampTime(text: string): string | undefined {
 /** Returns the nearest date that the column stores, or `undefined` for such a date and for a string that is no date. */
 function clampDate(text: string, type: ColumnType, dialect: Dialect): string | undefined {
   const valid = nearestCalendarDate(text);
-  if (dialect !== "mysql") return valid;
-  const [min, max] = type.kind === "timestamp" && type.utc ? TIMESTAMP_RANGE : DATETIME_RANGE;
+  if (!dialect.dateRange) return valid;
+  const [min, max] = dialect.dateRange(type);
   const bound = (limit: string): string => (type.kind === "date" ? limit.split(" ")[0]! : limit);
   const year = Number(DATE.exec(valid ?? text)?.[1]);
   if (text === "-infinity" || (text.endsWith(" BC") && year > 0) || year < Number.parseInt(min, 10)) return bound(min);

@@ -1,11 +1,11 @@
 import {
   type BacklogContext,
-  codeOf,
   type ConnectorContext,
   type CursorReader,
+  codeOf,
   cursorSource,
-  sessionKey,
   type SourceBacklog,
+  sessionKey,
 } from "@mqb/sdk";
 import { type OpenPass, parseTypedPosition, TiedCursor } from "@mqb/sdk/tables";
 import { checkpointErrors, MAX_COUNTED, type SourcePartition, splitPosition } from "@mqb/sdk/unstable";
@@ -86,7 +86,7 @@ async function openCursor(
   };
   const tied = tieBreakers && new TiedCursor(openPass, context);
   let overlapping: Pick<CursorReader, "read"> | undefined;
-  const { dialect: driver } = driverFor(config.url, context.service);
+  const { dialect } = driverFor(config.url, context.service);
   const ordered: CursorReader = {
     intervalMs: config.polling_interval_ms ?? undefined,
     maxIntervalMs: config.max_polling_interval_ms ?? undefined,
@@ -102,13 +102,13 @@ async function openCursor(
     },
     async describe() {
       const info = await client.describe(table);
-      return info ? [toDescription(info, driver)] : [];
+      return info ? [toDescription(info, dialect)] : [];
     },
     offsetAfter: offsets?.offsetAfter,
     isDrained: () => !horizon.isWaiting,
     close: () => reader.close(),
     details: () => ({
-      driver,
+      driver: dialect.name,
       mode: "cursor_column",
       cursor_column: column,
       ...warnings.counts,

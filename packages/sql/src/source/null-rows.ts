@@ -3,7 +3,6 @@ import { withNullRows } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase, TableInfo } from "../contract.ts";
 import { driverFor, settingsOf } from "../database.ts";
-import { quoteIdentifier } from "../table-name.ts";
 import { valueOptionsOf } from "../value-format.ts";
 import { findColumn } from "./keyset.ts";
 import { scanReader } from "./scan.ts";
@@ -65,11 +64,11 @@ export async function hasNulls(
   info: TableInfo,
   names: readonly string[],
 ): Promise<boolean> {
-  const { dialect } = database;
-  const conditions = nullableColumns(info, names).map(
-    (name) => `${dialect === "mysql" ? `\`${name.replaceAll("`", "``")}\`` : quoteIdentifier(name)} IS NULL`,
-  );
-  if (conditions.length === 0) return false;
+  const nullable = nullableColumns(info, names);
+  if (nullable.length === 0) return false;
+
+  const { quote } = await database.schemaDialect();
+  const conditions = nullable.map((name) => `${quote(name)} IS NULL`);
   const from = `SELECT 1 AS mqb_one FROM ${info.sql} WHERE (${conditions.join(" OR ")})${andWhere(config.where)} LIMIT 1`;
   if (config.where == null) return (await database.execute(from, [])).length > 0;
   // `execute` would take a ? in the condition for a placeholder.

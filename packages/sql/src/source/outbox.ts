@@ -3,14 +3,14 @@
  * poll starts at the first row: a transaction that commits late is found by the next one, and no position can pass it.
  */
 import { randomUUID } from "node:crypto";
-import { errors as commonErrors, type ConnectorContext, type Message, Mutex, type Poller } from "@mqb/sdk";
+import { type ConnectorContext, errors as commonErrors, type Message, Mutex, type Poller } from "@mqb/sdk";
 import { outboxCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
 import type { OutboxRow, SqlDatabase } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { chunks } from "../state/batches.ts";
 import { retryOnDeadlock } from "./claims.ts";
-import { openOutboxTable, type OutboxTable } from "./outbox-table.ts";
+import { type OutboxTable, openOutboxTable } from "./outbox-table.ts";
 
 /** MariaDB turns a list of 1,000 values into a join, which may scan and lock other rows. */
 const ROWS_PER_DELETE = 500;
@@ -42,7 +42,7 @@ export async function openOutbox(context: Context): Promise<Poller<OutboxEntry>>
     intervalMs: config.polling_interval_ms ?? undefined,
     maxIntervalMs: config.max_polling_interval_ms ?? undefined,
     backlogEnd: last ? ({ row }) => row.key === last.key : 0,
-    details: () => ({ driver: client.dialect, mode: "outbox" }),
+    details: () => ({ driver: client.dialect.name, mode: "outbox" }),
     locate: ({ row }) => `the outbox row with the key ${row.key}`,
     poll: (max, signal) => relay.poll(max, signal),
     close: () => relay.close(),

@@ -4,7 +4,7 @@ import type { SqlxConfig } from "../config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
 import { driverFor } from "../database.ts";
 import { parseTableName, type TableName } from "../table-name.ts";
-import { openOutbox, type OutboxEntry } from "./outbox.ts";
+import { type OutboxEntry, openOutbox } from "./outbox.ts";
 
 const LEASE_MS = 60_000;
 const RENEW_EVERY_MS = 20_000;
@@ -57,7 +57,7 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
   if (context.readOnly) return { ...previewOf(queue), locate };
   const deletes = config.delete_after_read ?? false;
   const repeats = queue.repeats && new RepeatFilter(deletes);
-  const details = { driver: driverFor(config.url, context.service).dialect, mode: "queue" };
+  const details = { driver: driverFor(config.url, context.service).dialect.name, mode: "queue" };
 
   const unreleased = session.ensure(UNRELEASED, () => new Set());
   await releasePending(queue, unreleased);

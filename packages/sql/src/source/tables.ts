@@ -1,18 +1,14 @@
-/** The option `tables`, for SQLite. The servers have the snapshots of their CDC endpoints instead. */
+/** The option `tables`, for a database without a `Dialect.snapshotEndpoint`. */
 import type { Logger } from "@mqb/sdk";
 import { CHANGE_METADATA, type ScanReader } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { toDescription } from "../database.ts";
-import { errors, invalidConfig } from "../errors.ts";
+import { errors, invalidConfig, notImplemented } from "../errors.ts";
 import { quoteIdentifier } from "../table-name.ts";
 import { TablePatterns } from "../table-pattern.ts";
 import { valueOptionsOf } from "../value-format.ts";
 import { scanReader } from "./scan.ts";
-
-/** Excludes views, virtual tables and the tables that implement them. */
-const TABLES = `SELECT t.name, k."table" FROM pragma_table_list AS t LEFT JOIN pragma_foreign_key_list(t.name) AS k
-WHERE t.schema = 'main' AND t.type = 'table' AND t.name NOT GLOB 'sqlite_*' ORDER BY 1`;
 
 /** Reads the selected tables one after another, as insert events that name their table. Takes ownership of `database`. */
 export async function tablesReader(
@@ -21,8 +17,11 @@ export async function tablesReader(
   { log, readOnly }: { readonly log: Logger; readonly readOnly?: boolean | undefined },
 ): Promise<ScanReader> {
   const { target, dialect } = database;
-  const all = parentsFirst(await database.execute(TABLES, [])).map((table) => ({ schema: "main", table }));
-  const patterns = new TablePatterns(config.tables!, "main", true);
+  if (!database.listTables) throw notImplemented(dialect, "tables");
+
+  const { defaultSchema: schema = "" } = dialect;
+  const all = parentsFirst(await database.listTables()).map((table) => ({ schema, table }));
+  const patterns = new TablePatterns(config.tables!, schema, dialect.tableCase !== "sensitive");
   const [unmatched] = patterns.unmatched(all);
   if (unmatched !== undefined)
     throw invalidConfig(`no table of ${target} matches ${unmatched}`, {

@@ -1,11 +1,11 @@
 import {
   type Clock,
   describeError,
-  silentLogger,
   type StateStore,
   type StoreContext,
   type StoreDefinition,
   type StoreOptions,
+  silentLogger,
 } from "@mqb/core/plugin";
 import { responseTimeoutSchema } from "@mqb/net";
 import { errors as commonErrors } from "@mqb/sdk";
@@ -22,6 +22,8 @@ import { EntryStore } from "./entry-store.ts";
 
 export interface SqlStoreSetup {
   readonly description: string;
+  /** The path of a URL names a file, and so cannot name a table. The names of its tables may have any length. */
+  readonly isFile?: boolean;
   /** The column type for binary values. */
   readonly bytesType: string;
   /** Returns the URL without the table and credentials, for messages. */
@@ -65,10 +67,10 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
     durable: true,
     readOnly: true,
     async open(url, context, options): Promise<StateStore> {
-      const { url: plain, table } = splitTable(url);
+      const { url: plain, table } = splitTable(url, setup.isFile);
       const layout = layoutOf(table, options);
       const target = setup.target(plain);
-      const name = storeTable(table ?? defaultTable(plain, options), target);
+      const name = storeTable(table ?? defaultTable(setup, options), target);
       if (context.readOnly && setup.isMissing?.(plain, context.baseDir)) return EMPTY_STORE;
       const database = await setup.connect(plain, context);
       try {
@@ -94,7 +96,7 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
     },
     commands: {
       async probe(url, context): Promise<readonly ProbeResult[]> {
-        const { url: plain, table } = splitTable(url);
+        const { url: plain, table } = splitTable(url, setup.isFile);
         try {
           if (setup.isMissing?.(plain, context.baseDir))
             return [{ check: "reachable", ok: true, detail: `${setup.target(plain)} will be created` }];
@@ -174,11 +176,11 @@ function compatibleName(table: string): string {
 }
 
 /** The table that mq-bridge uses for this purpose, shortened to the identifier limit of the server. */
-function defaultTable(url: string, options: StoreOptions | undefined): string {
+function defaultTable({ isFile }: SqlStoreSetup, options: StoreOptions | undefined): string {
   if (!options) return STATE_TABLE;
   if (options.purpose === "checkpoint") return cursorTable(options.namespace);
   const name = `mqb_${options.purpose}_${options.namespace.replace(/[^A-Za-z0-9_]/g, "_")}`;
-  return /^sqlite:/i.test(url) ? name : fitIdentifier(name);
+  return isFile ? name : fitIdentifier(name);
 }
 
 function storeTable(name: string, target: string): TableName {
@@ -200,7 +202,7 @@ export interface StoreTable {
  * Splits the table from a store's URL: `?table=name`, or the path segment after the database, as in
  * `postgres://host/db/name`.
  */
-export function splitTable(storeUrl: string): StoreTable {
+export function splitTable(storeUrl: string, isFile = false): StoreTable {
   const [head, query = ""] = splitOnce(storeUrl, "?");
   const params = query.split("&").filter((param) => param !== "");
   const parameter = (name: string): string | undefined => {
@@ -208,7 +210,7 @@ export function splitTable(storeUrl: string): StoreTable {
     return param === undefined ? undefined : decodeURIComponent(param.slice(name.length + 1));
   };
   const named = parameter("table");
-  const inPath = named === undefined ? tableInPath(head) : undefined;
+  const inPath = named === undefined && !isFile ? tableInPath(head) : undefined;
   const base = inPath === undefined ? head : head.slice(0, head.lastIndexOf("/"));
   const others = params.filter((param) => !param.startsWith("table="));
   const table = named ?? inPath;
@@ -219,8 +221,7 @@ export function splitTable(storeUrl: string): StoreTable {
 }
 
 function tableInPath(head: string): string | undefined {
-  // A SQLite path names a file. A path with an @ may contain part of a password, which must not be shown.
-  if (/^sqlite:/i.test(head)) return undefined;
+  // A path with an @ may contain part of a password, which must not be shown.
   return /^[a-z]+:\/\/[^/]*\/[^/]+\/([^/@]+)$/i.exec(head)?.[1];
 }
 

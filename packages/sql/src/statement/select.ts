@@ -1,6 +1,6 @@
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDriver, TableInfo } from "../contract.ts";
-import { errors, invalidConfig } from "../errors.ts";
+import { errors, invalidConfig, notImplemented } from "../errors.ts";
 import { sqlSegments } from "./lexer.ts";
 
 const field = "select_query";
@@ -14,8 +14,7 @@ export function checkSelect(
   driver: SqlDriver | undefined,
 ): void {
   if (sql == null) return;
-  if (driver && driver.dialect !== "postgres")
-    throw invalidConfig(`${field} is not supported: it is for PostgreSQL only, and this is ${driver.dialect}`);
+  if (driver && !driver.dialect.hasCustomClaims) throw notImplemented(driver.dialect, field);
   if (cursor != null) {
     const reason = "it fetches rows of a queue; for a cursor create a view and name it as table";
     throw invalidConfig(`${field} cannot be combined with cursor_column: ${reason}`);

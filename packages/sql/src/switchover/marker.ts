@@ -40,9 +40,9 @@ export async function findSwitchover(
 /** An empty table has no effect. */
 export async function createMarkerTable(database: SqlDatabase): Promise<void> {
   if (await hasMarkerTable(database)) return;
-  const text = database.dialect === "mysql" ? "LONGTEXT" : "TEXT";
+  const { columnType, tableOptions = "" } = await database.schemaDialect();
+  const text = columnType({ kind: "string" }, undefined, 0);
   const columns = `mirror VARCHAR(700) PRIMARY KEY, switched_at VARCHAR(32) NOT NULL, table_names ${text} NOT NULL`;
-  const { tableOptions = "" } = await database.schemaDialect();
   await database.execute(`CREATE TABLE IF NOT EXISTS ${MARKER_TABLE} (${columns})${tableOptions}`, []);
 }
 

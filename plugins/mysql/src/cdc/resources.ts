@@ -4,6 +4,7 @@ import { type CheckpointContext, type OpenContext, silentLogger } from "@mqb/sdk
 import { type ConnectContext, databaseLocation, settingsOf, type TablePatterns, valueOptionsOf } from "@mqb/sql";
 import { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
+import { dialect } from "../dialect/dialect.ts";
 import { errors } from "../errors.ts";
 import { formatPosition, metadataNames, parsePosition } from "./binlog-position.ts";
 import { type CdcConfig, sourceName } from "./config.ts";
@@ -33,7 +34,7 @@ export function openCheckpoint(
   context: Pick<CheckpointContext, "baseDir" | "clock" | "openStore">,
 ): Promise<ChangeCheckpoint> {
   const source = sourceOf(config);
-  const location = databaseLocation(config.url, context.baseDir);
+  const location = databaseLocation(config.url, dialect, context.baseDir);
   return ChangeCheckpoint.open({ store, location, id: sourceName(config), key: source, source }, context);
 }
 

@@ -4,6 +4,7 @@ import { type SourceTable, sourceTableName, TablePatterns } from "@mqb/sql";
 import { describe } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { parseAddress } from "../client/url.ts";
+import { dialect } from "../dialect/dialect.ts";
 import { textLiteral } from "../literal.ts";
 import type { CdcConfig } from "./config.ts";
 import type { ColumnFacts } from "./decode/alter-table.ts";
@@ -119,5 +120,5 @@ export async function describeTable(
   const info = await describe(session, { schema, table, written: table });
   if (!info) return undefined;
   const isDeclaredKey = info.primaryKey?.length === key.length && key.every((item) => info.primaryKey!.includes(item));
-  return describeChangedTable({ schema, table }, isDeclaredKey ? info : { ...info, primaryKey: key }, "mysql");
+  return describeChangedTable({ schema, table }, isDeclaredKey ? info : { ...info, primaryKey: key }, dialect);
 }

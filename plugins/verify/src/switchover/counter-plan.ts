@@ -1,8 +1,8 @@
-import { isAmong } from "@mqb/sql";
 import { describeError } from "@mqb/sdk";
+import { type Counter, type CounterColumn, isAmong } from "@mqb/sql";
 import type { OpenDatabase } from "../verify/databases.ts";
 import { nameInTarget, type TablePair } from "../verify/table-pairs.ts";
-import { type Counter, type CounterColumn, farthestValue, listCounters } from "./counters.ts";
+import { farthestValue } from "./counters.ts";
 
 export interface CounterPlan {
   /** The target's counters that are behind, with the value that each must generate next. */
@@ -26,10 +26,10 @@ async function listBoth(source: OpenDatabase, target: OpenDatabase, pairs: reado
     (from.isSequence && to.isSequence && isAmong(to.name, [nameInTarget(from.name.written, target)], target.dialect)) ||
     from.columns.some((a) => to.columns.some((b) => a.isVerbatim === b.isVerbatim && fillsSameColumn(a, b)));
 
-  const originals = (await listCounters(source, sourceTables)).filter(
+  const originals = (await source.catalog.listCounters(source.database, sourceTables)).filter(
     ({ columns }) => columns.length === 0 || columns.some(pairOf),
   );
-  return { originals, counters: await listCounters(target, targetTables), corresponds };
+  return { originals, counters: await target.catalog.listCounters(target.database, targetTables), corresponds };
 }
 
 /** Returns the source's counters that the target lacks. */

@@ -1,8 +1,14 @@
-import { type ColumnInfo, qualifiedName, quoteString, type SchemaDialect, type TableName } from "@mqb/sql";
+import {
+  type ColumnInfo,
+  type ColumnRule,
+  type Constraint,
+  type Counter,
+  qualifiedName,
+  type SchemaDialect,
+  type TableName,
+} from "@mqb/sql";
 import type { OpenDatabase } from "../verify/databases.ts";
 import { nameInTarget, type TablePair } from "../verify/table-pairs.ts";
-import type { Counter } from "./counters.ts";
-import type { ColumnRule, Constraint } from "./definitions.ts";
 
 const MAX_BIGINT = 2n ** 63n - 1n;
 /** A string, or else a MySQL name, a PostgreSQL cast or MySQL character set, or the current time. */
@@ -26,36 +32,23 @@ export class Remedies {
 
   /** The switchover sets its value. */
   sequence({ name, increment, min, max, cycles }: Counter): string[] {
-    if (this.target.dialect !== "postgres" && !this.isSameDialect) return [];
+    if (!this.copiesSequences) return [];
     const range = `MINVALUE ${min} MAXVALUE ${max < MAX_BIGINT ? max : MAX_BIGINT}${cycles ? " CYCLE" : ""}`;
     return [`CREATE SEQUENCE ${this.copyOf(name)} INCREMENT BY ${increment} ${range};`];
   }
 
   /** @param sequence The source's sequence that fills the column, if it has one. */
   counter(table: TableName, column: ColumnInfo, sequence: TableName | undefined): string[] {
-    const { dialect } = this.target;
-    const name = this.dialect.quote(column.name);
-    if (dialect === "sqlite") return [];
-    if (dialect === "mysql") {
-      if (sequence && this.isSameDialect)
-        return [this.alter(table, `ALTER ${name} SET DEFAULT nextval(${this.copyOf(sequence)})`)];
-      return [this.alter(table, `MODIFY ${name} ${column.type} NOT NULL AUTO_INCREMENT`)];
-    }
-
-    const useSequence = (sql: string): string =>
-      this.alter(table, `ALTER ${name} SET DEFAULT nextval(${quoteString(sql)})`);
-    if (sequence) return [useSequence(this.copyOf(sequence))];
-
-    // An identity column would need an integer type, and BIGINT UNSIGNED becomes numeric.
-    const own = this.nameOf({ ...table, table: `${table.table}_${column.name}_seq` });
-    return [`CREATE SEQUENCE ${own} OWNED BY ${this.nameOf(table)}.${name};`, useSequence(own)];
+    const copy = sequence && this.copiesSequences ? nameInTarget(sequence.written, this.target) : undefined;
+    return this.target.catalog.alterations?.addCounter(table, column, copy) ?? [];
   }
 
   default(table: TableName, column: ColumnInfo, rule: ColumnRule): string[] {
-    const { dialect } = this.target;
+    const { alterations } = this.target.catalog;
     const name = this.dialect.quote(column.name);
-    if (dialect === "sqlite") return [];
-    if (dialect === "mysql" && this.isSameDialect) return [this.alter(table, `MODIFY ${name} ${rule.definition}`)];
+    if (!alterations) return [];
+    if (alterations.redefine && this.isSameDialect)
+      return [this.alter(table, alterations.redefine(name, rule.definition))];
 
     const [, bit] = /^(?:b?')?([01])'?$/.exec(rule.expression) ?? [];
     if (bit && column.neutral?.kind === "boolean")
@@ -63,15 +56,16 @@ export class Remedies {
 
     // The literal's type, such as an enum, may not exist in the target.
     const expression = this.translate(rule.expression.replace(/^('(?:[^']|'')*')::[^()|+*']+$/, "$1"));
-    return [this.alter(table, `ALTER ${name} SET DEFAULT ${dialect === "mysql" ? `(${expression})` : expression}`)];
+    return [
+      this.alter(table, `ALTER ${name} SET DEFAULT ${alterations.enclosesDefaults ? `(${expression})` : expression}`),
+    ];
   }
 
   /** @param existing The ordinary column that has the name in the target. */
   generated({ target, sourceInfo }: TablePair, existing: ColumnInfo | undefined, rule: ColumnRule): string[] {
     const name = this.dialect.quote(existing?.name ?? rule.column);
     const { neutral = { kind: "string" } } = sourceInfo.columns.find((column) => column.name === rule.column) ?? {};
-    // SQLite cannot add a stored column.
-    const storage = this.target.dialect === "sqlite" ? "VIRTUAL" : "STORED";
+    const storage = this.target.catalog.alterations ? "STORED" : "VIRTUAL";
     const definition = this.isSameDialect
       ? rule.definition
       : `${this.dialect.columnType(neutral, undefined, 0)} GENERATED ALWAYS AS (${this.translate(rule.expression)}) ${storage}`;
@@ -79,7 +73,7 @@ export class Remedies {
     const add = `ADD ${name} ${definition}`;
     if (!existing) return [this.alter(target, add)];
     // A running mirror must not find the column missing in between.
-    if (this.target.dialect !== "sqlite") return [this.alter(target, `DROP ${name}, ${add}`)];
+    if (this.target.dialect.combinesAlterations) return [this.alter(target, `DROP ${name}, ${add}`)];
     return ["BEGIN;", this.alter(target, `DROP ${name}`), this.alter(target, add), "COMMIT;"];
   }
 
@@ -92,7 +86,7 @@ export class Remedies {
     ];
 
     if (parent) {
-      if (this.target.dialect === "sqlite") return [];
+      if (!this.target.catalog.alterations) return [];
       // The source's definition names the parent in the source's schema.
       const options = this.isSameDialect ? definition.replace(/^.*? REFERENCES .*?\(.*?\)/, "") : parent.actions;
       return add(
@@ -103,6 +97,10 @@ export class Remedies {
 
     // In MySQL, the indexes of different tables can have the same name.
     return columns.length > 0 ? index(`${table.table}_${columns.join("_")}_key`, list(columns)) : [];
+  }
+
+  private get copiesSequences(): boolean {
+    return this.isSameDialect || this.target.catalog.alterations?.hasSequences === true;
   }
 
   private alter(table: TableName, action: string): string {

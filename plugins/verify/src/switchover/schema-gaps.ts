@@ -1,9 +1,17 @@
-import { isAmong, type ColumnInfo, findShadowedTables, sameNames, type TableInfo } from "@mqb/sql";
+import {
+  type ColumnInfo,
+  type ColumnRule,
+  type Constraint,
+  type Counter,
+  type Definitions,
+  findShadowedTables,
+  isAmong,
+  sameNames,
+  type TableInfo,
+} from "@mqb/sql";
 import type { OpenDatabase } from "../verify/databases.ts";
 import type { TablePair } from "../verify/table-pairs.ts";
 import { counterName, unmatchedCounters } from "./counter-plan.ts";
-import type { Counter } from "./counters.ts";
-import { type ColumnRule, type Constraint, type Definitions, readDefinitions } from "./definitions.ts";
 import { findMissingObjects, someOf } from "./omissions.ts";
 import { Remedies } from "./remedies.ts";
 
@@ -61,7 +69,10 @@ export async function findSchemaGaps(
   for (const pair of pairs) {
     const { targetInfo } = pair;
     if (!targetInfo) continue;
-    const [wanted, present] = [await readDefinitions(source, pair.source), await readDefinitions(target, pair.target)];
+    const [wanted, present] = [
+      await source.catalog.readDefinitions(source.database, pair.source),
+      await target.catalog.readDefinitions(target.database, pair.target),
+    ];
     const comparison = { pair, targetInfo, wanted, present, isSameDialect, remedies };
 
     for (const rule of wanted.rules) {
@@ -69,7 +80,7 @@ export async function findSchemaGaps(
       const gap = ruleGap(comparison, rule, sequence);
       if (gap) gaps.push(gap);
       // Other systems take a counter in place of a sequence.
-      if (gap && sequence && (isSameDialect || target.dialect === "postgres")) needed.add(sequence);
+      if (gap && sequence && (isSameDialect || target.catalog.alterations?.hasSequences)) needed.add(sequence);
     }
     gaps.push(...wanted.constraints.flatMap((constraint) => constraintGap(comparison, constraint) ?? []));
   }
@@ -160,7 +171,7 @@ async function describeShadowedTables(
   target: OpenDatabase,
   pairs: readonly TablePair[],
 ): Promise<string[]> {
-  if (source.dialect !== "mysql" || target.schema !== undefined) return [];
+  if (source.dialect.namespaces !== "databases" || target.schema !== undefined) return [];
   const names = pairs.map((pair) => pair.target);
   const shadowed = await findShadowedTables(target.database, names);
   const [first] = shadowed;

@@ -8,15 +8,15 @@ import {
   findSwitchover,
   type MirrorControl,
   mirrorName,
-  splitTableList,
   type SwitchoverMarker,
+  splitTableList,
   writeMarker,
 } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { type OpenDatabase, withDatabases } from "../verify/databases.ts";
 import { pairTables, type TablePair } from "../verify/table-pairs.ts";
 import { verifyPair } from "../verify/verify.ts";
-import { counterName, type CounterPlan, planCounters } from "./counter-plan.ts";
+import { type CounterPlan, counterName, planCounters } from "./counter-plan.ts";
 import { findOmissions, someOf, unpopulatedViews } from "./omissions.ts";
 import { findSchemaGaps } from "./schema-gaps.ts";
 import { existingStateTables, removeTargetState, targetStateProblems } from "./target-state.ts";

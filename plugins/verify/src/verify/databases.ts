@@ -1,14 +1,15 @@
 import type { DatabasePair, VerifyOptions } from "@mqb/host";
 import type { TableReader } from "@mqb/sdk/commands";
 import {
+  type Catalog,
   CONVERSION_OPTIONS,
   type Conversions,
   conversionsOf,
   type Dialect,
   driverFor,
   parseTableName,
-  settingsOf,
   type SqlDatabase,
+  settingsOf,
   sqlxSchema,
   type TableName,
 } from "@mqb/sql";
@@ -19,6 +20,7 @@ import type { ReaderSide } from "./reader-side.ts";
 export interface OpenDatabase {
   readonly database: SqlDatabase;
   readonly dialect: Dialect;
+  readonly catalog: Catalog;
   /** The `table` option. */
   readonly table: TableName | undefined;
   /** The `schema` option of a target. */
@@ -97,8 +99,11 @@ async function connect(pair: DatabasePair, path: Path, readOnly: boolean): Promi
     throw errors.VERIFY({ reason: `the ${path} is not a database whose tables can be compared` });
   const table = tableOf(pair[path]);
   const driver = driverFor(url, pair.service);
+  const catalog = await driver.dialect.loadCatalog?.();
+  if (!catalog) throw errors.VERIFY({ reason: `the ${driver.dialect.name} driver does not support comparing tables` });
+
   const config = sqlxSchema.parse(Object.fromEntries(USED_OPTIONS.map((option) => [option, pair[path][option]])));
-  if (config.schema != null && (path === "source" || driver.dialect !== "postgres"))
+  if (config.schema != null && (path === "source" || driver.dialect.namespaces !== "schemas"))
     throw errors.VERIFY({ reason: "schema applies only to a PostgreSQL target; a source takes tables=SCHEMA.*" });
 
   return {
@@ -106,12 +111,8 @@ async function connect(pair: DatabasePair, path: Path, readOnly: boolean): Promi
     schema: config.schema ?? undefined,
     publication: config.publication ?? undefined,
     dialect: driver.dialect,
+    catalog,
     conversions: conversionsOf(config, driver.dialect),
     database: await driver.connect(settingsOf(config, "input"), { ...pair, path, readOnly }),
   };
-}
-
-/** Runs a catalog query, and returns its values as strings. NULL is the empty string. */
-export async function textRows({ database }: OpenDatabase, sql: string, ...values: string[]): Promise<string[][]> {
-  return (await database.execute(sql, values)).map((row) => row.map((value) => String(value ?? "")));
 }

@@ -1,16 +1,16 @@
 import { isMirrored } from "@mqb/cdc";
 import {
   compareTables,
-  type Dialect,
   mirrorTableName,
   type SourceTable,
   sourceTableName,
   type TableInfo,
   type TableName,
   TablePatterns,
+  textRows,
 } from "@mqb/sql";
 import { errors } from "../errors.ts";
-import { connectionOf, type OpenDatabase, type Side, textRows } from "./databases.ts";
+import { connectionOf, type OpenDatabase, type Side } from "./databases.ts";
 import { openReaderTable } from "./reader-side.ts";
 
 /** A source table and its copy. */
@@ -28,48 +28,22 @@ interface ListedTable extends SourceTable {
   readonly skipReason: string | undefined;
 }
 
-/** Each row has the schema, the table, and the reason why a mirror skips it, if there is one. */
-const LIST_TABLES: Readonly<Record<Dialect, string>> = {
-  postgres: `SELECT n.nspname, c.relname, (
-      SELECT 'a mirror skips unlogged tables, and tables with unlogged or foreign partitions' FROM pg_class p
-      WHERE p.oid = ANY (c.oid || ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid))) AND (p.relpersistence <> 'p' OR p.relkind = 'f') LIMIT 1)
-    FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-    WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'`,
-  mysql: `SELECT TABLE_SCHEMA, TABLE_NAME, IF(TABLE_TYPE = 'BASE TABLE', '', 'a mirror skips system-versioned tables')
-    FROM information_schema.TABLES
-    WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema')`,
-  sqlite: "SELECT 'main', name, '' FROM sqlite_master WHERE type = 'table' AND name NOT GLOB 'sqlite_*'",
-};
-
-/** The default schema, and a value other than 0 if table names ignore case. */
-const NAME_SETTINGS: Readonly<Record<Dialect, string>> = {
-  postgres: "SELECT current_schema(), 0",
-  mysql: "SELECT DATABASE(), @@GLOBAL.lower_case_table_names",
-  sqlite: "SELECT 'main', 1",
-};
-
 /** Lists the tables of the server that hold rows of their own. A partitioned table stands for its partitions. */
 export async function listTables(side: OpenDatabase): Promise<ListedTable[]> {
-  const rows = await textRows(side, LIST_TABLES[side.dialect]);
+  const rows = await textRows(side.database, side.catalog.tables);
   return rows
     .map(([schema = "", table = "", reason]) => ({ schema, table, skipReason: reason || undefined }))
     .sort(compareTables);
 }
 
-/** The tables of a publication. Like a mirror, it takes partitions for their partitioned table. */
-const PUBLISHED_TABLES = `
-SELECT DISTINCT n.nspname, c.relname FROM pg_publication p, pg_get_publication_tables(p.pubname::text) published
-JOIN pg_class c ON c.oid = coalesce(pg_partition_root(published.relid), published.relid)
-JOIN pg_namespace n ON n.oid = c.relnamespace WHERE p.pubname = ?`;
-
 const UNPUBLISHED = "it is no longer in the publication";
 
 async function listSelectable(source: OpenDatabase): Promise<ListedTable[]> {
-  const { publication, dialect, database } = source;
+  const { publication, catalog, database } = source;
   const tables = await listTables(source);
   if (publication === undefined) return tables;
 
-  const rows = dialect === "postgres" ? await textRows(source, PUBLISHED_TABLES, publication) : [];
+  const rows = catalog.publishedTables ? await textRows(source.database, catalog.publishedTables, publication) : [];
   if (rows.length === 0)
     throw errors.VERIFY({ reason: `${database.target} has no publication "${publication}" with tables` });
   const published = new Set(rows.map(([schema = "", table = ""]) => sourceTableName({ schema, table })));
@@ -87,7 +61,7 @@ export interface PairOptions {
 /** Selects the source's tables and finds their copies. */
 export async function pairTables(source: Side, target: Side, options: PairOptions): Promise<TablePair[]> {
   const [[defaultSchema = "", foldsCase] = []] =
-    "reader" in source ? [[source.reader.database, "0"]] : await textRows(source, NAME_SETTINGS[source.dialect]);
+    "reader" in source ? [[source.reader.database, "0"]] : await textRows(source.database, source.catalog.nameSettings);
   const selected =
     source.table && !options.tables
       ? [{ name: source.table, skipReason: undefined }]
@@ -162,7 +136,7 @@ function namesInTarget(name: TableName, defaultSchema: string, source: Side, tar
 
 /** Whether the side's tables are copied without the name of their schema. */
 function isFlat(side: Side): boolean {
-  return "reader" in side || side.dialect === "sqlite";
+  return "reader" in side || side.dialect.namespaces === undefined;
 }
 
 function describe(side: Side, name: TableName, signal: AbortSignal): Promise<TableInfo | undefined> {

@@ -47,7 +47,7 @@ export class LoadJob {
     this.signal = signal;
     this.table = setup.table;
     const { table } = setup.table;
-    const canonical = setup.dialect === "sqlite" ? table.toLowerCase() : table;
+    const canonical = setup.dialect.tableCase === "insensitive" ? table.toLowerCase() : table;
     this.stagingPrefix = `mqb_load_${hash("sha256", canonical).slice(0, 12)}_`;
     const name = this.stagingPrefix + randomBytes(4).toString("hex");
     this.staging = { ...setup.table, table: name, written: name, exact: true };

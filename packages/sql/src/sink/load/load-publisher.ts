@@ -1,7 +1,7 @@
 import {
   codeOf,
-  describeError,
   errors as commonErrors,
+  describeError,
   kindOf,
   type MessageBatch,
   type OpenContext,
@@ -17,7 +17,6 @@ import { parseTableName } from "../../table-name.ts";
 import { lacksRows } from "../emptiness.ts";
 import { reportingLockWaits } from "../lock-status.ts";
 import { openTable, type TableSetup } from "../open-table.ts";
-import { reconcileSequences } from "../sequences.ts";
 import type { TableLoad } from "./contract.ts";
 import { beginLoad } from "./table-load.ts";
 
@@ -50,7 +49,7 @@ export async function openLoad(config: SqlxConfig, context: OpenContext): Promis
     const publisher = loadPublisher(load, {
       ...setup,
       prepare: (batch) => addColumns(setup, batch),
-      finish: () => reconcileSequences(shared.value, table, config, context),
+      finish: async () => await driver.dialect.reconcileSequences?.(shared.value, table, config, context),
     });
     return reportingLockWaits(publisher, shared.value, context);
   } catch (error) {

@@ -1,11 +1,11 @@
 import { hash, randomUUID } from "node:crypto";
-import { codeOf, describeError, errors as commonErrors, kindOf, orAborted, systemClock } from "@mqb/sdk";
+import { codeOf, errors as commonErrors, describeError, kindOf, orAborted, systemClock } from "@mqb/sdk";
 import { within } from "@mqb/sdk/unstable";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
-import { errors } from "../../errors.ts";
+import { errors, notImplemented } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
 import { quoteString } from "../../table-name.ts";
-import { type Evict, POSITIONS_TABLE, ROW_LOCKS, type RowLocks } from "./row-locks.ts";
+import { type Evict, POSITIONS_TABLE, type RowLocks } from "./row-locks.ts";
 
 /** How long a former holder has to finish its transaction, and the interval between attempts to terminate it. */
 const EVICT_AFTER_MS = 2000;
@@ -36,9 +36,11 @@ export class PositionTable {
 
   /** Call `create` before any other method. */
   constructor(database: SqlDatabase, writer: PositionOwner) {
+    const { dialect } = database;
+    if (!dialect.positionLocks) throw notImplemented(dialect, "storing positions with the rows");
     this.database = database;
     this.writer = writer;
-    this.locks = ROW_LOCKS[database.dialect];
+    this.locks = dialect.positionLocks;
   }
 
   static async open(database: SqlDatabase, writer: PositionOwner, signal: AbortSignal): Promise<PositionTable> {
@@ -182,7 +184,9 @@ export class PositionTable {
   private stillLocked(cause: unknown, evictionError: unknown): Error {
     const { target, dialect } = this.database;
     const locked =
-      dialect === "sqlite" ? "the database file" : `the row of route ${this.writer.route} in ${POSITIONS_TABLE}`;
+      dialect.defaultPort === undefined
+        ? "the database file"
+        : `the row of route ${this.writer.route} in ${POSITIONS_TABLE}`;
     const denied = evictionError ? `, and its session cannot be terminated: ${describeError(evictionError)}` : "";
     const reason = `another process, such as a suspended former leader, keeps ${locked} locked${denied}`;
     return errors.ENVIRONMENT({ target, reason }, { cause, hint: "resume or kill that process" });

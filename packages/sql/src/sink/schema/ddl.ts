@@ -49,13 +49,13 @@ export class TableDdl {
   }
 
   /**
-   * Adds nullable columns, atomically unless the database is SQLite, and returns their definitions for the log.
+   * Adds nullable columns, atomically with `Dialect.combinesAlterations`, and returns their definitions for the log.
    * @param mayBeRead The route's own input may hold a lock on the table, so the wait for it is limited.
    */
   async addColumns(table: string, columns: readonly ColumnDescription[], mayBeRead = false): Promise<string[]> {
     const definitions = columns.map((column) => this.definition({ ...column, nullable: true }, []));
     const clauses = definitions.map((definition) => `ADD COLUMN ${definition}`);
-    for (const clause of this.system === "sqlite" ? clauses : [clauses.join(", ")]) {
+    for (const clause of this.system.combinesAlterations ? [clauses.join(", ")] : clauses) {
       const sql = `ALTER TABLE ${table} ${clause}`;
       if (!mayBeRead || !this.dialect.alterWithin) await this.database.execute(sql, []);
       else
@@ -81,7 +81,7 @@ export class TableDdl {
   }
 
   typeOf({ name, type, native }: ColumnDescription, key: readonly string[]): string {
-    const nativeType = native?.system === this.system ? native.type : undefined;
+    const nativeType = native?.system === this.system.name ? native.type : undefined;
     return this.dialect.columnType(type, nativeType, key.includes(name) ? key.length : 0);
   }
 

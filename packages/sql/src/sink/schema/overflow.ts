@@ -10,8 +10,6 @@ type Overflows = (json: string) => boolean;
 
 /** More than microseconds, which neither PostgreSQL nor MySQL stores. */
 const NANOSECONDS = /\.\d{6}0*[1-9]/;
-/** The digits of `decimal(65,30)`, which MySQL gets for a decimal without a precision. */
-const MYSQL_DECIMAL = { integerDigits: 35, scale: 30 };
 const NUMBER = /^(?:-?\d|"-?Infinity"$|"-?\d+(?:\.\d+)?(?:e[+-]?\d+)?"$)/i;
 /** SQLite stores any value in any column. These match the values that have the declared type. */
 const DECLARED: Partial<Record<ColumnType["kind"], RegExp>> = {
@@ -35,7 +33,7 @@ export function overflowingColumns(
 ): Set<string> {
   const checks = new Map(columns.map((column) => [column.name, checksOf(column, dialect)]));
   const found = new Set<string>();
-  if (dialect === "sqlite" || [...checks.values()].every(({ length }) => length === 0)) return found;
+  if (dialect.ignoresTypes || [...checks.values()].every(({ length }) => length === 0)) return found;
   const members = new Members();
   for (let index = 0; index < batch.length; index++) {
     const { bytes, start, end } = payloadAt(batch, index);
@@ -52,8 +50,8 @@ export function overflowingColumns(
 
 /** Whether the type has times that only a text column stores. */
 export function hasNanoseconds(type: ColumnType, dialect: Dialect): boolean {
-  if (type.kind === "array") return dialect === "postgres" && hasNanoseconds(type.element, dialect);
-  return (type.kind === "time" || type.kind === "timestamp") && type.precision > 6 && dialect !== "sqlite";
+  if (type.kind === "array") return dialect.hasArrays === true && hasNanoseconds(type.element, dialect);
+  return (type.kind === "time" || type.kind === "timestamp") && type.precision > 6 && !dialect.ignoresTypes;
 }
 
 /** The type that stores the JSON form of every value of `type`. */
@@ -63,13 +61,14 @@ export function asText(type: ColumnType): ColumnType {
 
 function checksOf({ type, native }: ColumnDescription, dialect: Dialect): Overflows[] {
   const checks: Overflows[] = [];
-  const declared = native?.system === "sqlite" ? DECLARED[type.kind] : undefined;
+  const declared = native?.unenforced ? DECLARED[type.kind] : undefined;
   if (declared) checks.push((json) => !declared.test(json));
   if (hasNanoseconds(type, dialect)) checks.push((json) => NANOSECONDS.test(json));
-  if (dialect === "mysql" && type.kind === "decimal" && type.precision === undefined)
+  const { decimalLimit } = dialect;
+  if (decimalLimit && type.kind === "decimal" && type.precision === undefined)
     checks.push((json) => {
       const { precision, scale } = digitsOf(json.replaceAll('"', ""));
-      return precision > 0 && (scale > MYSQL_DECIMAL.scale || precision - scale > MYSQL_DECIMAL.integerDigits);
+      return precision > 0 && (scale > decimalLimit.scale || precision - scale > decimalLimit.integerDigits);
     });
   return checks;
 }

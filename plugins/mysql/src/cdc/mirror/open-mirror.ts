@@ -9,6 +9,7 @@ import {
 } from "@mqb/cdc";
 import { type Consumer, describeError } from "@mqb/sdk";
 import type { TablePatterns } from "@mqb/sql";
+import { dialect } from "../../dialect/dialect.ts";
 import type { Resources } from "../resources.ts";
 import { committedEnd, type Server } from "../server.ts";
 import { History } from "./history.ts";
@@ -16,7 +17,7 @@ import { MysqlMirrorSource } from "./source.ts";
 
 /** A named lock is visible to all sessions of the server. */
 const SERVER_LOCK: SessionLock = {
-  dialect: "mysql",
+  dialect,
   take: (id) => `SELECT GET_LOCK('mqb_${id}', 0)`,
   probe: (id) => `SELECT DATABASE() FROM DUAL WHERE IS_USED_LOCK('mqb_${id}') IS NOT NULL`,
 };

@@ -3,6 +3,7 @@ import type { TableDescription } from "@mqb/sdk/tables";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { describe } from "../../catalog.ts";
+import { dialect } from "../../dialect/dialect.ts";
 import { findPublication, type PublishedTable } from "../server/catalog.ts";
 import { findSelectedTables } from "../server/selected-tables.ts";
 import type { Resources } from "./resources.ts";
@@ -44,5 +45,5 @@ export async function describeTable(
     resources.warnOnce(
       `the generated column ${column.name} of ${name} is not copied, because PostgreSQL does not publish it; unless the target has it, add it there with the same expression`,
     );
-  return describeChangedTable(table, { ...info, columns, primaryKey: table.primaryKey }, "postgres");
+  return describeChangedTable(table, { ...info, columns, primaryKey: table.primaryKey }, dialect);
 }

@@ -11,6 +11,7 @@ import type { Consumer } from "@mqb/sdk";
 import { sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
+import { dialect } from "../../dialect/dialect.ts";
 import { parseLsn } from "../server/lsn.ts";
 import { syncPublications } from "../server/publication.ts";
 import { findSelectedTables, type SelectedTable, type Selection } from "../server/selected-tables.ts";
@@ -27,7 +28,7 @@ import type { Resources } from "./resources.ts";
 
 /** An advisory lock is visible to all sessions of the database. */
 const DATABASE_LOCK: SessionLock = {
-  dialect: "postgres",
+  dialect,
   take: (id) => `SELECT pg_advisory_lock(${id})`,
   probe: (id) => `SELECT current_schema() WHERE NOT pg_try_advisory_xact_lock(${id})`,
 };

@@ -4,6 +4,7 @@ import { databaseLocation, sourceTableName, valueOptionsOf } from "@mqb/sql";
 import type pg from "pg";
 import { destroyConnection } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";
+import { dialect } from "../../dialect/dialect.ts";
 import { ValueForms } from "../../values/forms.ts";
 import { type CdcConfig, slotOf } from "../config.ts";
 import { type PublishedTable, tableSql } from "../server/catalog.ts";
@@ -24,7 +25,7 @@ export async function openCheckpoint(
   const { checkpoint_store: store } = config;
   if (store == null) return undefined;
   const id = config.cursor_id ?? slotOf(config);
-  const location = databaseLocation(config.url, context.baseDir);
+  const location = databaseLocation(config.url, dialect, context.baseDir);
   const holder = `replication slot "${slotOf(config)}"`;
   return ChangeCheckpoint.open(
     { store, holder, location, id, key: `postgres_cdc:${id}`, source: sourceOf(config) },

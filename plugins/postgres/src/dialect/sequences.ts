@@ -1,9 +1,7 @@
 /** PostgreSQL, unlike MySQL and SQLite, does not advance a sequence when a row supplies its own value. */
 import type { OpenContext } from "@mqb/sdk";
 import { bestEffort, creationLog } from "@mqb/sdk/unstable";
-import type { SqlxConfig } from "../config.ts";
-import type { SqlDatabase } from "../contract.ts";
-import { quoteIdentifier, quoteString, type TableName } from "../table-name.ts";
+import { quoteIdentifier, quoteString, type SqlDatabase, type SqlxConfig, type TableName } from "@mqb/sql";
 
 const TIMEOUT_MS = 4000;
 
@@ -25,7 +23,7 @@ export async function reconcileSequences(
   { advance_sequences: advances }: SqlxConfig,
   { clock, endsAtBacklog, log }: OpenContext,
 ): Promise<void> {
-  if (database.dialect !== "postgres" || !(advances || endsAtBacklog)) return;
+  if (!advances && !endsAtBacklog) return;
   const target = `${database.target} ${table.written}`;
   const query = (sql: string, ...values: string[]) =>
     database.transaction(async (execute) => {
