@@ -1,7 +1,7 @@
 import { batchOf, type MessageBatch, type Metadata } from "@mqb/sdk";
 import { writeChangeEvent } from "@mqb/sdk/tables";
 import { slabBatch } from "@mqb/sdk/unstable";
-import { CopyBatch, linesOf } from "@mqb/sql";
+import { CopyBatch, linesOf } from "@mqb/sql/unstable";
 import type { ChangeChunk, ChangedTable, RowRange } from "./chunk.ts";
 import { ChangeFields, type FieldOptions } from "./fields.ts";
 import { ChangeLog } from "./log.ts";

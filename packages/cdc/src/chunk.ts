@@ -1,4 +1,4 @@
-import { type CopyColumn, type CopyPage, type SourceTable, sourceTableName } from "@mqb/sql";
+import { type CopyColumn, type CopyPage, type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import { Fnv128 } from "./change-id.ts";
 
 export const OPERATIONS = ["insert", "update", "delete", "truncate"] as const;

@@ -8,7 +8,7 @@ import {
   sourceTableName,
   type TableInfo,
   toDescription,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import * as z from "zod";
 import type { IdHash } from "./change-id.ts";
 

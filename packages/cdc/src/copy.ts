@@ -1,5 +1,5 @@
 import { type CopyRequest, type CopySource, type EndpointTraits, type RawConfig, tableTraits } from "@mqb/sdk/commands";
-import { invalidConfig, requireFilePerTable } from "@mqb/sql";
+import { invalidConfig, requireFilePerTable } from "@mqb/sql/unstable";
 import { type CaptureConfig, consumeOf } from "./config.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { type Diagnostic, diagnosticOf, type MqbError } from "@mqb/sdk";
 import { failedProbe, type ProbeContext, type ProbeResult } from "@mqb/sdk/commands";
-import { invalidConfig } from "@mqb/sql";
+import { invalidConfig } from "@mqb/sql/unstable";
 import { type CaptureConfig, consumeOf } from "./config.ts";
 
 /** Collects the results of checking the options of a CDC endpoint. */

@@ -1,4 +1,4 @@
-import type { ControlContext } from "@mqb/sql";
+import type { ControlContext } from "@mqb/sql/unstable";
 import type { ChangeCheckpoint } from "./checkpoint.ts";
 
 /** The checkpoint of a mirror during its switchover. `held` is set from `takeOver` until `remove` or `close`. */

@@ -1,4 +1,4 @@
-import type { CopyPage } from "@mqb/sql";
+import type { CopyPage } from "@mqb/sql/unstable";
 import { ChangeChunk, type PipedRows, type RowRange } from "./chunk.ts";
 
 /** The first `rows` rows of the transaction that commits at `lsn`. */

@@ -13,7 +13,7 @@ import {
 } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import type {} from "@mqb/sdk/unstable";
-import { compareTables, sourceTableName } from "@mqb/sql";
+import { compareTables, sourceTableName } from "@mqb/sql/unstable";
 import { DEFAULT_REFRESH_INTERVAL_MS } from "./config.ts";
 import { cdcErrors } from "./errors.ts";
 import type { ChangeFilter } from "./log-consumer.ts";

@@ -1,6 +1,6 @@
 import type { OpenContext } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { sourceTableName, TABLE_SINKS } from "@mqb/sql";
+import { sourceTableName, TABLE_SINKS } from "@mqb/sql/unstable";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
 import { CopyPartition } from "./partition.ts";
 import { mirrorTargets } from "./sink/attach.ts";

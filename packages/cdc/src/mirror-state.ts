@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { Mutex, type Session, sessionKey } from "@mqb/sdk";
-import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import type { ChangeCheckpoint } from "./checkpoint.ts";
 
 /** A catalog fact that the copied rows depend on: a column, a partition or the table's identity. */

@@ -10,7 +10,7 @@ import {
   type SourceTable,
   sourceTableName,
   TABLE_SINKS,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type { CaptureConfig } from "./config.ts";
 import { cdcErrors } from "./errors.ts";
 import type { CaptureSource } from "./source.ts";

@@ -1,5 +1,5 @@
 import type { BatchPositions, OffsetRange, SourcePartition, StoredOffsets } from "@mqb/sdk/unstable";
-import { sourceTableName } from "@mqb/sql";
+import { sourceTableName } from "@mqb/sql/unstable";
 import { type ChangeChunk, TRUNCATE } from "./chunk.ts";
 
 /** The number of a change within its transaction takes the lowest bits of an offset. */

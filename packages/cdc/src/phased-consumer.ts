@@ -9,7 +9,7 @@ import {
 } from "@mqb/sdk";
 import { declareResumedCopy, scanErrors } from "@mqb/sdk/tables";
 import { ChangeStep } from "@mqb/sdk/unstable";
-import { compareTables, type SourceTable, sourceTableName } from "@mqb/sql";
+import { compareTables, type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { SnapshotConsumer, type SnapshotProgress, type SnapshotReader } from "./snapshot-consumer.ts";
 

@@ -1,4 +1,4 @@
-import { countEscapes } from "@mqb/sql";
+import { countEscapes } from "@mqb/sql/unstable";
 import { type ChangeChunk, type ChangedTable, type RowExtras, TRUNCATE } from "./chunk.ts";
 import type { ChangeLog } from "./log.ts";
 

@@ -1,6 +1,6 @@
 import { type Clock, type EndpointStatus, once } from "@mqb/sdk";
 import type { DeferredAcks } from "@mqb/sdk/unstable";
-import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import { payloadOf } from "./batches.ts";
 import { changedTable, INSERT } from "./chunk.ts";
 import type { FieldOptions } from "./fields.ts";

@@ -1,7 +1,7 @@
 import { fencePredecessor } from "@mqb/core/plugin";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { findSwitchover, mirrorName, TABLE_SINKS } from "@mqb/sql";
+import { findSwitchover, mirrorName, TABLE_SINKS } from "@mqb/sql/unstable";
 import { ChangeIds } from "./change-id.ts";
 import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { type CaptureConfig, type ConsumeMode, consumeOf } from "./config.ts";

@@ -16,7 +16,8 @@ export const sqlxSchema = z
       .string()
       .min(1)
       .meta({
-        description: "The database. The scheme picks the driver: postgres, mysql, mariadb or sqlite.",
+        description:
+          "The database. The scheme picks the driver: postgres, mysql, mariadb, sqlite, or that of another installed plugin.",
         examples: ["postgres://app@db.example/shop", "sqlite:///var/lib/mqb/orders.db"],
       }),
     username: text.meta({ description: "The user name. Overrides the one in the URL." }),

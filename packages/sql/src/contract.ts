@@ -35,7 +35,7 @@ export interface Dialect extends NameRules {
   /** For messages, and the `system` of its native types. */
   readonly name: string;
   /** The port of a server. Without it, a URL names a file. */
-  readonly defaultPort?: number;
+  readonly defaultPort?: number | undefined;
   /** The endpoint that reads several tables from one snapshot. It takes the place of the option `tables`. */
   readonly snapshotEndpoint?: string;
 
@@ -277,8 +277,6 @@ export interface SchemaDialect {
   /** The column names that no table can have, in the form of `foldName`. */
   readonly systemColumns?: readonly string[];
   readonly maxColumns: number;
-  /** A column stores a value of any size, whatever its declared type. Such a table is not widened with its source. */
-  readonly ignoresTypes?: boolean;
   /** Whether an error of CREATE TABLE or ALTER TABLE is caused by the names, number or total size of the columns. */
   rejectsColumns?(error: unknown): boolean;
   /**

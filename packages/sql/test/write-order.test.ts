@@ -1,6 +1,6 @@
 import type { EndpointDefinition } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
-import { sqlx } from "../src/index.ts";
+import { sqlx } from "../src/unstable.ts";
 
 const INTO = "INTO t (id, updated) VALUES (1, 2)";
 

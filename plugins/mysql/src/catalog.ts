@@ -1,4 +1,4 @@
-import { type Coercion, type ColumnInfo, qualifiedName, type TableInfo, type TableName } from "@mqb/sql";
+import { type Coercion, type ColumnInfo, qualifiedName, type TableInfo, type TableName } from "@mqb/sql/unstable";
 import { type Field, holdsBytes, type Session } from "./client/session.ts";
 import { baseOfCode, neutralType } from "./column-types.ts";
 import { quoteName, textLiteral } from "./literal.ts";

@@ -1,5 +1,5 @@
 import { FieldKind, JsonNumber, numberText } from "@mqb/json";
-import { type Bound, type ColumnInfo, type Encoder, readText, rejected, sqlErrors } from "@mqb/sql";
+import { type Bound, type ColumnInfo, type Encoder, readText, rejected, sqlErrors } from "@mqb/sql/unstable";
 import { hexLiteral, textLiteral } from "./literal.ts";
 
 const INTEGER = /^(?:tinyint|smallint|mediumint|int|bigint)$/;

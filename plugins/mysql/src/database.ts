@@ -7,7 +7,7 @@ import {
   type SqlDatabase,
   type TableName,
   type TablePurpose,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { describe as describeTable, exists, type MysqlTable, nameOf, uniqueKeys } from "./catalog.ts";
 import { untilLocked, withLockTimeout } from "./client/locks.ts";
 import type { Connections } from "./client/pool.ts";

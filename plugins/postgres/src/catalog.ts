@@ -1,5 +1,12 @@
 import { randomBytes } from "node:crypto";
-import { type Coercion, type ColumnInfo, quoteIdentifier, sqlErrors, type TableInfo, type TableName } from "@mqb/sql";
+import {
+  type Coercion,
+  type ColumnInfo,
+  quoteIdentifier,
+  sqlErrors,
+  type TableInfo,
+  type TableName,
+} from "@mqb/sql/unstable";
 import type pg from "pg";
 import { COPIES_AS_INSERTS } from "./client/copy.ts";
 import { preparedRows, rawRows } from "./client/query.ts";

@@ -9,7 +9,7 @@ import {
   readString,
   writeJson,
 } from "@mqb/json";
-import { type Encoder, rejected, wellFormed } from "@mqb/sql";
+import { type Encoder, rejected, wellFormed } from "@mqb/sql/unstable";
 
 export interface PgType {
   /** The qualified name without modifiers: `pg_catalog.int4`. */

@@ -7,7 +7,7 @@ import {
   type SqlDatabase,
   type TableInfo,
   type TableName,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type pg from "pg";
 import { describe as describeTable, resolve } from "./catalog.ts";
 import { copyIn } from "./client/copy.ts";

@@ -1,5 +1,5 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
-import { cdcScheme, SQL_CONTROL_KEYS, type SqlDriver, serverStateStore, sqlScheme, sqlx } from "@mqb/sql";
+import { cdcScheme, SQL_CONTROL_KEYS, type SqlDriver, serverStateStore, sqlScheme, sqlx } from "@mqb/sql/unstable";
 import type { CdcOptions } from "./cdc/config.ts";
 import { mirrorControl } from "./cdc/control.ts";
 import { postgresCdc } from "./cdc/endpoint.ts";

@@ -1,4 +1,4 @@
-import type { Bound } from "@mqb/sql";
+import type { Bound } from "@mqb/sql/unstable";
 
 /**
  * A value that is bound in another form and cast back. `@photostructure/sqlite` 1.2 truncates strings at NUL, and binds

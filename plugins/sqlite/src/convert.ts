@@ -1,5 +1,5 @@
 import { FieldKind, JsonNumber, numberText, plainNumber } from "@mqb/json";
-import { type Bound, type ColumnInfo, type Encoder, readText, sqlErrors } from "@mqb/sql";
+import { type Bound, type ColumnInfo, type Encoder, readText, sqlErrors } from "@mqb/sql/unstable";
 import { realValue, textValue } from "./cast.ts";
 
 const BYTES = /blob|binary/i;

@@ -14,7 +14,7 @@ import {
   type TableInfo,
   type TableName,
   withPlaceholders,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { isTransient } from "./client/classify.ts";
 import { type Access, execute } from "./client/session.ts";
 import { neutralType, sqliteType } from "./column-types.ts";
@@ -67,7 +67,6 @@ export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"])
       ownerMark: { element: MARK_COMMENT },
       foldName: (name) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
       maxColumns: 2000,
-      ignoresTypes: true,
       columnType: (type, native) => native ?? sqliteType(type),
       changeType: (table, column, type, from) =>
         session.transaction(() => changeType(session, table, column, type, from)),

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { PRIVATE_MODES } from "@mqb/sdk/unstable";
-import { type ConnectContext, invalidConfig, type SqlDatabase, type SqlDriver } from "@mqb/sql";
+import { type ConnectContext, invalidConfig, type SqlDatabase, type SqlDriver } from "@mqb/sql/unstable";
 import { openInChildProcess } from "./client/child-process.ts";
 import { classify, isTransient } from "./client/classify.ts";
 import {

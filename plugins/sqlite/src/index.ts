@@ -1,5 +1,5 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
-import { SQL_CONTROL_KEYS, sqlScheme, sqlStateStore, sqlx } from "@mqb/sql";
+import { SQL_CONTROL_KEYS, sqlScheme, sqlStateStore, sqlx } from "@mqb/sql/unstable";
 import { URL_PARAMETERS } from "./client/url.ts";
 import { connect, sqliteDriver, target } from "./driver.ts";
 

@@ -1,5 +1,5 @@
 import { doubleText } from "@mqb/json";
-import type { ColumnInfo } from "@mqb/sql";
+import type { ColumnInfo } from "@mqb/sql/unstable";
 import { afterEach, describe, expect, it } from "vitest";
 import { type Connection, loadProvider } from "../src/client/provider.ts";
 import { Session } from "../src/client/session.ts";

@@ -2,7 +2,7 @@ import { silentLogger } from "@mqb/core/plugin";
 import mysqlPlugin from "@mqb/mysql";
 import postgresPlugin from "@mqb/postgres";
 import { codeOf, describeError, kindOf } from "@mqb/sdk";
-import { PositionTable, type SqlConnection, type SqlDatabase, type SqlDriver } from "@mqb/sql";
+import { PositionTable, type SqlConnection, type SqlDatabase, type SqlDriver } from "@mqb/sql/unstable";
 import sqlitePlugin from "@mqb/sqlite";
 import { expect, it, onTestFinished } from "vitest";
 import { createDatabase, type Database, isPostgres, type Server } from "./databases.ts";

@@ -5,7 +5,7 @@ import file from "@mqb/file";
 import mysqlPlugin from "@mqb/mysql";
 import postgresPlugin from "@mqb/postgres";
 import { batchOf, describeError, kindOf, Message, type Outcome } from "@mqb/sdk";
-import { driverFor, type SqlDatabase, settingsOf, sqlxSchema } from "@mqb/sql";
+import { driverFor, type SqlDatabase, settingsOf, sqlxSchema } from "@mqb/sql/unstable";
 import sqlitePlugin from "@mqb/sqlite";
 import standard from "@mqb/standard";
 import { recordingLogger, TempDir } from "@mqb/testkit";

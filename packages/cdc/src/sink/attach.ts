@@ -1,5 +1,5 @@
 import type { OpenContext } from "@mqb/sdk";
-import { TABLE_SINKS } from "@mqb/sql";
+import { TABLE_SINKS } from "@mqb/sql/unstable";
 import { MirrorSink } from "./mirror-sink.ts";
 import type { MirrorTarget } from "./target.ts";
 

@@ -1,4 +1,4 @@
-import type { SqlConnection, SqlDatabase } from "@mqb/sql";
+import type { SqlConnection, SqlDatabase } from "@mqb/sql/unstable";
 
 /**
  * The connection on which a sink loads one table after another. Opening one, and filling the server's caches for it,

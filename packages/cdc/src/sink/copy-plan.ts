@@ -4,21 +4,21 @@ import {
   type ColumnInfo,
   ColumnMap,
   ColumnNames,
-  hasUniqueKey,
-  followsSourceTables,
-  keyNames,
-  sameNames,
-  type SqlDatabase,
   sqlErrors as errors,
+  followsSourceTables,
+  hasUniqueKey,
+  keyNames,
+  type SqlDatabase,
   type SqlxConfig,
+  sameNames,
   TableDdl,
   type TableDefinition,
   type TableInfo,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { declaredColumns, matchColumns } from "./definition.ts";
 import type { MirroredTable } from "./mirrored-table.ts";
 import { PreviousRows } from "./previous-rows.ts";
-import type { SourceId, MirrorRecord } from "./record.ts";
+import type { MirrorRecord, SourceId } from "./record.ts";
 
 export interface CopyRequest {
   readonly config: SqlxConfig;

@@ -1,5 +1,5 @@
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
-import { type ColumnInfo, ColumnMap, type TableDdl, type TableInfo, UNNAMED_COLUMN } from "@mqb/sql";
+import { type ColumnInfo, ColumnMap, type TableDdl, type TableInfo, UNNAMED_COLUMN } from "@mqb/sql/unstable";
 
 interface ColumnMatch {
   /** The target's column for each source column that has one. */

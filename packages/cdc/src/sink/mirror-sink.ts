@@ -1,14 +1,14 @@
-import { codeOf, Mutex, type MessageBatch, type OpenContext, type Outcome, type Publisher } from "@mqb/sdk";
+import { codeOf, type MessageBatch, Mutex, type OpenContext, type Outcome, type Publisher } from "@mqb/sdk";
 import {
   type ChangeSink,
+  sqlErrors as errors,
   type SinkController,
   type SqlDatabase,
-  sqlErrors as errors,
   type SqlxConfig,
   type TableName,
   type TableSink,
   TableVersions,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { CopyConnection } from "./copy-connection.ts";
 import { checkCopy, isSame } from "./copy-plan.ts";
 import { MirroredTable, type TableOwner } from "./mirrored-table.ts";

@@ -10,7 +10,7 @@ import {
   TableRegistry,
   type TableTraits,
   type TableVersions,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { declaredColumns, matchColumns } from "./definition.ts";
 import type { MirrorRecord } from "./record.ts";
 import type { MirrorTarget } from "./target.ts";

@@ -1,4 +1,4 @@
-import type { ColumnInfo, SqlDatabase, TableInfo } from "@mqb/sql";
+import type { ColumnInfo, SqlDatabase, TableInfo } from "@mqb/sql/unstable";
 
 /** Holds the keys of a table's rows, and the columns that no source fills, while a transaction replaces those rows. */
 export class PreviousRows {

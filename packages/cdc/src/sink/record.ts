@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { type SqlDatabase, type TableName, type TableRecord, TableRegistry } from "@mqb/sql";
+import { type SqlDatabase, type TableName, type TableRecord, TableRegistry } from "@mqb/sql/unstable";
 
 /** A table of a mirror's source. */
 export interface SourceId {

@@ -1,14 +1,14 @@
 import {
   ACCEPTED,
   codeOf,
-  describeError,
   errors as commonErrors,
+  describeError,
   type MessageBatch,
   type Outcome,
   type Publisher,
 } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
-import { type SqlDatabase, sqlErrors as errors } from "@mqb/sql";
+import { sqlErrors as errors, type SqlDatabase } from "@mqb/sql/unstable";
 import type { MirroredTable } from "./mirrored-table.ts";
 import { isRejection, withTable } from "./table-copy.ts";
 

@@ -21,7 +21,7 @@ import {
   TableSchema,
   type TableSetup,
   writeUncovered,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type { CopyConnection } from "./copy-connection.ts";
 import { type CopyPlan, type CopyRequest, isSame, OVERWRITE_HINT, planCopy, refusal } from "./copy-plan.ts";
 

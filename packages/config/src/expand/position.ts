@@ -6,6 +6,7 @@
 import { hash } from "node:crypto";
 import type { Problem } from "@mqb/core";
 import { type InputCapabilities, isMqbError, jsonSchemaOf } from "@mqb/core/plugin";
+import { storeScheme } from "@mqb/sdk";
 import type { CopySource, RawConfig, StepRequest } from "@mqb/sdk/commands";
 import { routeFolder, routePositionName } from "@mqb/sdk/unstable";
 import { configErrors } from "../errors.ts";
@@ -71,8 +72,7 @@ export function withPosition(
 
   let config: RawConfig;
   if (flags.route === undefined) {
-    const store = target.definition?.commands?.stateStore?.(optionsOf(target));
-    config = commands.resume(options, copyId(tree, written, baseDir, scope), store);
+    config = commands.resume(options, copyId(tree, written, baseDir, scope), storeIn(target, scope));
   } else {
     const id = routePositionName(flags.route);
     const store = `file:${routeFolder(flags.route)}/position.json`;
@@ -166,4 +166,11 @@ function kindOf(before: RawConfig, after: RawConfig): ResumeKind {
   if (after === before) return "native";
   if (after["checkpoint_store"] != null) return "external-checkpoint";
   return after["cursor_id"] != null ? "cursor" : "native";
+}
+
+/** The store in which a target keeps the position of a copy. A database has none if its plugin provides only a driver. */
+function storeIn(target: Endpoint, { registry }: Scope): string | undefined {
+  const url = target.definition?.commands?.stateStore?.(optionsOf(target));
+  const scheme = storeScheme(url ?? "") ?? "file";
+  return scheme === "file" || registry.store(scheme) ? url : undefined;
 }

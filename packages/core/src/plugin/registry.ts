@@ -110,7 +110,10 @@ function enter<D extends object>(
       const sharing = definition.shared && (other?.definition as Named | undefined)?.shared;
       if (other && !sharing)
         throw coreErrors.DUPLICATE_NAME({ what, name: key, first: other.plugin, second: plugin.name });
-      if (!other) table.set(key, entry);
+
+      // Schemas list the aliases of the registered definition, and a third party's copy of a shared one has none.
+      const addsAliases = definition.aliases && !(other?.definition as Named | undefined)?.aliases;
+      if (!other || addsAliases) table.set(key, entry);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import type { Session } from "../client/session.ts";
 import { quoteName } from "../literal.ts";
 import { type Cascade, cascadesIn } from "./decode/foreign-keys.ts";

@@ -1,5 +1,5 @@
 import { changedTable, labelOf } from "@mqb/cdc";
-import type { ValueOptions } from "@mqb/sql";
+import type { ValueOptions } from "@mqb/sql/unstable";
 import type { Session } from "../client/session.ts";
 import { baseOfCode } from "../column-types.ts";
 import { errors } from "../errors.ts";

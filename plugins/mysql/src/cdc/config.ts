@@ -1,6 +1,6 @@
 import { CONSUME_MODES, captureOptions } from "@mqb/cdc";
 import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
-import { valueOptionSchemas } from "@mqb/sql";
+import { valueOptionSchemas } from "@mqb/sql/unstable";
 import * as z from "zod";
 
 const text = z.string().min(1);

@@ -5,7 +5,7 @@ import {
   type SourceActivity,
   sourceTableName,
   type WatchedTable,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type { Isolation, MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { textLiteral } from "../literal.ts";

@@ -1,5 +1,3 @@
-import { checkpointCdc } from "./checkpoint.ts";
-import { openBacklog } from "./backlog.ts";
 import {
   captureCapabilities,
   captureCopy,
@@ -7,18 +5,20 @@ import {
   cdcErrors,
   consumeOf,
   OptionReport,
-  probeCapture,
   type ProbeReport,
+  probeCapture,
   selectsChangedTables,
 } from "@mqb/cdc";
 import { checkTls } from "@mqb/net";
-import { defineEndpoint, type Diagnostic } from "@mqb/sdk";
+import { type Diagnostic, defineEndpoint } from "@mqb/sdk";
 import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
-import { captureIdentity, splitTableList, TablePatterns } from "@mqb/sql";
+import { captureIdentity, splitTableList, TablePatterns } from "@mqb/sql/unstable";
 import type { MysqlPool } from "../client/pool.ts";
 import { parseAddress, target as targetOf } from "../client/url.ts";
 import { errors } from "../errors.ts";
+import { openBacklog } from "./backlog.ts";
 import { formatPosition } from "./binlog-position.ts";
+import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
 import { openCdc, pinCdc } from "./open.ts";
 import { connectCdc } from "./resources.ts";

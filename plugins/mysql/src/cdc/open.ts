@@ -1,6 +1,6 @@
 import { ACKED, cdcErrors, consumeOf, rejectSwitchedOver } from "@mqb/cdc";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
-import { sourceTableName, type TablePatterns } from "@mqb/sql";
+import { sourceTableName, type TablePatterns } from "@mqb/sql/unstable";
 import { parsePosition } from "./binlog-position.ts";
 import { unloggedCascades } from "./cascades.ts";
 import type { CdcConfig } from "./config.ts";

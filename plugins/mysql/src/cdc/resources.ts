@@ -1,7 +1,13 @@
 import { randomInt } from "node:crypto";
 import { ACKED, CaptureSource, ChangeCheckpoint, type StreamConsumer, type StreamOptions } from "@mqb/cdc";
 import { type CheckpointContext, type OpenContext, silentLogger } from "@mqb/sdk";
-import { type ConnectContext, databaseLocation, settingsOf, type TablePatterns, valueOptionsOf } from "@mqb/sql";
+import {
+  type ConnectContext,
+  databaseLocation,
+  settingsOf,
+  type TablePatterns,
+  valueOptionsOf,
+} from "@mqb/sql/unstable";
 import { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { dialect } from "../dialect/dialect.ts";

@@ -1,6 +1,6 @@
 import { cdcErrors } from "@mqb/cdc";
 import { errors as commonErrors, isMqbError, type MqbError } from "@mqb/sdk";
-import { invalidConfig } from "@mqb/sql";
+import { invalidConfig } from "@mqb/sql/unstable";
 import { classify } from "../client/classify.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";

@@ -1,7 +1,7 @@
 import { changedTable, INSERT, RowIndexer, type SnapshotOutput, type SnapshotReader, type TableScan } from "@mqb/cdc";
 import { compileFields, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
-import { sourceTableName, valueOptionsOf } from "@mqb/sql";
+import { sourceTableName, valueOptionsOf } from "@mqb/sql/unstable";
 import { describe, type MysqlTable, nameOf } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { selectInOrder, selectList } from "../source/pages.ts";

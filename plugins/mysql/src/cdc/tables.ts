@@ -1,6 +1,6 @@
 import { describeChangedTable, type MirrorTable, type TablePart } from "@mqb/cdc";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { type SourceTable, sourceTableName, TablePatterns } from "@mqb/sql";
+import { type SourceTable, sourceTableName, TablePatterns } from "@mqb/sql/unstable";
 import { describe } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { parseAddress } from "../client/url.ts";

@@ -1,5 +1,5 @@
 import { errors as commonErrors, isMqbError, type MqbError } from "@mqb/sdk";
-import { rejectedStatement, sqlErrors, unavailable } from "@mqb/sql";
+import { rejectedStatement, sqlErrors, unavailable } from "@mqb/sql/unstable";
 
 /** The server is unreachable, full or shutting down: https://mariadb.com/docs/server/reference/error-codes */
 const LOST = new Set([1040, 1053, 1079, 1080, 1152, 1158, 1159, 1160, 1161, 1184, 1927, 2006, 2013, 4031]);

@@ -1,4 +1,4 @@
-import { DDL_LOCK_TIMEOUT_SECS, type RowQuery, type LockWatch } from "@mqb/sql";
+import { DDL_LOCK_TIMEOUT_SECS, type LockWatch, type RowQuery } from "@mqb/sql/unstable";
 
 interface Session {
   readonly locks: LockWatch;

@@ -11,7 +11,7 @@ import {
   invalidConfig,
   poolTimeout,
   SessionMonitor,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type { ConnectionOptions } from "mysql2";
 import { classify } from "./classify.ts";
 import { isServerError } from "./server-session.ts";

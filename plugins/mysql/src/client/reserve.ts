@@ -1,4 +1,4 @@
-import { IDLE_TRANSACTION_SECONDS, Reservation, type SqlConnection, type SqlDatabase } from "@mqb/sql";
+import { IDLE_TRANSACTION_SECONDS, Reservation, type SqlConnection, type SqlDatabase } from "@mqb/sql/unstable";
 import { execute } from "../sink/statement.ts";
 import { classify } from "./classify.ts";
 import type { Connections, MysqlPool } from "./pool.ts";

@@ -1,4 +1,4 @@
-import type { RowQuery, ServerSession } from "@mqb/sql";
+import type { RowQuery, ServerSession } from "@mqb/sql/unstable";
 import { findBlocker, isAwaited } from "./locks.ts";
 
 const UNKNOWN_THREAD = 1094;

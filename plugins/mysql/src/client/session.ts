@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { onAbort } from "@mqb/sdk";
-import type { ConnectionWatch, LockWatch, RowQuery, SessionMonitor } from "@mqb/sql";
+import type { ConnectionWatch, LockWatch, RowQuery, SessionMonitor } from "@mqb/sql/unstable";
 import type { Connection, ConnectionOptions } from "mysql2";
 import { type Dump, type PacketSink, startDump } from "./dump.ts";
 import { encodeRows, type RowSink } from "./raw-rows.ts";

@@ -1,5 +1,5 @@
 import { isLoopback, readTls } from "@mqb/net";
-import type { ConnectContext, ConnectSettings } from "@mqb/sql";
+import type { ConnectContext, ConnectSettings } from "@mqb/sql/unstable";
 import type { SslOptions } from "mysql2";
 import type { Address } from "./url.ts";
 

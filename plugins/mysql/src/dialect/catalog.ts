@@ -1,4 +1,4 @@
-import { type Catalog, qualifiedName } from "@mqb/sql";
+import { type Catalog, qualifiedName } from "@mqb/sql/unstable";
 import { quoteName } from "../literal.ts";
 import { listCounters } from "./counters.ts";
 import { readDefinitions } from "./definitions.ts";

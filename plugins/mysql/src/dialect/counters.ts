@@ -8,7 +8,7 @@ import {
   type TableName,
   textRows,
   UNBOUNDED_COUNTER,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 
 export async function listCounters(database: SqlDatabase, tables: readonly TableName[]): Promise<Counter[]> {
   const [[current] = []] = await textRows(database, "SELECT DATABASE()");

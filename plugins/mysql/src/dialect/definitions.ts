@@ -7,7 +7,7 @@ import {
   type SqlDatabase,
   type TableName,
   textRows,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { quoteName } from "../literal.ts";
 
 const NAME = '`(?:[^`]|``)+`|"(?:[^"]|"")+"';

@@ -5,7 +5,7 @@ import {
   type SqlDatabase,
   type TableName,
   textRows,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 
 const KEYS = `
 SELECT CONSTRAINT_NAME, TABLE_NAME, REFERENCED_TABLE_SCHEMA, REFERENCED_TABLE_NAME, COLUMN_NAME, REFERENCED_COLUMN_NAME, TABLE_SCHEMA

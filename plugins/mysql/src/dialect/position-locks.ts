@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { POSITION_SQL, POSITIONS_TABLE, type RowLocks, type SqlValue } from "@mqb/sql";
+import { POSITION_SQL, POSITIONS_TABLE, type RowLocks, type SqlValue } from "@mqb/sql/unstable";
 
 const { COLUMNS, INSERT, OWNED, SELECT } = POSITION_SQL;
 

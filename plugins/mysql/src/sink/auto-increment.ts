@@ -1,4 +1,4 @@
-import { sqlErrors } from "@mqb/sql";
+import { sqlErrors } from "@mqb/sql/unstable";
 import type { Session } from "../client/session.ts";
 
 const INSERT_HEAD = /\binto\s+((?:`(?:[^`]|``)*`|[\w$.])+)\s*(\(.*\))\s*values?\s*$/is;

@@ -5,7 +5,7 @@ import {
   sqlErrors,
   type TableInfo,
   withPlaceholders,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { isStatementError } from "../client/classify.ts";
 import type { Connections } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";

@@ -1,4 +1,4 @@
-import { type Bound, type ColumnInfo, type KeyedTable, type Sql, sqlErrors, type TableInfo } from "@mqb/sql";
+import { type Bound, type ColumnInfo, type KeyedTable, type Sql, sqlErrors, type TableInfo } from "@mqb/sql/unstable";
 import type { Connections } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { columnEncoder, kindOf } from "../convert.ts";

@@ -9,7 +9,7 @@ import {
   isInteger,
   type Kind,
   type StatementPieces,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type { Kind as ColumnKind } from "../convert.ts";
 
 const APOSTROPHE = 0x27;

@@ -1,4 +1,4 @@
-import type { ForeignKey, LoadJob, LoadPlan, TableChanges, TableInfo } from "@mqb/sql";
+import type { ForeignKey, LoadJob, LoadPlan, TableChanges, TableInfo } from "@mqb/sql/unstable";
 import { nameOf } from "../catalog.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 

@@ -1,4 +1,10 @@
-import { type PreparedLookup, type StatementPieces, sqlErrors, type ValueOptions, withPlaceholders } from "@mqb/sql";
+import {
+  type PreparedLookup,
+  type StatementPieces,
+  sqlErrors,
+  type ValueOptions,
+  withPlaceholders,
+} from "@mqb/sql/unstable";
 import { columnOfField, isPrintedRounded } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
 import { type Cell, type Field, holdsBytes, type Session } from "../client/session.ts";

@@ -1,4 +1,4 @@
-import type { StatementPieces } from "@mqb/sql";
+import type { StatementPieces } from "@mqb/sql/unstable";
 
 /** Heuristics on the text of a query. When in doubt, they choose the slower but correct result. */
 

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import type { TableName } from "@mqb/sql";
+import type { TableName } from "@mqb/sql/unstable";
 import type { Session } from "../client/session.ts";
 import { textLiteral } from "../literal.ts";
 

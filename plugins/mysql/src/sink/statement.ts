@@ -1,4 +1,4 @@
-import { type Bound, rejectedStatement, type SqlValue, type StatementPieces } from "@mqb/sql";
+import { type Bound, rejectedStatement, type SqlValue, type StatementPieces } from "@mqb/sql/unstable";
 import type { Session } from "../client/session.ts";
 import { bytesLiteral, textLiteral } from "../literal.ts";
 

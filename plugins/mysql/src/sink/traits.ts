@@ -1,4 +1,4 @@
-import { OWNER_MARK, type TableName, type TableTraits } from "@mqb/sql";
+import { OWNER_MARK, type TableName, type TableTraits } from "@mqb/sql/unstable";
 import type { Session } from "../client/session.ts";
 import { textLiteral } from "../literal.ts";
 

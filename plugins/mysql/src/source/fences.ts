@@ -1,4 +1,4 @@
-import type { ColumnInfo, Fences } from "@mqb/sql";
+import type { ColumnInfo, Fences } from "@mqb/sql/unstable";
 import type { Connections, Isolation } from "../client/pool.ts";
 import { quoteName } from "../literal.ts";
 

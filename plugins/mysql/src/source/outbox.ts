@@ -1,4 +1,4 @@
-import type { OutboxRow, OutboxSource, SqlOutbox } from "@mqb/sql";
+import type { OutboxRow, OutboxSource, SqlOutbox } from "@mqb/sql/unstable";
 import { columnOfField, type MysqlColumn } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
 import type { Cell } from "../client/session.ts";

@@ -1,6 +1,7 @@
 import { BufferPool, GrowingBuffer } from "@mqb/sdk/unstable";
 import {
   andWhere,
+  countUpTo,
   cursorColumns,
   isUnique,
   orderColumns,
@@ -9,8 +10,7 @@ import {
   positionOf,
   positionValues,
   sqlErrors,
-  countUpTo,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
 import type { Cell } from "../client/session.ts";

@@ -1,4 +1,4 @@
-import { type Claim, claimMethods, queueTypes, retryOnDeadlock, type SqlQueue } from "@mqb/sql";
+import { type Claim, claimMethods, queueTypes, retryOnDeadlock, type SqlQueue } from "@mqb/sql/unstable";
 import type { MysqlTable } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";

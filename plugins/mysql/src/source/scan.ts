@@ -1,5 +1,5 @@
 import { GrowingBuffer } from "@mqb/sdk/unstable";
-import { type PreparedScan, type ScanSource, scanClause, sqlErrors } from "@mqb/sql";
+import { type PreparedScan, type ScanSource, scanClause, sqlErrors } from "@mqb/sql/unstable";
 import { columnOfField, isPrintedRounded, type MysqlTable } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";

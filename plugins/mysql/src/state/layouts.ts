@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { StateWrite } from "@mqb/sdk";
-import { aggregateText, dedupEntry, dedupNumber, expiredDedup, positionText, positionVersion } from "@mqb/sql";
+import { aggregateText, dedupEntry, dedupNumber, expiredDedup, positionText, positionVersion } from "@mqb/sql/unstable";
 import type { Cell } from "../client/session.ts";
 import { bytesLiteral, textLiteral } from "../literal.ts";
 import { POSITION_COLUMNS } from "./positions.ts";

@@ -1,5 +1,5 @@
 import type { CheckpointStorage } from "@mqb/sdk/unstable";
-import { sqlErrors } from "@mqb/sql";
+import { sqlErrors } from "@mqb/sql/unstable";
 import { describe } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
 import { quoteName, textLiteral } from "../literal.ts";

@@ -1,5 +1,5 @@
 import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/sdk";
-import { chunks, type SqlDatabase, sqlErrors, TableStore } from "@mqb/sql";
+import { chunks, type SqlDatabase, sqlErrors, TableStore } from "@mqb/sql/unstable";
 import type { Cell } from "../client/session.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 import type { Layout, State } from "./layouts.ts";

@@ -1,6 +1,6 @@
 import { labelOf } from "@mqb/cdc";
 import { GrowingBuffer, type Slab } from "@mqb/sdk/unstable";
-import type { ValueOptions } from "@mqb/sql";
+import type { ValueOptions } from "@mqb/sql/unstable";
 import type { RowSink } from "../client/raw-rows.ts";
 import type { Cell } from "../client/session.ts";
 import { formOf, MAX_EXPANSION, MAX_OVERHEAD, type ValueForm, writeValue } from "./write.ts";

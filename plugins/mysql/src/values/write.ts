@@ -1,5 +1,5 @@
 import { doubleText, shortestFloat } from "@mqb/json";
-import { type ValueOptions, writeEscaped, writeRfc3339 } from "@mqb/sql";
+import { type ValueOptions, writeEscaped, writeRfc3339 } from "@mqb/sql/unstable";
 import { isBytes } from "../column-types.ts";
 
 /** How the server's text of a value is converted to JSON. */

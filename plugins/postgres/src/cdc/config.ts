@@ -1,7 +1,7 @@
 import { CONSUME_MODES, captureOptions, consumeOf } from "@mqb/cdc";
 import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
 import { fitIdentifier } from "@mqb/sdk/unstable";
-import { DEFAULT_SLOT, valueOptionSchemas } from "@mqb/sql";
+import { DEFAULT_SLOT, valueOptionSchemas } from "@mqb/sql/unstable";
 import * as z from "zod";
 
 const text = z.string().min(1);

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { consumeOf, HeldCheckpoint } from "@mqb/cdc";
 import { sleep } from "@mqb/sdk";
-import type { ControlContext, MirrorControl, SourceActivity, WatchedTable } from "@mqb/sql";
-import { quoteIdentifier, sourceTableName } from "@mqb/sql";
+import type { ControlContext, MirrorControl, SourceActivity, WatchedTable } from "@mqb/sql/unstable";
+import { quoteIdentifier, sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { rawRows } from "../client/query.ts";
 import { target as targetOf } from "../client/url.ts";

@@ -1,4 +1,3 @@
-import { openBacklog } from "./backlog.ts";
 import {
   captureCapabilities,
   captureCopy,
@@ -8,10 +7,11 @@ import {
   selectsChangedTables,
 } from "@mqb/cdc";
 import { checkTls } from "@mqb/net";
-import { defineEndpoint, type Diagnostic } from "@mqb/sdk";
+import { type Diagnostic, defineEndpoint } from "@mqb/sdk";
 import { isRoutePosition, type RawConfig } from "@mqb/sdk/commands";
-import { captureIdentity, DEFAULT_SLOT, invalidConfig, slotEffect, slotFor, TablePatterns } from "@mqb/sql";
+import { captureIdentity, DEFAULT_SLOT, invalidConfig, slotEffect, slotFor, TablePatterns } from "@mqb/sql/unstable";
 import { parseAddress } from "../client/url.ts";
+import { openBacklog } from "./backlog.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
 import { openCdc, pinCdc } from "./open/open.ts";

@@ -1,6 +1,6 @@
 import { consumeOf, type ProbeReport, probeCapture } from "@mqb/cdc";
 import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
-import { sourceTableName } from "@mqb/sql";
+import { sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { rawRows } from "../client/query.ts";
 import { target as targetOf } from "../client/url.ts";

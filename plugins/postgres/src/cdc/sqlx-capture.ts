@@ -1,6 +1,6 @@
-import { openBacklog } from "./backlog.ts";
 import type { Diagnostic } from "@mqb/sdk";
-import { type ChangeCapture, type ChangeSettings, invalidConfig } from "@mqb/sql";
+import { type ChangeCapture, type ChangeSettings, invalidConfig } from "@mqb/sql/unstable";
+import { openBacklog } from "./backlog.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
 import { checkCdc } from "./endpoint.ts";

@@ -1,5 +1,5 @@
 import { errors as commonErrors, isMqbError, type MqbError } from "@mqb/sdk";
-import { rejectedStatement, sqlErrors, unavailable } from "@mqb/sql";
+import { rejectedStatement, sqlErrors, unavailable } from "@mqb/sql/unstable";
 import { errors } from "../errors.ts";
 import { isSqlState, redactServerError, type ServerErrorFields } from "./redact.ts";
 

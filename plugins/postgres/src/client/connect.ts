@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { errors as commonErrors, type MqbError } from "@mqb/sdk";
-import { type ConnectContext, type ConnectSettings, invalidConfig, sqlErrors } from "@mqb/sql";
+import { type ConnectContext, type ConnectSettings, invalidConfig, sqlErrors } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { lastRows } from "./query.ts";
 import { type Settings, splitOptions } from "./settings.ts";

@@ -1,4 +1,4 @@
-import { DDL_LOCK_TIMEOUT_SECS } from "@mqb/sql";
+import { DDL_LOCK_TIMEOUT_SECS } from "@mqb/sql/unstable";
 import type { Connections } from "./pool.ts";
 import { locksOf } from "./session.ts";
 

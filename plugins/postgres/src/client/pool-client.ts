@@ -1,4 +1,4 @@
-import type { SessionMonitor } from "@mqb/sql";
+import type { SessionMonitor } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { type Candidate, establish } from "./connect.ts";
 import { startSession, watchOf } from "./session.ts";

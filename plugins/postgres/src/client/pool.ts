@@ -8,7 +8,7 @@ import {
   IDLE_LEASE_SECONDS,
   poolTimeout,
   type SessionMonitor,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type pg from "pg";
 import { classify } from "./classify.ts";
 import { type Candidate, type Candidates, candidatesOf, destroyConnection, tryCandidates } from "./connect.ts";

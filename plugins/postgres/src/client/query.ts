@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { SqlValue } from "@mqb/sql";
+import type { SqlValue } from "@mqb/sql/unstable";
 import type pg from "pg";
 
 const BYTEA = 17;

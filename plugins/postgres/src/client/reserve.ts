@@ -1,4 +1,10 @@
-import { IDLE_TRANSACTION_SECONDS, Reservation, type SqlConnection, type SqlDatabase, sqlErrors } from "@mqb/sql";
+import {
+  IDLE_TRANSACTION_SECONDS,
+  Reservation,
+  type SqlConnection,
+  type SqlDatabase,
+  sqlErrors,
+} from "@mqb/sql/unstable";
 import type pg from "pg";
 import { classify } from "./classify.ts";
 import { destroyConnection } from "./connect.ts";

@@ -3,12 +3,12 @@ import { onAbort } from "@mqb/sdk";
 import {
   type ConnectContext,
   type ConnectionWatch,
-  quoteString,
   type LockWatch,
+  quoteString,
   type RowQuery,
   type ServerSession,
   SessionMonitor,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type pg from "pg";
 import { type Candidate, destroyConnection, establish, socketOf } from "./connect.ts";
 import { lastRows, tagStatementOf } from "./query.ts";

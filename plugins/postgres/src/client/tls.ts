@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { isLoopback, readTls } from "@mqb/net";
-import type { ConnectContext, ConnectSettings } from "@mqb/sql";
+import type { ConnectContext, ConnectSettings } from "@mqb/sql/unstable";
 import type { Host, Parameters } from "./url.ts";
 
 /** TLS options, or `false` for plaintext. */

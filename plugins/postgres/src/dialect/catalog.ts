@@ -1,4 +1,4 @@
-import { type Catalog, qualifiedName, quoteIdentifier, quoteString } from "@mqb/sql";
+import { type Catalog, qualifiedName, quoteIdentifier, quoteString } from "@mqb/sql/unstable";
 import { listCounters } from "./counters.ts";
 import { readDefinitions } from "./definitions.ts";
 

@@ -1,4 +1,4 @@
-import { type Counter, catalogName, qualifiedName, type SqlDatabase, textRows } from "@mqb/sql";
+import { type Counter, catalogName, qualifiedName, type SqlDatabase, textRows } from "@mqb/sql/unstable";
 
 /** A column uses a sequence that it owns, or that its default or the default of its domain names. */
 const SEQUENCES = String.raw`

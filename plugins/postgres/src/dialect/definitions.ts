@@ -7,7 +7,7 @@ import {
   type SqlDatabase,
   type TableName,
   textRows,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 
 /** The default of a domain is part of the type, which a table that mqb creates does not have. */
 const RULES = `

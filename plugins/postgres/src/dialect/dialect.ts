@@ -1,4 +1,4 @@
-import type { Dialect } from "@mqb/sql";
+import type { Dialect } from "@mqb/sql/unstable";
 import { listForeignKeys, listReferences } from "./foreign-keys.ts";
 import { positionLocks } from "./position-locks.ts";
 import { reconcileSequences } from "./sequences.ts";

@@ -5,7 +5,7 @@ import {
   type TableInfo,
   type TableName,
   textRows,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 
 /**
  * A constraint of a partitioned table is repeated for its partitions, and one that is NOT VALID promises nothing about

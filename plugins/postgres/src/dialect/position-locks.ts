@@ -1,4 +1,4 @@
-import { POSITION_SQL, POSITIONS_TABLE, type RowLocks, STANDARD_ROW_LOCKS } from "@mqb/sql";
+import { POSITION_SQL, POSITIONS_TABLE, type RowLocks, STANDARD_ROW_LOCKS } from "@mqb/sql/unstable";
 
 /** Longer than the timeout of an idle transaction, and close to MySQL's default. */
 const LOCK_TIMEOUT = "45s";

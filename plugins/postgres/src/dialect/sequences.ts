@@ -1,7 +1,7 @@
 /** PostgreSQL, unlike MySQL and SQLite, does not advance a sequence when a row supplies its own value. */
 import type { OpenContext } from "@mqb/sdk";
 import { bestEffort, creationLog } from "@mqb/sdk/unstable";
-import { quoteIdentifier, quoteString, type SqlDatabase, type SqlxConfig, type TableName } from "@mqb/sql";
+import { quoteIdentifier, quoteString, type SqlDatabase, type SqlxConfig, type TableName } from "@mqb/sql/unstable";
 
 const TIMEOUT_MS = 4000;
 

@@ -9,7 +9,7 @@ import {
   rejected,
   sqlErrors,
   type TableInfo,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { parameterTypes } from "../catalog.ts";
 import { binaryRows, copiesAsInserts, copyIn } from "../client/copy.ts";
 import type { Connections } from "../client/pool.ts";

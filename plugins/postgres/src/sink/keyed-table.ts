@@ -1,4 +1,4 @@
-import { type Bound, type KeyedTable, quoteIdentifier, type Sql, type TableInfo } from "@mqb/sql";
+import { type Bound, type KeyedTable, quoteIdentifier, type Sql, type TableInfo } from "@mqb/sql/unstable";
 import type pg from "pg";
 import type { Connections } from "../client/pool.ts";
 import { raw } from "../client/query.ts";

@@ -8,7 +8,7 @@ import {
   type TableChanges,
   type TableInfo,
   type TableName,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 
 interface ReferencingKey extends ForeignKey {
   /** It has an ON DELETE or ON UPDATE action that changes the referencing rows. */

@@ -1,4 +1,4 @@
-import type { PreparedLookup, StatementPieces, ValueOptions } from "@mqb/sql";
+import type { PreparedLookup, StatementPieces, ValueOptions } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { parameterTypes, validateStatement } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";

@@ -1,4 +1,4 @@
-import type { TableName } from "@mqb/sql";
+import type { TableName } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { candidateNames } from "../catalog.ts";
 import { preparedRows } from "../client/query.ts";

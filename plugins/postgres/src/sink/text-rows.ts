@@ -8,7 +8,7 @@ import {
   type Encoder,
   isInteger,
   type Kind,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { type Conversion, quoteElement } from "../convert.ts";
 
 const TAB = 0x09;

@@ -1,4 +1,4 @@
-import { OWNER_MARK, type TableName, type TableTraits } from "@mqb/sql";
+import { OWNER_MARK, type TableName, type TableTraits } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { candidateNames, namedTable } from "../catalog.ts";
 import { preparedRows } from "../client/query.ts";

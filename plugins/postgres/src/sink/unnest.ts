@@ -1,4 +1,4 @@
-import type { Bound } from "@mqb/sql";
+import type { Bound } from "@mqb/sql/unstable";
 import { isElement, type PgType, quoteElement } from "../convert.ts";
 
 /** Rows passed as one text array per column, which the server expands with `unnest`. */

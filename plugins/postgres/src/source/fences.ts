@@ -1,4 +1,4 @@
-import { type ColumnInfo, type Fences, positionValues, type TableInfo } from "@mqb/sql";
+import { type ColumnInfo, type Fences, positionValues, type TableInfo } from "@mqb/sql/unstable";
 import type { Connections } from "../client/pool.ts";
 import { rawRows } from "../client/query.ts";
 

@@ -1,4 +1,4 @@
-import { type ColumnInfo, type OutboxRow, type OutboxSource, quoteIdentifier, type SqlOutbox } from "@mqb/sql";
+import { type ColumnInfo, type OutboxRow, type OutboxSource, quoteIdentifier, type SqlOutbox } from "@mqb/sql/unstable";
 import type { Connections } from "../client/pool.ts";
 import { raw } from "../client/query.ts";
 import { ValueForms } from "../values/forms.ts";

@@ -2,6 +2,7 @@ import { BufferPool, GrowingBuffer } from "@mqb/sdk/unstable";
 import {
   andWhere,
   type ColumnInfo,
+  countUpTo,
   cursorColumns,
   orderColumns,
   type PageSource,
@@ -16,8 +17,7 @@ import {
   sqlErrors,
   type TableInfo,
   type ValueOptions,
-  countUpTo,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { columnTypes, describeQuery } from "../catalog.ts";
 import { copyOut } from "../client/copy.ts";
 import type { Connections } from "../client/pool.ts";

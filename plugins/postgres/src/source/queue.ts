@@ -1,4 +1,11 @@
-import { type Claim, claimMethods, queueTypes, retryOnDeadlock, type SqlQueue, type TableInfo } from "@mqb/sql";
+import {
+  type Claim,
+  claimMethods,
+  queueTypes,
+  retryOnDeadlock,
+  type SqlQueue,
+  type TableInfo,
+} from "@mqb/sql/unstable";
 import type { Connections } from "../client/pool.ts";
 import { arrayOf, lastRows, type RawResult, raw } from "../client/query.ts";
 import { withoutQuotes } from "../convert.ts";

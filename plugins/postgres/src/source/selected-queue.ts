@@ -1,4 +1,4 @@
-import { type Claim, claimMethods, retryOnDeadlock, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
+import { type Claim, claimMethods, retryOnDeadlock, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql/unstable";
 import { parameterTypes, validateStatement } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
 import { arrayOf, type RawResult, raw, rawRows } from "../client/query.ts";

@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { type ColumnInfo, type CopyColumn, type CopyPage, copyColumnOf } from "@mqb/sql";
+import { type ColumnInfo, type CopyColumn, type CopyPage, copyColumnOf } from "@mqb/sql/unstable";
 import { KIND, type ValueForm } from "./write.ts";
 
 const LINE_FEED = 0x0a;

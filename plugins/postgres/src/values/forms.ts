@@ -1,4 +1,4 @@
-import type { ValueOptions } from "@mqb/sql";
+import type { ValueOptions } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { rawRows } from "../client/query.ts";
 import { KIND, type ValueForm, type ValueKind } from "./write.ts";

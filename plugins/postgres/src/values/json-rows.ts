@@ -1,6 +1,6 @@
 import { labelOf, NULL_VALUE, PRESENT, type Tuple } from "@mqb/cdc";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
-import type { RowPage } from "@mqb/sql";
+import type { RowPage } from "@mqb/sql/unstable";
 import { CopyText } from "./copy-text.ts";
 import { MAX_EXPANSION, MAX_OVERHEAD, type ValueForm, writeValue, writeWord } from "./write.ts";
 

@@ -1,6 +1,6 @@
 import { DecodeError } from "@mqb/cdc";
 import { doubleText } from "@mqb/json";
-import { writeEscaped, writeEscapedByte, writeRfc3339 } from "@mqb/sql";
+import { writeEscaped, writeEscapedByte, writeRfc3339 } from "@mqb/sql/unstable";
 
 /** How a value's text is converted to JSON. The kinds after `rfc3339` exist for `value_format: mq_bridge`. */
 export const KIND = {

@@ -1,5 +1,5 @@
 import { errors as commonErrors, isMqbError, type MqbError } from "@mqb/sdk";
-import { rejectedStatement, sqlErrors } from "@mqb/sql";
+import { rejectedStatement, sqlErrors } from "@mqb/sql/unstable";
 
 const BUSY = 5;
 const LOCKED = 6;

@@ -1,4 +1,4 @@
-import { Reservation, rejectedStatement, type SqlConnection, type SqlDatabase } from "@mqb/sql";
+import { Reservation, rejectedStatement, type SqlConnection, type SqlDatabase } from "@mqb/sql/unstable";
 import { classify } from "./classify.ts";
 import { type Access, execute, type Session } from "./session.ts";
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Mutex } from "@mqb/sdk";
-import type { SqlValue } from "@mqb/sql";
+import type { SqlValue } from "@mqb/sql/unstable";
 import { sqliteErrors } from "../errors.ts";
 import { classify, isBusy } from "./classify.ts";
 import type { Connection, Prepared } from "./provider.ts";

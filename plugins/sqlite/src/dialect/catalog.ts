@@ -1,4 +1,4 @@
-import type { Catalog } from "@mqb/sql";
+import type { Catalog } from "@mqb/sql/unstable";
 import { listCounters } from "./counters.ts";
 import { readDefinitions } from "./definitions.ts";
 

@@ -1,4 +1,4 @@
-import { type Counter, type SqlDatabase, textRows, UNBOUNDED_COUNTER } from "@mqb/sql";
+import { type Counter, type SqlDatabase, textRows, UNBOUNDED_COUNTER } from "@mqb/sql/unstable";
 
 /** Without AUTOINCREMENT, SQLite continues after the largest rowid, and has no counter. */
 export async function listCounters(database: SqlDatabase): Promise<Counter[]> {

@@ -5,7 +5,7 @@ import {
   type SqlDatabase,
   type TableName,
   textRows,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 
 /** A single INTEGER key is the rowid, which SQLite generates. */
 const RULES = `

@@ -1,4 +1,4 @@
-import { type Dialect, STANDARD_ROW_LOCKS } from "@mqb/sql";
+import { type Dialect, STANDARD_ROW_LOCKS } from "@mqb/sql/unstable";
 import { listForeignKeys, listReferences } from "./foreign-keys.ts";
 
 export const dialect: Dialect = {

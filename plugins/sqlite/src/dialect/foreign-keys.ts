@@ -1,4 +1,11 @@
-import { catalogName, type ListedForeignKey, quoteString, type SqlDatabase, type TableName, textRows } from "@mqb/sql";
+import {
+  catalogName,
+  type ListedForeignKey,
+  quoteString,
+  type SqlDatabase,
+  type TableName,
+  textRows,
+} from "@mqb/sql/unstable";
 
 const KEYS = `
 SELECT t.name, k.id, k."table", group_concat(k."from", ', ') FROM sqlite_master t, pragma_foreign_key_list(t.name) k

@@ -1,7 +1,7 @@
 import { isAscii } from "node:buffer";
 import { FieldKind } from "@mqb/json";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
-import { type Bound, type BulkWriter, copyVerbatim, type Duplicates, type Encoder, type Kind } from "@mqb/sql";
+import { type Bound, type BulkWriter, copyVerbatim, type Duplicates, type Encoder, type Kind } from "@mqb/sql/unstable";
 
 /** Well below the maximum string length. */
 const MAX_DECODE_BYTES = 1 << 24;

@@ -6,7 +6,7 @@ import {
   type PreparedInsert,
   quoteIdentifier,
   type StatementPieces,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { Cast, hasCast, textValue } from "../cast.ts";
 import { GroupCommit } from "../client/group-commit.ts";
 import type { Access } from "../client/session.ts";

@@ -5,7 +5,7 @@ import {
   type StatementPieces,
   type TableInfo,
   type TableTransaction,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type { Access } from "../client/session.ts";
 import { columnEncoder } from "../convert.ts";
 import { columnStatement, sqlOf, valuesOf } from "./insert.ts";

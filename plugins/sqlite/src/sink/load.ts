@@ -8,7 +8,7 @@ import {
   quoteString,
   type TableChanges,
   type TableInfo,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { parseLocation } from "../client/url.ts";
 
 /** The clauses of a table's definition that mqb never writes, and would lose by rebuilding it. */

@@ -5,7 +5,7 @@ import {
   quoteIdentifier,
   type StatementPieces,
   sqlErrors,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { hasCast, textValue } from "../cast.ts";
 import { isTransient } from "../client/classify.ts";
 import type { Access } from "../client/session.ts";

@@ -1,4 +1,4 @@
-import { quoteIdentifier, type TableName } from "@mqb/sql";
+import { quoteIdentifier, type TableName } from "@mqb/sql/unstable";
 import type { Access } from "../client/session.ts";
 
 /** The version of a table is the text of the statements that define it, its indexes and its triggers. */

@@ -1,4 +1,4 @@
-import { OWNER_MARK, quoteIdentifier, type TableName, type TableTraits } from "@mqb/sql";
+import { OWNER_MARK, quoteIdentifier, type TableName, type TableTraits } from "@mqb/sql/unstable";
 import type { Access } from "../client/session.ts";
 
 /** SQLite stores the text of CREATE TABLE, including a comment within its parentheses. */

@@ -3,6 +3,7 @@ import { BufferPool, type Slab } from "@mqb/sdk/unstable";
 import {
   andWhere,
   type ColumnInfo,
+  countUpTo,
   cursorColumns,
   orderColumns,
   type PageSource,
@@ -16,8 +17,7 @@ import {
   scanClause,
   sqlErrors,
   type TableInfo,
-  countUpTo,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { isTransient } from "../client/classify.ts";
 import type { Access } from "../client/session.ts";
 import { neutralType } from "../column-types.ts";

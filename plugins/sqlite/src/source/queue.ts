@@ -1,4 +1,4 @@
-import { type Claim, chunks, queueTypes, type SqlQueue, type TableInfo } from "@mqb/sql";
+import { type Claim, chunks, queueTypes, type SqlQueue, type TableInfo } from "@mqb/sql/unstable";
 import type { Access } from "../client/session.ts";
 import { affinityOf } from "../convert.ts";
 import { textAsBytes } from "./row-json.ts";

@@ -1,4 +1,4 @@
-import { type ColumnInfo, quoteIdentifier } from "@mqb/sql";
+import { type ColumnInfo, quoteIdentifier } from "@mqb/sql/unstable";
 import { quotesNumbers } from "./row-json.ts";
 import { keyLiteral, valueSql } from "./row-pieces.ts";
 

@@ -1,4 +1,4 @@
-import { type ColumnInfo, quoteIdentifier, quoteString } from "@mqb/sql";
+import { type ColumnInfo, quoteIdentifier, quoteString } from "@mqb/sql/unstable";
 import { affinityOf, holdsBytes } from "../convert.ts";
 import { quotesNumbers, valueText } from "./row-json.ts";
 

@@ -1,5 +1,5 @@
 import { describeError } from "@mqb/sdk";
-import { type Counter, type CounterColumn, isAmong } from "@mqb/sql";
+import { type Counter, type CounterColumn, isAmong } from "@mqb/sql/unstable";
 import type { OpenDatabase } from "../verify/databases.ts";
 import { nameInTarget, type TablePair } from "../verify/table-pairs.ts";
 import { farthestValue } from "./counters.ts";

@@ -1,4 +1,4 @@
-import { type Counter, type CounterColumn, qualifiedName, textRows } from "@mqb/sql";
+import { type Counter, type CounterColumn, qualifiedName, textRows } from "@mqb/sql/unstable";
 import type { OpenDatabase } from "../verify/databases.ts";
 
 /** The value of a column that is farthest in the counter's direction, among those that it could generate. */

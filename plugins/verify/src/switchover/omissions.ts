@@ -1,4 +1,4 @@
-import { sourceTableName, textRows } from "@mqb/sql";
+import { sourceTableName, textRows } from "@mqb/sql/unstable";
 import type { OpenDatabase } from "../verify/databases.ts";
 import { listTables, type TablePair } from "../verify/table-pairs.ts";
 

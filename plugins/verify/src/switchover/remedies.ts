@@ -6,7 +6,7 @@ import {
   qualifiedName,
   type SchemaDialect,
   type TableName,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type { OpenDatabase } from "../verify/databases.ts";
 import { nameInTarget, type TablePair } from "../verify/table-pairs.ts";
 

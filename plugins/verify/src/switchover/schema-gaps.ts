@@ -8,7 +8,7 @@ import {
   isAmong,
   sameNames,
   type TableInfo,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import type { OpenDatabase } from "../verify/databases.ts";
 import type { TablePair } from "../verify/table-pairs.ts";
 import { counterName, unmatchedCounters } from "./counter-plan.ts";

@@ -11,7 +11,7 @@ import {
   type SwitchoverMarker,
   splitTableList,
   writeMarker,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { errors } from "../errors.ts";
 import { type OpenDatabase, withDatabases } from "../verify/databases.ts";
 import { pairTables, type TablePair } from "../verify/table-pairs.ts";

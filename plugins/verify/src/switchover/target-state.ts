@@ -1,4 +1,4 @@
-import { dropIfEmpty, PositionTable, type SqlDatabase, type SwitchoverMarker, TableRegistry } from "@mqb/sql";
+import { dropIfEmpty, PositionTable, type SqlDatabase, type SwitchoverMarker, TableRegistry } from "@mqb/sql/unstable";
 
 /** Other routes may share these tables. */
 const STATE_TABLES = ["mqb_positions", "mqb_tables", "mqb_applied_changes", "mqb_state"];

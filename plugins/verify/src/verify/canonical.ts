@@ -1,7 +1,7 @@
 import { canonicalJson, isJsonArray, isJsonObject, JsonNumber, type JsonValue, parseJson } from "@mqb/json";
 import type { ReadableColumn } from "@mqb/sdk/commands";
 import { type ColumnType, compileConverter, type ValueConverter } from "@mqb/sdk/tables";
-import { type ColumnInfo, storageOf } from "@mqb/sql";
+import { type ColumnInfo, storageOf } from "@mqb/sql/unstable";
 import { readableOf } from "./reader-side.ts";
 
 /** Converts a value that is not SQL NULL to a string that is equal in every database if the values are equal. */

@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import type { RowDifference, TableComparison } from "@mqb/host";
 import { isJsonObject, parseJson } from "@mqb/json";
-import { type ColumnInfo, type Conversion, type Conversions, convertValue, type TableInfo } from "@mqb/sql";
+import { type ColumnInfo, type Conversion, type Conversions, convertValue, type TableInfo } from "@mqb/sql/unstable";
 import { columnCanonicalizer } from "./canonical.ts";
 import { RowDiff, type Unmatched } from "./row-diff.ts";
 

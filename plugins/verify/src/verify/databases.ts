@@ -12,7 +12,7 @@ import {
   settingsOf,
   sqlxSchema,
   type TableName,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { errors } from "../errors.ts";
 import type { ReaderSide } from "./reader-side.ts";
 

@@ -1,5 +1,5 @@
 import type { ReadableColumn, ReadableTable, TableReader } from "@mqb/sdk/commands";
-import type { ColumnInfo, TableInfo, TableName } from "@mqb/sql";
+import type { ColumnInfo, TableInfo, TableName } from "@mqb/sql/unstable";
 
 /** One side of a comparison that a connector reads, because it is not a SQL database. */
 export interface ReaderSide {

@@ -8,7 +8,7 @@ import {
   type TableName,
   TablePatterns,
   textRows,
-} from "@mqb/sql";
+} from "@mqb/sql/unstable";
 import { errors } from "../errors.ts";
 import { connectionOf, type OpenDatabase, type Side } from "./databases.ts";
 import { openReaderTable } from "./reader-side.ts";

@@ -1,6 +1,6 @@
 import { isMirrored, requestCopy } from "@mqb/cdc";
 import type { TableReport, VerifyOptions } from "@mqb/host";
-import type { TableInfo } from "@mqb/sql";
+import type { TableInfo } from "@mqb/sql/unstable";
 import { type CompareOptions, compareTable, type OpenTable } from "./compare-table.ts";
 import { type Side, withSides } from "./databases.ts";
 import type { ReaderTable } from "./reader-side.ts";

@@ -27,6 +27,7 @@ export class LoadJob {
   readonly connection: SqlConnection;
   readonly table: TableName;
   readonly options: LoadOptions;
+  readonly signal: AbortSignal;
   /** Every staging table for this table has a name that starts with it. */
   readonly stagingPrefix: string;
   /** A name that no other load uses. */
@@ -37,7 +38,6 @@ export class LoadJob {
   hasContent = false;
   private readonly setup: TableSetup;
   private readonly ddl: TableDdl;
-  private readonly signal: AbortSignal;
 
   constructor(setup: TableSetup, options: LoadOptions, connection: SqlConnection, ddl: TableDdl, signal: AbortSignal) {
     this.setup = setup;

@@ -44,7 +44,7 @@ export class TableWidener {
       await ddl.widenColumn(info.sql, { ...column, name: existing.name });
       this.fields.warnOfText(name);
     }
-    for (const name of ddl.dialect.ignoresTypes ? [] : this.fields.describedFields) {
+    for (const name of this.setup.dialect.ignoresTypes ? [] : this.fields.describedFields) {
       const existing = map.find(name);
       // A field whose column was just added may also match an older column that differs in case.
       if (existing && (existing.name === name || !this.state.inferred.has(existing.name)))

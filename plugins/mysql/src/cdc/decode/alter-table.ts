@@ -1,4 +1,4 @@
-import type { SourceTable } from "@mqb/sql";
+import type { SourceTable } from "@mqb/sql/unstable";
 import { Tokens } from "./tokens.ts";
 
 /** A column that `ADD` declares, or that `MODIFY` or `CHANGE` declares again under its name. */

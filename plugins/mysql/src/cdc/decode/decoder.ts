@@ -1,6 +1,6 @@
 import { crc32, inflateSync } from "node:zlib";
 import { type ChangeLog, changedTable, DecodeError } from "@mqb/cdc";
-import type { SourceTable } from "@mqb/sql";
+import type { SourceTable } from "@mqb/sql/unstable";
 import { parseFile, toPosition } from "../binlog-position.ts";
 import { readQueryHeader, statementText } from "./query-event.ts";
 import { Reader } from "./reader.ts";

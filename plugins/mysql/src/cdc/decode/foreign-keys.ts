@@ -1,4 +1,4 @@
-import type { SourceTable } from "@mqb/sql";
+import type { SourceTable } from "@mqb/sql/unstable";
 import type { Tokens } from "./tokens.ts";
 
 /** A foreign key with an action that changes rows of `child`. Its own and its columns' names are in lower case. */

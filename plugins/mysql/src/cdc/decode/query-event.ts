@@ -1,5 +1,5 @@
 import { isAscii, isUtf8 } from "node:buffer";
-import type { MysqlQuoting } from "@mqb/sql";
+import type { MysqlQuoting } from "@mqb/sql/unstable";
 import { Reader } from "./reader.ts";
 
 /** The settings of the session that ran a logged statement. */

@@ -1,4 +1,4 @@
-import type { SourceTable } from "@mqb/sql";
+import type { SourceTable } from "@mqb/sql/unstable";
 import { type DeclaredColumn, emptyColumnsIn, isHarmless, redefinitionIn } from "./alter-table.ts";
 import { type Cascade, cascadesIn, droppedKeyIn } from "./foreign-keys.ts";
 import { UNREADABLE } from "./query-event.ts";

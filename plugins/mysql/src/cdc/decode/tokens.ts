@@ -1,4 +1,4 @@
-import { type MysqlQuoting, type SourceTable, sqlSegments } from "@mqb/sql";
+import { type MysqlQuoting, type SourceTable, sqlSegments } from "@mqb/sql/unstable";
 
 interface Token {
   /** A `name` is quoted. A `group` is a pair of parentheses. */

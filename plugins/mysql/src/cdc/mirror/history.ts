@@ -1,6 +1,6 @@
 import type { ChangeCheckpoint } from "@mqb/cdc";
 import { Mutex } from "@mqb/sdk";
-import type { SourceTable } from "@mqb/sql";
+import type { SourceTable } from "@mqb/sql/unstable";
 import type { Cascade } from "../decode/foreign-keys.ts";
 
 interface Facts {

@@ -8,7 +8,7 @@ import {
   type SessionLock,
 } from "@mqb/cdc";
 import { type Consumer, describeError } from "@mqb/sdk";
-import type { TablePatterns } from "@mqb/sql";
+import type { TablePatterns } from "@mqb/sql/unstable";
 import { dialect } from "../../dialect/dialect.ts";
 import type { Resources } from "../resources.ts";
 import { committedEnd, type Server } from "../server.ts";

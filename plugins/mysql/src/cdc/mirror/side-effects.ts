@@ -1,4 +1,4 @@
-import type { SourceTable } from "@mqb/sql";
+import type { SourceTable } from "@mqb/sql/unstable";
 import type { Session } from "../../client/session.ts";
 import { textLiteral } from "../../literal.ts";
 import type { Write } from "../decode/statement.ts";

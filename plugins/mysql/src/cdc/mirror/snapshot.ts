@@ -1,6 +1,6 @@
 import type { SnapshotReader } from "@mqb/cdc";
 import { sleep } from "@mqb/sdk";
-import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import { nameOf } from "../../catalog.ts";
 import type { Session } from "../../client/session.ts";
 import type { Resources } from "../resources.ts";

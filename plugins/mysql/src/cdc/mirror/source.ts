@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ChangeFilter, MirrorSource, MirrorState, MirrorTable, SnapshotReader, StreamConsumer } from "@mqb/cdc";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { sourceTableName, type TablePatterns } from "@mqb/sql";
+import { sourceTableName, type TablePatterns } from "@mqb/sql/unstable";
 import type { Session } from "../../client/session.ts";
 import { parsePosition } from "../binlog-position.ts";
 import { unloggedCascades } from "../cascades.ts";

@@ -1,5 +1,5 @@
 import type { MirrorState } from "@mqb/cdc";
-import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import type { Session } from "../../client/session.ts";
 import type { UnloggedCascades } from "../cascades.ts";
 import { type ColumnFacts, type DeclaredColumn, hasOtherType, keepsValues } from "../decode/alter-table.ts";

@@ -1,9 +1,9 @@
 import { cdcErrors, DecodeError, type LogReader, type StreamHost } from "@mqb/cdc";
 import { errors as commonErrors, type EndpointStatus, isMqbError, type OpenContext } from "@mqb/sdk";
-import type { TablePatterns, ValueOptions } from "@mqb/sql";
+import type { TablePatterns, ValueOptions } from "@mqb/sql/unstable";
 import type { MysqlPool } from "../../client/pool.ts";
 import { errors } from "../../errors.ts";
-import { byteOf, fileName, fileOf, formatPosition, bytesAfter } from "../binlog-position.ts";
+import { byteOf, bytesAfter, fileName, fileOf, formatPosition } from "../binlog-position.ts";
 import { Columns } from "../columns.ts";
 import { Decoder, type DecoderHost, type MirrorHooks } from "../decode/decoder.ts";
 import type { Table } from "../decode/rows.ts";

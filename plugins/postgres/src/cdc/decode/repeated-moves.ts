@@ -1,5 +1,5 @@
 import type { Overlap } from "@mqb/cdc";
-import { compareTables, sourceTableName } from "@mqb/sql";
+import { compareTables, sourceTableName } from "@mqb/sql/unstable";
 import { errors } from "../../errors.ts";
 import { parseLsn } from "../server/lsn.ts";
 import type { Relation } from "./relation.ts";

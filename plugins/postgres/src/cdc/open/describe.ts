@@ -1,6 +1,6 @@
 import { describeChangedTable } from "@mqb/cdc";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { describe } from "../../catalog.ts";
 import { dialect } from "../../dialect/dialect.ts";

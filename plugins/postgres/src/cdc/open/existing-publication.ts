@@ -1,9 +1,9 @@
 import { cdcErrors, type MirrorState } from "@mqb/cdc";
-import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import { errors } from "../../errors.ts";
 import type { CdcConfig } from "../config.ts";
 import type { PublishedTables } from "../server/published-tables.ts";
-import type { Selection, SelectedTable } from "../server/selected-tables.ts";
+import type { SelectedTable, Selection } from "../server/selected-tables.ts";
 import type { Resources } from "./resources.ts";
 
 const MAX_LISTED_TABLES = 10;

@@ -1,6 +1,6 @@
 import type { CaptureSource } from "@mqb/cdc";
 import { type Consumer, describeError, sleep } from "@mqb/sdk";
-import { quoteIdentifier, TABLE_SINKS } from "@mqb/sql";
+import { quoteIdentifier, TABLE_SINKS } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import type { CdcConfig } from "../config.ts";

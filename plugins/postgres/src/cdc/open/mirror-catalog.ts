@@ -1,5 +1,5 @@
 import { type ChangedTable, INSERT, type MirrorState, TRUNCATE } from "@mqb/cdc";
-import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import type { Relation, RelationMessage } from "../decode/relation.ts";
 import type { SelectedTable } from "../server/selected-tables.ts";
 

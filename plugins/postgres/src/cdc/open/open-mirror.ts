@@ -8,7 +8,7 @@ import {
   type SessionLock,
 } from "@mqb/cdc";
 import type { Consumer } from "@mqb/sdk";
-import { sourceTableName } from "@mqb/sql";
+import { sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { dialect } from "../../dialect/dialect.ts";

@@ -1,7 +1,7 @@
 import { ACKED, type ChangeFilter, type StreamConsumer } from "@mqb/cdc";
 import { sessionKey } from "@mqb/sdk";
 import { checkpointErrors, logStart } from "@mqb/sdk/unstable";
-import { quoteIdentifier } from "@mqb/sql";
+import { quoteIdentifier } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { publicationsOf } from "../config.ts";

@@ -1,6 +1,6 @@
 import { CaptureSource, ChangeCheckpoint } from "@mqb/cdc";
 import type { CheckpointContext, OpenContext } from "@mqb/sdk";
-import { databaseLocation, sourceTableName, valueOptionsOf } from "@mqb/sql";
+import { databaseLocation, sourceTableName, valueOptionsOf } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { destroyConnection } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";

@@ -1,5 +1,5 @@
 import { groupBy } from "@mqb/sdk/unstable";
-import { quoteIdentifier } from "@mqb/sql";
+import { quoteIdentifier } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 

@@ -1,6 +1,6 @@
 import { cdcErrors } from "@mqb/cdc";
 import { creationLog } from "@mqb/sdk/unstable";
-import { invalidConfig, quoteIdentifier, type SourceTable, sourceTableName } from "@mqb/sql";
+import { invalidConfig, quoteIdentifier, type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { redactError } from "../../client/classify.ts";
 import { rawRows } from "../../client/query.ts";

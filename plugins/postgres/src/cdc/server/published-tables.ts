@@ -1,5 +1,5 @@
 import { groupBy } from "@mqb/sdk/unstable";
-import type { SourceTable } from "@mqb/sql";
+import type { SourceTable } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { target as targetOf } from "../../client/url.ts";

@@ -1,5 +1,5 @@
 import type { MirrorTable, TablePart } from "@mqb/cdc";
-import { TablePatterns } from "@mqb/sql";
+import { TablePatterns } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { lastRows, rawRows } from "../../client/query.ts";
 import { type CdcConfig, mirrorsPublication } from "../config.ts";

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { type OpenContext, sleep } from "@mqb/sdk";
-import { quoteIdentifier } from "@mqb/sql";
+import { quoteIdentifier } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { redactError } from "../../client/classify.ts";
 import { rawRows } from "../../client/query.ts";

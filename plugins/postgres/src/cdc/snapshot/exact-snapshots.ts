@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { isRewritten, type SnapshotReader } from "@mqb/cdc";
-import { sourceTableName } from "@mqb/sql";
+import { sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import type { Resources } from "../open/resources.ts";

@@ -1,6 +1,6 @@
 import { type ChangeLog, collectRows, type PipedRows, type SnapshotOutput, type SnapshotReader } from "@mqb/cdc";
 import { isJsonArray, isJsonObject, JsonNumber, parseJson, writeJson } from "@mqb/json";
-import { type CopyPage, isCopyPipeOffered, quoteIdentifier, quoteString, sourceTableName } from "@mqb/sql";
+import { type CopyPage, isCopyPipeOffered, quoteIdentifier, quoteString, sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { tableColumns } from "../../catalog.ts";
 import { destroyConnection } from "../../client/connect.ts";

@@ -1,6 +1,6 @@
 import { DecodeError, type LogReader, type StreamHost } from "@mqb/cdc";
 import { type EndpointStatus, isMqbError, type OpenContext, sessionKey } from "@mqb/sdk";
-import { quoteIdentifier } from "@mqb/sql";
+import { quoteIdentifier } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import type { ValueForms } from "../../values/forms.ts";
