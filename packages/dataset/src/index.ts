@@ -12,6 +12,7 @@ export {
   type Staging,
 } from "./bucket.ts";
 export { datasetErrors } from "./errors.ts";
+export { requireFolderFormat } from "./folder-format.ts";
 export { FILE_OPTION_HINTS, withFormatParams } from "./format-params.ts";
 export { localKey, openLocal } from "./local-bucket.ts";
 export { Losses } from "./losses.ts";
@@ -47,7 +48,6 @@ export { StreamedFile, type StreamedRecords } from "./read/streamed-file.ts";
 export { checkRecordsAt, recordsOfCopy } from "./read/unwrap.ts";
 export { ignoring, statusOf } from "./status.ts";
 export { formatTraits } from "./traits.ts";
-export { requireFolderFormat } from "./folder-format.ts";
 export { checkpointPath, localCheckpointStore } from "./write/checkpoint-store.ts";
 export {
   checkPartitions,
@@ -60,6 +60,6 @@ export {
   writeCapabilities,
   writeModeOf,
 } from "./write/options.ts";
-export { openParquetFormat, openSchema } from "./write/parquet-format.ts";
+export { checkDeclaredTypes, openParquetFormat } from "./write/parquet-format.ts";
 export { ParquetRows, parquetSchemaConfig } from "./write/parquet-rows.ts";
 export { openWriter } from "./write/writer.ts";

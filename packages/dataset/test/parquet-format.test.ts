@@ -1,3 +1,4 @@
+import { silentLogger } from "@mqb/core";
 import { ParquetReader } from "@mqb/parquet";
 import { batchOf, describeError, type InputCapabilities, Message, systemClock } from "@mqb/sdk";
 import { type ChangeEvent, type ColumnType, type TableDescription, writeChangeEvent } from "@mqb/sdk/tables";
@@ -12,16 +13,21 @@ interface Setup {
   readonly omit?: readonly string[];
   readonly state?: string | undefined;
   readonly tables?: readonly TableDescription[];
+  readonly prefix?: readonly string[];
+  readonly eventTime?: string;
   readonly changes?: boolean;
 }
 
-async function open({ state, tables = [], changes = false, ...options }: Setup = {}) {
+async function open({ state, prefix, tables = [], changes = false, ...options }: Setup = {}) {
+  const warnings: string[] = [];
   const context = {
+    log: { ...silentLogger, warn: (text: string) => void warnings.push(text) },
+    peekInput: prefix && (async () => [batchOf(prefix.map((row) => new Message(row)))]),
     clock: systemClock,
     routeInput: { changes } as InputCapabilities,
     describeInput: async (name?: string) => tables.filter((table) => name === undefined || table.name === name),
   };
-  const format = await openParquetFormat({ compression: "none", ...options }, context, state);
+  const format = await openParquetFormat({ compression: "none", target: "lake", ...options }, context, state);
   const files: string[][] = [];
   let encoder: FileEncoder | undefined;
   let chunks: Buffer[] = [];
@@ -43,7 +49,7 @@ async function open({ state, tables = [], changes = false, ...options }: Setup =
     return prepared.rejected.map(({ error }) => describeError(error));
   };
   const drain = async () => void chunks.push(...(await encoder!.drain()));
-  return { format, send, drain, finish, types: () => JSON.parse(format.state()!) as unknown };
+  return { format, warnings, send, drain, finish, types: () => JSON.parse(format.state()!) as unknown };
 }
 
 async function rowsOf(file: Buffer): Promise<string[]> {
@@ -75,35 +81,106 @@ describe("an inferred schema", () => {
     expect(types()).toEqual({ price: "double", note: "int64" });
   });
 
+  it("takes the types of CSV cells from the prefix, and rescues a later misfit", async () => {
+    const prefix = [
+      '{"n":"1","zip":"12345","on":"TRUE","day":""}',
+      '{"n":".5","zip":"01234","on":"false","day":"2024-02-29"}',
+    ];
+    const { send, drain, finish, types } = await open({ prefix, tables: [{ ...table({}), untyped: true }] });
+    await send(prefix[0]!);
+    await drain();
+    await send(prefix[1]!, '{"n":"007"}');
+    expect((await finish()).flat()).toEqual([
+      '{"n":1.0,"zip":"12345","on":true,"day":null}',
+      '{"n":0.5,"zip":"01234","on":false,"day":"2024-02-29","_mqb_rescued":null}',
+      '{"n":null,"zip":null,"on":null,"day":null,"_mqb_rescued":{"n":"007"}}',
+    ]);
+    expect(types()).toMatchObject({ n: "double", zip: "string", on: "boolean", day: "date" });
+  });
+
   it.each([
-    ["1", "10.4", "int64: it is not an integer"],
-    ["1", '"7"', "int64: it is not a number"],
-    ["1", "9223372036854775808", "int64: it is out of range"],
-    ["0.5", "9007199254740993", "double: it has more digits"],
-    ["0.5", "1152921504606847000", "double: it has more digits"],
-    ["0.5", "0.12345678901234567891", "double: it has more digits"],
-    ["0.5", '"NaN"', "double: it is not a number"],
-    ['"a"', "7", "string: it is not a string"],
-    ['"a"', '"\\ud800"', "string: it is not valid Unicode"],
-    ["true", "1", "boolean: it is not a boolean"],
-    ["[1]", "1", "list<int64>: it is not an array"],
-    ['{"a":1}', "[]", "struct: it is not an object"],
-  ])("after %s and a restart, rejects only the message with %s", async (first, later, reason) => {
+    ["1", "10.4", "double", "10.4"],
+    ["1", "9223372036854775808", "decimal(38,0)", "9223372036854775808"],
+    ["9007199254740993", "10.4", "decimal(38,18)", "10.400000000000000000"],
+    ['[{"a":1}]', '[{"a":0.5}]', [{ a: "double" }], '[{"a":0.5}]'],
+    ["[]", '["a"]', ["string"], '["a"]'],
+  ])("after %s and a restart, starts a wider file for %s", async (first, later, type, read) => {
+    const before = await open();
+    await before.send('{"v":null}', `{"v":${first}}`);
+    const { send, drain, finish, types, warnings } = await open({ state: before.format.state() });
+    await send("{}");
+    await drain();
+    await send(`{"v":${later}}`);
+    expect(await finish()).toEqual([['{"v":null}'], [`{"v":${read}}`]]);
+    expect([types(), warnings]).toEqual([{ v: type }, []]);
+  });
+
+  it.each([
+    ["1", '"7"'],
+    ["0.5", "9007199254740993"],
+    ["0.5", "1152921504606847000"],
+    ["0.5", "0.12345678901234567891"],
+    ["9223372036854775808", "0.5"],
+    ["0.5", '"NaN"'],
+    ['"a"', '{"a":1}'],
+    ['"a"', '"\\ud800"'],
+    ['"2024-01-02"', '""'],
+    ['"2024-01-02T03:04:05Z"', '"2024-01-02T03:04:05"'],
+    ["true", "1"],
+    ["[1]", "1"],
+    ['{"a":1}', "[]"],
+    ['{"a":1,"l":[1]}', '{"a":2,"l":[3,"x"]}', '{"a":2,"l":[3,null]}', '{"l":[null,"x"]}'],
+  ])("after %s and a restart, rescues %s with one warning", async (first, later, kept = "null", rescued = later) => {
     const before = await open();
     await before.send(`{"v":${first}}`);
-    const { send, finish, format } = await open({ state: before.format.state() });
-    expect(await send(`{"new":1,"v":${later}}`, `{"v":${first}}`)).toEqual([
-      expect.stringContaining(`the field "v" does not fit its type ${reason}`),
+    const { send, finish, warnings } = await open({ state: before.format.state() });
+    expect(await send(`{"v":${first}}`, `{"v":${later}}`, `{"v":${later}}`)).toEqual([]);
+    const row = `{"v":${kept},"_mqb_rescued":{"v":${rescued}}}`;
+    expect(await finish()).toEqual([[`{"v":${first},"_mqb_rescued":null}`, row, row]]);
+    expect(warnings).toEqual([expect.stringContaining('the field "v')]);
+  });
+
+  it("does not let a sender write the rescue column", async () => {
+    const { send, finish } = await open({ state: '{"v":"int64","_mqb_rescued":"json"}' });
+    await send('{"v":1}', '{"_mqb_rescued":2}', '{"__mqb_rescued":3}', '{"\\u005fMQB_rescued":4}');
+    expect((await finish())[0]!.slice(1).map((row) => JSON.parse(row) as object)).toMatchObject([
+      { _mqb_rescued: null, __mqb_rescued: 2 },
+      { _mqb_rescued: null, ___mqb_rescued: 3 },
+      { _mqb_rescued: null, __MQB_rescued: 4 },
     ]);
-    expect(await finish()).toEqual([[`{"v":${first}}`]]);
-    expect(format.state()).toBe(before.format.state());
+  });
+
+  it("rescues the keys of an object that has too many", async () => {
+    const { send, finish, warnings } = await open({ state: '{"cart":{"sku0":"int64"}}' });
+    const cart = Object.fromEntries(Array.from({ length: 5000 }, (_, n) => [`sku${n}`, n]));
+    expect(await send(JSON.stringify({ cart }))).toEqual([]);
+    const row = JSON.parse((await finish())[0]![0]!) as { cart: object; _mqb_rescued: { cart: object } };
+    expect(Object.keys(row.cart)).toHaveLength(256);
+    expect({ ...row.cart, ...row._mqb_rescued.cart }).toEqual(cart);
+    expect(warnings).toEqual([expect.stringContaining('"cart.*"')]);
+  });
+
+  it.each([
+    ['"2026-01-02T02:00:00+02:00"', "2026-01-02T00:00:00Z", 6],
+    ['"2026-01-02 00:00:00"', "2026-01-02T00:00:00Z", 6],
+    ['"20260102T000000Z"', "2026-01-02T00:00:00Z", 6],
+    ["1767312000.5", "2026-01-02T00:00:00.500Z", 6],
+    ["1767312000123", "2026-01-02T00:00:00.123Z", 6],
+    ["1767312000123456789", "2026-01-02T00:00:00.123456789Z", 9],
+  ])("stores the partition time %s as a timestamp", async (written, read, digits) => {
+    const flat = await open({ eventTime: "at" });
+    await flat.send('{"at":"2026-01-01T00:00:00Z"}', `{"at":${written}}`);
+    expect((await flat.finish())[0]![1]).toBe(`{"at":"${read}"}`);
+    const nested = await open({ eventTime: "h.at" });
+    await nested.send(`{"h":{"at":${written}}}`);
+    expect([flat.types(), nested.types()]).toEqual([{ at: `timestamp(${digits})` }, { h: flat.types() }]);
   });
 
   it.each([
     ["1", "1.0e2", "100"],
     ["0.5", "3", "3.0"],
     ["12345678901234567.5", "0.125", "0.125000000000000000"],
-    ["[]", '[1,"a"]', '[1,"a"]'],
+    ['"a"', "7.50", '"7.50"'],
     ["{}", '{"a":1}', '{"a":1}'],
     ['{"a":null}', '{"a":"x"}', '{"a":"x"}'],
     ["null", '"x"', '"x"'],
@@ -144,12 +221,24 @@ describe("an inferred schema", () => {
     const [first, second, third] = [await open(), await open(), await open()];
     await first.send('{"id":1,"a":"x"}');
     await second.send('{"b":true,"id":2}');
-    await third.send('{"id":2.5}');
+    await third.send('{"id":"x"}');
     const stored = second.format.state(first.format.state());
     expect(stored).toBe('{"id":"int64","a":"string","b":"boolean"}');
     expect(first.format.state(stored)).toBe(stored);
-    expect(await first.send('{"b":1}')).toHaveLength(1);
+    await first.send('{"b":1}');
+    expect(first.warnings).toHaveLength(1);
     expect(() => third.format.state(stored)).toThrow(expect.objectContaining({ kind: "connection" }));
+  });
+
+  it("takes over the wider number of another writer, unless readers would round its own", async () => {
+    const state = '{"v":"int64"}';
+    const [small, large] = [await open({ state }), await open({ state })];
+    await small.send('{"v":1}');
+    await large.send('{"v":1}', '{"v":9007199254740993}');
+    expect(small.format.state('{"v":"double"}')).toBe('{"v":"double"}');
+    expect(await small.finish()).toEqual([['{"v":1.0}']]);
+    for (const unite of [() => large.format.state('{"v":"double"}'), () => small.format.state(large.format.state())])
+      expect(unite).toThrow(expect.objectContaining({ kind: "connection" }));
   });
 });
 
@@ -192,9 +281,18 @@ describe("a declared schema", () => {
     expect(types()).toEqual({ s: "string", n: "int64", o: { at: "date" } });
   });
 
-  it("must not contradict the stored one", async () => {
-    const opening = open({ schema: { o: { n: "double" } }, state: '{"o":{"n":"int64"}}' });
-    const message = expect.stringContaining('"o.n" as double, but the existing data has int64') as string;
+  it("can widen a stored number", async () => {
+    const { types } = await open({ schema: { n: "double" }, state: '{"n":"int64"}' });
+    expect(types()).toEqual({ n: "double" });
+  });
+
+  it.each([
+    ["int64", "string"],
+    ["int64", "int32"],
+    ["int64 beyond 2^53", "double"],
+  ])("cannot change a stored %s to %s", async (stored, type) => {
+    const opening = open({ schema: { o: { n: type } }, state: `{"o":{"n":"${stored}"}}` });
+    const message = expect.stringContaining(`"o.n" as ${type}, but the existing data has int64`) as string;
     await expect(opening).rejects.toMatchObject({ kind: "config", message });
   });
 
@@ -230,15 +328,21 @@ describe("a described schema", () => {
     });
   });
 
-  it.each<[stored: string, now: ColumnType, value: string, fits: boolean]>([
-    ["int32", { kind: "integer", bits: 64 }, '"7"', true],
-    ["int32", { kind: "integer", bits: 64 }, "4294967296", false],
-    ["int32", STRING, '"007"', false],
-    ["binary", STRING, '"cafe"', false],
-    ["timestamp", { kind: "timestamp", precision: 6, utc: false }, '"2024-01-02 03:04:05"', false],
-  ])("keeps %s when the column becomes %j (%s)", async (stored, now, value, fits) => {
-    const { send } = await open({ state: `{"v":"${stored}"}`, tables: [table({ v: now })] });
-    expect(await send(`{"v":${value}}`)).toHaveLength(fits ? 0 : 1);
+  it.each<[stored: string, now: ColumnType, value: string, next: string]>([
+    ["int32", { kind: "integer", bits: 64 }, '"7"', "int32"],
+    ["int32", { kind: "integer", bits: 64 }, "4294967296", "int64"],
+    ["int32", { kind: "float", bits: 64 }, "2.5", "double"],
+    ["decimal(8,2)", { kind: "decimal", precision: 12, scale: 4 }, '"1.2345"', "decimal(12,4)"],
+    ["decimal(8,2)", { kind: "decimal" }, '"1.2345"', "decimal(38,18)"],
+    ["decimal(8,2)", { kind: "decimal", precision: 8, scale: 2 }, '"1.2345"', "decimal(38,18)"],
+    ["decimal(38,2)", { kind: "decimal", precision: 38, scale: 4 }, '"1.2345"', "rescued"],
+    ["int32", STRING, '"007"', "rescued"],
+    ["binary", STRING, '"cafe"', "rescued"],
+    ["timestamp(6)", { kind: "timestamp", precision: 6, utc: false }, '"2024-01-02 03:04:05"', "rescued"],
+  ])("when %s becomes %j, %s is %s", async (stored, now, value, next) => {
+    const { send, types } = await open({ state: `{"v":"${stored}"}`, tables: [table({ v: now })] });
+    expect(await send("{}", `{"v":${value}}`)).toEqual([]);
+    expect(types()).toEqual(next === "rescued" ? { v: stored, _mqb_rescued: "json" } : { v: next });
   });
 });
 
@@ -289,6 +393,6 @@ describe("change events", () => {
     const tables = [table({ id: INT32 }, "t"), table({ id: STRING }, "u")];
     const { send, types } = await open({ changes: true, tables });
     await send(event('{"id":7}', { operation: "insert" }), event('{"id":"007"}', { operation: "insert", table: "u" }));
-    expect(types()).toMatchObject({ id: "json" });
+    expect(types()).toMatchObject({ id: "string" });
   });
 });

@@ -151,13 +151,14 @@ describe("formats", () => {
     const store = new MemoryStore();
     const write = async (table: string, row: object) => {
       const options = { format: "parquet", prefix: "lake/${metadata:mqb.change.table}", partition_by: "f" } as const;
-      const { send, complete } = await openLake(store.view(), options);
+      const { send, complete, context } = await openLake(store.view(), options);
+      const warn = vi.spyOn(context.log, "warn");
       const outcomes = await send([new Message(JSON.stringify(row), new Map([["mqb.change.table", table]]))]);
       await complete();
-      return outcomes[0];
+      return warn.mock.calls.join().includes("_mqb_rescued") ? "rescued" : outcomes[0];
     };
     expect(await write("a", { f: 1, v: true })).toBe("accepted");
-    expect(await write("a", { f: 2, v: [1] })).toBe("failed");
+    expect(await write("a", { f: 2, v: [1] })).toBe("rescued");
     expect(await write("b", { f: 2, v: [1] })).toBe("accepted");
   });
 

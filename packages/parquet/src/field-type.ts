@@ -4,7 +4,12 @@ import { type ColumnType, InvalidValue } from "@mqb/sdk/tables";
 /** The type of a field without values. In a description, it leaves the type to inference. */
 export const NULL_TYPE = { kind: "null" } as const;
 
-export type ScalarType = Exclude<ColumnType, { kind: "array" }> | typeof NULL_TYPE;
+type IntegerType = Extract<ColumnType, { kind: "integer" }> & {
+  /** A value is beyond 2^53. Readers would round it if later files made the column a double. */
+  readonly isLarge?: boolean;
+};
+
+export type ScalarType = Exclude<ColumnType, { kind: "array" | "integer" }> | IntegerType | typeof NULL_TYPE;
 export type Fields = ReadonlyMap<string, FieldType>;
 
 /** The type of a Parquet column or of a part of one. */
@@ -14,6 +19,13 @@ export type FieldType =
   | { readonly kind: "struct"; readonly fields: Fields };
 
 export const MAX_PRECISION = 38;
+/** A double preserves every decimal of up to this many digits. */
+export const DOUBLE_DIGITS = 15;
+
+const INTEGER_DIGITS = { 8: 3, 16: 5, 32: 10, 64: 19 } as const;
+const INTEGER_BITS = [8, 16, 32, 64] as const;
+/** Follows the name of an integer type in a stored schema. */
+const LARGE_SUFFIX = " beyond 2^53";
 
 const NAME = /^([a-z_]+?)(8|16|32|64)?(?:\( ?(\d+) ?(?:, ?(\d+) ?)?\))?$/;
 const ALIASES = new Map([
@@ -55,6 +67,7 @@ export function formatFields(fields: Fields): string {
 
 function formatType(type: FieldType): string {
   if (type.kind === "struct") return formatFields(type.fields);
+  if (type.kind === "integer" && type.isLarge) return `"${typeName(type)}${LARGE_SUFFIX}"`;
   return type.kind === "array" ? `[${formatType(type.element)}]` : `"${typeName(type)}"`;
 }
 
@@ -84,6 +97,56 @@ export function fractionDigits({ kind, precision }: { readonly kind: string; rea
   return kind === "timestamp" && precision === 3 ? 3 : 6;
 }
 
+export function isScalar(type: FieldType): type is ScalarType {
+  return type.kind !== "array" && type.kind !== "struct";
+}
+
+export function isNumeric({ kind }: FieldType): boolean {
+  return kind === "integer" || kind === "decimal" || kind === "float";
+}
+
+/** Includes the decimals that Parquet has no type for, such as PostgreSQL's `numeric(2,-3)`. */
+export function isUnboundedDecimal(type: ScalarType): boolean {
+  if (type.kind !== "decimal") return false;
+  const { precision = Infinity, scale = 0 } = type;
+  return precision > MAX_PRECISION || scale < 0 || scale > precision;
+}
+
+/** Returns the type to which a reader converts files of both types, or `undefined` if that could change a value. */
+export function widerType(first: ScalarType, second: ScalarType): ScalarType | undefined {
+  const integer = first.kind === "integer" && second.kind === "integer" ? widerInteger(first, second) : undefined;
+  if (integer) return integer;
+  if (typeName(first) === typeName(second)) return first;
+  if (first.kind === "float" || second.kind === "float")
+    return fitsDouble(first) && fitsDouble(second) ? { kind: "float", bits: 64 } : undefined;
+
+  const [left, right] = [digitsOf(first), digitsOf(second)];
+  const scale = Math.max(left.scale, right.scale);
+  const precision = Math.max(left.integer, right.integer) + scale;
+  return precision <= MAX_PRECISION ? { kind: "decimal", precision, scale } : undefined;
+}
+
+function widerInteger(first: IntegerType, second: IntegerType): IntegerType | undefined {
+  const unsigned = first.unsigned === true && second.unsigned === true;
+  const needed = Math.max(...[first, second].map((type) => (type.unsigned && !unsigned ? type.bits + 1 : type.bits)));
+  const bits = INTEGER_BITS.find((width) => width >= needed);
+  return bits && { kind: "integer", bits, unsigned, isLarge: first.isLarge === true || second.isLarge === true };
+}
+
+function fitsDouble(type: ScalarType): boolean {
+  if (type.kind === "decimal") return (type.precision ?? Infinity) <= DOUBLE_DIGITS;
+  return type.kind === "float" || (type.kind === "integer" && !type.isLarge);
+}
+
+/** The digits before and after the point. A type that no decimal holds has infinitely many. */
+function digitsOf(type: ScalarType): { readonly integer: number; readonly scale: number } {
+  if (type.kind === "integer")
+    return { integer: INTEGER_DIGITS[type.bits] + (type.unsigned && type.bits === 64 ? 1 : 0), scale: 0 };
+  if (type.kind !== "decimal") return { integer: Infinity, scale: 0 };
+  const { precision = Infinity, scale = 0 } = type;
+  return { integer: precision - scale, scale };
+}
+
 /** Two schemas give different types to one field. */
 export class TypeConflict extends InvalidValue {
   readonly field: string;
@@ -100,25 +163,45 @@ export class TypeConflict extends InvalidValue {
 
 /**
  * Returns the fields of `first`, followed by those that only `second` has, at every depth.
+ * @param unite Returns the type of a scalar that both have, or `undefined` for a conflict. By default they must be equal.
  * @throws A `TypeConflict`.
  */
-export function uniteFields(first: Fields, second: Fields, prefix = ""): Fields {
+export function uniteFields(first: Fields, second: Fields, unite: UniteScalars = equalType, prefix = ""): Fields {
   const fields = new Map(first);
   for (const [name, type] of second) {
     const known = fields.get(name);
-    fields.set(name, known ? uniteTypes(known, type, prefix + name) : type);
+    fields.set(name, known ? uniteTypes(known, type, unite, prefix + name) : type);
   }
   return fields;
 }
 
-function uniteTypes(first: FieldType, second: FieldType, path: string): FieldType {
+type UniteScalars = (first: ScalarType, second: ScalarType) => ScalarType | undefined;
+
+function equalType(first: ScalarType, second: ScalarType): ScalarType | undefined {
+  return typeName(first) === typeName(second) ? first : undefined;
+}
+
+/**
+ * A declared type must equal the stored one, or be a wider number.
+ * @throws A `TypeConflict`.
+ */
+export function checkDeclaration(stored: Fields, declared: Fields): void {
+  uniteFields(stored, declared, (first, second) => {
+    const wider = widerType(first, second);
+    return wider && equalType(wider, second);
+  });
+}
+
+function uniteTypes(first: FieldType, second: FieldType, unite: UniteScalars, path: string): FieldType {
   if (first.kind === "null") return second;
+  if (second.kind === "null") return first;
   if (first.kind === "struct" && second.kind === "struct")
-    return { kind: "struct", fields: uniteFields(first.fields, second.fields, `${path}.`) };
+    return { kind: "struct", fields: uniteFields(first.fields, second.fields, unite, `${path}.`) };
   if (first.kind === "array" && second.kind === "array")
-    return { kind: "array", element: uniteTypes(first.element, second.element, `${path}[]`) };
-  if (typeName(first) !== typeName(second)) throw new TypeConflict(path, first, second);
-  return first;
+    return { kind: "array", element: uniteTypes(first.element, second.element, unite, `${path}[]`) };
+  const united = isScalar(first) && isScalar(second) ? unite(first, second) : undefined;
+  if (!united) throw new TypeConflict(path, first, second);
+  return united;
 }
 
 function fieldsOf(members: ReadonlyMap<string, JsonValue>, prefix: string): Fields {
@@ -130,7 +213,7 @@ function fieldsOf(members: ReadonlyMap<string, JsonValue>, prefix: string): Fiel
       typeOf(value, prefix + key),
     );
     const known = fields.get(name);
-    fields.set(name, known ? uniteTypes(known, type, prefix + name) : type);
+    fields.set(name, known ? uniteTypes(known, type, equalType, prefix + name) : type);
   }
   return fields;
 }
@@ -152,7 +235,8 @@ function typeOf(value: JsonValue, path: string): FieldType {
   const text = value.trim().toLowerCase();
   const element = /^list<(.+)>$/.exec(text)?.[1] ?? /^(.+)\[\]$/.exec(text)?.[1];
   if (element !== undefined) return { kind: "array", element: typeOf(element, path) };
-  const type = scalarOf(text);
+  const type = scalarOf(text.replace(LARGE_SUFFIX, ""));
+  if (type?.kind === "integer" && text.endsWith(LARGE_SUFFIX)) return { ...type, isLarge: true };
   if (!type) throw new InvalidValue(`the field "${path}" has the unknown type "${value}"; expected ${EXPECTED}`);
   return type;
 }

@@ -1,20 +1,32 @@
-import { isJsonArray, isJsonObject, JsonNumber, type JsonValue } from "@mqb/json";
+import { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "@mqb/json";
 import { InvalidValue } from "@mqb/sdk/tables";
-import type { SchemaElement } from "hyparquet-writer";
-import { type Fields, type FieldType, type ScalarType, typeName } from "./field-type.ts";
-import { type Leaf, LONE_SURROGATE, leafOf } from "./leaf.ts";
-import { isRoundedInteger, type Shape, typesOf } from "./shape.ts";
+import type { Cell } from "./cell.ts";
+import {
+  type Fields,
+  type FieldType,
+  isNumeric,
+  isScalar,
+  isUnboundedDecimal,
+  NULL_TYPE,
+  type ScalarType,
+  typeName,
+  widerType,
+} from "./field-type.ts";
+import { LONE_SURROGATE } from "./leaf.ts";
+import {
+  exceedsDouble,
+  isEmptyCell,
+  itemOrigin,
+  memberOrigin,
+  type Origin,
+  openDecimal,
+  Scalar,
+  typeOfValue,
+  withinValue,
+} from "./scalar.ts";
+import { MAX_KEYS, Shape, shapeIn, typesOf } from "./shape.ts";
 
-const MAX_FIELDS = 4096;
-/** The prototype of converted structs. It has no `__proto__` accessor, and unlike `null` it keeps objects compact. */
-const NO_MEMBERS: object = Object.create(null) as object;
-
-/** A value of a field that its struct does not have yet. */
-export interface Addition {
-  readonly struct: StructField;
-  readonly name: string;
-  readonly value: JsonValue;
-}
+const MAX_COLUMNS = 4096;
 
 /** A value does not fit the type of its field. */
 export class Misfit extends InvalidValue {
@@ -26,129 +38,174 @@ export class Misfit extends InvalidValue {
   }
 }
 
-/** A column, or a part of one, whose type is fixed. Only a struct changes, by gaining fields. */
+/** The schema, as its fields see it. */
+export interface Owner {
+  /** A field increases it when a value needs a type that the open files lack. */
+  version: number;
+  /** Called for each rescued value. `undefined` if the schema has no rescue column. */
+  readonly onRescue: ((path: string, reason: string) => void) | undefined;
+}
+
+/** A value whose misfits were moved to the same place in `rescued`. */
+interface Split<T = JsonValue> {
+  readonly kept: T;
+  readonly rescued: T;
+}
+
+/** A column, or a part of one, that files may already have. It changes only in ways that readers can reconcile. */
 export interface Field {
   /** Such as `items[].price`. */
   readonly path: string;
   type(): FieldType;
-  /** Adds the struct fields that `type` has in addition. The types must not conflict. */
+  /** Adds the struct fields that `type` has in addition, and takes its wider numbers. The types must not conflict. */
   extend(type: FieldType, isDeclared: boolean): void;
-  /** Fixes the types of the pending struct fields. */
+  /** Fixes the types of the pending struct fields and list items. */
   fix(isFinal: boolean): void;
-  /** The field and its descendants, depth first. */
-  elements(name: string): SchemaElement[];
-  /**
-   * Converts a value other than null to the input of the Parquet library.
-   * @param source The type that the input describes for the value.
-   * @param additions Receives the values of unknown fields. Omit it for a value that was already validated.
-   * @throws A `Misfit`.
-   */
-  convert(value: JsonValue, source: FieldType | undefined, additions: Addition[] | undefined): unknown;
+  /** Checks a value other than null against the declared types, without changing anything. @throws A `Misfit`. */
+  check(value: JsonValue, origin: Origin): void;
+  /** Adapts the type to a checked value other than null. Returns `undefined` if all of the value fits then. */
+  add(value: JsonValue, origin: Origin): Split | undefined;
 }
 
-function createField(type: FieldType, path: string): Field {
-  if (type.kind === "struct") return new StructField(path, `${path}.`);
-  return type.kind === "array"
-    ? new ListField(createField(type.element, `${path}[]`), path)
-    : new LeafField(type, path);
+function createField(type: FieldType, path: string, owner: Owner): Field {
+  if (type.kind === "struct") return new StructField(path, `${path}.`, owner);
+  return type.kind === "array" ? new ListField(path, owner) : new LeafField(type, path, owner);
 }
 
-class LeafField implements Field {
+function rescue(field: Field, owner: Owner, value: JsonValue): Split {
+  const type = field instanceof StructField ? "struct" : typeName(field.type());
+  owner.onRescue?.(field.path, `a value does not fit its type ${type}`);
+  return { kept: null, rescued: value };
+}
+
+export class LeafField implements Field {
   readonly path: string;
-  private readonly scalar: ScalarType;
-  private readonly leaf: Leaf;
   private isDeclared = false;
+  private readonly owner: Owner;
+  private scalar: Scalar;
 
-  constructor(scalar: ScalarType, path: string) {
+  constructor(type: ScalarType, path: string, owner: Owner) {
     this.path = path;
-    this.scalar = scalar;
-    this.leaf = leafOf(scalar);
+    this.owner = owner;
+    this.scalar = new Scalar(type);
   }
 
-  type(): FieldType {
-    return this.scalar;
+  type(): ScalarType {
+    return this.scalar.type;
   }
 
-  extend(_type: FieldType, isDeclared: boolean): void {
+  extend(type: FieldType, isDeclared: boolean): void {
     this.isDeclared ||= isDeclared;
+    if (isScalar(type)) this.scalar = new Scalar(widerType(this.type(), type) ?? this.type(), this.isDeclared);
   }
 
   fix(): void {}
 
-  elements(name: string): SchemaElement[] {
-    return [{ name, repetition_type: "OPTIONAL", ...this.leaf.element }];
-  }
-
-  convert(value: JsonValue, source: FieldType | undefined, additions: Addition[] | undefined): unknown {
-    const reason = additions && !this.isDeclared ? changedMeaning(this.scalar, value, source) : undefined;
+  check(value: JsonValue, origin: Origin): void {
+    const reason = this.isDeclared ? this.scalar.misfit(value, origin) : undefined;
     if (reason) throw new Misfit(this, reason);
-    const isPrinted =
-      this.isDeclared && this.scalar.kind === "string" && (value instanceof JsonNumber || typeof value === "boolean");
-    try {
-      return this.leaf.convert(isPrinted ? String(value) : value);
-    } catch (error) {
-      throw error instanceof InvalidValue ? new Misfit(this, error.message) : error;
-    }
   }
-}
 
-/** A leaf accepts "7" as a number and "cafe" as bytes. That is right only if the user or the input says so. */
-function changedMeaning(type: ScalarType, value: JsonValue, source: FieldType | undefined): string | undefined {
-  switch (type.kind) {
-    case "integer":
-    case "decimal":
-    case "float":
-      if (value instanceof JsonNumber) {
-        const isRounded = type.kind === "float" && source?.kind !== "float" && isRoundedInteger(value);
-        return isRounded ? "it has more digits than a double" : undefined;
-      }
-      return /^(?:integer|decimal|float)$/.test(source?.kind ?? "") ? undefined : "it is not a number";
-    case "boolean":
-      return typeof value === "boolean" || source?.kind === "boolean" ? undefined : "it is not a boolean";
-    case "binary":
-      return source && source.kind !== "binary" ? `the input's column is ${typeName(source)}` : undefined;
-    case "timestamp":
-      return source?.kind === "timestamp" && source.utc !== type.utc
-        ? `the input's column is ${typeName(source)}`
-        : undefined;
-    default:
-      return undefined;
+  add(value: JsonValue, origin: Origin): Split | undefined {
+    const fits = this.isDeclared || !this.scalar.misfit(value, origin) || this.widen(value, origin);
+    if (!fits) return rescue(this, this.owner, value);
+
+    const type = this.type();
+    if (type.kind === "integer" && this.isFirstLarge(value)) this.extend({ ...type, isLarge: true }, false);
+    return undefined;
+  }
+
+  /** Whether a scalar with valid Unicode fits without any change to the type. */
+  fits(cell: Cell, origin: Origin): boolean {
+    if (this.scalar.fitsPlainly(cell, origin)) return true;
+    const value = cell.parse();
+    return !this.scalar.misfit(value, origin) && !this.isFirstLarge(value);
+  }
+
+  private isFirstLarge(value: JsonValue): boolean {
+    const type = this.type();
+    return type.kind === "integer" && !type.isLarge && exceedsDouble(value);
+  }
+
+  /** Looks for a numeric type that holds both the value and all earlier ones. */
+  private widen(value: JsonValue, origin: Origin): boolean {
+    const current = this.type();
+    const { type: described, rule } = origin;
+    const needed = described && isScalar(described) && isNumeric(described) ? described : typeOfValue(value, rule);
+    if (!isNumeric(current) || !isNumeric(needed)) return false;
+
+    // A fraction does not make an exact column approximate, unless the input's column is.
+    const staysExact = current.kind === "decimal" && needed.kind === "float" && needed !== described;
+    const candidates = staysExact || isUnboundedDecimal(needed) ? [] : [needed];
+    for (const candidate of [...candidates, openDecimal(0, 0)]) {
+      const wider = widerType(current, candidate);
+      if (!wider || new Scalar(wider).misfit(value, origin)) continue;
+      this.scalar = new Scalar(wider);
+      this.owner.version++;
+      return true;
+    }
+    return false;
   }
 }
 
 class ListField implements Field {
   readonly path: string;
-  private readonly item: Field;
+  private readonly owner: Owner;
+  private isDeclared = false;
+  /** `undefined` while all lists were empty, so that the first items choose the type. */
+  private item: Field | undefined;
+  private pending: Shape | undefined;
 
-  constructor(item: Field, path: string) {
-    this.item = item;
+  constructor(path: string, owner: Owner) {
     this.path = path;
+    this.owner = owner;
   }
 
   type(): FieldType {
-    return { kind: "array", element: this.item.type() };
+    return { kind: "array", element: this.item?.type() ?? NULL_TYPE };
   }
 
   extend(type: FieldType, isDeclared: boolean): void {
-    if (type.kind === "array") this.item.extend(type.element, isDeclared);
+    this.isDeclared ||= isDeclared;
+    if (type.kind !== "array" || type.element.kind === "null") return;
+    this.item ??= createField(type.element, `${this.path}[]`, this.owner);
+    this.item.extend(type.element, isDeclared);
   }
 
   fix(isFinal: boolean): void {
-    this.item.fix(isFinal);
+    this.item?.fix(isFinal);
+    this.extend({ kind: "array", element: this.pending?.type(isFinal) ?? NULL_TYPE }, false);
+    this.pending = undefined;
   }
 
-  elements(name: string): SchemaElement[] {
-    return [
-      { name, repetition_type: "OPTIONAL", converted_type: "LIST", num_children: 1 },
-      { name: "list", repetition_type: "REPEATED", num_children: 1 },
-      ...this.item.elements("element"),
-    ];
-  }
-
-  convert(value: JsonValue, source: FieldType | undefined, additions: Addition[] | undefined): unknown {
+  check(value: JsonValue, origin: Origin): void {
+    if (!this.isDeclared || isEmptyCell(value, origin.rule)) return;
     if (!isJsonArray(value)) throw new Misfit(this, "it is not an array");
-    const element = source?.kind === "array" ? source.element : undefined;
-    return value.map((item) => (item === null ? null : this.item.convert(item, element, additions)));
+    const inner = itemOrigin(origin);
+    for (const element of value) if (element !== null) this.item?.check(element, inner);
+  }
+
+  add(value: JsonValue, origin: Origin): Split | undefined {
+    if (isEmptyCell(value, origin.rule)) return undefined;
+    if (!isJsonArray(value)) return rescue(this, this.owner, value);
+
+    const inner = itemOrigin(origin);
+    let split: Split<JsonValue[]> | undefined;
+    for (const [index, element] of value.entries()) {
+      const part = element === null ? undefined : this.addItem(element, inner);
+      if (!part) continue;
+      split ??= { kept: [...value], rescued: value.map(() => null) };
+      split.kept[index] = part.kept;
+      split.rescued[index] = part.rescued;
+    }
+    return split;
+  }
+
+  private addItem(element: JsonValue, origin: Origin): Split | undefined {
+    if (this.item) return this.item.add(element, origin);
+    (this.pending ??= new Shape()).add(element, origin, depthOf(this.path));
+    this.owner.version++;
+    return undefined;
   }
 }
 
@@ -158,10 +215,19 @@ export class StructField implements Field {
   readonly fields = new Map<string, Field>();
   readonly pending = new Map<string, Shape>();
   private readonly prefix: string;
+  private readonly owner: Owner;
+  private readonly depth: number;
+  private isDeclared = false;
 
-  constructor(path: string, prefix: string) {
+  constructor(path: string, prefix: string, owner: Owner) {
     this.path = path;
     this.prefix = prefix;
+    this.owner = owner;
+    this.depth = depthOf(prefix);
+  }
+
+  get width(): number {
+    return this.fields.size + this.pending.size;
   }
 
   type(): FieldType & { kind: "struct" } {
@@ -169,6 +235,7 @@ export class StructField implements Field {
   }
 
   extend(type: FieldType, isDeclared: boolean): void {
+    this.isDeclared ||= isDeclared;
     if (type.kind === "struct") this.addFields(type.fields, isDeclared);
   }
 
@@ -178,38 +245,69 @@ export class StructField implements Field {
     this.pending.clear();
   }
 
-  elements(name: string): SchemaElement[] {
-    const descendants = Array.from(this.fields, ([key, field]) => field.elements(key)).flat();
-    return [{ name, repetition_type: "OPTIONAL", num_children: this.fields.size }, ...descendants];
-  }
-
-  convert(value: JsonValue, source: FieldType | undefined, additions: Addition[] | undefined): Record<string, unknown> {
+  check(value: JsonValue, origin: Origin): void {
+    if (!this.isDeclared || isEmptyCell(value, origin.rule)) return;
     if (!isJsonObject(value)) throw new Misfit(this, "it is not an object");
-    const described = source?.kind === "struct" ? source.fields : undefined;
-    const struct = Object.create(NO_MEMBERS) as Record<string, unknown>;
+
+    const inner = this.prefix === "" ? origin : withinValue(origin);
     let added = 0;
     for (const [name, member] of value) {
       const field = this.fields.get(name);
-      if (field) {
-        struct[name] = member === null ? null : field.convert(member, described?.get(name), additions);
-        continue;
-      }
-      if (!this.pending.has(name)) this.checkName(name, ++added);
-      additions?.push({ struct: this, name, value: member });
+      if (field && member !== null) field.check(member, memberOrigin(inner, name));
+      if (field || this.pending.has(name) || this.owner.onRescue) continue;
+      const problem = this.keyProblem(name, ++added);
+      if (problem) throw new Misfit(this, problem);
     }
-    return struct;
   }
 
-  private checkName(name: string, added: number): void {
-    if (LONE_SURROGATE.test(name)) throw new Misfit(this, "a key is not valid Unicode");
-    if (this.fields.size + this.pending.size + added > MAX_FIELDS)
-      throw new Misfit(this, `the schema would have more than ${MAX_FIELDS} fields`);
+  add(value: JsonValue, origin: Origin): Split | undefined {
+    if (isEmptyCell(value, origin.rule)) return undefined;
+    return isJsonObject(value) ? this.addMembers(value, withinValue(origin)) : rescue(this, this.owner, value);
+  }
+
+  addMembers(members: JsonObject, origin: Origin): Split<Map<string, JsonValue>> | undefined {
+    let split: Split<Map<string, JsonValue>> | undefined;
+    for (const [name, member] of members) {
+      const part = this.addMember(name, member, memberOrigin(origin, name));
+      if (!part) continue;
+      split ??= { kept: new Map(members), rescued: new Map() };
+      if (part.kept === null) split.kept.delete(name);
+      else split.kept.set(name, part.kept);
+      split.rescued.set(name, part.rescued);
+    }
+    return split;
+  }
+
+  private addMember(name: string, value: JsonValue, origin: Origin): Split | undefined {
+    const field = this.fields.get(name);
+    if (field) return value === null ? undefined : field.add(value, origin);
+
+    const problem = this.pending.has(name) ? undefined : this.keyProblem(name, 1);
+    if (problem) {
+      this.owner.onRescue?.(`${this.prefix}*`, problem);
+      return { kept: null, rescued: value };
+    }
+    shapeIn(this.pending, name).add(value, origin, this.depth);
+    if (value !== null) this.owner.version++;
+    return undefined;
+  }
+
+  /** Returns why a new key cannot become a field. */
+  private keyProblem(name: string, added: number): string | undefined {
+    if (LONE_SURROGATE.test(name)) return "a key is not valid Unicode";
+    const limit = this.isDeclared ? MAX_COLUMNS : MAX_KEYS;
+    return this.width + added > limit ? `the schema would have more than ${limit} fields` : undefined;
   }
 
   private addFields(types: Fields, isDeclared: boolean): void {
     for (const [name, type] of types) {
-      if (!this.fields.has(name)) this.fields.set(name, createField(type, this.prefix + name));
-      this.fields.get(name)!.extend(type, isDeclared);
+      const field = this.fields.get(name) ?? createField(type, this.prefix + name, this.owner);
+      this.fields.set(name, field);
+      field.extend(type, isDeclared);
     }
   }
+}
+
+function depthOf(path: string): number {
+  return path.split(/\.|\[\]/).length - 1;
 }

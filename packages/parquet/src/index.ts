@@ -1,6 +1,7 @@
 export { describedType } from "./column-types.ts";
 export { parquetErrors } from "./errors.ts";
 export {
+  checkDeclaration,
   type Fields,
   type FieldType,
   formatFields,
@@ -10,6 +11,7 @@ export {
   TypeConflict,
   uniteFields,
 } from "./field-type.ts";
+export { splitLines, toLines, wholeLines } from "./lines.ts";
 export { ParquetReader, type ParquetSource } from "./reader.ts";
-export { type Columns, type ConvertedRow, parseRow, RowSchema } from "./schema.ts";
+export { avoidRescueColumn, parseRow, RESCUE_COLUMN, type RowOrigin, RowSchema } from "./schema.ts";
 export { CREATED_BY, loadParquetWriter, type ParquetFile } from "./writer.ts";

@@ -12,6 +12,14 @@ import {
 } from "@mqb/sdk/tables";
 import type { SchemaElement } from "hyparquet-writer";
 import { fractionDigits, MAX_PRECISION, type ScalarType } from "./field-type.ts";
+import {
+  type PlainReader,
+  plainBoolean,
+  plainDate,
+  plainDouble,
+  plainInteger,
+  plainMicroseconds,
+} from "./plain-values.ts";
 
 /** The Parquet form of a scalar type. */
 export interface Leaf {
@@ -21,12 +29,14 @@ export interface Leaf {
    * @throws An `InvalidValue` if the type cannot store it exactly.
    */
   readonly convert: (value: JsonValue) => unknown;
+  /** A faster `convert` for the most common spelling. */
+  readonly read?: PlainReader;
 }
 
 export const LONE_SURROGATE = /\p{Surrogate}/u;
 const UNITS = { 3: "MILLIS", 6: "MICROS", 9: "NANOS" } as const;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
-const HAS_OFFSET = /:\d\d(?:\.\d+)?[Z+-]/;
+export const HAS_OFFSET = /:\d\d(?:\.\d+)?[Z+-]/;
 /** Every decimal of up to 15 digits survives a conversion to a double and back. */
 const SHORT_NUMBER = /^-?[\d.]{1,15}$/;
 
@@ -37,15 +47,14 @@ export function leafOf(type: ScalarType): Leaf {
     case "boolean":
       return {
         element: { type: "BOOLEAN" },
-        convert: (value) => (typeof value === "boolean" ? value : readBoolean(value)),
+        convert: (value) => readBoolean(typeof value === "string" ? value.toLowerCase() : value),
+        read: plainBoolean,
       };
     case "integer":
       return integerLeaf(type.bits, type.unsigned === true);
     case "float":
-      return {
-        element: { type: type.bits === 32 ? "FLOAT" : "DOUBLE" },
-        convert: type.bits === 32 ? toSingle : toDouble,
-      };
+      if (type.bits === 32) return { element: { type: "FLOAT" }, convert: toSingle };
+      return { element: { type: "DOUBLE" }, convert: toDouble, read: plainDouble };
     case "decimal":
       return decimalLeaf(type.precision ?? MAX_PRECISION, type.scale ?? 0);
     case "string":
@@ -61,6 +70,7 @@ export function leafOf(type: ScalarType): Leaf {
       return {
         element: { type: "INT32", converted_type: "DATE" },
         convert: (value) => Number(inRange(BigInt(readDate(value)), -(2n ** 31n), 2n ** 31n)),
+        read: plainDate,
       };
     case "time": {
       const digits = fractionDigits(type);
@@ -92,6 +102,7 @@ function integerLeaf(bits: 8 | 16 | 32 | 64, unsigned: boolean): Leaf {
   const isPlain = !unsigned && bits >= 32;
   const end = 2n ** BigInt(unsigned ? bits : bits - 1);
   const start = unsigned ? 0n : -end;
+  const [min, max] = [Number(start), Number(end - 1n)];
   return {
     element: {
       type: bits === 64 ? "INT64" : "INT32",
@@ -100,6 +111,11 @@ function integerLeaf(bits: 8 | 16 | 32 | 64, unsigned: boolean): Leaf {
     convert(value) {
       const integer = inRange(readInteger(value), start, end);
       return bits === 64 ? integer : Number(integer);
+    },
+    read(bytes, from, to) {
+      const integer = plainInteger(bytes, from, to);
+      if (integer === undefined || integer < min || integer > max) return undefined;
+      return bits === 64 ? BigInt(integer) : integer;
     },
   };
 }
@@ -127,6 +143,12 @@ function timestampLeaf(digits: 3 | 6 | 9, utc: boolean): Leaf {
       if (!utc && HAS_OFFSET.test(value as string)) throw new InvalidValue("it has a time zone");
       return ticks;
     },
+    read(bytes, start, end) {
+      const microseconds = plainMicroseconds(bytes, start, end, utc);
+      if (microseconds === undefined) return undefined;
+      if (digits === 3) return microseconds % 1000 === 0 ? BigInt(microseconds / 1000) : undefined;
+      return digits === 6 ? BigInt(microseconds) : BigInt(microseconds) * 1000n;
+    },
   };
 }
 
@@ -147,6 +169,7 @@ function toSingle(value: JsonValue): number {
 }
 
 function toText(value: JsonValue): string {
+  if (value instanceof JsonNumber || typeof value === "boolean") return String(value);
   if (typeof value !== "string") throw new InvalidValue("it is not a string");
   if (LONE_SURROGATE.test(value)) throw new InvalidValue("it is not valid Unicode");
   return value;

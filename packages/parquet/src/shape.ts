@@ -1,88 +1,101 @@
-import { isJsonArray, isJsonObject, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
-import { InvalidValue, readDecimal } from "@mqb/sdk/tables";
-import { type Fields, type FieldType, MAX_PRECISION, NULL_TYPE, type ScalarType, typeName } from "./field-type.ts";
-import { type Leaf, LONE_SURROGATE, leafOf } from "./leaf.ts";
+import { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "@mqb/json";
+import { InferredType, type StringRule } from "@mqb/sdk/tables";
+import type { Cell } from "./cell.ts";
+import { DescribedType } from "./described-type.ts";
+import { DOUBLE_DIGITS, type Fields, type FieldType, isScalar, NULL_TYPE, type ScalarType } from "./field-type.ts";
+import { LONE_SURROGATE } from "./leaf.ts";
+import { exceedsDouble, itemOrigin, memberOrigin, type Origin, storedType, withinValue } from "./scalar.ts";
 
-/** An object with more distinct keys, or a deeper value, is stored as JSON. */
-const MAX_FIELDS = 256;
+/** An object with more distinct keys probably has data as its keys. */
+export const MAX_KEYS = 256;
+/** A deeper value is stored as JSON. */
 const MAX_DEPTH = 24;
-/** The least scale of an inferred decimal that has to take later values. */
-const OPEN_SCALE = 18;
-const PLAIN_NUMBER = /^-?(\d+)(?:\.(\d+))?$/;
 
 export const JSON_TYPE = { kind: "json" } as const;
 
-type Kind = "null" | "boolean" | "string" | "number" | "array" | "struct" | "json";
+type Kind = "null" | "scalar" | "array" | "struct" | "json";
 
 /**
- * Summarizes the values of a field whose type is not fixed yet. It keeps the type that the input describes while all values
- * fit it, and otherwise finds the narrowest type that they do fit. Values of different kinds make it JSON.
+ * Summarizes the values of a field whose type is not fixed yet. It finds the lists and structs, and leaves the scalars in them
+ * to the SDK's inference, unless they all fit the type that the input describes. A mix of these kinds is JSON.
  */
 export class Shape {
   private kind: Kind = "null";
-  private numbers: NumberShape | undefined;
+  private scalars: Scalars | undefined;
   private item: Shape | undefined;
   private fields: Map<string, Shape> | undefined;
-  /** Reset when a value does not fit, or when another description differs. */
-  private described: DescribedType | undefined;
-  private isDescribed = false;
+  private maxKeys = MAX_KEYS;
 
   /** Call it before the values that have this type. */
   describe(type: FieldType): void {
     if (type.kind === "null") return;
-    const isFirst = this.kind === "null" && !this.isDescribed;
-    this.isDescribed = true;
-    if (type.kind !== "json" && type.kind !== "array" && type.kind !== "struct") {
-      if (isFirst) this.described = new DescribedType(type);
-      else if (this.described && typeName(this.described.type) !== typeName(type)) this.described = undefined;
-      return;
+    if (type.kind === "json") this.become("json");
+    else if (isScalar(type)) this.asScalars()?.describe(type);
+    else if (type.kind === "array") this.asList()?.describe(type.element);
+    else {
+      this.become("struct");
+      this.maxKeys = Math.max(this.maxKeys, type.fields.size);
+      for (const [name, inner] of type.fields) this.field(name).describe(inner);
     }
-    this.described = undefined;
-    this.become(type.kind);
-    if (type.kind === "array") (this.item ??= new Shape()).describe(type.element);
-    else if (type.kind === "struct") for (const [name, inner] of type.fields) this.field(name).describe(inner);
   }
 
-  add(value: JsonValue, depth: number): void {
-    if (value === null) return;
-    if (this.described?.accepts(value) === false) this.described = undefined;
-    if (this.kind === "json") return;
-    const kind = this.become(depth > MAX_DEPTH ? "json" : kindOf(value));
-    if (kind === "number") (this.numbers ??= new NumberShape()).add(value as JsonNumber);
-    else if (kind === "array") {
-      this.item ??= new Shape();
-      for (const item of value as readonly JsonValue[]) this.item.add(item, depth + 1);
-    } else if (kind === "struct") {
-      for (const [name, inner] of value as JsonObject) this.field(name).add(inner, depth + 1);
-      if (!this.isDescribed && (this.fields?.size ?? 0) > MAX_FIELDS) this.kind = "json";
-    }
+  add(value: JsonValue, origin: Origin, depth = 0): void {
+    if (value === null || this.kind === "json") return;
+
+    if (depth > MAX_DEPTH || hasLoneSurrogate(value) || origin.type?.kind === "json") this.become("json");
+    else if (isJsonObject(value)) this.addMembers(value, withinValue(origin), depth);
+    else if (isJsonArray(value)) {
+      const item = this.asList();
+      const inner = itemOrigin(origin);
+      for (const element of value) item?.add(element, inner, depth + 1);
+    } else this.asScalars()?.add(value, origin);
+  }
+
+  /** Like `add`, for a scalar with valid Unicode. */
+  addCell(cell: Cell, origin: Origin): void {
+    this.asScalars()?.addCell(cell, origin);
   }
 
   /**
-   * Returns `undefined` if all values were null. A list or struct that reveals no type holds JSON, which any later value fits.
+   * Returns `undefined` if all values were null.
    * @param isFinal No values follow, so a decimal needs no spare digits.
    */
   type(isFinal: boolean): FieldType | undefined {
-    if (this.described) return this.described.resolve(isFinal);
     switch (this.kind) {
       case "null":
         return undefined;
-      case "number":
-        return this.numbers!.type(isFinal);
+      case "scalar":
+        return this.scalars?.type(isFinal);
       case "array":
-        return { kind: "array", element: this.item!.type(isFinal) ?? (isFinal ? NULL_TYPE : JSON_TYPE) };
+        return { kind: "array", element: this.item?.type(isFinal) ?? NULL_TYPE };
       case "struct": {
         const fields = typesOf(this.fields ?? new Map(), isFinal);
         // Parquet has no struct without fields.
         return fields.size > 0 ? { kind: "struct", fields } : JSON_TYPE;
       }
-      default:
-        return { kind: this.kind };
+      case "json":
+        return JSON_TYPE;
     }
   }
 
-  private become(kind: Kind): Kind {
-    return (this.kind = this.kind === "null" || this.kind === kind ? kind : "json");
+  private addMembers(members: JsonObject, origin: Origin, depth: number): void {
+    if (!this.become("struct")) return;
+    for (const [name, member] of members) this.field(name).add(member, memberOrigin(origin, name), depth + 1);
+    if ((this.fields?.size ?? 0) > this.maxKeys) this.become("json");
+  }
+
+  /** Returns `false` if earlier values had another kind. */
+  private become(kind: Kind): boolean {
+    this.kind = this.kind === "null" || this.kind === kind ? kind : "json";
+    return this.kind === kind;
+  }
+
+  private asScalars(): Scalars | undefined {
+    return this.become("scalar") ? (this.scalars ??= new Scalars()) : undefined;
+  }
+
+  private asList(): Shape | undefined {
+    return this.become("array") ? (this.item ??= new Shape()) : undefined;
   }
 
   private field(name: string): Shape {
@@ -106,107 +119,58 @@ export function typesOf(shapes: ReadonlyMap<string, Shape>, isFinal: boolean): F
   return fields;
 }
 
-function kindOf(value: Exclude<JsonValue, null>): Kind {
-  if (typeof value === "string") return LONE_SURROGATE.test(value) ? "json" : "string";
-  if (typeof value === "boolean") return "boolean";
-  if (isJsonArray(value)) return "array";
-  if (!isJsonObject(value)) return "number";
-  for (const key of value.keys()) if (LONE_SURROGATE.test(key)) return "json";
-  return "struct";
+/** Only JSON, with its escapes, can store such a string or key. */
+function hasLoneSurrogate(value: JsonValue): boolean {
+  if (!isJsonObject(value)) return typeof value === "string" && LONE_SURROGATE.test(value);
+  for (const key of value.keys()) if (LONE_SURROGATE.test(key)) return true;
+  return false;
 }
 
-/** A scalar type of the input. The scale of an unbounded decimal comes from its values. */
-class DescribedType {
-  readonly type: ScalarType;
-  private readonly leaf: Leaf | undefined;
-  private readonly digits = new Digits();
+/** The scalar values of one field. */
+class Scalars {
+  /** Reset when a value does not fit. */
+  private described: DescribedType | undefined;
+  /** Created for the first value, with the rule of its input. */
+  private inferred: InferredType | undefined;
+  private rule: StringRule | undefined;
+  /** A string must not be read by that rule, because its own input has another rule or describes it as text. */
+  private hasText = false;
+  private isLarge = false;
 
-  constructor(type: ScalarType) {
-    this.type = type;
-    this.leaf = isUnboundedDecimal(type) ? undefined : leafOf(type);
+  describe(type: ScalarType): void {
+    if (this.described) this.described.widen(type, this.inferred !== undefined);
+    else if (!this.inferred) this.described = new DescribedType(type);
   }
 
-  accepts(value: JsonValue): boolean {
-    try {
-      if (this.leaf) this.leaf.convert(value);
-      else this.digits.add(PLAIN_NUMBER.exec(String(readDecimal(value))));
-      return this.digits.fitDecimal;
-    } catch (error) {
-      if (error instanceof InvalidValue) return false;
-      throw error;
+  add(value: JsonValue, origin: Origin): void {
+    this.inferenceFor(origin, typeof value === "string").addValue(value);
+    if (this.described?.accepts(value, origin) === false) this.described = undefined;
+    this.isLarge ||= exceedsDouble(value);
+  }
+
+  addCell(cell: Cell, origin: Origin): void {
+    const inferred = this.inferenceFor(origin, cell.isString);
+    inferred.add(cell.kind, cell.bytes, cell.start, cell.end);
+    if (this.described?.acceptsCell(cell, origin) === false) this.described = undefined;
+
+    if (this.isLarge || cell.end - cell.start <= DOUBLE_DIGITS) return;
+    const { kind } = this.described?.resolve(true) ?? inferred.type;
+    this.isLarge = kind === "integer" && exceedsDouble(cell.parse());
+  }
+
+  type(isFinal: boolean): ScalarType | undefined {
+    if (this.hasText && !this.described) return { kind: "string" };
+    const type = this.described?.resolve(isFinal) ?? (this.inferred && storedType(this.inferred, isFinal));
+    return type?.kind === "integer" ? { ...type, isLarge: this.isLarge } : type;
+  }
+
+  private inferenceFor({ type, rule }: Origin, isString: boolean): InferredType {
+    if (!this.inferred) {
+      if (type && isScalar(type)) this.describe(type);
+      this.inferred = new InferredType(rule);
+      this.rule = rule;
     }
+    if (isString && (rule !== this.rule || type?.kind === "string" || type?.kind === "binary")) this.hasText = true;
+    return this.inferred;
   }
-
-  resolve(isFinal: boolean): ScalarType {
-    return this.leaf ? this.type : this.digits.decimal(isFinal);
-  }
-}
-
-/** Includes the decimals that Parquet has no type for, such as PostgreSQL's `numeric(2,-3)`. */
-function isUnboundedDecimal(type: ScalarType): boolean {
-  if (type.kind !== "decimal") return false;
-  const { precision = Infinity, scale = 0 } = type;
-  return precision > MAX_PRECISION || scale < 0 || scale > precision;
-}
-
-/** The most digits before and after the decimal point. */
-class Digits {
-  private integer = 0;
-  private scale = 0;
-
-  get fitDecimal(): boolean {
-    return this.integer + this.scale <= MAX_PRECISION;
-  }
-
-  /** @param parts A match of `PLAIN_NUMBER`. */
-  add(parts: RegExpExecArray | null): void {
-    if (parts?.[1] !== "0") this.integer = Math.max(this.integer, parts?.[1]?.length ?? Infinity);
-    this.scale = Math.max(this.scale, parts?.[2]?.length ?? 0);
-  }
-
-  decimal(isFinal: boolean): ScalarType {
-    // Long integers share the spare digits between both sides of the point.
-    const spare = Math.floor((MAX_PRECISION - this.integer) / (this.integer > MAX_PRECISION - OPEN_SCALE - 1 ? 2 : 1));
-    const scale = isFinal ? this.scale : Math.max(this.scale, Math.min(OPEN_SCALE, spare));
-    return { kind: "decimal", precision: MAX_PRECISION, scale };
-  }
-}
-
-/** Tracks which numeric types represent all values of a field. */
-class NumberShape {
-  private int64 = true;
-  private uint64 = true;
-  private double = true;
-  private readonly digits = new Digits();
-
-  add(number: JsonNumber): void {
-    const { text } = number;
-    const plain = PLAIN_NUMBER.exec(text);
-    const isInteger = plain !== null && plain[2] === undefined && text !== "-0";
-    if (!isInteger) this.int64 = this.uint64 = false;
-    else if (text.length > 18) {
-      const value = text.length > 21 ? 1n << 64n : BigInt(text);
-      this.int64 &&= BigInt.asIntN(64, value) === value;
-      this.uint64 &&= BigInt.asUintN(64, value) === value;
-    } else this.uint64 &&= !text.startsWith("-");
-    // Every decimal of up to 15 digits survives a conversion to a double and back.
-    if (this.double && (!plain || text.length > 15)) {
-      const value = number.toNumber();
-      this.double = Number.isFinite(value) && JsonNumber.of(value).equals(number) && !isRoundedInteger(number);
-    }
-    this.digits.add(plain ?? PLAIN_NUMBER.exec(number.canonical()));
-  }
-
-  type(isFinal: boolean): ScalarType {
-    if (this.int64) return { kind: "integer", bits: 64 };
-    if (this.uint64) return { kind: "integer", bits: 64, unsigned: true };
-    if (this.double) return { kind: "float", bits: 64 };
-    return this.digits.fitDecimal ? this.digits.decimal(isFinal) : JSON_TYPE;
-  }
-}
-
-/** Whether it is written as an integer that no double equals, even if a double prints as it, like 1152921504606847000. */
-export function isRoundedInteger({ text }: JsonNumber): boolean {
-  if (text.length <= 15 || !/^-?\d+$/.test(text)) return false;
-  return !Number.isFinite(Number(text)) || BigInt(Number(text)).toString() !== text;
 }

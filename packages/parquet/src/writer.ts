@@ -1,12 +1,15 @@
 import { type CodecName, openBlockCompressor } from "@mqb/codecs";
+import { type BatchFields, compileBatchFields } from "@mqb/json";
 import type * as Library from "hyparquet-writer";
-import type { Columns, ConvertedRow } from "./schema.ts";
+import { Column } from "./column.ts";
+import type { Fields } from "./field-type.ts";
+import { MAX_CELLS, splitLines, wholeLines } from "./lines.ts";
 
 /** The `created_by` of the files that `ParquetFile` writes. */
 export const CREATED_BY = "mqb (hyparquet-writer)";
 
 const PAGE_BYTES = 256 * 1024;
-const SAMPLE_SIZE = 1000;
+const ROW_GROUP = { rows: 65_536, bytes: 4 * 1024 * 1024 };
 const CODECS = { gzip: "GZIP", lz4: "LZ4_RAW", zstd: "ZSTD" } as const;
 
 type Compression = Pick<ConstructorParameters<typeof Library.ParquetWriter>[0], "codec" | "compressors">;
@@ -15,7 +18,7 @@ type Compression = Pick<ConstructorParameters<typeof Library.ParquetWriter>[0], 
  * Loads the library, and returns a function that starts a file.
  * @param codec The column codec; `undefined` for none.
  */
-export async function loadParquetWriter(codec: CodecName | undefined): Promise<(columns: Columns) => ParquetFile> {
+export async function loadParquetWriter(codec: CodecName | undefined): Promise<(columns: Fields) => ParquetFile> {
   const library = await import("hyparquet-writer");
   const compression: Compression = codec
     ? { codec: CODECS[codec], compressors: { [CODECS[codec]]: await openBlockCompressor(codec) } }
@@ -25,11 +28,14 @@ export async function loadParquetWriter(codec: CodecName | undefined): Promise<(
 
 /** Encodes one file, row group by row group. */
 export class ParquetFile {
-  private readonly columns: Columns;
+  private readonly columns: readonly Column[];
+  private readonly finder: BatchFields;
   private readonly bytes: Library.ByteWriter;
   private readonly writer: Library.ParquetWriter;
 
-  constructor(library: typeof Library, compression: Compression, columns: Columns) {
+  constructor(library: typeof Library, compression: Compression, fields: Fields) {
+    const columns = Array.from(fields, ([name, type], index) => new Column(name, type, index));
+    this.finder = compileBatchFields(Array.from(fields.keys(), (name) => [name]));
     this.columns = columns;
     this.bytes = new library.ByteWriter();
     this.writer = new library.ParquetWriter({
@@ -40,11 +46,26 @@ export class ParquetFile {
     });
   }
 
-  /** Encodes one row group and returns the next bytes of the file. */
-  write(rows: readonly ConvertedRow[]): Buffer {
-    const columnData = this.columns.map((column) => columnSource(column, rows));
-    void this.writer.write({ columnData, rowGroupSize: rows.length, pageSize: PAGE_BYTES });
+  /**
+   * Encodes rows, usually as one row group, and returns the next bytes of the file.
+   * @param lines JSON Lines of rows that were added to the schema before it returned the file's columns.
+   */
+  write(lines: Buffer): Buffer {
+    const { columns, writer } = this;
+    // A fork releases its arrays afterward, which matters if many files are open.
+    const finder = this.finder.fork();
+    for (const batch of splitLines(lines, Math.min(ROW_GROUP.rows, MAX_CELLS / columns.length))) {
+      finder.begin(batch);
+      const columnData = columns.map((column) => column.source({ finder, count: batch.length }));
+      void writer.write({ columnData, rowGroupSize: batch.length, pageSize: PAGE_BYTES });
+      this.detachStatistics();
+    }
     return this.takeBytes();
+  }
+
+  /** Like `write`, for a stream of any length. */
+  async *writeAll(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    for await (const lines of wholeLines(chunks, ROW_GROUP.bytes)) yield this.write(lines);
   }
 
   /** Returns the last bytes of the file, which include the footer. */
@@ -58,6 +79,15 @@ export class ParquetFile {
     return this.takeBytes();
   }
 
+  /** The library keeps the least and greatest string for the footer. As views, they would keep all rows in memory. */
+  private detachStatistics(): void {
+    for (const { meta_data: column } of this.writer.row_groups.at(-1)?.columns ?? []) {
+      const statistics = column?.statistics;
+      if (statistics?.min_value instanceof Uint8Array) statistics.min_value = new Uint8Array(statistics.min_value);
+      if (statistics?.max_value instanceof Uint8Array) statistics.max_value = new Uint8Array(statistics.max_value);
+    }
+  }
+
   /** Also releases the buffer, because many files may be open. */
   private takeBytes(): Buffer {
     const { bytes } = this;
@@ -67,32 +97,4 @@ export class ParquetFile {
     bytes.index = 0;
     return taken;
   }
-}
-
-/** The values are collected when the library reaches the column, so that only one column is in memory twice. */
-function columnSource({ name, elements }: Columns[number], rows: readonly ConvertedRow[]): Library.ColumnSource {
-  // Such strings get no dictionary, and the library would allocate an `ArrayBuffer` for each.
-  const isDistinctText = elements[0]!.converted_type === "UTF8" && isMostlyDistinct(name, rows);
-  const hasFloats = elements.some(({ type }) => type === "DOUBLE" || type === "FLOAT");
-  // The library's dictionaries do not distinguish 0 from -0.
-  const isPlain = isDistinctText || (hasFloats && rows.some((row) => hasNegativeZero(row[name])));
-  return {
-    name,
-    ...(isPlain && { encoding: "PLAIN" }),
-    get data() {
-      const values = rows.map((row) => row[name] ?? null);
-      return isDistinctText ? values.map((text) => (text === null ? null : Buffer.from(text as string))) : values;
-    },
-  };
-}
-
-function isMostlyDistinct(name: string, rows: readonly ConvertedRow[]): boolean {
-  const step = Math.ceil(rows.length / SAMPLE_SIZE);
-  const sample = rows.filter((row, index) => index % step === 0 && row[name] != null).map((row) => row[name]);
-  return new Set(sample).size > 0.95 * sample.length;
-}
-
-function hasNegativeZero(value: unknown): boolean {
-  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return Object.is(value, -0);
-  return (Array.isArray(value) ? value : Object.values(value)).some(hasNegativeZero);
 }

@@ -1,13 +1,19 @@
 import type { CodecName } from "@mqb/codecs";
-import { type Fields, loadParquetWriter, ParquetReader, parseRow, RowSchema } from "../src/index.ts";
+import { type Fields, loadParquetWriter, ParquetReader, parseRow, RowSchema, toLines } from "../src/index.ts";
 
 /** Writes one file whose schema is derived from all of its rows. */
 export async function encode(lines: readonly string[], codec?: CodecName, described: Fields = new Map()) {
   const schema = new RowSchema();
-  const rows = lines.map((line) => parseRow(Buffer.from(line)));
-  for (const row of rows) schema.add(row, { kind: "struct", fields: described });
+  const rows = lines.map((line) => Buffer.from(line));
+  const origin = {
+    type: { kind: "struct", fields: described },
+    rule: "text",
+    columns: described,
+    omitted: [],
+  } as const;
+  for (const row of rows) schema.add(parseRow(row), origin);
   const file = (await loadParquetWriter(codec))(schema.fix(true));
-  return { file: Buffer.concat([file.write(rows.map((row) => schema.convert(row))), file.finish()]) };
+  return { file: Buffer.concat([file.write(toLines(rows)), file.finish()]) };
 }
 
 export async function decode(file: Buffer, maxRowGroupBytes?: number): Promise<string[]> {
@@ -22,7 +28,7 @@ export async function decode(file: Buffer, maxRowGroupBytes?: number): Promise<s
 /** Rows that need every column type of the writer. */
 export const ROWS = [
   '{"i":9007199254740993,"u":18446744073709551615,"f":0.1,"dec":-12345678901234567890.123456789,"s":"\ufeffé\\n","ts":"2024-01-02T03:04:05.123456789Z","b":true,"n":null,"l":[[1,null],[],null],"o":{"a.b":1,"__proto__":{"x":["y"]}},"lo":[{"x":1},null,{"x":null}],"json_mixed":1.10000000000000000001,"json_empty":{},"json_huge":1e400}',
-  '{"i":-9223372036854775808,"u":0,"f":-2.0,"dec":0.000000001,"s":"","ts":null,"b":false,"n":null,"l":[],"o":{"a.b":null,"__proto__":null},"lo":[],"json_mixed":"two","json_empty":null,"json_huge":1}',
+  '{"i":-9223372036854775808,"u":0,"f":-2.0,"dec":0.000000001,"s":"","ts":null,"b":false,"n":null,"l":[],"o":{"a.b":null,"__proto__":null},"lo":[],"json_mixed":"two","json_empty":null,"json_huge":[1]}',
   '{"i":null,"u":null,"f":null,"dec":null,"s":null,"ts":null,"b":null,"n":null,"l":null,"o":null,"lo":null,"json_mixed":[{"a":1}],"json_empty":{},"json_huge":null}',
 ];
 

@@ -35,8 +35,9 @@ describe("writing", () => {
       ["0.12345678901234567891", "1e2"],
       ["0.12345678901234567891", `100.${"0".repeat(20)}`],
     ],
-    ["a string after numbers", ["1", '"1"'], ["1", '"1"']],
-    ["a mixed list", ['[1,"a"]', "[true]"], ['[1,"a"]', "[true]"]],
+    ["a string after numbers", ["1.50", '"1"'], ['"1.50"', '"1"']],
+    ["a mixed list", ['[1,"a"]', "[true]"], ['["1","a"]', '["true"]']],
+    ["a scalar after an object", ['{"a":1}', "1"], ['{"a":1}', "1"]],
     ["a new nested field", ['{"a":1}', '{"b":2}'], ['{"a":1,"b":null}', '{"a":null,"b":2}']],
   ])("widens the column for %s", async (_name, values, expected) => {
     const { file } = await encode(values.map((value) => `{"v":${value}}`));

@@ -40,5 +40,7 @@ it("writes files that DuckDB and pyarrow read with equal values", async () => {
     }
   }
   const { stdout } = await run(python, [script, "check", ...files]);
-  expect(stdout).toMatch(/^BIGINT UBIGINT DOUBLE DECIMAL\(38,9\) VARCHAR .* BIGINT\[\]\[\] STRUCT.* JSON JSON JSON$/m);
+  expect(stdout).toMatch(
+    /^BIGINT DECIMAL\(38,0\) DOUBLE DECIMAL\(38,9\) VARCHAR .* BIGINT\[\]\[\] STRUCT.* JSON JSON JSON$/m,
+  );
 });

@@ -1,6 +1,4 @@
 import { resolve } from "node:path";
-import { restartWarning, resume } from "./position.ts";
-import { openBacklog } from "./source/backlog.ts";
 import { localCheckpointStore, writeCapabilities } from "@mqb/dataset";
 import { FORMAT_CONTROL_KEYS, formatOf, isEnvelope } from "@mqb/formats";
 import { defineEndpoint, definePlugin, findMqbError, isTemplate } from "@mqb/sdk";
@@ -9,9 +7,11 @@ import type {} from "@mqb/sdk/unstable";
 import { checkFile } from "./check.ts";
 import { deletes, type FileConfig, type FileOptions, fileConfig, folderModeOf, modeOf } from "./config.ts";
 import { copy, traits } from "./copy.ts";
+import { restartWarning, resume } from "./position.ts";
 import { probeFile } from "./probe.ts";
 import { openSink } from "./sink/open.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
+import { openBacklog } from "./source/backlog.ts";
 import { groupCheckpoint } from "./source/checkpoint.ts";
 import { openSource } from "./source/open-source.ts";
 import { isStdin } from "./source/stream-input.ts";

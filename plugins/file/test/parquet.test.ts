@@ -56,6 +56,24 @@ describe("format: parquet", () => {
     expect((await readdir(dir.path)).sort()).toEqual(["back.csv", "in.csv", "out.parquet"]);
   });
 
+  it("types CSV cells, and widens only the columns that appended rows do not fit", async () => {
+    const { dir, copy, read } = await setUp();
+    const append = async (rows: string) => {
+      await dir.write("in.csv", `n,zip,on,day\n${rows}`);
+      await copy({ path: "in.csv", format: "csv" }, PARQUET);
+      return await read();
+    };
+    expect(await append("9,01234,TRUE,2026-01-01\n,12345,false,\n")).toEqual([
+      '{"n":9,"zip":"01234","on":true,"day":"2026-01-01"}',
+      '{"n":null,"zip":"12345","on":false,"day":null}',
+    ]);
+    expect(await append(".5,7,True,soon\n")).toEqual([
+      '{"n":9.0,"zip":"01234","on":true,"day":"2026-01-01"}',
+      '{"n":null,"zip":"12345","on":false,"day":null}',
+      '{"n":0.5,"zip":"7","on":true,"day":"soon"}',
+    ]);
+  });
+
   it("derives the schema from all batches and all runs", async () => {
     const { write, read } = await setUp();
     await write('{"a":1}', '{"a":2}', '{"a":2.5,"late":true}');
@@ -63,7 +81,7 @@ describe("format: parquet", () => {
     expect(await read()).toEqual([
       '{"a":1.0,"late":null}',
       '{"a":2.0,"late":null}',
-      '{"a":2.5,"late":true}',
+      '{"a":2.5,"late":"true"}',
       '{"a":9007199254740993.0,"late":"yes"}',
     ]);
   });

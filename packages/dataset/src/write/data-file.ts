@@ -58,10 +58,19 @@ export class DataFile {
   /** Stores the state of the format, and completes the content of the spool. */
   async finish(signal: AbortSignal): Promise<void> {
     await this.format.save(signal);
+    for await (const chunk of this.encoder.encodeSpooled?.() ?? []) {
+      this.push([chunk]);
+      await this.trim();
+    }
     this.push(await this.encoder.finish());
     // A concurrent batch may have added a column in between.
     await this.format.save(signal);
     await this.pack();
+  }
+
+  async close(): Promise<void> {
+    await this.encoder.close?.();
+    await this.spool.close();
   }
 
   private push(chunks: readonly Buffer[]): void {

@@ -27,12 +27,16 @@ export interface PreparedBatch {
 export interface FileEncoder {
   /** An estimate of the memory that the records that are not encoded yet occupy, in bytes. */
   readonly bufferedBytes: number;
-  /** `false` if the batch needs a new file, because it has a column that the encoded part of this one lacks. */
+  /** `false` if the batch needs a new file, because it has a column or type that the encoded part of this one lacks. */
   accepts(batch: PreparedBatch): boolean;
   /** Adds the messages at these ascending indices, and returns the next bytes of the file, if there are any. */
   append(batch: PreparedBatch, indices: Uint32Array): Promise<readonly Buffer[]>;
   /** Encodes the buffered records, to release their memory. */
   drain(): Promise<readonly Buffer[]>;
+  /** For an encoder that keeps its records on disk until it has seen all: yields their bytes. Called once, before `finish`. */
+  encodeSpooled?(): AsyncIterable<Buffer>;
   /** Returns the last bytes of the file. */
   finish(): Promise<readonly Buffer[]>;
+  /** Releases a temporary file. */
+  close?(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-import { describeError, Destination, errors, type MessageBatch, type OpenContext, Template } from "@mqb/sdk";
+import { Destination, describeError, errors, type MessageBatch, type OpenContext, Template } from "@mqb/sdk";
 import { literalsOf } from "@mqb/sdk/unstable";
 import { compileLevels, type Level, type PartitionOptions } from "./partition-levels.ts";
 

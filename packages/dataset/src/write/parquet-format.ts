@@ -1,26 +1,23 @@
 import type { CodecName } from "@mqb/codecs";
-import type { RejectedRecord } from "@mqb/formats";
-import { writeJson } from "@mqb/json";
 import {
-  type Columns,
-  type ConvertedRow,
+  checkDeclaration,
   type Fields,
   formatFields,
   loadParquetWriter,
   type ParquetFile,
-  parquetErrors,
   parseFields,
-  parseRow,
+  RESCUE_COLUMN,
   RowSchema,
   TypeConflict,
 } from "@mqb/parquet";
-import { errors, type MessageBatch } from "@mqb/sdk";
+import { batchOf, errors, Message, type MessageBatch, type OpenContext } from "@mqb/sdk";
+import { readPrefix } from "@mqb/sdk/tables";
 import type { FileEncoder, FileFormat, PreparedBatch } from "./file-format.ts";
-import { type ParquetContext, ParquetRows, type RowOptions } from "./parquet-rows.ts";
+import { type AddedRows, linesAt, type ParquetContext, ParquetRows, type RowOptions } from "./parquet-rows.ts";
 
 /** The estimated memory of the rows at which they are encoded as a row group. */
 const ROW_GROUP_BYTES = 12 * 1024 * 1024;
-/** A converted row takes about twice the bytes of its JSON, and encoding adds this much for each column, even if it is null. */
+/** Encoding a row takes twice the bytes of its JSON, and this much for each column, even if it is null. */
 const BYTES_PER_COLUMN = 16;
 const TARGET = "the Parquet output";
 
@@ -29,32 +26,46 @@ export interface ParquetOptions extends RowOptions {
   readonly compression: CodecName | "none";
 }
 
-/** A row, or its JSON while one of its fields has no fixed type. */
-type Row = ConvertedRow | Buffer;
+type FolderContext = ParquetContext & Pick<OpenContext, "log" | "peekInput">;
 
-interface PreparedRows extends PreparedBatch {
-  readonly rows: readonly (Row | undefined)[];
-  /** The length of each payload. */
-  readonly sizes: Uint32Array;
+interface PreparedRows extends AddedRows {
   /** The `RowSchema.version` that a file needs for these rows. */
   readonly version: number;
 }
 
 /**
- * Opens the format of Parquet files that share one schema. Inferred types are fixed when the first row group is encoded.
+ * Opens the format of Parquet files that share one schema. The first types come from the prefix of the input. If the route
+ * cannot read ahead, and for later fields, they come from the rows that have arrived when the next file encodes its first.
  * @param storedState The result of `state()` in an earlier run.
  * @throws A `config` error if `options.schema` contradicts the stored types.
  */
 export async function openParquetFormat(
-  options: ParquetOptions,
-  context: ParquetContext,
+  options: ParquetOptions & { readonly target: string },
+  context: FolderContext,
   storedState: string | undefined,
 ): Promise<FileFormat> {
-  const input = new ParquetRows(options, context);
-  const schema = openSchema(input.declared, parseState(storedState));
+  const input = new ParquetRows({ ...options, hasRescueColumn: true }, context);
+  const storedFields = parseState(storedState);
+  checkDeclaredTypes(storedFields, input.declared);
+
+  const reported = new Set<string>();
+  const onRescue = (path: string, reason: string): void => {
+    if (reported.has(path)) return;
+    reported.add(path);
+    context.log.warn(
+      `${options.target}: the field ${JSON.stringify(path)} has values that are stored in the column ${RESCUE_COLUMN}, because ${reason}; convert the field with the transform middleware, or declare its type in schema and write to a new location`,
+    );
+  };
+  const schema = new RowSchema(input.declared, { stored: storedFields, onRescue });
   const begin = await loadParquetWriter(options.compression === "none" ? undefined : options.compression);
+  let hasPrefix = false;
   return {
-    prepare: (batch) => prepare(batch, input, schema),
+    async prepare(batch): Promise<PreparedRows> {
+      await input.load(batch);
+      if (!hasPrefix) await inferFromPrefix(batch, input, schema, context);
+      hasPrefix = true;
+      return { ...input.add(batch, schema), version: schema.version };
+    },
     create: () => new ParquetEncoder(schema, begin),
     state(stored) {
       try {
@@ -72,10 +83,10 @@ export async function openParquetFormat(
   };
 }
 
-/** @throws A `config` error if a declared type differs from that of the existing files. */
-export function openSchema(declared: Fields, stored: Fields): RowSchema {
+/** @throws A `config` error unless each declared type is that of the existing files, or a wider number. */
+export function checkDeclaredTypes(stored: Fields, declared: Fields): void {
   try {
-    return new RowSchema(declared, stored);
+    checkDeclaration(stored, declared);
   } catch (cause) {
     if (!(cause instanceof TypeConflict)) throw cause;
     const { field, first, second } = cause;
@@ -98,45 +109,40 @@ function parseState(state: string | undefined): Fields {
   }
 }
 
-async function prepare(batch: MessageBatch, input: ParquetRows, schema: RowSchema): Promise<PreparedRows> {
-  await input.load(batch);
-  const rows = new Array<Row | undefined>(batch.length);
-  const sizes = new Uint32Array(batch.length);
-  const rejected: RejectedRecord[] = [];
-  for (let index = 0; index < batch.length; index++) {
-    try {
-      const { row, isRewritten, source } = input.read(batch, index);
-      const payload = batch.payload(index);
-      rows[index] = schema.add(row, source) ?? (isRewritten ? writeJson(row) : Buffer.from(payload));
-      sizes[index] = payload.length;
-    } catch (error) {
-      rejected.push({ index, error });
-    }
-  }
-  if (schema.width > 0) return { rows, sizes, rejected, version: schema.version };
-  const causes = new Map(rejected.map(({ index, error }) => [index, error]));
-  const empty = parquetErrors.INVALID_ROW({ reason: "it has no fields" });
-  const all = Array.from(rows.keys(), (index) => ({ index, error: causes.get(index) ?? empty }));
-  return { rows: [], sizes, rejected: all, version: schema.version };
+async function inferFromPrefix(
+  batch: MessageBatch,
+  input: ParquetRows,
+  schema: RowSchema,
+  context: FolderContext,
+): Promise<void> {
+  // One batch of a live source says less than the rows that arrive until the first row group is full.
+  const readsAhead = ((await context.peekInput?.(1, 1)) ?? []).length > 0;
+  if (!readsAhead) return;
+
+  const metadata = batch.metadata(0);
+  const payloads = await readPrefix(context, batch);
+  input.add(batchOf(payloads.map((payload) => new Message(payload, metadata))), schema);
+  schema.fix();
 }
 
 /** Buffers the rows of one row group. The file takes the columns that the schema has when its first group is encoded. */
 class ParquetEncoder implements FileEncoder {
   private readonly schema: RowSchema;
-  private readonly begin: (columns: Columns) => ParquetFile;
+  private readonly begin: (columns: Fields) => ParquetFile;
   private file: ParquetFile | undefined;
   /** The version of the schema that `file` has. */
   private version = Infinity;
-  private rows: Row[] = [];
+  private lines: Buffer[] = [];
+  private rows = 0;
   private payloadBytes = 0;
 
-  constructor(schema: RowSchema, begin: (columns: Columns) => ParquetFile) {
+  constructor(schema: RowSchema, begin: (columns: Fields) => ParquetFile) {
     this.schema = schema;
     this.begin = begin;
   }
 
   get bufferedBytes(): number {
-    return 2 * this.payloadBytes + this.rows.length * this.schema.width * BYTES_PER_COLUMN;
+    return 2 * this.payloadBytes + this.rows * this.schema.width * BYTES_PER_COLUMN;
   }
 
   accepts(batch: PreparedBatch): boolean {
@@ -144,14 +150,11 @@ class ParquetEncoder implements FileEncoder {
   }
 
   async append(batch: PreparedBatch, indices: Uint32Array): Promise<readonly Buffer[]> {
-    const { rows, sizes } = batch as PreparedRows;
-    const chunks: Buffer[] = [];
-    for (const index of indices) {
-      this.rows.push(rows[index]!);
-      this.payloadBytes += sizes[index]!;
-      if (this.bufferedBytes >= ROW_GROUP_BYTES) chunks.push(...this.encode());
-    }
-    return chunks;
+    const lines = linesAt(batch as PreparedRows, indices);
+    this.lines.push(lines);
+    this.rows += indices.length;
+    this.payloadBytes += lines.length;
+    return this.bufferedBytes >= ROW_GROUP_BYTES ? this.encode() : [];
   }
 
   async drain(): Promise<readonly Buffer[]> {
@@ -169,11 +172,11 @@ class ParquetEncoder implements FileEncoder {
   }
 
   private encode(): Buffer[] {
-    if (this.rows.length === 0) return [];
-    const file = this.open();
-    const rows = this.rows.map((row) => (Buffer.isBuffer(row) ? this.schema.convert(parseRow(row)) : row));
-    this.rows = [];
+    if (this.rows === 0) return [];
+    const lines = Buffer.concat(this.lines);
+    this.lines = [];
+    this.rows = 0;
     this.payloadBytes = 0;
-    return [file.write(rows)];
+    return [this.open().write(lines)];
   }
 }

@@ -1,14 +1,27 @@
-import { isJsonArray, type JsonObject, type JsonValue } from "@mqb/json";
+import type { RejectedRecord } from "@mqb/formats";
 import {
+  type BatchFields,
+  compileBatchFields,
+  isJsonArray,
+  type JsonObject,
+  type JsonValue,
+  writeJson,
+} from "@mqb/json";
+import {
+  avoidRescueColumn,
   describedType,
   type Fields,
   type FieldType,
   NULL_TYPE,
+  parquetErrors,
   parseDeclaration,
   parseRow,
+  type RowOrigin,
+  type RowSchema,
+  toLines,
   uniteFields,
 } from "@mqb/parquet";
-import type { MessageBatch, OpenContext } from "@mqb/sdk";
+import type { MessageBatch, Metadata, OpenContext } from "@mqb/sdk";
 import {
   type ColumnType,
   InputTables,
@@ -16,10 +29,12 @@ import {
   readBytes,
   readChangeEvent,
   readJson,
+  stringRuleOf,
   type TableDescription,
 } from "@mqb/sdk/tables";
 import * as z from "zod";
 import { addChangeColumns, CHANGE_COLUMNS, sourceColumnName } from "./change-columns.ts";
+import { decodeEventTime, eventTimePath, withEventTime } from "./parquet-event-time.ts";
 
 /** The option `schema` of the outputs that write Parquet. */
 export const parquetSchemaConfig = z
@@ -43,26 +58,35 @@ export interface RowOptions {
   readonly schema?: Readonly<Record<string, unknown>> | null | undefined;
   /** Top-level fields that are not stored, such as those in the names of Hive folders. */
   readonly omit?: readonly string[] | undefined;
+  /** The option `partition_time`. Its field is a timestamp, unless it is declared or described. */
+  readonly eventTime?: string | null | undefined;
+  readonly hasRescueColumn?: boolean;
 }
 
 export type ParquetContext = Pick<OpenContext, "describeInput" | "routeInput" | "clock">;
 
-type Decoder = (value: JsonValue) => JsonValue;
-type RowType = FieldType & { kind: "struct" };
+const UNDESCRIBED: TableDescription = { columns: [], primaryKey: [] };
 
-/** A message as the row that is written. */
-export interface InputRow {
-  readonly row: JsonObject;
-  /** Whether `row` differs from the payload. */
-  readonly isRewritten: boolean;
-  /** The types that the input describes for it. */
-  readonly source: RowType | undefined;
+type Decoder = (value: JsonValue) => JsonValue;
+
+/** A batch that a schema has taken. */
+export interface AddedRows {
+  /** The JSON to write for each message that was not rejected. It may refer to the batch's memory. */
+  readonly rows: readonly (Uint8Array | undefined)[];
+  readonly rejected: readonly RejectedRecord[];
+}
+
+/** Copies some of the rows as JSON Lines. */
+export function linesAt({ rows }: AddedRows, indices: Uint32Array): Buffer {
+  return toLines(Array.from(indices, (index) => rows[index]!));
 }
 
 interface Table {
-  readonly type: RowType;
+  readonly origin: RowOrigin;
   /** Convert fields to the form in which they are read from Parquet. */
   readonly decoders: ReadonlyMap<string, Decoder>;
+  /** The path of the field that `partition_time` makes a timestamp. */
+  readonly timePath: readonly string[] | undefined;
 }
 
 /** Turns messages into Parquet rows: it finds the description of each, decodes its fields, and adds the change columns. */
@@ -72,64 +96,118 @@ export class ParquetRows {
   private readonly context: ParquetContext;
   private readonly omit: readonly string[];
   private readonly hasChanges: boolean;
+  private readonly hasRescueColumn: boolean;
+  private readonly timePath: readonly string[] | undefined;
+  private readonly timeFinder: BatchFields | undefined;
   private readonly descriptions: InputTables;
   private readonly tables = new WeakMap<TableDescription, Table>();
 
-  constructor({ schema, omit = [] }: RowOptions, context: ParquetContext) {
+  constructor({ schema, omit = [], eventTime, hasRescueColumn = false }: RowOptions, context: ParquetContext) {
     this.context = context;
     this.omit = omit;
     this.hasChanges = context.routeInput?.changes === true;
+    this.hasRescueColumn = hasRescueColumn;
     this.descriptions = new InputTables(context);
     const changeColumns = this.hasChanges ? CHANGE_COLUMNS : new Map();
-    this.declared = this.omitFrom(uniteFields(parseDeclaration(schema ?? {}), changeColumns));
+    this.declared = this.toColumns(uniteFields(parseDeclaration(schema ?? {}), changeColumns));
+
+    const timePath = eventTimePath(eventTime);
+    if (timePath && withEventTime({ kind: "struct", fields: this.declared }, timePath)) {
+      this.timePath = timePath;
+      this.timeFinder = compileBatchFields([timePath]);
+    }
   }
 
-  /** Call it before `read` for each batch. */
+  /** Call it before `add` for each batch. */
   load(batch: MessageBatch): Promise<void> {
     return this.descriptions.load(batch);
   }
 
-  /** @throws A `permanent` error if the message cannot become a row. */
-  read(batch: MessageBatch, index: number): InputRow {
-    const metadata = batch.metadata(index);
-    const description = this.descriptions.of(metadata);
-    const table = description && this.tableOf(description);
-    const payload = parseRow(batch.payload(index));
-    let row = table?.decoders.size ? decode(payload, table) : payload;
-    if (this.hasChanges) row = addChangeColumns(row, readChangeEvent(metadata));
-    row = this.omitFrom(row);
-    return { row, isRewritten: row !== payload, source: table?.type };
+  /**
+   * Adapts a schema to the messages.
+   * @param stopsAtFailure Ignores the messages after a rejected one.
+   */
+  add(batch: MessageBatch, schema: RowSchema, stopsAtFailure = false): AddedRows {
+    const rows = new Array<Uint8Array | undefined>(batch.length);
+    const rejected: RejectedRecord[] = [];
+    for (let index = 0; index < batch.length; index++) {
+      try {
+        const row = this.addRow(batch, index, schema);
+        if (schema.width === 0) throw parquetErrors.INVALID_ROW({ reason: "it has no fields" });
+        rows[index] = row;
+      } catch (error) {
+        rejected.push({ index, error });
+        if (stopsAtFailure) break;
+      }
+    }
+    return { rows, rejected };
   }
 
-  /** Returns the columns of an input with one table, for a file without rows. */
-  async describe(): Promise<Fields | undefined> {
+  /** Returns what the input says about a message of the loaded batch. */
+  originOf(metadata: Metadata): RowOrigin {
+    return this.tableOf(this.descriptions.of(metadata)).origin;
+  }
+
+  /** Like `originOf`, before any message. It has columns only if the input has one table. */
+  async describe(): Promise<RowOrigin> {
     const [description, other] = await this.context.describeInput();
-    return description && !other ? this.tableOf(description).type.fields : undefined;
+    return this.tableOf(other ? undefined : description).origin;
   }
 
-  private omitFrom<T>(fields: ReadonlyMap<string, T>): ReadonlyMap<string, T> {
-    if (this.omit.length === 0) return fields;
-    const kept = new Map(fields);
+  private addRow(batch: MessageBatch, index: number, schema: RowSchema): Uint8Array {
+    const metadata = batch.metadata(index);
+    const table = this.tableOf(this.descriptions.of(metadata));
+    const { origin, decoders, timePath } = table;
+    const payload = batch.payload(index);
+    const isRewritten = this.hasChanges || decoders.size > 0 || (timePath && !this.hasIsoTime(batch, index));
+    if (!isRewritten && schema.addFlat(batch, index, origin)) return payload;
+
+    const parsed = parseRow(payload);
+    let row = decoders.size > 0 ? decode(parsed, table) : parsed;
+    if (timePath) row = decodeEventTime(row, timePath) as JsonObject;
+    if (this.hasChanges) row = addChangeColumns(row, readChangeEvent(metadata));
+    row = schema.add(this.toColumns(row), origin);
+    return row === parsed ? payload : writeJson(row);
+  }
+
+  private hasIsoTime(batch: MessageBatch, index: number): boolean {
+    this.timeFinder?.select(batch, index);
+    return /^\d{4}-/.test(this.timeFinder?.text(0) ?? "");
+  }
+
+  /** Removes and renames the top-level fields that cannot be stored under their name. */
+  private toColumns<T>(fields: ReadonlyMap<string, T>): ReadonlyMap<string, T> {
+    const renamed = this.hasRescueColumn ? avoidRescueColumn(fields) : fields;
+    if (this.omit.length === 0) return renamed;
+    const kept = new Map(renamed);
     for (const name of this.omit) kept.delete(name);
     return kept;
   }
 
-  private tableOf(description: TableDescription): Table {
+  private tableOf(description = UNDESCRIBED): Table {
     let table = this.tables.get(description);
-    if (table) return table;
-    const { columns, fields: names = [], untyped } = description;
+    if (!table) this.tables.set(description, (table = this.createTable(description)));
+    return table;
+  }
+
+  private createTable(description: TableDescription): Table {
+    const { fields: names = [], untyped } = description;
     const rename = this.hasChanges ? sourceColumnName : (name: string) => name;
     const fields = new Map<string, FieldType>(names.map((name) => [rename(name), NULL_TYPE]));
     const decoders = new Map<string, Decoder>();
     for (const [name, type] of untyped ? this.declared : [])
-      if (type.kind !== "string") decoders.set(name, cellDecoder(type));
-    for (const column of columns) {
+      if (["json", "array", "struct", "binary"].includes(type.kind)) decoders.set(name, cellDecoder(type));
+    for (const column of description.columns) {
       fields.set(rename(column.name), describedType(column));
       if (isEncoded(column.type)) decoders.set(column.name, decoderOf(column.type));
     }
-    table = { type: { kind: "struct", fields: this.omitFrom(fields) }, decoders };
-    this.tables.set(description, table);
-    return table;
+
+    const columns = this.toColumns(fields);
+    const described = { kind: "struct", fields: columns } as const;
+    const timed = this.timePath && withEventTime(described, this.timePath);
+    const rule = stringRuleOf(this.context, description);
+    const origin = { type: timed ?? described, rule, columns, omitted: this.omit };
+    return { origin, decoders, timePath: timed && this.timePath };
   }
 }
 

@@ -1,5 +1,6 @@
+import { Decimal, powerOfTen } from "@mqb/json";
 import { type Clock, errors, type MessageBatch, Template } from "@mqb/sdk";
-import { readTimestamp } from "@mqb/sdk/tables";
+import { formatIsoInstant, readTimestamp } from "@mqb/sdk/tables";
 
 export interface PartitionOptions {
   readonly partition_by?: string | readonly string[] | null | undefined;
@@ -37,6 +38,7 @@ const UNIX_TIME = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 const BASIC_TIME = /^((?:19|20)\d\d)(\d\d)(\d\d)(?:T?(\d\d)(\d\d)(\d\d)(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
 /** As seconds, this is the year 5138, and as milliseconds 1973. */
 const MAX_UNIX_SECONDS = 1e11;
+const MAX_NANOSECOND_DIGITS = 21;
 
 /**
  * Returns the levels of `partition_by`, followed by that of the time.
@@ -147,14 +149,36 @@ function timeLevel(source: string | undefined, layout: readonly string[], contex
   };
 }
 
-/** Returns milliseconds since 1970, or NaN. The size of a number tells seconds from milli-, micro- and nanoseconds. */
-function parseTime(text: string): number {
+/** Respells a Unix time, or a time without separators, in ISO 8601. Returns `undefined` for other text, or if digits would be lost. */
+export function toIsoTime(text: string): string | undefined {
+  const separated = withSeparators(text);
+  if (separated || !UNIX_TIME.test(text) || Number.isNaN(new Date(parseTime(text)).getTime())) return separated;
+
+  const { coefficient, scale } = Decimal.parse(text)!;
+  const shift = 9 - 3 * unixUnit(Number(text)) - scale;
+  return shift >= 0 && shift <= MAX_NANOSECOND_DIGITS ? formatIsoInstant(coefficient * powerOfTen(shift)) : undefined;
+}
+
+function withSeparators(text: string): string | undefined {
   const [, year, month, day, hour = "00", minute = "00", second = "00", zone = ""] = BASIC_TIME.exec(text) ?? [];
-  if (year) return parseTime(`${year}-${month}-${day}T${hour}:${minute}:${second}${zone}`);
+  return year && `${year}-${month}-${day}T${hour}:${minute}:${second}${zone}`;
+}
+
+/** The size of a Unix time tells its unit: 0 for seconds, and 1 to 3 for milli-, micro- and nanoseconds. */
+function unixUnit(time: number): number {
+  let unit = 0;
+  while (unit < 3 && Math.abs(time) >= MAX_UNIX_SECONDS * 1000 ** unit) unit++;
+  return unit;
+}
+
+/** Returns milliseconds since 1970, or NaN. */
+function parseTime(text: string): number {
+  const separated = withSeparators(text);
+  if (separated) return parseTime(separated);
   if (UNIX_TIME.test(text)) {
-    let ms = Number(text) * 1000;
-    for (let unit = 0; unit < 3 && Math.abs(ms) >= MAX_UNIX_SECONDS * 1000; unit++) ms /= 1000;
-    return Math.floor(ms);
+    const time = Number(text);
+    const unit = unixUnit(time);
+    return Math.floor(unit === 0 ? time * 1000 : time / 1000 ** (unit - 1));
   }
   try {
     const time = /^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00` : text.replace(/(?<=:\d\d)\.\d+/, "");

@@ -289,7 +289,7 @@ export class RollingFiles implements FileSet {
     this.guard?.release();
     if (error) durable?.reject(error);
     else durable?.resolve();
-    for (const file of files) await file.spool.close();
+    for (const file of files) await file.close();
   }
 
   /** Removes the uploads that crashes have left behind. A role may lack the permission for that. */

@@ -32,8 +32,8 @@ export class SingleFile implements FileSet {
       for (const { format, prepared, indices } of await output.plan(batch, outcomes, signal)) {
         this.file ??= output.createFile(format);
         if (!this.file.accepts(format, prepared)) {
-          const reason = "a record has a column or type that the part already written lacks";
-          const hint = "declare all columns with schema or csv.columns, or end the URL with / to write a folder";
+          const reason = "a record has a column that the part already written lacks";
+          const hint = "declare all columns with csv.columns, or end the URL with / to write a folder";
           throw errors.INVALID_CONFIG({ target: output.target, reason }, { hint });
         }
         await this.file.append(prepared, indices);
@@ -43,7 +43,7 @@ export class SingleFile implements FileSet {
   }
 
   async close(): Promise<void> {
-    await this.file?.spool.close();
+    await this.file?.close();
   }
 
   private async assertAbsent(signal: AbortSignal): Promise<void> {

@@ -24,6 +24,7 @@ import { Folders } from "./folders.ts";
 import { configuredNaming, type WriteMode, type WriteOptions } from "./options.ts";
 import type { FileSet, Output } from "./output.ts";
 import { openParquetFormat } from "./parquet-format.ts";
+import { openParquetObject } from "./parquet-object.ts";
 import { PartFiles } from "./part-files.ts";
 import { type OpenFormat, Planner } from "./planner.ts";
 import { openRecordFormat } from "./record-format.ts";
@@ -89,7 +90,7 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
     createFile: (format) => new DataFile(format, packer, spoolDirectory),
     plan: (batch, outcomes, signal) => planner.plan(batch, outcomes, signal),
   };
-  const openFormat = formatOpener(setup, output, folders, losses);
+  const openFormat = formatOpener(setup, output, folders, losses, spoolDirectory);
   const planner = new Planner(output, folders, openFormat);
   const files = await openFiles(setup, output, openFormat).catch((error: unknown) => {
     throw setup.classify(error);
@@ -139,7 +140,13 @@ async function openFiles(
   return mode === "write_time" ? new BatchFiles(output) : new PartFiles(output, failsRepeats);
 }
 
-function formatOpener({ mode, options }: WriterSetup, output: Output, folders: Folders, losses: Losses): OpenFormat {
+function formatOpener(
+  { mode, options }: WriterSetup,
+  output: Output,
+  folders: Folders,
+  losses: Losses,
+  spoolDirectory: string,
+): OpenFormat {
   const { context, prefix, root, extension } = output;
   const isJsonLines = options.single_line_json === true || isJsonLinesPath(`file.${options.extension}`);
   const records = { ...options, single_line_json: isJsonLines };
@@ -150,12 +157,15 @@ function formatOpener({ mode, options }: WriterSetup, output: Output, folders: F
   return async (table, signal) => {
     const name = `schema-${nameHash(`${prefix.slice(root.length)}\0${extension}\0${table ?? ""}`)}`;
     if (options.format === "parquet") {
+      if (mode === "single") return new SharedFormat(await openParquetObject(options, context, spoolDirectory));
+
       const describeInput = (other?: string) => context.describeInput(other ?? table);
-      const parquet = { ...options, omit: folders.fields };
-      const open = (state: string | undefined) => openParquetFormat(parquet, { ...context, describeInput }, state);
-      return mode === "single"
-        ? new SharedFormat(await open(undefined))
-        : await SharedFormat.load(output, name, open, signal);
+      // The messages ahead may belong to other tables.
+      const peekInput = table === undefined ? context.peekInput : undefined;
+      const parquet = { ...options, omit: folders.fields, eventTime: options.partition_time, target: output.target };
+      const open = (state: string | undefined) =>
+        openParquetFormat(parquet, { ...context, describeInput, peekInput }, state);
+      return await SharedFormat.load(output, name, open, signal);
     }
     const open = (state?: string): FileFormat => {
       const format = openRecordFormat(records, losses.add, isRolling || mode === "single", state);

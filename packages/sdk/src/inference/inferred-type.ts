@@ -83,6 +83,11 @@ export class InferredType {
     return this.versions?.isCertain ? STRING : (this.current.type ?? STRING);
   }
 
+  /** The most digits that a number had before its decimal point, or 0 if the values are not numbers. */
+  get integerDigits(): number {
+    return this.current instanceof NumberRange ? this.current.integerDigits : 0;
+  }
+
   /** Whether a value other than null was added, or the column exists. */
   get hasValues(): boolean {
     return this.current !== undefined;

@@ -116,7 +116,7 @@ export function fitsNumber(type: ColumnType, digits: Digits): boolean {
 
 /** Summarizes the numbers of one field. The result does not depend on their order. */
 export class NumberRange {
-  private integerDigits = 1;
+  integerDigits = 1;
   private scale = 0;
   private fitsDouble = true;
   private hasLongInteger = false;

@@ -1,23 +1,22 @@
 import { createReadStream } from "node:fs";
 import { realpath, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { openSchema, ParquetRows } from "@mqb/dataset";
-import { createDecoder, csvSettings } from "@mqb/formats";
-import { writeJson } from "@mqb/json";
+import { checkDeclaredTypes, ParquetRows } from "@mqb/dataset";
+import type { RejectedRecord } from "@mqb/formats";
 import {
-  type Columns,
-  type ConvertedRow,
   CREATED_BY,
   describedType,
   type Fields,
-  type FieldType,
   formatFields,
   loadParquetWriter,
-  NULL_TYPE,
   type ParquetFile,
-  parquetErrors,
+  type ParquetReader,
   parseRow,
+  type RowOrigin,
   RowSchema,
+  splitLines,
+  toLines,
+  wholeLines,
 } from "@mqb/parquet";
 import {
   ACCEPTED,
@@ -26,9 +25,9 @@ import {
   isMqbError,
   type MessageBatch,
   Mutex,
-  once,
   type OpenContext,
   type Outcome,
+  once,
   type Publisher,
 } from "@mqb/sdk";
 import { DEFAULT_MODES, fileModes } from "@mqb/sdk/unstable";
@@ -51,7 +50,7 @@ import { isStdout } from "../sink/stream-publisher.ts";
 import { journalOf, openParquetFile } from "./source.ts";
 
 const NEWLINE = Buffer.from("\n");
-const ROW_GROUP = { rows: 65_536, bytes: 4 * 1024 * 1024 };
+const READ_BYTES = 1024 * 1024;
 const READ_BATCH = 1024;
 
 /** Opens a single Parquet file. Outputs of one bridge that name the same file share it. */
@@ -93,8 +92,7 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
     // A flush during a send only asks for that send to settle, which it does by itself.
     async flush() {
       if (sending > 0) return;
-      const columns = hasSent ? undefined : await input.describe();
-      if (columns) file.describe(columns);
+      if (!hasSent) file.describe(await input.describe());
       await file.finish();
     },
     close: once(async () => {
@@ -119,20 +117,16 @@ class JournaledParquet {
   private readonly path: string;
   private readonly config: FileConfig;
   private readonly log: OpenContext["log"];
-  private readonly begin: (columns: Columns) => ParquetFile;
+  private readonly begin: (columns: Fields) => ParquetFile;
   private readonly lock: { release(): Promise<void> };
   /** The mode of a new file. */
   private mode = DEFAULT_MODES.file;
   private readonly mutex = new Mutex();
   private journal: { readonly fd: number; size: number } | undefined;
-  /** The columns of the input's tables. */
-  private readonly described = new Set<Fields>();
-  /** The columns of the file when it was opened. */
-  private existing: Fields = new Map();
-  /** Validates the appended rows. Its types are fixed only to write the file, and it is replaced then. */
-  private schema: RowSchema;
-  /** Whether the file or the journal has rows that `schema` has not seen. */
-  private hasUnseenRows = false;
+  /** What the input says about its latest rows. It is also assumed for the rows of a recovered journal. */
+  private origin: RowOrigin = { type: undefined, rule: "text", columns: new Map(), omitted: [] };
+  /** Has seen all rows of the file and of the journal. Its types are fixed only to write the file, and it is dropped then. */
+  private schema: RowSchema | undefined;
   private hasRejected = false;
 
   private constructor(
@@ -148,7 +142,6 @@ class JournaledParquet {
     this.log = log;
     this.begin = begin;
     this.declared = declared;
-    this.schema = new RowSchema(declared);
     this.lock = lock;
   }
 
@@ -159,7 +152,6 @@ class JournaledParquet {
     declared: Fields,
   ): Promise<JournaledParquet> {
     const begin = await loadParquetWriter(config.compression === "none" ? undefined : config.compression);
-    let columns: Fields = new Map();
     if (await sizeOf(path)) {
       const foreign = { path: config.path, reason: "it is not a Parquet file that mqb wrote" };
       // Rewriting another tool's file would change column types, such as timestamps.
@@ -168,8 +160,7 @@ class JournaledParquet {
       });
       await existing.close();
       if (existing.reader.createdBy !== CREATED_BY) throw fileErrors.CANNOT_APPEND(foreign);
-      columns = new Map(existing.reader.description.columns.map((column) => [column.name, describedType(column)]));
-      openSchema(declared, columns);
+      checkDeclaredTypes(columnsOf(existing.reader), declared);
     }
     const lock = await lockOutput(path, config.path, fileModes(context));
     if (!context.draining)
@@ -178,33 +169,26 @@ class JournaledParquet {
       );
     const file = new JournaledParquet(path, config, context.log, begin, lock, declared);
     file.mode = fileModes(context).file;
-    file.existing = columns;
     return file;
   }
 
-  describe(columns: Fields): void {
-    this.described.add(columns);
+  describe(origin: RowOrigin): void {
+    this.origin = origin;
   }
 
   append(batch: MessageBatch, input: ParquetRows, stopsAtFailure = false): Promise<readonly Outcome[] | undefined> {
     return this.mutex.run(async () => {
-      let outcomes: Outcome[] | undefined;
-      const lines: Uint8Array[] = [];
-      for (let index = 0; index < batch.length; index++) {
-        try {
-          lines.push(this.toLine(batch, index, input), NEWLINE);
-        } catch (error) {
-          (outcomes ??= new Array<Outcome>(batch.length).fill(ACCEPTED))[index] = failed(error);
-          this.hasRejected = true;
-          if (!stopsAtFailure) continue;
-          outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: this.config.path })), index + 1);
-          break;
-        }
-      }
-      if (lines.length === 0) return outcomes;
+      if (batch.length === 0) return undefined;
       try {
+        this.describe(input.originOf(batch.metadata(0)));
+        this.schema ??= await this.loadSchema();
+        const { rows, rejected } = input.add(batch, this.schema, stopsAtFailure);
+        this.hasRejected ||= rejected.length > 0;
+        const outcomes = this.outcomesOf(batch, rejected, stopsAtFailure);
+        const bytes = toLines(rows.filter((row) => row !== undefined));
+        if (bytes.length === 0) return outcomes;
+
         const journal = (this.journal ??= await this.openJournal());
-        const bytes = Buffer.concat(lines);
         await writeAll(journal.fd, bytes);
         if (this.config.fsync === "batch") await sync(journal.fd);
         journal.size += bytes.length;
@@ -226,7 +210,9 @@ class JournaledParquet {
           if (!needsWrite) return;
         }
         this.journal ??= await this.openJournal();
-        if (this.journal.size > 0) await this.replaceFile(await this.takeSchema(), this.rows());
+        const { schema } = this;
+        this.schema = undefined;
+        if (this.journal.size > 0) await this.replaceFile(schema ?? (await this.loadSchema()), this.lines());
         await this.closeJournal();
         await rm(journalOf(this.path));
       } catch (cause) {
@@ -245,37 +231,43 @@ class JournaledParquet {
     });
   }
 
-  /** Returns a schema that has seen the rows of the file and of the journal. */
-  private async takeSchema(): Promise<RowSchema> {
-    const schema = this.hasUnseenRows ? this.describedSchema() : this.schema;
-    if (this.hasUnseenRows)
-      for await (const batch of this.rows())
-        for (let index = 0; index < batch.length; index++) schema.add(parseRow(batch.payload(index)));
-    this.schema = new RowSchema(this.declared);
-    this.hasUnseenRows = true;
-    return schema;
+  private outcomesOf(
+    batch: MessageBatch,
+    rejected: readonly RejectedRecord[],
+    stopsAtFailure: boolean,
+  ): Outcome[] | undefined {
+    if (rejected.length === 0) return undefined;
+    const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
+    for (const { index, error } of rejected) {
+      outcomes[index] = failed(error);
+      if (stopsAtFailure) outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: this.config.path })), index + 1);
+    }
+    return outcomes;
   }
 
-  /** Returns a schema without rows. The input's types take precedence over those of the existing file. */
-  private describedSchema(): RowSchema {
+  /** Returns a schema that has seen the rows of the file and of the journal. A column keeps its type while new rows fit it. */
+  private async loadSchema(): Promise<RowSchema> {
+    const { origin } = this;
     const schema = new RowSchema(this.declared);
-    const isDescribed = (name: string): boolean => [...this.described].some((columns) => columns.has(name));
-    schema.describe(
-      new Map(Array.from(this.existing, ([name, type]) => [name, isDescribed(name) ? NULL_TYPE : retained(type)])),
-    );
-    for (const columns of this.described) schema.describe(columns);
+    if (!(await sizeOf(this.path))) return schema;
+    this.journal ??= await this.openJournal();
+
+    const file = await openParquetFile(this.path, this.config.path);
+    await file.close();
+    const columns = columnsOf(file.reader);
+    // The types of a file without rows, such as the scale of a decimal, were not derived from values.
+    const hasRows = file.reader.rowCount > 0;
+    for (const described of hasRows ? [columns, origin.columns] : [origin.columns, columns]) schema.describe(described);
+
+    await addLines(schema, this.storedLines(), { ...origin, columns, type: { kind: "struct", fields: columns } });
+    await addLines(schema, this.journalLines(), origin);
     return schema;
   }
 
-  private toLine(batch: MessageBatch, index: number, input: ParquetRows): Uint8Array {
-    const { row, isRewritten, source } = input.read(batch, index);
-    if (source) this.describe(source.fields);
-    this.schema.add(row, source);
-    if (this.schema.width === 0) throw parquetErrors.INVALID_ROW({ reason: "it has no fields" });
-    if (isRewritten) return writeJson(row);
-    const payload = batch.payload(index);
-    // In valid JSON, a line break is whitespace.
-    return payload.includes(0x0a) ? Uint8Array.from(payload, (byte) => (byte === 0x0a ? 0x20 : byte)) : payload;
+  private emptySchema(): RowSchema {
+    const schema = new RowSchema(this.declared);
+    schema.describe(this.origin.columns);
+    return schema;
   }
 
   /** A journal belongs to a file with content, so that deleting or emptying the file also discards its journal. */
@@ -285,14 +277,13 @@ class JournaledParquet {
     const fd = await open(journalOf(this.path), "a+", stats ? Number(stats.mode) & 0o777 : this.mode);
     try {
       const journalSize = Number((await fstat(fd)).size);
-      this.hasUnseenRows = stats !== undefined && stats.size > 0n;
-      const size = this.hasUnseenRows ? ((await endOfLast(fd, NEWLINE, 0, journalSize)) ?? 0) : 0;
+      const hasFile = stats !== undefined && stats.size > 0n;
+      const size = hasFile ? ((await endOfLast(fd, NEWLINE, 0, journalSize)) ?? 0) : 0;
       await truncate(fd, size);
       if (size > 0) this.log.info(`recovered ${size} bytes of rows from ${name}`);
-      if (!this.hasUnseenRows && journalSize > 0)
-        this.log.warn(`discarded ${name}, because its Parquet file was removed`);
-      if (this.hasUnseenRows) await syncDirectory(dirname(this.path));
-      else await this.replaceFile(this.describedSchema(), []);
+      if (!hasFile && journalSize > 0) this.log.warn(`discarded ${name}, because its Parquet file was removed`);
+      if (hasFile) await syncDirectory(dirname(this.path));
+      else await this.replaceFile(this.emptySchema());
       return { fd, size };
     } catch (error) {
       await close(fd);
@@ -306,45 +297,36 @@ class JournaledParquet {
     if (journal) await close(journal.fd);
   }
 
-  /** Yields the rows of the file, then those of the journal. */
-  private async *rows(): AsyncGenerator<MessageBatch> {
+  private async *lines(): AsyncGenerator<Buffer> {
+    yield* this.storedLines();
+    yield* this.journalLines();
+  }
+
+  private journalLines(): AsyncIterable<Buffer> {
+    return createReadStream(journalOf(this.path), { highWaterMark: READ_BYTES });
+  }
+
+  private async *storedLines(): AsyncGenerator<Buffer> {
     const file = await openParquetFile(this.path, this.config.path);
     try {
       for (let row = 0; row < file.reader.rowCount; ) {
         const batch = (await file.reader.read(row, READ_BATCH))!;
         row += batch.length;
-        yield batch;
+        yield toLines(Array.from({ length: batch.length }, (_, index) => batch.payload(index)));
       }
     } finally {
       await file.close();
     }
-    const source = journalOf(this.path);
-    const limits = { maxMessageBytes: 1024 ** 3, onOversize: "fail" } as const;
-    const csv = csvSettings(undefined);
-    const decoder = createDecoder({ format: "raw", delimiter: NEWLINE, csv, source, offset: 0, ...limits });
-    for await (const chunk of createReadStream(source, { highWaterMark: 1024 * 1024 })) {
-      decoder.feed(chunk as Buffer);
-      for (let decoded = decoder.take(READ_BATCH); decoded; decoded = decoder.take(READ_BATCH)) yield decoded.batch;
-    }
   }
 
-  private async replaceFile(schema: RowSchema, batches: AsyncIterable<MessageBatch> | readonly never[]): Promise<void> {
+  private async replaceFile(schema: RowSchema, lines?: AsyncIterable<Buffer>): Promise<void> {
     const temporary = `${journalOf(this.path)}.tmp`;
     const fd = await open(temporary, "w", this.mode);
     try {
       const stats = await statIfExists(this.path);
       if (stats) await copyOwnership(fd, stats);
       const file = this.begin(schema.fix(true));
-      let rows: ConvertedRow[] = [];
-      let bytes = 0;
-      for await (const batch of batches) {
-        for (let index = 0; index < batch.length; index++) rows.push(schema.convert(parseRow(batch.payload(index))));
-        bytes += batch.byteLength;
-        if (rows.length < ROW_GROUP.rows && bytes < ROW_GROUP.bytes) continue;
-        await writeAll(fd, file.write(rows));
-        [rows, bytes] = [[], 0];
-      }
-      if (rows.length > 0) await writeAll(fd, file.write(rows));
+      if (lines) for await (const bytes of file.writeAll(lines)) await writeAll(fd, bytes);
       await writeAll(fd, file.finish());
       await sync(fd);
       await rename(temporary, this.path);
@@ -360,11 +342,15 @@ class JournaledParquet {
   }
 }
 
-/** Numbers and booleans are inferred again, so that an appended "1" does not become one. */
-function retained(type: FieldType): FieldType {
-  if (type.kind === "array") return { kind: "array", element: retained(type.element) };
-  if (type.kind !== "struct") return /^(?:integer|float|boolean)$/.test(type.kind) ? NULL_TYPE : type;
-  return { kind: "struct", fields: new Map(Array.from(type.fields, ([name, inner]) => [name, retained(inner)])) };
+function columnsOf({ description }: ParquetReader): Fields {
+  return new Map(description.columns.map((column) => [column.name, describedType(column)]));
+}
+
+async function addLines(schema: RowSchema, chunks: AsyncIterable<Buffer>, origin: RowOrigin): Promise<void> {
+  for await (const lines of wholeLines(chunks, READ_BYTES))
+    for (const batch of splitLines(lines, READ_BATCH))
+      for (let index = 0; index < batch.length; index++)
+        if (!schema.addFlat(batch, index, origin)) schema.add(parseRow(batch.payload(index)), origin);
 }
 
 async function sizeOf(path: string): Promise<number> {

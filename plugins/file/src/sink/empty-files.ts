@@ -1,6 +1,6 @@
 import { appendFile } from "node:fs/promises";
 import { CsvEncoder, openPacker } from "@mqb/formats";
-import { isTemplate, once, type OpenContext, type Publisher, wrapPublisher } from "@mqb/sdk";
+import { isTemplate, type OpenContext, once, type Publisher, wrapPublisher } from "@mqb/sdk";
 import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
 import { type FileConfig, pathOf, recordSettings } from "../config.ts";
 import { statIfExists } from "../fs-calls.ts";

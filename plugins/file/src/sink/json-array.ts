@@ -3,7 +3,7 @@ import { realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Compressor } from "@mqb/codecs";
 import { createEncoder, JSON_ARRAY, openPacker } from "@mqb/formats";
-import { encodeUntilFailure, errors, Mutex, once, type OpenContext, type Publisher, sessionKey } from "@mqb/sdk";
+import { encodeUntilFailure, errors, Mutex, type OpenContext, once, type Publisher, sessionKey } from "@mqb/sdk";
 import { fileModes } from "@mqb/sdk/unstable";
 import { type FileConfig, recordSettings } from "../config.ts";
 import { fileErrors, reasonOf, settingsConflictError } from "../errors.ts";
