@@ -22,8 +22,8 @@ export const FILE_OPTION_HINTS = {
   "max_rows rows_per_file chunk_size chunksize rows lines split":
     "roll_rows=N splits a target folder into files of N rows, and --limit N copies only N",
   "comment csv_comment": "skip the lines before the header with csv.skip=N",
-  "infer_types types dtype csv_types auto_detect":
-    "CSV cells are strings; tables and Parquet files infer their types, and for JSON the middleware transform converts them",
+  "types dtype csv_types auto_detect":
+    "tables and Parquet files infer the types of CSV cells, and a JSON target does with infer_types=true; csv.text=COLUMN keeps a column as text",
 };
 
 /**

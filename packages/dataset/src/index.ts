@@ -49,6 +49,7 @@ export { checkRecordsAt, recordsOfCopy } from "./read/unwrap.ts";
 export { ignoring, statusOf } from "./status.ts";
 export { formatTraits } from "./traits.ts";
 export { checkpointPath, localCheckpointStore } from "./write/checkpoint-store.ts";
+export { checkInferTypes, inferTypesConfig, withInferredTypes } from "./write/infer-types.ts";
 export {
   checkPartitions,
   configuredNaming,

@@ -169,4 +169,5 @@ export type { Failure } from "./errors.ts";
 export { decimal, type FieldMeta, formatField, MAX_TIMER_MS } from "./fields.ts";
 export { DEFAULT_MODES, type FileModes, fileModes, PRIVATE_MODES } from "./file-modes.ts";
 export { DeadLetterWriter, redeliveryKey } from "@mqb/core/unstable";
+export { type CellMisfit, cellTypesOf, describeMisfit, warnOfMisfit } from "./inference/cell-misfits.ts";
 export { shortenName } from "./shorten-name.ts";

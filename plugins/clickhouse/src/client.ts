@@ -22,6 +22,7 @@ const DEFAULT_SETTINGS: Settings = {
   input_format_null_as_default: "0",
   input_format_allow_errors_num: "0",
   input_format_allow_errors_ratio: "0",
+  precise_float_parsing: "1",
   insert_distributed_sync: "1",
   output_format_json_quote_64bit_integers: "0",
   output_format_json_escape_forward_slashes: "0",

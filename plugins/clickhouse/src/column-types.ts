@@ -6,9 +6,16 @@ import { hasLeaf, holdsBytes, isStructured, parseType } from "./types.ts";
 
 /**
  * Words in a column's comment. ClickHouse has one type for text and bytes, and its JSON type holds only objects, so the first
- * two tell what a String holds. The third allows a route to widen the column.
+ * two tell what a String holds. The third allows a route to widen the column. The last two tell an inferred time of day
+ * from other strings, and an inferred timestamp without a time zone from an instant.
  */
-export const MARKS = { binary: "mqb:binary", json: "mqb:json", inferred: "mqb:inferred" } as const;
+export const MARKS = {
+  binary: "mqb:binary",
+  json: "mqb:json",
+  inferred: "mqb:inferred",
+  time: "mqb:time",
+  local: "mqb:local",
+} as const;
 
 /** A row of DESCRIBE. */
 export interface DescribedColumn {
@@ -95,10 +102,15 @@ export function columnDefinition({ name, type, nullable, native }: ColumnDescrip
   const { kind } = leafType(stored);
   const marks = [
     ...(kind === "binary" || kind === "json" ? [MARKS[kind]] : []),
-    ...(isInferred ? [MARKS.inferred] : []),
+    ...(isInferred ? inferredMarks(stored) : []),
   ];
   const comment = marks.length > 0 ? ` COMMENT ${quoteString(marks.join(" "))}` : "";
   return `${quoteName(name)} ${clickHouseType(stored, nullable)}${comment}`;
+}
+
+function inferredMarks(type: ColumnType): string[] {
+  if (type.kind === "time") return [MARKS.inferred, MARKS.time];
+  return type.kind === "timestamp" && !type.utc ? [MARKS.inferred, MARKS.local] : [MARKS.inferred];
 }
 
 /** Returns the type of the innermost elements of an array, or the type itself. */
@@ -106,7 +118,7 @@ export function leafType(type: ColumnType): ColumnType {
   return type.kind === "array" ? leafType(type.element) : type;
 }
 
-function clickHouseType(type: ColumnType, nullable: boolean): string {
+export function clickHouseType(type: ColumnType, nullable: boolean): string {
   if (type.kind === "array") return `Array(${clickHouseType(type.element, true)})`;
   if (nullable) return `Nullable(${clickHouseType(type, false)})`;
   switch (type.kind) {

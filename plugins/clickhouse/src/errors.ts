@@ -58,6 +58,12 @@ export const classify: Classifier = (error, target) => {
   return tlsFailure(error, target);
 };
 
+/** Whether an ALTER failed because a key, an index or a projection depends on the column. */
+export function isAlterForbidden(error: unknown): boolean {
+  const ALTER_OF_COLUMN_IS_FORBIDDEN = 524;
+  return error instanceof ServerError && error.code === ALTER_OF_COLUMN_IS_FORBIDDEN;
+}
+
 export function isMissingOrDenied(error: unknown): boolean {
   const code = error instanceof ServerError ? BY_CODE.get(error.code ?? 0) : undefined;
   return code === "NOT_FOUND" || code === "PERMISSION_DENIED";

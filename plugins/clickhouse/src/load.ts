@@ -15,7 +15,7 @@ const LOCAL_ENGINE = /^(?:(?!Replicated)\w*MergeTree|\w*Log|Memory)$/;
  */
 export async function openLoad<Row>(
   context: Context,
-  openWriter: (context: Context) => Promise<Writer<Row> & { readonly hasRows: boolean }>,
+  openWriter: (context: Context, exists: boolean) => Promise<Writer<Row> & { readonly hasRows: boolean }>,
 ): Promise<Writer<Row>> {
   const { client, config, load, target, signal } = context;
   const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
@@ -50,11 +50,8 @@ export async function openLoad<Row>(
   if (original) await run(`CREATE TABLE ${from} AS ${to}`);
   try {
     // A staging table that a later load has dropped must not be created again.
-    const auto_create_table = !original;
-    const writer = await openWriter({
-      ...context,
-      config: { ...config, table: qualified(staging), auto_create_table },
-    });
+    const exists = original !== undefined;
+    const writer = await openWriter({ ...context, config: { ...config, table: qualified(staging) } }, exists);
     const commit = async (): Promise<void> => {
       if (original) await run(`EXCHANGE TABLES ${from} AND ${to}`);
       else if (writer.hasRows || (await named(staging))) await run(`RENAME TABLE ${from} TO ${to}`);

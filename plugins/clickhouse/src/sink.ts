@@ -29,12 +29,14 @@ import {
   InputTables,
   parseRowObject,
   readChangeEvent,
+  stringRuleOf,
   type TableDescription,
 } from "@mqb/sdk/tables";
 import type { Token } from "@mqb/sdk/unstable";
 import { loadEngine } from "./catalog.ts";
 import { type Change, ChangeWriter, changeVersion } from "./changes.ts";
 import { type Client, quoteTable, type Settings } from "./client.ts";
+import { withColumnNames } from "./column-names.ts";
 import { type Config, changeModeOf, validateTableName } from "./config.ts";
 import { classify, insertError, stopAtFirst } from "./errors.ts";
 import { openLoad } from "./load.ts";
@@ -42,7 +44,7 @@ import { isText, parseRow, writeRow } from "./row.ts";
 import { type Column, loadTable, type Table, validateRow } from "./table.ts";
 import { layoutOf, type Sample, TableSchema } from "./table-schema.ts";
 import { parseColumn, tokenReader } from "./tokens.ts";
-import { rowConverter, UNNAMED_COLUMN } from "./write-values.ts";
+import { rowConverter } from "./write-values.ts";
 
 /** Some migrations cause no error, such as a narrowed type, so a cached schema also expires. */
 const SCHEMA_MAX_AGE_MS = 1000;
@@ -81,9 +83,11 @@ export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
   open: (context) => (context.config.load_mode ? openLoad(context, openWriter) : openWriter(context)),
 });
 
-async function openWriter(context: ConnectorContext<Config, Client>): Promise<RowWriter> {
+/** @param exists The table must not be created, even with `auto_create_table`. */
+async function openWriter(context: ConnectorContext<Config, Client>, exists = false): Promise<RowWriter> {
   const writer = new RowWriter(context);
   const { constant } = writer.destination;
+  if (constant !== undefined && exists) writer.schema?.assumeExists(constant);
   if (constant !== undefined && !context.config.auto_create_table) await writer.reload(constant, context.signal);
   if (constant !== undefined && !context.config.load_mode) {
     declareEmptiness(context, context.target, () => lacksRows(context, constant));
@@ -129,7 +133,7 @@ class RowWriter implements Writer<Row> {
   private readonly tables = new Map<string, { readonly table: Table; readonly loadedAt: number }>();
   private readonly inputs: InputTables;
   /** Set with `auto_create_table`. */
-  private readonly schema: TableSchema | undefined;
+  readonly schema: TableSchema | undefined;
   /** The columns for which a NULL array has been reported. */
   private readonly filledArrays = new Set<string>();
   hasRows = false;
@@ -155,6 +159,9 @@ class RowWriter implements Writer<Row> {
   async beforeBatch(batch: MessageBatch): Promise<void> {
     this.hasRows = true;
     if (!this.mapping) await this.inputs.load(batch);
+
+    const { constant } = this.destination;
+    if (constant !== undefined && !this.mapping) await this.schema?.readPrefix(constant, batch);
   }
 
   groupBy(row: Row): string {
@@ -170,8 +177,7 @@ class RowWriter implements Writer<Row> {
       const event = withoutRowKey(changeToApply(metadata, this.mode), source);
       const change = event && { event, version: changeVersion(event, metadata) };
       const { fields, bytes } = readPayload(batch.payload(index), event, target);
-      const row = { table, change, metadata, source, fields, bytes };
-      return this.schema ? withNamedFields(row) : row;
+      return { table, change, metadata, source, fields, bytes };
     }
     const read = tokenReader(batch, index, target);
     const fields = new Map<string, JsonValue>();
@@ -237,7 +243,7 @@ class RowWriter implements Writer<Row> {
     return table;
   }
 
-  /** Before it rejects a row, reloads the schema, and then alters the table if the route owns it. */
+  /** Before it rejects a row, reloads the schema, and then alters the table as far as the route may. */
   private async prepare(records: readonly Row[], signal: AbortSignal): Promise<Prepared> {
     const { table: name, source } = records.at(-1)!;
     const hasRows = async () => !(await lacksRows(this.context, name));
@@ -250,19 +256,20 @@ class RowWriter implements Writer<Row> {
       if (!prepared.problems.some(Boolean)) return prepared;
     }
     const prepared = this.convert(records, await this.reload(name, signal));
-    if (!prepared.problems.some(Boolean) || !this.schema?.isOwned(name)) return prepared;
+    if (!prepared.problems.some(Boolean) || !this.schema) return prepared;
     const isAltered = await this.schema.evolve(prepared.table, source, records.map(toSample), signal);
     return isAltered ? this.convert(records, await this.reload(name, signal)) : prepared;
   }
 
   private convert(records: readonly Row[], table: Table): Prepared {
     const { target } = this.context;
-    const isOwned = this.schema?.isOwned(table.name) ?? false;
+    const ruleOf = (source: TableDescription | undefined) => this.schema && stringRuleOf(this.context, source);
     const sources = this.mapping ? [] : [...new Set(records.map(({ source }) => source))];
-    const converters = new Map(sources.map((source) => [source, rowConverter(source, table, isOwned, target)]));
+    const converters = new Map(sources.map((source) => [source, rowConverter(source, table, ruleOf(source), target)]));
     const arrays = [...table.columns.values()].filter(({ type }) => type.startsWith("Array("));
     const fillsArrays = arrays.length > 0 && this.context.config.nullable_arrays === "array";
-    const rows = records.map((row) => (fillsArrays ? this.withEmptyArrays(row, arrays) : row));
+    const named = this.schema ? records.map((row) => withNamedFields(row, table)) : records;
+    const rows = named.map((row) => (fillsArrays ? this.withEmptyArrays(row, arrays) : row));
     const problems = rows.map((record, i) => {
       const convert = converters.get(record.source);
       try {
@@ -319,10 +326,9 @@ function mayEscapeSurrogate(json: Buffer): boolean {
   return json.includes(BACKSLASH) && (json.includes("\\ud") || json.includes("\\uD"));
 }
 
-function withNamedFields(row: Row): Row {
-  if (!row.fields.has("") || row.fields.has(UNNAMED_COLUMN)) return row;
-  const fields = new Map(Array.from(row.fields, ([name, value]) => [name || UNNAMED_COLUMN, value]));
-  return { ...row, fields, bytes: undefined };
+function withNamedFields(row: Row, { columns }: Table): Row {
+  const fields = withColumnNames(row.fields, columns);
+  return fields === row.fields ? row : { ...row, fields, bytes: undefined };
 }
 
 function toSample({ fields, change }: Row): Sample {

@@ -1,22 +1,27 @@
 import { JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
-import { type ConnectorContext, errors, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, errors, type MessageBatch, type MqbError, sessionKey } from "@mqb/sdk";
 import {
   type ChangeEvent,
   type ColumnDescription,
   type ColumnType,
   InferredType,
+  parseRowObject,
+  readPrefix,
   sourceKey,
+  stringRuleOf,
   type TableDescription,
-  valueFitsInferred,
 } from "@mqb/sdk/tables";
 import { creationLog } from "@mqb/sdk/unstable";
 import { loadEngine } from "./catalog.ts";
 import { type Client, quoteName, quoteString, quoteTable } from "./client.ts";
+import { columnName, MAX_NAME_BYTES, withColumnNames } from "./column-names.ts";
 import { columnDefinition, leafType, neutralType } from "./column-types.ts";
 import { type Config, targetOf } from "./config.ts";
+import { isAlterForbidden } from "./errors.ts";
 import { safeKey } from "./foreign-sql.ts";
-import { type Column, inferredType, type Table } from "./table.ts";
-import { describedColumn, UNNAMED_COLUMN } from "./write-values.ts";
+import { type Inference, inferenceOf, inferStorable, isMisfit, respellStored } from "./inferred-columns.ts";
+import type { Column, Table } from "./table.ts";
+import { describedColumn } from "./write-values.ts";
 
 /** Whether the route may alter each table that is known to exist. It survives reconnects. */
 const OWNED_TABLES = sessionKey<Map<string, boolean>>("owned tables");
@@ -25,7 +30,6 @@ const CHANGES_MARK = "mqb:changes";
 const MAX_TABLES = 10_000;
 /** Payloads control the field names. */
 const MAX_COLUMNS = 1000;
-const MAX_NAME_BYTES = 200;
 const UNUSABLE_NAME = /^_(?:row_exists|block_number|block_offset)$|\0|\p{Surrogate}/u;
 
 /** A row as the input delivered it. */
@@ -36,13 +40,16 @@ export interface Sample {
 
 /**
  * Implements `auto_create_table`: creates a table from the input's description and the values of the fields that it lacks, and
- * adds and widens columns. A table is checked once per route, so one that is dropped later is an environment fault. Only
- * owned tables are altered: those that this route created, and those that any route created for change events.
+ * adds and widens columns. A table is checked once per route, so one that is dropped later is an environment fault. Inferred
+ * columns are widened in any table. Otherwise only owned tables are altered: those that this route created, and those that any
+ * route created for change events.
  */
 export class TableSchema {
   private readonly context: ConnectorContext<Config, Client>;
   private readonly appliesChanges: boolean;
   private readonly owned: Map<string, boolean>;
+  /** The first rows of the input, until the table exists. */
+  private prefix: readonly Sample[] = [];
 
   constructor(context: ConnectorContext<Config, Client>, appliesChanges: boolean) {
     this.context = context;
@@ -50,8 +57,18 @@ export class TableSchema {
     this.owned = context.session.ensure(OWNED_TABLES, () => new Map());
   }
 
-  isOwned(name: string): boolean {
-    return this.owned.get(name) === true;
+  assumeExists(name: string): void {
+    this.owned.set(name, false);
+  }
+
+  /** Call it before `ensure` if all messages go to one table, so that its types do not depend on the batch size. */
+  async readPrefix(name: string, batch: MessageBatch): Promise<void> {
+    if (this.owned.has(name) || this.appliesChanges) return;
+    const payloads = await readPrefix(this.context, batch);
+    this.prefix = payloads.flatMap((payload) => {
+      const fields = parseRowObject(payload);
+      return fields?.size ? { fields } : [];
+    });
   }
 
   /** Creates a missing table. Returns `false` if neither the description nor a row has a column for it. */
@@ -63,38 +80,79 @@ export class TableSchema {
     if (found?.result)
       isOwned = this.appliesChanges && (await loadEngine(client, name, [], signal)).comment === CHANGES_MARK;
     else {
-      const definition = this.definition(source, rows);
+      const samples = this.prefix.length > 0 ? this.prefix : rows;
+      const definition = this.definition(source, samples.map(named));
       if (definition === undefined) return false;
       await client.rows(`CREATE TABLE IF NOT EXISTS ${quoteTable(name)} ${definition}`, { signal });
       creationLog(log).info(`created ${targetOf({ ...config, table: name })} ${definition}`);
+      this.warnOfShortNames(source, samples, (column) => definition.includes(quoteName(column)));
     }
+    this.prefix = [];
     if (this.owned.size < MAX_TABLES) this.owned.set(name, isOwned);
     return true;
   }
 
-  /** Adds and widens the columns of an owned table for these rows. Returns whether it changed anything. */
-  async evolve(table: Table, source: TableDescription | undefined, rows: readonly Sample[], signal: AbortSignal) {
-    const { client, log, target } = this.context;
-    const alter = (action: string) =>
-      client.rows(`ALTER TABLE ${quoteTable(table.name)} ${action}`, { signal, settings: { alter_sync: "1" } });
-    const added = table.skipsUnknownFields ? [] : newFields(source, rows, table.columns.keys());
+  /**
+   * Adds and widens columns for these rows. Returns whether it changed anything.
+   * @throws `INVALID_CONFIG` if an inferred column is too narrow and cannot be changed.
+   */
+  async evolve(table: Table, source: TableDescription | undefined, samples: readonly Sample[], signal: AbortSignal) {
+    const { log, target } = this.context;
+    const rows = samples.map(named);
+    const isOwned = this.owned.get(table.name) === true;
+
+    const added = isOwned && !table.skipsUnknownFields ? newFields(source, rows, table.columns.keys()) : [];
     for (const name of added) {
       const definition = this.defineColumn(name, source, rows, true);
-      await alter(`ADD COLUMN IF NOT EXISTS ${definition}`);
+      await this.alter(table, `ADD COLUMN IF NOT EXISTS ${definition}`, signal);
       log.info(`added the column ${definition} to ${target}; it is NULL in existing rows`);
     }
+    this.warnOfShortNames(source, samples, (column) => added.includes(column));
+
     let isChanged = added.length > 0;
     for (const column of table.columns.values()) {
       const described = describedColumn(source, column.name);
-      const type = described ? outgrown(column, described) : await this.widened(table, column, source, rows, signal);
-      // A key of another type would sort differently.
-      if (!type || (await loadEngine(client, table.name, [], signal)).sortingKey.includes(column.name)) continue;
-      const definition = columnDefinition({ name: column.name, type, nullable: column.nullable }, !described);
-      await alter(`MODIFY COLUMN ${definition}`);
-      log.warn(`changed a column of ${target} to ${definition}, because a value did not fit`);
+      const inference = inferenceOf(column, described, stringRuleOf(this.context, source));
+      if (inference && (await this.widenInferred(table, column, inference, rows, signal))) isChanged = true;
+
+      const type = isOwned && described && outgrown(column, described);
+      if (!type || (await this.isInSortingKey(table, column, signal))) continue;
+      await this.modify(table, columnDefinition({ name: column.name, type, nullable: column.nullable }), signal);
       isChanged = true;
     }
     return isChanged;
+  }
+
+  private async alter(table: Table, action: string, signal: AbortSignal): Promise<void> {
+    const settings = { alter_sync: "1", mutations_sync: "1" };
+    await this.context.client.rows(`ALTER TABLE ${quoteTable(table.name)} ${action}`, { signal, settings });
+  }
+
+  private async modify(table: Table, definition: string, signal: AbortSignal): Promise<void> {
+    const { log, target } = this.context;
+    await this.alter(table, `MODIFY COLUMN ${definition}`, signal);
+    log.warn(`changed a column of ${target} to ${definition}, because a value did not fit`);
+  }
+
+  /** A key of another type would sort differently. */
+  private async isInSortingKey(table: Table, { name }: Column, signal: AbortSignal): Promise<boolean> {
+    return (await loadEngine(this.context.client, table.name, [], signal)).sortingKey.includes(name);
+  }
+
+  private warnOfShortNames(
+    source: TableDescription | undefined,
+    rows: readonly Sample[],
+    isCreated: (column: string) => boolean,
+  ): void {
+    const fields = new Set([...fieldsOf(source), ...rows.flatMap((row) => [...row.fields.keys()])]);
+    const long = [...fields].filter((field) => Buffer.byteLength(field) > MAX_NAME_BYTES);
+    const shortened = long.map(columnName).filter(isCreated);
+    if (shortened.length === 0) return;
+
+    const { log, target } = this.context;
+    log.warn(
+      `shortened ${shortened.length} of the column names of ${target} to ${MAX_NAME_BYTES} bytes, such as ${JSON.stringify(shortened[0])}`,
+    );
   }
 
   private definition(source: TableDescription | undefined, rows: readonly Sample[]): string | undefined {
@@ -108,7 +166,7 @@ export class TableSchema {
     const hasEvents = routeInput?.changes === true || rows.some(({ event }) => event);
     const isVersioned = hasEvents && this.appliesChanges;
     // A log of changes has many rows per key.
-    const plainKey = hasEvents ? [] : (source?.primaryKey ?? []);
+    const plainKey = hasEvents ? [] : (source?.primaryKey ?? []).map(columnName);
     const key = isVersioned ? this.changeKey(source, rows) : plainKey;
     const names = newFields(source, rows, []);
     // Without rows, the fields that a partial description lacks would never get their columns.
@@ -181,7 +239,7 @@ export class TableSchema {
       );
     }
     if (described) return columnDefinition({ ...described, name, nullable: nullable ?? described.nullable });
-    const type = infer(new InferredType(source?.untyped === true), valuesOf(rows, name));
+    const type = this.infer(new InferredType(stringRuleOf(this.context, source)), valuesOf(rows, name));
     return columnDefinition({ name, type, nullable: nullable ?? true }, true);
   }
 
@@ -199,32 +257,52 @@ export class TableSchema {
     return described.length === key.size && described.every((name) => key.has(name)) ? described : [...key.keys()];
   }
 
-  /** Returns a type for an inferred column that holds its stored values and those of the rows, if it needs one. */
-  private async widened(
+  /** Widens an inferred column so that it holds its stored values and those of the rows. Returns whether that was necessary. */
+  private async widenInferred(
     table: Table,
     column: Column,
-    source: TableDescription | undefined,
+    inference: Inference,
     rows: readonly Sample[],
     signal: AbortSignal,
-  ): Promise<ColumnType | undefined> {
-    const type = inferredType(column);
-    // In a one-time load, another value in a boolean column is more likely a mistake than a new schema.
-    if (!type || (type.kind === "boolean" && !this.appliesChanges)) return undefined;
-    const untyped = source?.untyped === true;
-    const typeWith = (values: readonly JsonValue[]): ColumnType => infer(InferredType.of(type, untyped), values);
-    const values = valuesOf(rows, column.name).filter(
-      (value) => !valueFitsInferred(type, untyped, value) && canWiden(type, typeWith([value])),
-    );
-    if (values.length === 0) return undefined;
+  ): Promise<boolean> {
+    const { type, rule } = inference;
+    const { name, nullable } = column;
+    const values = valuesOf(rows, name);
+    if (!values.some((value) => isMisfit(column, inference, value))) return false;
+    if (await this.isInSortingKey(table, column, signal)) throw this.cannotWiden(column, inference);
+
     if (type.kind === "integer" || type.kind === "decimal") {
-      const extremes = ["min", "max"].map((name) => `toString(ifNull(${name}(${quoteName(column.name)}), 0))`);
+      const extremes = ["min", "max"].map((extreme) => `toString(ifNull(${extreme}(${quoteName(name)}), 0))`);
       const query = `SELECT [${extremes.join()}] AS _mqb_range FROM ${quoteTable(table.name)}`;
       const [stored] = await this.context.client.objects<{ _mqb_range: string[] }>(query, { signal });
       values.push(...stored!._mqb_range.map((text) => new JsonNumber(text)));
     }
-    const wider = typeWith(values);
-    return canWiden(type, wider) ? wider : undefined;
+    const wider = this.infer(InferredType.of(type, rule), values);
+    try {
+      await this.modify(table, columnDefinition({ name, type: wider, nullable }, true), signal);
+    } catch (error) {
+      throw isAlterForbidden(error) ? this.cannotWiden(column, inference, error) : error;
+    }
+
+    const respelled = respellStored(quoteName(name), type, wider);
+    if (respelled) await this.alter(table, `UPDATE ${quoteName(name)} = ${respelled} WHERE 1`, signal);
+    return true;
   }
+
+  private cannotWiden({ name, type }: Column, { rule }: Inference, cause?: unknown): MqbError {
+    const reason = `a value does not fit the inferred type ${type} of the column "${name}", which cannot be widened because it is part of a key`;
+    const asText = rule === "cells" ? `, or copy into a new table with ?csv.text=${name} on the CSV source` : "";
+    const hint = `create the table yourself with a wider type, such as String${asText}`;
+    return errors.INVALID_CONFIG({ target: this.context.target, reason }, { hint, cause });
+  }
+
+  private infer(inferred: InferredType, values: readonly JsonValue[]): ColumnType {
+    return inferStorable(inferred, values, this.context.client.server.wideDates === 1);
+  }
+}
+
+function named({ fields, event }: Sample): Sample {
+  return { fields: withColumnNames(fields), event };
 }
 
 /** Returns the described and sampled fields that need a column. A row with an unusable field adds none, and is rejected. */
@@ -254,28 +332,20 @@ export function layoutOf(source: TableDescription | undefined): TableDescription
   return layout.columns.every(isKept) ? layout : undefined;
 }
 
+function fieldsOf(source: TableDescription | undefined): readonly string[] {
+  return source?.fields ?? source?.columns.map(({ name }) => name) ?? [];
+}
+
 function describedFields(source: TableDescription | undefined): string[] {
-  return (source?.fields ?? source?.columns.map(({ name }) => name) ?? []).map((name) => name || UNNAMED_COLUMN);
+  return fieldsOf(source).map(columnName);
 }
 
 function isUsable(name: string): boolean {
-  return !UNUSABLE_NAME.test(name) && Buffer.byteLength(name) <= MAX_NAME_BYTES;
+  return !UNUSABLE_NAME.test(name) && columnName(name) === name;
 }
 
 function valuesOf(rows: readonly Sample[], name: string): JsonValue[] {
   return rows.map(({ fields }) => fields.get(name) ?? null);
-}
-
-function infer(sample: InferredType, values: readonly JsonValue[]): ColumnType {
-  for (const value of values) sample.addValue(value);
-  return sample.type;
-}
-
-/** Whether ClickHouse converts stored values from one inferred type to the other without changing them. */
-function canWiden(from: ColumnType, to: ColumnType): boolean {
-  // It trims a fraction, so the version 1.10 would no longer be the same string.
-  if (to.kind === "string") return from.kind !== "decimal" || from.scale === 0;
-  return to.kind === "decimal" || (to.kind === "json" && from.kind !== "date");
 }
 
 /** Returns the described type if a migration of the source has widened it. */

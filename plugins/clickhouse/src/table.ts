@@ -1,9 +1,9 @@
 import type { JsonObject } from "@mqb/json";
 import { errors, type MqbError } from "@mqb/sdk";
-import { type ColumnType, conventionHint, INFERRED_TYPES } from "@mqb/sdk/tables";
+import { conventionHint } from "@mqb/sdk/tables";
 import { describeTable } from "./catalog.ts";
 import type { Client } from "./client.ts";
-import { type DescribedColumn, hasMark, neutralType } from "./column-types.ts";
+import type { DescribedColumn } from "./column-types.ts";
 import { parseType } from "./types.ts";
 import { compileValidator, type Validator } from "./validate.ts";
 
@@ -44,14 +44,6 @@ export async function loadTable(client: Client, name: string, signal: AbortSigna
       });
   }
   return { name, columns, timezone, skipsUnknownFields: isEnabled("input_format_skip_unknown_fields") };
-}
-
-/** Returns the type that a column was inferred to have, if a later value can require a wider one. */
-export function inferredType(column: Column): ColumnType | undefined {
-  if (!hasMark(column, "inferred")) return undefined;
-  const type = neutralType(column.type);
-  const { BOOLEAN, DATE, INTEGER } = INFERRED_TYPES;
-  return type.kind === "decimal" ? type : [BOOLEAN, DATE, INTEGER].find(({ kind }) => kind === type.kind);
 }
 
 /** Returns a field of the row that would be lost because the table has no column for it. */

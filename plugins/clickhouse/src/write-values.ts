@@ -10,12 +10,16 @@ import {
   readBoolean,
   readBytes,
   readJson,
+  type StringRule,
   type TableDescription,
+  toInferredValue,
   valueFitsInferred,
 } from "@mqb/sdk/tables";
+import { columnName } from "./column-names.ts";
 import { hasBinaryLeaves, hasMark, leafType } from "./column-types.ts";
+import { type Inference, inferenceOf } from "./inferred-columns.ts";
 import { stringOf } from "./row.ts";
-import { type Column, inferredType, misfit, type Table } from "./table.ts";
+import { type Column, misfit, type Table } from "./table.ts";
 import {
   type Converter,
   compileLeaves,
@@ -28,39 +32,36 @@ import {
 } from "./types.ts";
 import { isRounded, ROUNDINGS } from "./validate.ts";
 
-/** The column for a field without a name, such as the index that pandas writes. */
-export const UNNAMED_COLUMN = "_unnamed";
-
 const NUMERIC = /^(?:U?Int\d|Decimal|B?Float)/;
 const BIT_STRING = /^bit(?: varying)?(?:\(\d+\))?$/;
 const HAS_OFFSET = /[T ].*[Z+-]/;
 
 export function describedColumn(source: TableDescription | undefined, name: string): ColumnDescription | undefined {
-  return source?.columns.find((column) => (column.name || UNNAMED_COLUMN) === name);
+  return source?.columns.find((column) => column.name === name || columnName(column.name) === name);
 }
 
 /**
  * Returns a function that converts the rows of one input table. It returns its argument if nothing changes, and throws
  * `MQB_REJECTED` for a value that has no counterpart in its column.
- * @param isOwned The route may widen the inferred columns, so a value of another type is not left to the server to convert.
+ * @param rule Set if the route may widen inferred columns. A value of another type is then not left to the server to convert.
  */
 export function rowConverter(
   source: TableDescription | undefined,
   table: Table,
-  isOwned: boolean,
+  rule: StringRule | undefined,
   target: string,
 ): (row: JsonObject, metadata?: Metadata) => JsonObject {
   const untyped = source?.untyped === true;
   const converters = [...table.columns.values()].flatMap((column) => {
     const described = describedColumn(source, column.name);
-    const inferred = isOwned && !described ? inferredType(column) : undefined;
-    const convert = columnConverter(column, described, untyped && !described, table.timezone);
-    if (!convert && !inferred) return [];
+    const inference = rule && inferenceOf(column, described, rule);
+    const convert = inference
+      ? inferredConverter(inference)
+      : columnConverter(column, described, untyped && !described, table.timezone);
+    if (!convert) return [];
     const convertValue: Converter = (value) => {
       try {
-        if (inferred && !valueFitsInferred(inferred, untyped, value))
-          throw new InvalidValue("the type was inferred from earlier rows");
-        return convert ? convert(value) : value;
+        return convert(value);
       } catch (error) {
         throw error instanceof InvalidValue ? misfit(column, error.message, target) : error;
       }
@@ -75,6 +76,17 @@ export function rowConverter(
       if (converted !== value) (result ??= new Map(row)).set(name, converted);
     }
     return result ?? row;
+  };
+}
+
+function inferredConverter({ type, rule }: Inference): Converter {
+  return (value) => {
+    if (!valueFitsInferred(type, rule, value)) throw new InvalidValue("the type was inferred from earlier rows");
+
+    // The server also reads a quoted number, and an unchanged row need not be encoded again.
+    const converted = toInferredValue(type, value);
+    const written = value instanceof JsonNumber ? value.text : value;
+    return converted instanceof JsonNumber && converted.text === written ? value : converted;
   };
 }
 
@@ -108,7 +120,8 @@ function columnConverter(
   const isFlag = /^(?:Bool|U?Int8)$/.test(type.name);
   return (value) => {
     if (value === "") return null;
-    return isFlag && /^(?:t|true|f|false)$/.test(value as string) ? readBoolean(value) : convert(value);
+    const isBoolean = isFlag && typeof value === "string" && /^(?:t|true|f|false)$/i.test(value);
+    return isBoolean ? readBoolean(value.toLowerCase()) : convert(value);
   };
 }
 

@@ -1,11 +1,11 @@
 import { writeFile } from "node:fs/promises";
 import { createBridge, createRegistry } from "@mqb/core";
-import { batchOf, endOfInput, type InputCapabilities, Message, systemClock } from "@mqb/sdk";
+import { batchOf, describeError, endOfInput, type InputCapabilities, Message, systemClock } from "@mqb/sdk";
 import type { ColumnType, TableDescription } from "@mqb/sdk/tables";
 import { fakeContext, fakePlugin, recordingLogger, TempDir } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
-import { createTable, dropAfterTest, sql, testBridge, URL_MAIN as url } from "./servers.ts";
+import { createTable, dropAfterTest, openOutput, sql, testBridge, URL_MAIN as url } from "./servers.ts";
 
 /** The input's type and value, and the resulting type and value. */
 const COLUMNS: [ColumnType, string, string, string][] = [
@@ -90,24 +90,30 @@ it("creates one table from the rows of a cursor, even if a flush overtakes them"
 const structure = (table: string) =>
   sql(`SELECT concat(name, ' ', type) FROM system.columns WHERE table = '${table}' ORDER BY position FORMAT TSVRaw`);
 
-async function load(table: string, format: "csv" | "raw", lines: readonly string[]) {
+async function load(
+  table: string,
+  format: "csv" | "raw",
+  lines: readonly string[],
+  options: { input?: object; output?: object } = {},
+) {
   await using dir = await TempDir.create();
   await writeFile(dir.file("in"), `${lines.join("\n")}\n`);
-  const { accounting } = await testBridge().drain({
-    input: { file: { path: dir.file("in"), format } },
-    output: { clickhouse: { url, table, auto_create_table: true } },
+  const { drain, log } = testBridge();
+  const { accounting, error } = await drain({
+    input: { file: { path: dir.file("in"), format, ...options.input } },
+    output: { clickhouse: { url, table, auto_create_table: true, ...options.output } },
     batch_size: 2,
   });
-  return accounting;
+  return { ...accounting, error, warnings: log.at("warn") };
 }
 
-it("creates a table from CSV, and widens it for later rows", async () => {
+it("creates a table from CSV", async () => {
   const table = dropAfterTest();
   const lines = [
     ",zip,price,day,at,ok,note",
     "1,10115,9223372036854775807,2031-04-05,2031-04-05 06:07:08.5,true,",
     "2,,,,,,x",
-    "3,01067,0.125,soon,2031-04-05T06:07:08Z,false,007",
+    "3,01067,0.125,soon,2031-04-05T06:07:08,false,007",
   ];
   expect(await load(table, "csv", lines)).toMatchObject({ delivered: 3 });
   expect(await structure(table)).toEqual([
@@ -121,12 +127,12 @@ it("creates a table from CSV, and widens it for later rows", async () => {
   ]);
   expect(await sql(`SELECT * FROM ${table} ORDER BY _unnamed`)).toEqual([
     "1\t10115\t9223372036854775807\t2031-04-05\t2031-04-05 06:07:08.500000\ttrue\t",
-    "2\t\\N\t\\N\t\\N\t\\N\t\\N\tx",
+    "2\t\t\\N\t\t\\N\t\\N\tx",
     "3\t01067\t0.125\tsoon\t2031-04-05 06:07:08.000000\tfalse\t007",
   ]);
 });
 
-it("creates a table from JSON Lines, adds columns, and does not alter it in a later run", async () => {
+it("creates a table from JSON Lines, and adds no columns in a later run", async () => {
   const table = dropAfterTest();
   const lines = [
     '{"id":1,"v":1.10,"doc":{"a":[1]}}',
@@ -135,13 +141,76 @@ it("creates a table from JSON Lines, adds columns, and does not alter it in a la
     '{"id":4,"v":"1.1.0"}',
     '{"id":5,"other":1,"a\\u0000":1}',
   ];
-  expect(await load(table, "raw", lines)).toMatchObject({ delivered: 3, dropped: 2 });
-  expect(await load(table, "raw", ['{"id":6,"late":1}', '{"id":6.5}'])).toMatchObject({ dropped: 2 });
+  expect(await load(table, "raw", lines)).toMatchObject({ delivered: 4, dropped: 1 });
+  expect(await load(table, "raw", ['{"id":6,"late":1}', '{"id":6.5}'])).toMatchObject({ delivered: 1, dropped: 1 });
   expect(await sql(`SELECT * FROM ${table} ORDER BY id`)).toEqual([
-    '1\t1.1\t{"a":[1]}\t\\N',
+    '1\t1.10\t{"a":[1]}\t\\N',
     '2\t\\N\t"1"\t\\N',
     "3\t\\N\t\\N\ttrue",
+    "4\t1.1.0\t\\N\t\\N",
+    "6.5\t\\N\t\\N\t\\N",
   ]);
+});
+
+it.each([
+  ["TRUE", "maybe", "String", "true"],
+  ["5", "0.25", "Decimal(15, 2)", "5"],
+  ["5", "007", "String", "5"],
+  ["9007199254740993", "0.5", "Decimal(38, 1)", "9007199254740993"],
+  ["999999999999999", "0.5", "Float64", "999999999999999"],
+  [".097", "0.30000000000000004", "Float64", "0.097"],
+  ["2.5e-05", "0.1234567890123456789", "Decimal(38, 19)", "0.000025"],
+  ["1.25", "n/a", "String", "1.25"],
+  ["5.8733053128353465e-21", "9007199254740993", "String", "5.8733053128353465e-21"],
+  ["1000-04-05", "soon", "String", "1000-04-05"],
+  ["06:07:08", "noon", "String", "06:07:08"],
+  ["2031-04-05T08:10+02:00", "2031-04-05 06:07:08", "String", "2031-04-05T06:10:00Z"],
+  ["2031-04-05T06:07:08.05", "2031-04-05T06:07:08Z", "String", "2031-04-05T06:07:08.05"],
+])("widens a column with %s for %s in a later run", async (first, late, type, stored) => {
+  const table = dropAfterTest();
+  await load(table, "csv", ["id,v", `1,${first}`, "2,"]);
+
+  const { warnings } = await load(table, "csv", ["id,v", `3,${late}`]);
+  expect(warnings).toEqual([expect.stringContaining(`\`v\` Nullable(${type})`)]);
+  expect(await sql(`SELECT v FROM ${table} ORDER BY id`)).toEqual([stored, "\\N", late]);
+});
+
+it("adds and widens the columns of a live input", async () => {
+  const table = dropAfterTest();
+  const send = await openOutput({ table, auto_create_table: true });
+  await send('{"id":1,"at":"2031-04-05T06:07:08Z","n":1}');
+  await send('{"id":2,"at":{"a":1},"n":[2],"added":true}');
+
+  expect(await sql(`SELECT * FROM ${table} ORDER BY id`)).toEqual([
+    '1\t"2031-04-05T06:07:08Z"\t1\t\\N',
+    '2\t{"a":1}\t[2]\ttrue',
+  ]);
+});
+
+it("widens inferred columns when it replaces the rows, and for csv.text", async () => {
+  const table = dropAfterTest();
+  await load(table, "csv", ["a,b", "1,1"]);
+  await load(table, "csv", ["a,b", "1.5,2"], { input: { csv: { text: "b" } }, output: { load_mode: "replace" } });
+
+  expect(await structure(table)).toEqual(["a Nullable(Decimal(15, 1))", "b Nullable(String)"]);
+  expect(await sql(`SELECT * FROM ${table}`)).toEqual(["1.5\t2"]);
+});
+
+it.each(["ORDER BY id", "PARTITION BY id ORDER BY tuple()"])("stops at a misfit in %s", async (key) => {
+  const table = await createTable("id Int64 COMMENT 'mqb:inferred'", `MergeTree ${key}`);
+  const { error, dropped } = await load(table, "csv", ["id", "A7"]);
+
+  expect(dropped).toBe(0);
+  expect(describeError(error)).toContain('the column "id", which cannot be widened');
+});
+
+it("shortens long headers with one warning, and finds their columns again", async () => {
+  const table = dropAfterTest();
+  const header = ["a", "b"].map((end) => "Wie häufig? ".repeat(30) + end).join();
+
+  expect((await load(table, "csv", [header, "1,x"])).warnings).toEqual([expect.stringContaining("shortened 2")]);
+  await load(table, "csv", [header, "2.5,y"]);
+  expect(await sql(`SELECT * FROM ${table} ORDER BY 1`)).toEqual(["1\tx", "2.5\ty"]);
 });
 
 it("reads CSV cells by the types of an existing table", async () => {

@@ -29,7 +29,7 @@ it.each<[Pick<ColumnDescription, "type" | "native">, string, string, string | Re
   const source = { columns: [{ name: "v", nullable: false, ...described }], primaryKey: [] };
   let result: string;
   try {
-    result = writeRow(rowConverter(source, table, false, "t")(parseRowObject(`{"v":${json}}`)!)).toString("latin1");
+    result = writeRow(rowConverter(source, table, undefined, "t")(parseRowObject(`{"v":${json}}`)!)).toString("latin1");
   } catch (error) {
     result = describeError(error);
   }

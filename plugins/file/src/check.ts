@@ -1,4 +1,4 @@
-import { checkPartitions, checkRecordsAt, rollingFields } from "@mqb/dataset";
+import { checkInferTypes, checkPartitions, checkRecordsAt, rollingFields } from "@mqb/dataset";
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
 import { type CheckContext, type Diagnostic, isTemplate, type Side } from "@mqb/sdk";
 import { checkDestination, literalsOf } from "@mqb/sdk/unstable";
@@ -35,6 +35,7 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   else if (config.csv != null && !config.infer_format)
     add(NO_EFFECT, "csv", `the csv block has no effect with format: ${config.format}`, "set format: csv");
   checkSides(config, context.side, add);
+  diagnostics.push(...checkInferTypes(config, context.side));
   if (config.format === "json_array") checkJsonArray(config, context.side, add);
   if (context.side === "input") diagnostics.push(...checkRecordsAt(config));
   if (config.infer_format && context.side === "input") checkInferred(config, add);

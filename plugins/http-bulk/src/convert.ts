@@ -121,7 +121,7 @@ export class Converter {
       hasDocumentIds: this.isBson || product?.name === "elasticsearch",
     };
     this.plain = this.isBson ? undefined : PlainReader.open(api);
-    this.cells = product?.infersTypes ? new Cells(product) : undefined;
+    this.cells = product?.infersTypes ? new Cells(product, context) : undefined;
     this.tables = new InputTables(context);
     this.primaryKeys = new PrimaryKeys(context);
     this.identity = new Identity(context, this.primaryKeys);
@@ -135,7 +135,7 @@ export class Converter {
   async convert(received: MessageBatch, signal: AbortSignal): Promise<(Write | Error)[]> {
     if (this.api.product) await this.tables.load(received);
     const table = this.cells && received.length > 0 ? this.tables.of(received.metadata(0)) : undefined;
-    const typed = table?.untyped ? this.cells!.convert(received, table) : undefined;
+    const typed = table?.untyped ? await this.cells!.convert(received, table) : undefined;
     const batch = typed?.batch ?? received;
     const writes: (Write | Error)[] = [];
     for (let i = 0; i < batch.length; i++) {
@@ -265,7 +265,9 @@ export class Converter {
     if (wrapper.after && !change.isObject) throw this.rejected("it is not a JSON object");
     const { routing, row: content } = this.identity.routingOf(change);
     const fields = this.identity.document(content, this.validId(current.id, rule, row), rule);
-    if (table || event || this.isBson) this.mappings?.note(current.index, fields, change, this.isBson);
+    const cells = table?.untyped ? this.cells?.types : undefined;
+    if (table || event || this.isBson)
+      this.mappings?.note(current.index, fields, change, { isBson: this.isBson, cells });
     const { index, id } = locate(current);
     const write: Write = {
       kind,

@@ -1,9 +1,9 @@
 import { isJsonArray, isJsonObject, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
 import type { HttpClient, HttpResponse } from "@mqb/net/http-client";
-import { type ConnectorContext, describeError } from "@mqb/sdk";
-import type { ColumnType, TableDescription } from "@mqb/sdk/tables";
+import { type ConnectorContext, describeError, errors } from "@mqb/sdk";
+import { type CellTypes, type ColumnType, InferredType, type TableDescription } from "@mqb/sdk/tables";
 import { type Api, MAX_INDEXES } from "./api.ts";
-import type { Change } from "./change.ts";
+import type { At, Change } from "./change.ts";
 import { at, tryParse } from "./json.ts";
 
 interface Mapping {
@@ -20,11 +20,26 @@ interface Index {
   readonly seen: Map<string, boolean>;
   readonly described: Map<string, Mapping>;
   readonly inferred: Map<string, Mapping>;
+  /** The numbers of the new fields that have neither a description nor the type of a CSV column. */
+  readonly numbers: Map<string, InferredType>;
+  /** The paths that are known to keep a fraction, or whose type the source declares. */
+  readonly checked: Set<string>;
+  /** For each other path, the first record with a fraction. */
+  readonly fractions: Map<string, { readonly record: string; readonly isCell: boolean }>;
+}
+
+/** What the source of a document tells about its undescribed fields. */
+interface Origin {
+  /** The source has a type for dates, so its other strings are text. */
+  readonly isBson: boolean;
+  /** Set for a CSV row with `infer_types`. */
+  readonly cells: CellTypes | undefined;
 }
 
 /** Twice the server's default limit. */
 const MAX_FIELDS = 2000;
 const METADATA_FIELD = /^_(?:id|index|source|routing|version|seq_no|primary_term|ignored|field_names|doc_count)$/;
+const INTEGER_TYPE = /^(?:long|integer|short|byte|unsigned_long)$/;
 const LONG: Mapping = { type: "long" };
 /** With `ignore_malformed`, a document keeps `NaN` or `infinity` without indexing it. */
 const DOUBLE: Mapping = { type: "double", ignore_malformed: true };
@@ -49,11 +64,19 @@ export class Mappings {
     this.context = context;
   }
 
-  /** @param isBson The document's source has a type for dates, so its other strings are text. */
-  note(name: string, document: JsonObject, { table, key }: Pick<Change, "table" | "key">, isBson: boolean): void {
+  note(name: string, document: JsonObject, change: Change, origin: Origin): void {
+    const { table, key } = change;
     let index = this.indexes.get(name);
     if (!index) {
-      index = { tables: new WeakSet(), seen: new Map(), described: new Map(), inferred: new Map() };
+      index = {
+        tables: new WeakSet(),
+        seen: new Map(),
+        described: new Map(),
+        inferred: new Map(),
+        numbers: new Map(),
+        checked: new Set(),
+        fractions: new Map(),
+      };
       this.indexes.set(name, index);
     }
     if (table && !index.tables.has(table)) {
@@ -62,17 +85,30 @@ export class Mappings {
         const mapping = mappingOf(column.type);
         if (!mapping || index.seen.has(column.name)) continue;
         index.seen.set(column.name, false);
+        index.checked.add(column.name);
         index.described.set(column.name, mapping);
       }
     }
-    for (const [field, value] of document) if (!key?.has(field)) infer(index, field, value, isBson);
-    if (index.described.size + index.inferred.size > 0) this.pending.add(name);
+
+    for (const [field, value] of document) {
+      if (key?.has(field)) continue;
+      if (origin.cells) noteColumn(index, field, origin.cells);
+      noteValue(index, field, value, change.at, origin);
+    }
+    if (index.described.size + index.inferred.size + index.numbers.size + index.fractions.size > 0)
+      this.pending.add(name);
   }
 
+  /** @throws `INVALID_CONFIG` if the index would truncate a fraction. */
   async flush(signal: AbortSignal): Promise<void> {
     for (const name of this.pending) {
-      const { described, inferred } = this.indexes.get(name)!;
+      const index = this.indexes.get(name)!;
+      const { described, inferred, numbers } = index;
+      for (const [path, { type, fitsDouble }] of numbers) inferred.set(path, numberMapping(type, fitsDouble));
+      numbers.clear();
+
       const existing = await this.load(name, signal);
+      this.checkFractions(index, existing ?? []);
       // Separate requests, so that a document with an invalid field name cannot prevent the mapping of the columns.
       for (const fields of [described, inferred]) {
         const properties = existing && unmapped(fields, existing);
@@ -82,6 +118,23 @@ export class Mappings {
       this.pending.delete(name);
     }
     if (this.indexes.size > MAX_INDEXES) this.indexes.clear();
+  }
+
+  /** The server indexes 10.4 as 10 in an integer field. A mapping that sets `coerce` has chosen that, or a rejection. */
+  private checkFractions({ fractions, checked, inferred }: Index, existing: readonly JsonValue[]): void {
+    for (const [path, { record, isCell }] of fractions) {
+      fractions.delete(path);
+      const fields = existing.flatMap((mappings) => fieldMapping(mappings, path) ?? []);
+      const truncates = fields.some((field) => INTEGER_TYPE.test(`${field.get("type")}`) && !field.has("coerce"));
+
+      if (truncates || (fields.length === 0 && inferred.get(path) === LONG)) {
+        const reason = `the field "${path}" of ${record} has a fraction, which its integer mapping would truncate`;
+        const asText = isCell ? `, or into a new index with ?csv.text=${path} on the CSV source` : "";
+        const hint = `copy into an index that maps it as double${asText}; "coerce": true in its mapping allows the truncation`;
+        throw errors.INVALID_CONFIG({ target: this.context.target, reason }, { hint });
+      }
+      checked.add(path);
+    }
   }
 
   /** Returns the mappings of the indexes behind a name. A missing index is created first, so that its template applies. */
@@ -143,22 +196,61 @@ function mappingOf(type: ColumnType): Mapping | undefined {
   }
 }
 
-/** A number without a declared type may have a fraction in the next document, unless a double cannot hold it. */
-function infer(index: Index, path: string, value: JsonValue, isBson: boolean): void {
+/** A mapping cannot be widened, so integers leave room for a later fraction, unless a double cannot hold them. */
+function numberMapping(type: ColumnType, fitsDouble: boolean): Mapping {
+  return type.kind === "integer" && !fitsDouble ? LONG : DOUBLE;
+}
+
+function noteColumn({ seen, inferred }: Index, field: string, cells: CellTypes): void {
+  const type = cells.typeOf(field);
+  if (!type || seen.has(field) || seen.size >= MAX_FIELDS) return;
+
+  const isNumber = type.kind === "integer" || type.kind === "decimal";
+  const mapping = isNumber ? numberMapping(type, cells.fitsDouble(field)) : mappingOf(type);
+  if (!mapping) return;
+  seen.set(field, false);
+  inferred.set(field, mapping);
+}
+
+function noteValue(index: Index, path: string, value: JsonValue, message: At, origin: Origin): void {
   if (value === null) return;
   if (isJsonArray(value)) {
-    for (const item of value) infer(index, path, item, isBson);
+    for (const item of value) noteValue(index, path, item, message, origin);
     return;
   }
-  const { seen, inferred } = index;
+
+  const { seen, inferred, numbers } = index;
   const isNew = !seen.has(path) && seen.size < MAX_FIELDS;
   if (isNew) seen.set(path, isJsonObject(value));
-  if (isJsonObject(value)) {
-    if (seen.get(path)) for (const [name, member] of value) infer(index, `${path}.${name}`, member, isBson);
-  } else if (value instanceof JsonNumber && (isNew || inferred.get(path) === DOUBLE)) {
-    const isLarge = /^-?\d{16,19}$/.test(value.text) && !Number.isSafeInteger(value.toNumber());
-    inferred.set(path, isLarge && BigInt.asIntN(64, BigInt(value.text)) === BigInt(value.text) ? LONG : DOUBLE);
-  } else if (isBson && isNew && typeof value === "string" && DATE_LIKE.test(value)) inferred.set(path, TEXT);
+
+  if (isJsonObject(value) && seen.get(path)) {
+    for (const [name, member] of value) noteValue(index, `${path}.${name}`, member, message, origin);
+  } else if (value instanceof JsonNumber) {
+    if (isNew) numbers.set(path, new InferredType("text"));
+    numbers.get(path)?.addValue(value);
+    if (hasFraction(value)) noteFraction(index, path, message, origin);
+  } else if (origin.isBson && isNew && typeof value === "string" && DATE_LIKE.test(value)) {
+    inferred.set(path, TEXT);
+  }
+}
+
+/** The double of a long number has lost its fraction, so only the text shows it. */
+function hasFraction(number: JsonNumber): boolean {
+  return /\.0*[1-9]\d*$/.test(number.text) || !Number.isInteger(number.toNumber());
+}
+
+function noteFraction({ seen, checked, fractions }: Index, path: string, [batch, index]: At, { cells }: Origin): void {
+  if (!seen.has(path) || checked.has(path) || fractions.has(path)) return;
+  fractions.set(path, { record: batch.locate?.(index) ?? `message ${batch.id(index)}`, isCell: cells !== undefined });
+}
+
+function fieldMapping(mappings: JsonValue, path: string): JsonObject | undefined {
+  let node: JsonValue | undefined = mappings;
+  for (const name of path.split(".")) {
+    const properties = at(node, "/properties");
+    node = isJsonObject(properties) ? properties.get(name) : undefined;
+  }
+  return isJsonObject(node) ? node : undefined;
 }
 
 /** Returns the `properties` of the fields that every index leaves to the server's defaults. */

@@ -53,7 +53,7 @@ const idField = (fallback: string) =>
 
 const inferTypes = (more = "") =>
   field(z.boolean(), false, {
-    description: `Index the CSV columns that hold only numbers or only booleans as such${more}. \`mqb copy\` sets it.`,
+    description: `Index CSV cells with the inferred types of their columns${more}. \`mqb copy\` sets it.`,
     ...OUTPUT,
   });
 

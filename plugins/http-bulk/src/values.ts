@@ -81,11 +81,7 @@ export class RowConverter {
 
   private readonly number: Convert = (value) => {
     const number = value instanceof JsonNumber ? value : toNumber(value);
-    if (this.keepsDigits) return number;
-    const integer = /^-?\d{1,19}$/.test(number.text) ? BigInt(number.text) : undefined;
-    if (integer !== undefined && BigInt.asIntN(64, integer) === integer) return number;
-    const double = number.toNumber();
-    return Number.isFinite(double) && JsonNumber.of(double).equals(number) ? number : number.text;
+    return this.keepsDigits || isMachineNumber(number) ? number : number.text;
   };
 
   private readonly fromBson: Convert = (value) => {
@@ -105,6 +101,14 @@ export class RowConverter {
     if (/^\$number(?:Int|Long|Double|Decimal)$/.test(tag)) return lenient(this.number)(inner);
     return tag === "$oid" || tag === "$uuid" || tag === "$symbol" ? inner : undefined;
   }
+}
+
+/** Whether a 64-bit integer or a double keeps the number. */
+export function isMachineNumber(number: JsonNumber): boolean {
+  const integer = /^-?\d{1,19}$/.test(number.text) ? BigInt(number.text) : undefined;
+  if (integer !== undefined && BigInt.asIntN(64, integer) === integer) return true;
+  const double = number.toNumber();
+  return Number.isFinite(double) && JsonNumber.of(double).equals(number);
 }
 
 function lenient(convert: Convert): Convert {

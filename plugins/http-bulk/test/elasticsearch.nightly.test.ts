@@ -7,6 +7,8 @@ import { CHANGES, change, input, output, probe, readAll, SWAP } from "./support.
 const ELASTICSEARCH = process.env["MQB_TEST_ELASTICSEARCH_URL"] ?? "http://127.0.0.1:29210";
 const OPENSEARCH = process.env["MQB_TEST_OPENSEARCH_URL"] ?? "http://127.0.0.1:29200";
 
+const FROM_CSV = { describeInput: async () => [{ columns: [], primaryKey: [], untyped: true }] };
+
 interface Hit {
   readonly _id: string;
   readonly _routing?: string;
@@ -56,6 +58,29 @@ describe.each([
     expect((await ids()).size).toBe(10_500);
     expect([...(await ids("id:>10498"))]).toEqual(['{"_id":"10499","id":10499}']);
     expect((await ids('{"term":{"id":-1}}')).size).toBe(0);
+  });
+
+  it("maps CSV columns by their inferred types, and stops at a cell that does not fit", async () => {
+    const { index, documents } = freshIndex(url);
+    const send = await output("elasticsearch", { url, index, infer_types: true }, FROM_CSV);
+    const first = { id: "1", n: "10", big: "9007199254740993", ok: "TRUE", at: "2024-01-02 03:04", note: "2024-01-02" };
+    expect(await send(first, { id: "2", note: "soon" })).toEqual(["accepted", "accepted"]);
+    expect(await send({ id: "3", n: "10.4" })).toEqual(["accepted"]);
+    for (const misfit of [{ n: "many" }, { big: "0.5" }, { at: "soon" }])
+      expect(await send({ id: "4", ...misfit })).toEqual(["config"]);
+
+    const ids = async (query: string) => (await search(url, index, `q=${query}`)).map((hit) => hit._id);
+    expect(await ids("n:>10.2")).toEqual(["3"]);
+    expect(await ids("big:9007199254740992")).toEqual([]);
+    expect(await ids("ok:true AND at:[2024-01-02T03:04:00Z TO 2024-01-02T03:04:00Z]")).toEqual(["1"]);
+    expect(await documents()).toHaveLength(3);
+  });
+
+  it("lets an existing integer mapping truncate a fraction only with coerce", async () => {
+    const index = await createIndex(url, { properties: { a: { type: "long" }, b: { type: "long", coerce: true } } });
+    const send = await output("elasticsearch", { url, index, infer_types: true }, FROM_CSV);
+    expect(await send({ id: "1", a: "1.0", b: "1.5" })).toEqual(["accepted"]);
+    expect(await send({ id: "2", a: "1.5" })).toEqual(["config"]);
   });
 
   it("keeps the omitted columns of rows that swap their keys, also when that is redelivered", async () => {

@@ -1,7 +1,9 @@
 import { isJsonArray, isJsonObject, JsonNumber, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import {
+  type CellTypes,
   type ColumnType,
   compileConverter,
+  INFERRED_TYPES,
   InvalidValue,
   readBoolean,
   readBytes,
@@ -14,6 +16,7 @@ import {
   type TableDescription,
   toRfc3339,
   type ValueConverter,
+  valueFitsInferred,
 } from "@mqb/sdk/tables";
 import { BSON } from "mongodb";
 import type { Config } from "./config.ts";
@@ -21,6 +24,8 @@ import { ConversionError, type Fields, toBson, toFields } from "./to-bson.ts";
 
 const DAY_MS = 86_400_000n;
 const NANOS_PER_MS = 1_000_000n;
+const { DOUBLE, INTEGER } = INFERRED_TYPES;
+const DECIMAL: ColumnType = { kind: "decimal" };
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 /** The name of the field that holds the exact value of a rounded one. */
@@ -31,16 +36,18 @@ interface Column {
   readonly convert: ValueConverter<unknown>;
 }
 
-/** Converts the rows of one source table. Described columns get their BSON types, and other fields are Extended JSON. */
+/** Converts the rows of one source table. Described and inferred columns get their BSON types, and other fields are Extended JSON. */
 export class ColumnConverter {
   private readonly columns = new Map<string, Column>();
+  private readonly cells: CellTypes | undefined;
   private readonly policy: Config["inexact_values"];
   /** Set during a conversion: why its result differs from the source's value. */
   private rounding: string | undefined;
 
-  constructor(table: TableDescription | undefined, config: Config) {
+  constructor(table: TableDescription | undefined, config: Config, cells?: CellTypes) {
     this.policy = config.inexact_values;
     if (!table || !config.typed_values) return;
+    if (table.untyped) this.cells = cells;
     for (const { name, type } of table.columns)
       this.columns.set(name, { type, convert: compileConverter(type, (scalar) => this.compile(scalar)) });
   }
@@ -49,7 +56,7 @@ export class ColumnConverter {
   toDocument(row: JsonObject): Fields {
     const exact: Fields = new Map();
     const fields = toFields(row, "document", (value, name) => {
-      const column = this.columns.get(name);
+      const column = this.columnOf(name, value);
       if (!column) return toBson(value);
       const converted = this.convert(column, value, this.policy === "fail");
       if (this.rounding === undefined || this.policy !== "keep") return converted;
@@ -64,10 +71,18 @@ export class ColumnConverter {
 
   /** Converts a part of an `_id`. It is never rounded, because two keys could become equal. */
   toKey(name: string, value: JsonValue): unknown {
-    const column = this.columns.get(name);
+    const column = this.columnOf(name, value);
     if (!column) return toBson(value);
     const converted = this.convert(column, value, false);
     return this.rounding === undefined ? converted : exactValue(column.type, value);
+  }
+
+  private columnOf(name: string, value: JsonValue): Column | undefined {
+    const described = this.columns.get(name);
+    if (described || !this.cells) return described;
+
+    const type = storedType(this.cells, name, value);
+    return type && { type, convert: this.compile(type) };
   }
 
   private convert(column: Column, value: JsonValue, isStrict: boolean): unknown {
@@ -151,6 +166,17 @@ export class ColumnConverter {
       throw new ConversionError("no BSON type holds this number");
     }
   }
+}
+
+/** Returns the type in which a converted CSV cell is stored, or `undefined` if it is stored like any JSON value. */
+function storedType(cells: CellTypes, name: string, value: JsonValue): ColumnType | undefined {
+  const type = cells.typeOf(name);
+  if (type?.kind === "date" || type?.kind === "timestamp")
+    return value !== null && valueFitsInferred(type, "cells", value) ? type : undefined;
+  if (!type || !(value instanceof JsonNumber)) return undefined;
+
+  if (type.kind === "integer" && valueFitsInferred(INTEGER, "cells", value)) return undefined;
+  return cells.fitsDouble(name) && valueFitsInferred(DOUBLE, "cells", value) ? DOUBLE : DECIMAL;
 }
 
 /** A string, or an array of strings, that is the same for every reader of the source. */

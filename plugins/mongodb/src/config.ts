@@ -149,7 +149,7 @@ const options = z.strictObject({
   infer_types: field(z.boolean(), false, {
     ...OUTPUT,
     description:
-      "With `format: raw`, store the CSV columns that hold only numbers or only booleans as such, and a column `a.b` as the field `b` of `a`. `mqb copy` sets it.",
+      "With `format: raw`, store CSV cells with the inferred types of their columns, and a column `a.b` as the field `b` of `a`. `mqb copy` sets it.",
   }),
   typed_values: field(z.boolean(), true, {
     ...OUTPUT,

@@ -9,7 +9,7 @@ import {
   Template,
 } from "@mqb/sdk";
 import {
-  CellTypes,
+  type CellTypes,
   CHANGE_METADATA,
   type ChangeEvent,
   parseRowObject,
@@ -19,6 +19,7 @@ import {
   TOMBSTONE_REMEDY,
   withoutRowKey,
 } from "@mqb/sdk/tables";
+import { cellTypesOf, warnOfMisfit } from "@mqb/sdk/unstable";
 import { BSON, type MongoClient } from "mongodb";
 import { ColumnConverter } from "./columns.ts";
 import { type Config, collectionOf, type Format, formatOf, upsertsRows } from "./config.ts";
@@ -26,8 +27,6 @@ import { parsePayload, uuidOf, wrap } from "./convert.ts";
 import { nest } from "./nest.ts";
 import { ConversionError, type Fields, toBson } from "./to-bson.ts";
 import { collectionProblem, destinationProblem } from "./url.ts";
-
-const DECIMAL128_DIGITS = 34;
 
 type Context = ConnectorContext<Config, MongoClient>;
 
@@ -89,7 +88,7 @@ export class WriteBuilder {
     const { config, clock } = context;
     this.context = context;
     this.format = formatOf(config, context);
-    this.cells = config.infer_types ? new CellTypes(DECIMAL128_DIGITS) : undefined;
+    this.cells = config.infer_types ? cellTypesOf(context) : undefined;
     this.undescribed = new ColumnConverter(undefined, config);
     const name = collectionOf(config, context);
     this.destination = new Destination(name, context, hasTokens(name) ? destinationProblem : collectionProblem);
@@ -104,7 +103,7 @@ export class WriteBuilder {
 
   build(batch: MessageBatch, index: number, change: ChangeEvent | undefined, table?: TableDescription): Write {
     const message = batch.at(index);
-    const row = change || this.format === "raw" || this.idField ? this.rowOf(message, table) : undefined;
+    const row = change || this.format === "raw" || this.idField ? this.rowOf(batch, index, table) : undefined;
     const event = change && row ? withoutRowKey(change, table, row) : change;
     const columns = this.converterOf(table);
     // The rows of a table without a key can only be appended.
@@ -129,10 +128,14 @@ export class WriteBuilder {
     return { type: "replace", collection, document, isEnvelope: !raw, merges: config.merge, owner };
   }
 
-  private rowOf(message: Message, table: TableDescription | undefined): JsonObject | undefined {
-    const json = parsePayload(message.payload);
+  private rowOf(batch: MessageBatch, index: number, table: TableDescription | undefined): JsonObject | undefined {
+    const json = parsePayload(batch.payload(index));
     if (!isJsonObject(json)) return undefined;
-    return table?.untyped && this.cells ? this.cells.convert(json, table.columns) : json;
+    if (!table?.untyped || !this.cells) return json;
+
+    return this.cells.convert(json, table.columns, (field, type, cell) =>
+      warnOfMisfit(this.context, { batch, index, field, type, cell }),
+    );
   }
 
   private nested(document: Fields, table: TableDescription | undefined): Fields {
@@ -253,7 +256,8 @@ export class WriteBuilder {
   private converterOf(table: TableDescription | undefined): ColumnConverter {
     if (!table || this.format !== "raw") return this.undescribed;
     let converter = this.converters.get(table);
-    if (!converter) this.converters.set(table, (converter = new ColumnConverter(table, this.context.config)));
+    if (!converter)
+      this.converters.set(table, (converter = new ColumnConverter(table, this.context.config, this.cells)));
     return converter;
   }
 }

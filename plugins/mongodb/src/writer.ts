@@ -26,7 +26,6 @@ import {
   earlierRowsWarning,
   findsEarlierRows,
   InputTables,
-  parseRowObject,
 } from "@mqb/sdk/tables";
 import { BSON, type Collection, type Db, type Document, type MongoClient } from "mongodb";
 import { type Operation, provisionCollection, writeOrdered, writeUnordered } from "./collection.ts";
@@ -92,9 +91,8 @@ export class CollectionWriter implements Writer<Entry> {
   async beforeBatch(batch: MessageBatch): Promise<void> {
     const { config } = this.context;
     if (config.id_field || formatOf(config, this.context) === "raw") await this.tables.load(batch);
-    const { cells } = this.builder;
-    for (let index = 0; cells && index < batch.length && this.tables.of(batch.metadata(index))?.untyped; index++)
-      cells.observe(parseRowObject(batch.payload(index)) ?? new Map());
+    const isCsv = batch.length > 0 && this.tables.of(batch.metadata(0))?.untyped;
+    if (isCsv) await this.builder.cells?.prepare(this.context, batch);
   }
 
   toRecord(batch: MessageBatch, index: number): Entry {

@@ -1,4 +1,5 @@
 import {
+  checkInferTypes,
   checkPartitions,
   checkRecordsAt,
   configuredNaming,
@@ -42,6 +43,7 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   const location = parseLocation(config.url, ".");
   if (config.encryption) diagnostics.push(...checkEncryption(config.encryption, context));
   if (config.format === "csv") diagnostics.push(...checkCsv(config.csv ?? undefined, config.delimiter, context.side));
+  diagnostics.push(...checkInferTypes(config, context.side));
   if (!parseDelimiter(config.delimiter)) report("error", INVALID, "delimiter", "delimiter must have 1 to 16 bytes");
   if (/^[^/]*\/\/[^/]*@/.test(config.endpoint ?? ""))
     report("error", INVALID, "endpoint", "endpoint must not contain credentials");

@@ -1,4 +1,11 @@
-import { extensionConfig, FILE_OPTION_HINTS, parquetSchemaConfig, readFields, rollingFields } from "@mqb/dataset";
+import {
+  extensionConfig,
+  FILE_OPTION_HINTS,
+  inferTypesConfig,
+  parquetSchemaConfig,
+  readFields,
+  rollingFields,
+} from "@mqb/dataset";
 import { compressionConfig, csvConfig, delimiterConfig, encryptionConfig, formatConfig } from "@mqb/formats";
 import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
@@ -76,6 +83,7 @@ const options = z.strictObject({
     .boolean()
     .nullish()
     .meta(output("With `format: raw`, writes each JSON payload on one line. Default: true for the extension `jsonl`.")),
+  infer_types: inferTypesConfig,
   idempotency: z
     .boolean()
     .nullish()

@@ -1,4 +1,11 @@
-import { configuredNaming, hasPositions, openWriter, writeCapabilities, writeModeOf } from "@mqb/dataset";
+import {
+  configuredNaming,
+  hasPositions,
+  openWriter,
+  withInferredTypes,
+  writeCapabilities,
+  writeModeOf,
+} from "@mqb/dataset";
 import { formatOf, isEnvelope } from "@mqb/formats";
 import { once, type Sink } from "@mqb/sdk";
 import { openWith } from "@mqb/sdk/unstable";
@@ -35,7 +42,7 @@ export const sink: Sink<Config, Client> = {
             await connection.release();
           }
         };
-        return { ...writer, close: once(close) };
+        return withInferredTypes({ ...writer, close: once(close) }, options, context);
       },
       (late) => late.close(),
     ),

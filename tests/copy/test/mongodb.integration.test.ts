@@ -89,6 +89,27 @@ it("imports the numbers and booleans of a CSV file as such", async () => {
   ]);
 });
 
+it("keeps the types of CSV columns after a late misfit, and every digit", async () => {
+  const { succeed, write } = await setUp();
+  const long = "1234567890".repeat(4).replace(/0$/, "1");
+  const first = Array.from({ length: 10_000 }, (_, id) => `${id},5,2024-01-02,2024-01-02T04:04+01:00`);
+  const late = ["-1,n/a,soon,2024-01-02", "-2,5,,", "-3,5.5,,2024-01-02T03:04:00.000001Z", `-4,${long},,`];
+  write("people.csv", ["_id,qty,day,at", ...first, ...late].join("\n"));
+
+  const { stderr } = await succeed(`mqb copy people.csv ${PEOPLE}`);
+  expect(stderr).toMatch(/"qty" of record 10001.*csv\.text=qty/);
+  expect(await people.countDocuments({ qty: 5 })).toBe(10_001);
+
+  const at = new Date("2024-01-02T03:04:00Z");
+  expect(await people.find({ _id: { $lte: 0 } }, { sort: { _id: -1 } }).toArray()).toEqual([
+    { _id: 0, qty: 5, day: new Date("2024-01-02"), at },
+    { _id: -1, qty: "n/a", day: "soon", at: "2024-01-02" },
+    { _id: -2, qty: 5, day: null, at: null },
+    { _id: -3, qty: 5.5, day: null, at, at__exact: "2024-01-02T03:04:00.000001Z" },
+    { _id: -4, qty: expect.any(Decimal128), qty__exact: long, day: null, at: null },
+  ]);
+});
+
 it("nests dotted CSV headers, and merges them into stored subdocuments", async () => {
   const { succeed, write } = await setUp();
   write("people.csv", "_id,home.city,home.geo.lat,No. 1,a.b,a\n1,Rome,41.9,x,y,z\n");

@@ -53,6 +53,23 @@ it("gives CSV cells the types that their headers declare or their values have", 
   });
 });
 
+it.each(["many", "0.12345678901234567890"])("stops at the late cell %s in a column of integers", async (cell) => {
+  const url = serverUrl("MEILISEARCH");
+  const index = `${url}/indexes/${randomUUID()}`;
+  const headers = { authorization: `Bearer ${KEY}` };
+  onTestFinished(async () => void (await fetch(index, { method: "DELETE", headers })));
+  const shell = await prepare({ INDEX: index.replace("http", "meilisearch").replace("/indexes", "") }, []);
+  const rows = Array.from({ length: 10_000 }, (_, id) => `${id},5`);
+  writeFileSync(shell.dir.file("books.csv"), ["id,qty", ...rows, "10000,5.5", `10001,${cell}`].join("\n"));
+
+  const { code, stderr } = await shell.run('mqb copy books.csv "$INDEX?api_key=$KEY" --on-error drop');
+  expect(code).not.toBe(0);
+  expect(stderr).toMatch(/"qty" of record 10002.*csv\.text=qty/s);
+
+  await shell.succeed('mqb copy "books.csv?csv.text=qty" "$INDEX?api_key=$KEY"');
+  expect(await (await fetch(`${index}/documents/10001`, { headers })).json()).toEqual({ id: 10_001, qty: cell });
+});
+
 it("updates some fields of documents, and removes the others only on request", async () => {
   const url = serverUrl("MEILISEARCH");
   const name = randomUUID();

@@ -10,6 +10,7 @@ import { inferFields, MAX_FIELDS, readPrefix } from "./prefix.ts";
  */
 export class CellTypes {
   private readonly types = new Map<string, ColumnType>();
+  private readonly doubles = new Set<string>();
 
   /** Call it for each batch before `convert`. It infers the columns that are new, as in the first batch or the next file. */
   async prepare(context: Pick<OpenContext, "peekInput">, batch: MessageBatch): Promise<void> {
@@ -17,13 +18,20 @@ export class CellTypes {
     const fields = [0, batch.length - 1].flatMap((index) => [...(parseRowObject(batch.payload(index))?.keys() ?? [])]);
     if (fields.every((name) => this.types.has(name))) return;
 
-    for (const [name, { type }] of inferFields(await readPrefix(context, batch), "cells")) {
-      if (!this.types.has(name)) this.types.set(name, type);
+    for (const [name, { type, fitsDouble }] of inferFields(await readPrefix(context, batch), "cells")) {
+      if (this.types.has(name)) continue;
+      this.types.set(name, type);
+      if (fitsDouble) this.doubles.add(name);
     }
   }
 
   typeOf(field: string): ColumnType | undefined {
     return this.types.get(field);
+  }
+
+  /** Whether a double keeps all numbers that the column's type was inferred from. */
+  fitsDouble(field: string): boolean {
+    return this.doubles.has(field);
   }
 
   /**

@@ -93,6 +93,11 @@ export class InferredType {
     return this.current !== undefined;
   }
 
+  /** Whether the values are numbers that a double keeps, which is not true of every 64-bit integer. */
+  get fitsDouble(): boolean {
+    return this.current instanceof NumberRange && this.current.fitsDouble;
+  }
+
   /** Widens the type as far as the value requires. The range is its JSON text, including the quotes of a string. */
   add(kind: Kind, bytes: Buffer, start: number, end: number): void {
     const { current } = this;

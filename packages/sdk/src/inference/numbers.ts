@@ -117,8 +117,8 @@ export function fitsNumber(type: ColumnType, digits: Digits): boolean {
 /** Summarizes the numbers of one field. The result does not depend on their order. */
 export class NumberRange {
   integerDigits = 1;
+  fitsDouble = true;
   private scale = 0;
-  private fitsDouble = true;
   private hasLongInteger = false;
   private hasFraction = false;
   private hasCode = false;

@@ -1,0 +1,92 @@
+/** The option `infer_types` of the `file` and `object_store` outputs. */
+import { writeJson } from "@mqb/json";
+import {
+  batchOf,
+  type Diagnostic,
+  errors,
+  type MessageBatch,
+  type OpenContext,
+  type Publisher,
+  type Side,
+  wrapPublisher,
+} from "@mqb/sdk";
+import { parseRowObject } from "@mqb/sdk/tables";
+import { cellTypesOf, warnOfMisfit } from "@mqb/sdk/unstable";
+import * as z from "zod";
+
+const JSON_FORMATS = ["raw", "payload", "json_array"];
+
+export const inferTypesConfig = z.boolean().nullish().meta({
+  "x-mqb-side": "output",
+  description:
+    "Sink of JSON Lines or a JSON array: write the cells of a CSV source with the inferred types of their columns, instead of as strings.",
+  default: false,
+});
+
+interface InferOptions {
+  readonly format: string;
+  readonly infer_types?: boolean | null | undefined;
+}
+
+export function checkInferTypes({ format, infer_types: isSet }: InferOptions, side: Side): Diagnostic[] {
+  if (!isSet) return [];
+  const invalid = (message: string, hint: string): Diagnostic[] => [
+    { level: "error", code: "MQB_INVALID_CONFIG", path: ["infer_types"], message, hint },
+  ];
+
+  if (side === "input")
+    return invalid(
+      "infer_types is an option of the target",
+      "set it on a JSON target; tables and Parquet need no option",
+    );
+  if (JSON_FORMATS.includes(format)) return [];
+
+  const hint = format === "parquet" ? "remove it; Parquet always has types" : "set format: raw or json_array";
+  return invalid(`infer_types does not apply to format: ${format}`, hint);
+}
+
+/** Converts the cells of each batch before `inner` writes it. `send` fails with a `config` error unless the input is CSV. */
+export function withInferredTypes(inner: Publisher, options: InferOptions, context: OpenContext): Publisher {
+  if (!options.infer_types) return inner;
+
+  // Calls can overlap, and none may overtake a batch that still waits for its types.
+  let converting: Promise<unknown> = Promise.resolve();
+  return wrapPublisher(inner, {
+    async send(batch, signal) {
+      const converted = converting.then(() => convertBatch(batch, context));
+      converting = converted.catch(() => {});
+      return inner.send(await converted, signal);
+    },
+    async flush() {
+      await converting;
+      await inner.flush?.();
+    },
+    // The announced batch is not the one that is written.
+    unsafePrepareSend() {},
+  });
+}
+
+async function convertBatch(batch: MessageBatch, context: OpenContext): Promise<MessageBatch> {
+  const [table] = await context.describeInput();
+  if (!table?.untyped)
+    throw errors.INVALID_CONFIG(
+      { target: "infer_types", reason: "the source is not CSV, or a handler or step replaces its rows" },
+      { hint: "remove it; the middleware transform converts the fields of other messages" },
+    );
+
+  const types = cellTypesOf(context);
+  await types.prepare(context, batch);
+
+  const messages = Array.from(batch, (message, index) => {
+    const row = parseRowObject(message.payload);
+    if (!row) return message;
+    const typed = types.convert(row, table.columns, (field, type, cell) =>
+      warnOfMisfit(context, { batch, index, field, type, cell }),
+    );
+    return message.with({ payload: writeJson(typed) });
+  });
+
+  const converted = batchOf(messages);
+  if (batch.locate) converted.locate = batch.locate.bind(batch);
+  return converted;
+}
