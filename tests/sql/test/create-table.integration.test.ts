@@ -5,6 +5,8 @@ import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { copy, createDatabase, openSink, uri } from "./databases.ts";
 
+const CREATES = { columns: "detect", auto_create_table: true };
+
 function change(table: string, operation: ChangeEvent["operation"], row: Record<string, unknown>): Message {
   const metadata = new Map<string, string>();
   writeChangeEvent(metadata, { operation, table, key: "id" in row ? JSON.stringify({ id: row["id"] }) : undefined });
@@ -30,7 +32,7 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     ).toEqual(["9|99999|1|NULL|NULL|0|x", "10|01234|123456789012345678901|1.25|2031-04-05|1|"]);
   });
 
-  it("widens an inferred column for a later value", async () => {
+  it("infers from the rows after the first batch", async () => {
     const database = await loadCsv(
       "id,code,amount,day\n1,7,5,2031-04-05\n2,007,1.125,2031-02-30\n3,8,12345678901234567890.125,soon\n",
       { batch_size: 1 },
@@ -90,12 +92,77 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     expect(await database.query("SELECT _unnamed, name FROM t ORDER BY name")).toEqual(["0|a", "x|b"]);
   });
 
-  it("widens a decimal column to text only if its values keep their digits", async () => {
-    const sink = await openSink(await createDatabase(server), { columns: "auto", auto_create_table: true });
-    await sink.send('{"version":1.10}', '{"version":1.2}');
-    expect(await sink.send('{"version":"1.2.3"}')).toEqual([
-      server === "postgres" ? "ok" : expect.stringMatching(/^permanent: column version .*inferred/),
-    ]);
+  it("compares ordinary floats as numbers", async () => {
+    const database = await loadCsv("a,b,ok\n9.5,9.5,TRUE\n.097,2.5e-05,False\n35.25,35.25,True\n", {});
+    expect(await database.query("SELECT count(*) FROM t WHERE a > 9 AND b > 9 AND ok")).toEqual(["2"]);
+  });
+
+  it("shortens long names, and finds their columns again", async () => {
+    const [first, second] = ["tea?", "coffee?"].map((end) => `${"How often do you drink ".repeat(4)}${end}`);
+    const database = await createDatabase(server);
+    const sink = await openSink(database, CREATES);
+    expect(await sink.send(`{"${first}":1,"${second}":2}`)).toEqual(["ok"]);
+    expect(sink.warnings()).toEqual(server === "sqlite" ? [] : [expect.stringContaining("shortened 2 of")]);
+
+    const restarted = await openSink(database, CREATES);
+    expect(await restarted.send(`{"${second}":"never","${first}":3}`)).toEqual(["ok"]);
+    expect(await database.query("SELECT * FROM t ORDER BY 1")).toEqual(["1|2", "3|never"]);
+  });
+
+  it("widens after a restart, and never narrows what another process has widened", async () => {
+    const database = await createDatabase(server);
+    const first = await openSink(database, CREATES);
+    await first.send('{"id":1,"n":0,"at":"2031-04-05T06:07:08Z"}');
+
+    const second = await openSink(database, CREATES);
+    expect(await second.send('{"id":2,"n":"007","at":"2031-04-05T06:07:09Z"}')).toEqual(["ok"]);
+    expect(second.warnings()).toEqual([expect.stringContaining("changed the column n ")]);
+    expect(await first.send('{"id":3,"n":10.4}')).toEqual(["ok"]);
+    expect(await database.query("SELECT n FROM t ORDER BY id")).toEqual(["0", "007", "10.4"]);
+  });
+
+  it("does not widen a table that has replaced its own", async () => {
+    const database = await createDatabase(server);
+    await (await openSink(database, CREATES)).send('{"n":0}');
+    await database.query("DROP TABLE t");
+    await database.query("CREATE TABLE t (n bigint)");
+    expect(await (await openSink(database, CREATES)).send('{"n":"007"}')).toEqual([expect.stringMatching(/^permanent/)]);
+  });
+
+  it("lets several routes create their tables at once", async () => {
+    const database = await createDatabase(server);
+    const sinks = await Promise.all(["a", "b", "c", "d"].map((table) => openSink(database, { ...CREATES, table })));
+    expect((await Promise.all(sinks.map((sink) => sink.send('{"n":1}')))).flat()).toEqual(sinks.map(() => "ok"));
+    expect(await database.query("SELECT count(*) FROM mqb_tables")).toEqual(["4"]);
+  });
+
+  it("keeps the large integers of a concurrent batch when a fraction arrives", async () => {
+    const database = await createDatabase(server);
+    const sink = await openSink(database, CREATES);
+    await sink.send('{"id":1,"n":1}');
+    await Promise.all([sink.send('{"id":2,"n":0.30000000000000004}'), sink.send('{"id":3,"n":9007199254740993}')]);
+    expect(await database.query("SELECT n FROM t WHERE id = 3")).toEqual([expect.stringMatching(/^9007199254740993/)]);
+  });
+
+  it("widens scalars to JSON for an object", async () => {
+    const database = await createDatabase(server);
+    const sink = await openSink(database, CREATES);
+    await sink.send('{"id":1,"ok":true,"day":"2031-04-05","n":1.5}', '{"id":2}');
+    expect(await sink.send('{"id":3,"ok":[],"day":{},"n":[]}')).toEqual(["ok"]);
+    expect(await database.query("SELECT concat(ok, day, n) FROM t WHERE id = 1")).toEqual(['true"2031-04-05"1.5']);
+    expect(await database.query("SELECT id FROM t WHERE day IS NULL")).toEqual(["2"]);
+  });
+
+  it("widens an integer key, and stops at a key whose stored spelling would differ", async () => {
+    const database = await createDatabase(server);
+    const sink = await openSink(database, { ...CREATES, key: "id" });
+    await sink.send('{"id":7,"n":1}');
+    expect(await sink.send('{"id":"007","n":2}', '{"id":7,"n":3}')).toEqual(["ok", "ok"]);
+    expect(await database.query("SELECT * FROM t ORDER BY n")).toEqual(["007|2", "7|3"]);
+
+    const times = await openSink(database, { ...CREATES, table: "times", key: "at" });
+    await times.send('{"at":"2031-04-05T06:07:08Z"}');
+    expect(await times.send('{"at":"soon"}')).toEqual([expect.stringMatching(/^config: .*key column at/)]);
   });
 
   it.skipIf(server === "postgres")("names fields that differ only in case", async () => {
@@ -105,15 +172,13 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     ]);
   });
 
-  it("adds a column for a later field, and rejects a value that cannot be widened", async () => {
+  it("adds a column for a later field, and widens a boolean to text", async () => {
     const database = await createDatabase(server);
     const sink = await openSink(database, { columns: "auto", auto_create_table: true });
     expect(await sink.send('{"id":1,"ok":true,"doc":{"a":1}}')).toEqual(["ok"]);
-    expect(await sink.send('{"id":2,"doc":"1","late":"007"}', '{"id":3,"ok":"yes"}')).toEqual([
-      "ok",
-      expect.stringMatching(/^permanent: column ok .*inferred/),
-    ]);
-    expect(await database.query("SELECT id, doc, late FROM t WHERE id > 1")).toEqual(['2|"1"|007']);
+    expect(await sink.send('{"id":2,"ok":false,"doc":"1","late":"007"}', '{"id":3,"ok":"yes"}')).toEqual(["ok", "ok"]);
+    expect(await database.query("SELECT id, doc, late FROM t WHERE id = 2")).toEqual(['2|"1"|007']);
+    expect(await database.query("SELECT ok FROM t ORDER BY id")).toEqual(["true", "false", "yes"]);
   });
 
   it("does not recreate a table that was dropped", async () => {
