@@ -2908,6 +2908,9 @@ importers:
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.2
+      hyparquet:
+        specifier: 'catalog:'
+        version: 1.33.0
       ioredis:
         specifier: 'catalog:'
         version: 6.2.0

@@ -20,6 +20,7 @@ import { type Access, execute } from "./client/session.ts";
 import { neutralType, sqliteType } from "./column-types.ts";
 import { affinityOf } from "./convert.ts";
 import { dialect } from "./dialect/dialect.ts";
+import { prepareConversion, SPELLINGS } from "./sink/convert-column.ts";
 import { prepareInsert } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
@@ -121,7 +122,7 @@ function changeType(session: Access, table: string, column: string, type: string
   );
   if (primaryKey.length > 0) definitions.push(`PRIMARY KEY (${primaryKey.map(quoteIdentifier).join(", ")})`);
   const values = columns.map((item) =>
-    item.name === column && from ? converted(quoteIdentifier(column), from, type) : quoteIdentifier(item.name),
+    item.name === column && from ? prepareConversion(session, table, column, from, type) : quoteIdentifier(item.name),
   );
   const dependents = session
     .prepare("SELECT sql FROM sqlite_schema WHERE tbl_name = ? AND type <> 'table' AND sql IS NOT NULL")
@@ -129,25 +130,12 @@ function changeType(session: Access, table: string, column: string, type: string
   for (const sql of [
     `CREATE TABLE mqb_rebuilt (${definitions.join(", ")}${traitsOf(session, name)!.isMarked ? MARK_COMMENT : ""})`,
     `INSERT INTO mqb_rebuilt SELECT ${values.join(", ")} FROM ${table}`,
+    `DROP TABLE IF EXISTS ${SPELLINGS}`,
     `DROP TABLE ${table}`,
     `ALTER TABLE mqb_rebuilt RENAME TO ${quoteIdentifier(name.table)}`,
     ...dependents.flat(),
   ])
     session.prepare(sql).run();
-}
-
-/** As text, SQLite would write a boolean as 1 or 0, and round a double to 15 digits. */
-function converted(column: string, from: ColumnType, type: string): string {
-  if (!type.endsWith("TEXT")) return column;
-  if (from.kind === "boolean") return `CASE ${column} WHEN 1 THEN 'true' WHEN 0 THEN 'false' ELSE ${column} END`;
-  if (from.kind === "date" || from.kind === "time" || from.kind === "timestamp")
-    return type === "JSON_TEXT" ? `iif(${column} IS NULL, NULL, json_quote(${column}))` : column;
-
-  const printed = (digits: number): string => `printf('%!.${digits}g', ${column})`;
-  const shortest = [15, 16].map(
-    (digits) => `WHEN CAST(${printed(digits)} AS REAL) = ${column} THEN ${printed(digits)}`,
-  );
-  return `CASE WHEN typeof(${column}) <> 'real' THEN ${column} ${shortest.join(" ")} ELSE ${printed(17)} END`;
 }
 
 function describeTable(session: Access, table: TableName): TableInfo | undefined {

@@ -126,7 +126,9 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     await (await openSink(database, CREATES)).send('{"n":0}');
     await database.query("DROP TABLE t");
     await database.query("CREATE TABLE t (n bigint)");
-    expect(await (await openSink(database, CREATES)).send('{"n":"007"}')).toEqual([expect.stringMatching(/^permanent/)]);
+    expect(await (await openSink(database, CREATES)).send('{"n":"007"}')).toEqual([
+      expect.stringMatching(/^permanent/),
+    ]);
   });
 
   it("lets several routes create their tables at once", async () => {

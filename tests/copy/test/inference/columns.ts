@@ -11,7 +11,8 @@ interface Family {
   cell(random: Random): string;
 }
 
-const day = (random: Random): string => `20${integer(random, 10, 39)}-0${integer(random, 1, 9)}-1${integer(random, 0, 9)}`;
+const day = (random: Random): string =>
+  `20${integer(random, 10, 39)}-0${integer(random, 1, 9)}-1${integer(random, 0, 9)}`;
 const time = (random: Random): string => `1${integer(random, 0, 9)}:${integer(random, 10, 59)}`;
 const seconds = (random: Random): string => pick(random, ["", ":00", ":07", ":07.25"]);
 

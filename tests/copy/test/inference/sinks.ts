@@ -70,7 +70,10 @@ function table(name: string, connect: (dir: string) => Database, catalog: string
       );
 
       const lines = await database.run(`SELECT ${values.join()} FROM ${target}`);
-      return { types, rows: lines.map((line) => Object.fromEntries(line.split(",").map((text, i) => [names[i], text]))) };
+      return {
+        types,
+        rows: lines.map((line) => Object.fromEntries(line.split(",").map((text, i) => [names[i], text]))),
+      };
     };
     return { uri: `${database.url}?table=${target}`, read };
   };
@@ -93,7 +96,9 @@ function fromDocuments(documents: readonly Record<string, unknown>[]): Stored {
   for (const document of documents.toSorted((a, b) => Number(textOf(a["id"])) - Number(textOf(b["id"])))) {
     for (const [name, value] of Object.entries(document)) if (value !== null) types[name] ??= classOfValue(value);
   }
-  const rows = documents.map((row) => Object.fromEntries(Object.entries(row).map(([name, value]) => [name, textOf(value)])));
+  const rows = documents.map((row) =>
+    Object.fromEntries(Object.entries(row).map(([name, value]) => [name, textOf(value)])),
+  );
   return { types, rows };
 }
 
@@ -143,7 +148,12 @@ export const SINKS: readonly Sink[] = [
     "SELECT name, type FROM pragma_table_info('@')",
     "iif(typeof(@) = 'integer', CAST(@ AS TEXT), @)",
   ),
-  table("ClickHouse", () => clickhouse, "SELECT name, type FROM system.columns WHERE table = '@'", "ifNull(toString(@), '')"),
+  table(
+    "ClickHouse",
+    () => clickhouse,
+    "SELECT name, type FROM system.columns WHERE table = '@'",
+    "ifNull(toString(@), '')",
+  ),
   {
     name: "a Parquet file",
     open(dir) {
@@ -155,8 +165,17 @@ export const SINKS: readonly Sink[] = [
     name: "a Parquet folder",
     open(dir) {
       const path = join(dir, uniqueName());
-      const names = () => readdirSync(path, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".parquet"));
-      return { uri: `${path}/?format=parquet`, read: () => readParquet(names().sort().map((name) => join(path, name))) };
+      const names = () =>
+        readdirSync(path, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".parquet"));
+      return {
+        uri: `${path}/?format=parquet`,
+        read: () =>
+          readParquet(
+            names()
+              .sort()
+              .map((name) => join(path, name)),
+          ),
+      };
     },
   },
   {
@@ -179,7 +198,10 @@ export const SINKS: readonly Sink[] = [
     open(dir) {
       const path = join(dir, `${uniqueName()}.jsonl`);
       const lines = () => readFileSync(path, "utf8").trimEnd().split("\n");
-      return { uri: `${path}?infer_types=true`, read: async () => fromDocuments(lines().map((line) => parseExactly(line))) };
+      return {
+        uri: `${path}?infer_types=true`,
+        read: async () => fromDocuments(lines().map((line) => parseExactly(line))),
+      };
     },
   },
   {
