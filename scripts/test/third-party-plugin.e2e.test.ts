@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { root } from "../workspace.mjs";
+import { duckdbDriverSuite } from "./duckdb-driver-suite.ts";
 import { ThirdPartyApp } from "./third-party-app.ts";
 
 const plugin = fileURLToPath(new URL("./fixtures/mqb-plugin-example", import.meta.url));
@@ -150,6 +151,9 @@ describe("a third-party plugin outside the workspace", () => {
     expect(output).toMatch(/the plugin mqb-plugin-absent is not installed/);
   });
 });
+
+// It shares this file's tarballs, because packing takes longer than its tests.
+describe("the DuckDB driver of the examples", () => duckdbDriverSuite(() => app.folder));
 
 describe("an optional package", () => {
   let user: ThirdPartyApp;

@@ -1,3 +1,4 @@
+import type { DuckDBResult } from "@duckdb/node-api";
 import type { DriverColumn, DriverConnection, DriverSettings, TextRow } from "@mqb/sql";
 import { neutralType } from "./types.ts";
 
@@ -12,6 +13,7 @@ const COLUMNS = `
 const KEYS = `
   SELECT constraint_type = 'PRIMARY KEY' AS "isPrimary", constraint_column_names AS names
   FROM duckdb_constraints() WHERE ${OF_TABLE} AND constraint_type IN ('PRIMARY KEY', 'UNIQUE')`;
+const CHECKS = `SELECT expression FROM duckdb_constraints() WHERE ${OF_TABLE} AND constraint_type = 'CHECK'`;
 const REFERENCES = `SELECT 1 FROM duckdb_constraints() WHERE ${IN_SCHEMA} AND lower(referenced_table) = lower($2)`;
 
 export async function connect({ path, readOnly }: DriverSettings): Promise<DriverConnection> {
@@ -19,7 +21,6 @@ export async function connect({ path, readOnly }: DriverSettings): Promise<Drive
 
   // A process must open a file only once, so its connections share a cached instance.
   const instance = await DuckDBInstance.fromCache(path, {
-    access_mode: readOnly ? "READ_ONLY" : "READ_WRITE",
     // Otherwise a query could read any file, including those that the host protects.
     enable_external_access: "false",
   });
@@ -38,13 +39,17 @@ export async function connect({ path, readOnly }: DriverSettings): Promise<Drive
     },
 
     async *query(sql, values) {
-      const result = await connection.stream(sql, [...values]);
+      // The access mode belongs to the instance, which a running route may share.
+      if (readOnly) await connection.run("BEGIN TRANSACTION READ ONLY");
+      let result: DuckDBResult | undefined;
       try {
+        result = await connection.stream(sql, [...values]);
         for await (const rows of result.yieldRows()) {
           yield rows.map((row) => row.map((value) => (value === null ? null : String(value))));
         }
       } finally {
-        result.closeSync();
+        result?.closeSync();
+        if (readOnly) await connection.run("ROLLBACK");
       }
     },
 
@@ -59,11 +64,13 @@ export async function connect({ path, readOnly }: DriverSettings): Promise<Drive
       if (columns.length === 0) return undefined;
 
       const keys = await select<{ isPrimary: boolean; names: string[] }>(KEYS, ...name);
+      const checks = await select<{ expression: string }>(CHECKS, ...name);
       const references = await select(REFERENCES, ...name);
       return {
         columns: columns.map((column) => ({ ...column, neutral: neutralType(column.type) })),
         primaryKey: keys.find(({ isPrimary }) => isPrimary)?.names ?? [],
         uniqueKeys: keys.filter(({ isPrimary }) => !isPrimary).map(({ names }) => names),
+        checks: checks.map(({ expression }) => expression),
         isReferenced: references.length > 0,
       };
     },

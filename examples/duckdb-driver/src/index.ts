@@ -9,7 +9,7 @@ const ERROR_CODES = new Map<string | undefined, ErrorCode>([
   ["Conversion", "REJECTED"],
   ["Parser", "INVALID_CONFIG"],
   ["Binder", "INVALID_CONFIG"],
-  ["Catalog", "INVALID_CONFIG"],
+  ["Catalog", "NOT_FOUND"],
   ["Permission", "INVALID_CONFIG"],
   ["TransactionContext", "THROTTLED"],
 ]);

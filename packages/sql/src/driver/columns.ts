@@ -12,7 +12,7 @@ import type { Session } from "./session.ts";
 /** The endpoint passes a driver only the columns that it has described, so each of them has this type. */
 export type Column = ColumnInfo & DriverColumn;
 
-export interface Table extends TableInfo, Pick<DriverTable, "isReferenced"> {
+export interface Table extends TableInfo, Pick<DriverTable, "checks" | "isReferenced"> {
   readonly columns: readonly Column[];
 }
 

@@ -1,14 +1,15 @@
-import { describeError, kindOf } from "@mqb/sdk";
+import { describeError } from "@mqb/sdk";
 import type { Dialect, SchemaDialect, SqlConnection, SqlDatabase } from "../contract.ts";
 import { requiringTable } from "../database.ts";
 import { errors, notImplemented } from "../errors.ts";
+import { OWNER_MARK } from "../sink/schema/ddl.ts";
 import { followColumns } from "../source/follow-columns.ts";
 import type { TableName } from "../table-name.ts";
 import { describe as describeTable } from "./columns.ts";
 import { prepareInsert } from "./insert.ts";
 import { startLoad } from "./load.ts";
 import { preparePages, prepareScan } from "./read.ts";
-import type { Session } from "./session.ts";
+import { isTransient, type Session } from "./session.ts";
 
 /** Implements the endpoint's internal contract with the few members of a `DriverDefinition`. */
 export function databaseOn(session: Session, dialect: Dialect): SqlDatabase {
@@ -22,7 +23,9 @@ export function databaseOn(session: Session, dialect: Dialect): SqlDatabase {
     describe,
     async traits(table) {
       const info = await describe(table);
-      return info && { isMarked: false, columns: info.columns.map(({ name }) => name) };
+      if (!info) return undefined;
+      const isMarked = info.checks.some((check) => check.includes(OWNER_MARK));
+      return { isMarked, columns: info.columns.map(({ name }) => name) };
     },
     exists: async (table) => (await describe(table)) !== undefined,
     schemaVersions: (tables) => Promise.all(tables.map(versionOf)),
@@ -78,7 +81,7 @@ function schemaDialect(session: Session): SchemaDialect {
   const { definition, quote, target } = session;
   const dialect: SchemaDialect = {
     quote,
-    ownerMark: {},
+    ownerMark: { element: `, CHECK ('${OWNER_MARK}' IS NOT NULL)` },
     maxColumns: session.maxParameters,
     columnType: (type, native) => native ?? definition.columnType(type),
     async changeType(table, column, type) {
@@ -86,7 +89,7 @@ function schemaDialect(session: Session): SchemaDialect {
       try {
         await session.execute(definition.changeType?.(table, quote(column), type) ?? standard);
       } catch (cause) {
-        if (["connection", "retryable"].includes(kindOf(cause, "retryable"))) throw cause;
+        if (isTransient(cause)) throw cause;
         // Some databases cannot change a key, and another attempt would fail too.
         const reason = `the column ${column} cannot be widened to ${type}: ${describeError(cause)}`;
         throw errors.DEFINITION(

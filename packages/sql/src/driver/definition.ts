@@ -52,7 +52,7 @@ export interface DriverSettings {
   readonly username: string | undefined;
   /** The endpoint's option, which takes precedence over the URL. */
   readonly password: string | undefined;
-  /** The connection must reject every write, because a dry run or an inspection runs the user's queries on it. */
+  /** `query` must reject every write, because a dry run or an inspection runs the user's queries. */
   readonly readOnly: boolean;
 }
 
@@ -60,7 +60,7 @@ export interface DriverSettings {
 export interface DriverConnection {
   /** Runs a statement without a result, including BEGIN, COMMIT and ROLLBACK, and returns the number of rows that it wrote. */
   execute(sql: string, values: TextRow): Promise<number>;
-  /** Yields the result of a statement in chunks. It must stream, because a table may not fit into memory. */
+  /** Runs any statement, and yields its result in chunks. It must stream, because a table may not fit into memory. */
   query(sql: string, values: TextRow): AsyncIterable<readonly TextRow[]>;
   /** Lists the tables of a schema, or of the default schema, without the views. */
   listTables(schema: string | undefined): Promise<readonly string[]>;
@@ -81,6 +81,8 @@ export interface DriverTable {
   readonly primaryKey: readonly string[];
   /** The columns of each other unique constraint. */
   readonly uniqueKeys: readonly (readonly string[])[];
+  /** The expressions of its CHECK constraints. mqb marks a table with one, so that it can still widen it after a restart. */
+  readonly checks: readonly string[];
   /** A foreign key references the table. mqb then does not replace its rows, because the DELETE could cascade. */
   readonly isReferenced: boolean;
 }

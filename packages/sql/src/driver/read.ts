@@ -1,4 +1,4 @@
-import { describeError, kindOf } from "@mqb/sdk";
+import { codeOf, errors as commonErrors, describeError } from "@mqb/sdk";
 import type { Fences, PageSource, PreparedPages, PreparedScan, RowPage, ScanSource } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { cursorColumns, orderColumns, positionOf, positionValues } from "../source/keyset.ts";
@@ -6,7 +6,7 @@ import { scanClause } from "../source/order.ts";
 import { andWhere, countUpTo } from "../source/selection.ts";
 import { type Column, normalize, parameterFor, type Table, toColumn, toJson } from "./columns.ts";
 import type { TextRow } from "./definition.ts";
-import type { Session } from "./session.ts";
+import { isTransient, type Session } from "./session.ts";
 
 const CURSOR_KINDS = new Set(["integer", "decimal", "string", "uuid", "date", "timestamp"]);
 
@@ -41,9 +41,9 @@ async function describeQuery(session: Session, query: string): Promise<Table> {
   try {
     const columns = await session.use((connection) => connection.describeQuery(query));
     // The query may end with a comment.
-    return { sql: `(${query}\n)`, columns: columns.map(toColumn), uniqueKeys: [], isReferenced: false };
+    return { sql: `(${query}\n)`, columns: columns.map(toColumn), uniqueKeys: [], checks: [], isReferenced: false };
   } catch (cause) {
-    if (["connection", "retryable"].includes(kindOf(cause, "retryable"))) throw cause;
+    if (isTransient(cause) && codeOf(cause) !== commonErrors.NOT_FOUND.code) throw cause;
     const original = (cause as Error).cause ?? cause;
     throw errors.STATEMENT({ field: "query", reason: describeError(original) }, { cause: original });
   }

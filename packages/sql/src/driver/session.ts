@@ -1,4 +1,4 @@
-import { classifyError, errors, Mutex } from "@mqb/sdk";
+import { classifyError, errors, kindOf, Mutex } from "@mqb/sdk";
 import { afterGrace, endPool } from "../pool.ts";
 import { quoteIdentifier } from "../table-name.ts";
 import type { DriverConnection, DriverDefinition, DriverSettings, TextRow } from "./definition.ts";
@@ -6,6 +6,11 @@ import type { DriverConnection, DriverDefinition, DriverSettings, TextRow } from
 const DEFAULT_MAX_PARAMETERS = 2000;
 
 type Work<T> = (connection: DriverConnection) => Promise<T>;
+
+/** Whether another attempt may succeed. */
+export function isTransient(error: unknown): boolean {
+  return ["connection", "retryable"].includes(kindOf(error, "retryable"));
+}
 
 /** Lends one connection to one caller at a time, and classifies its errors. It connects on first use, and again after an outage. */
 export class Session {
