@@ -1,5 +1,5 @@
 import type { ColumnType } from "@mqb/sdk/tables";
-import { quoteIdentifier } from "@mqb/sql";
+import { quoteIdentifier } from "@mqb/sql/unstable";
 import type { Access } from "../client/session.ts";
 
 /** Maps the doubles of a column to their text. Drop it after the conversion. */
