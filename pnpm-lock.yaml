@@ -915,6 +915,9 @@ importers:
       '@mqb/codecs':
         specifier: workspace:*
         version: link:../codecs
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../json
       '@mqb/kernel':
         specifier: workspace:*
         version: link:../kernel

@@ -4,9 +4,35 @@
  */
 
 // Descriptions of tables, and the types of undescribed input.
-export { type ColumnDescription, type ColumnType, type TableDescription, withComputedFields } from "@mqb/core/plugin";
+// Change events and document keys.
+export {
+  CHANGE_PREFIX,
+  type ColumnDescription,
+  type ColumnType,
+  SOURCE_SNAPSHOT,
+  type TableDescription,
+  withComputedFields,
+} from "@mqb/core/plugin";
+export {
+  CHANGE_CONTROL_KEYS,
+  CHANGE_METADATA,
+  type ChangeEvent,
+  type ChangeMode,
+  type ChangeOperation,
+  changeMode,
+  changeOrder,
+  changeToApply,
+  formatChangeKey,
+  mapOldRow,
+  readChangeEvent,
+  TOMBSTONE_REMEDY,
+  writeChangeEvent,
+} from "./change-event.ts";
+// Reading a table once, or by a cursor column.
+export { parseTypedPosition } from "./checkpoint.ts";
+export { scanErrors } from "./errors.ts";
 export { CellTypes } from "./inference/cell-types.ts";
-export { conventionHint } from "./inference/convention-hint.ts";
+export { conventionHint, unixTimeHint } from "./inference/convention-hint.ts";
 export {
   fitsInferred,
   INFERRED_TYPES,
@@ -16,10 +42,17 @@ export {
   valueFitsInferred,
 } from "./inference/inferred-type.ts";
 export { inferFields, readPrefix, stringRuleOf } from "./inference/prefix.ts";
-export { InputTables } from "./sink/input-tables.ts";
-
 // Exact values of each column type.
 export { isJsonNull, JSON_NULLS, JSON_NULLS_CONTROL_KEY } from "./json-nulls.ts";
+export { keyId, Placement, parseRowObject, sourceKey, withoutRowKey } from "./sink/document-key.ts";
+export { InputTables } from "./sink/input-tables.ts";
+export { declareResumedCopy, earlierRowsWarning, findsEarlierRows, isOneTimeCopy } from "./sink/repeated-copy.ts";
+export { checkUniqueId, type RowId } from "./sink/unique-id.ts";
+export { declareUpserts, outputUpserts, withNullRows } from "./source/null-rows.ts";
+export { OverlappingCursor } from "./source/overlap.ts";
+export { declareEmptiness, RESTART_IF_EMPTY } from "./source/restart.ts";
+export { openScan, type ScanPage, type ScanReader } from "./source/scan.ts";
+export { type OpenPass, type PassRows, type PassStart, TiedCursor } from "./source/ties.ts";
 export {
   formatDate,
   formatIsoInstant,
@@ -44,33 +77,3 @@ export {
   toRfc3339,
   type ValueConverter,
 } from "./typed-values.ts";
-
-// Change events and document keys.
-export { CHANGE_PREFIX, SOURCE_SNAPSHOT } from "@mqb/core/plugin";
-export {
-  CHANGE_CONTROL_KEYS,
-  CHANGE_METADATA,
-  type ChangeEvent,
-  type ChangeMode,
-  changeMode,
-  type ChangeOperation,
-  changeOrder,
-  changeToApply,
-  formatChangeKey,
-  mapOldRow,
-  readChangeEvent,
-  TOMBSTONE_REMEDY,
-  writeChangeEvent,
-} from "./change-event.ts";
-export { keyId, parseRowObject, Placement, sourceKey, withoutRowKey } from "./sink/document-key.ts";
-export { checkUniqueId, type RowId } from "./sink/unique-id.ts";
-
-// Reading a table once, or by a cursor column.
-export { parseTypedPosition } from "./checkpoint.ts";
-export { scanErrors } from "./errors.ts";
-export { declareUpserts, outputUpserts, withNullRows } from "./source/null-rows.ts";
-export { OverlappingCursor } from "./source/overlap.ts";
-export { declareResumedCopy, earlierRowsWarning, findsEarlierRows, isOneTimeCopy } from "./sink/repeated-copy.ts";
-export { declareEmptiness, RESTART_IF_EMPTY } from "./source/restart.ts";
-export { openScan, type ScanPage, type ScanReader } from "./source/scan.ts";
-export { type OpenPass, type PassRows, type PassStart, TiedCursor } from "./source/ties.ts";

@@ -8,7 +8,7 @@ import { distinguishedFields } from "./distinct.ts";
 import { MessageSource } from "./message-source.ts";
 import { shapeOf } from "./shape.ts";
 import { parseExpression } from "./syntax/parser.ts";
-import { toJson, type Value } from "./value.ts";
+import { toJson, type Value, withExactTimes } from "./value.ts";
 
 /** Compiles a computation on messages. Throws `config` errors. */
 export function compileEvaluator(source: string, options: ExpressionOptions = {}): Required<Evaluator> {
@@ -29,7 +29,8 @@ export function compileEvaluator(source: string, options: ExpressionOptions = {}
   const compute = (): Value => {
     frame.reset();
     try {
-      return code(frame);
+      // Only the expressions that mq-bridge also has must truncate times as it does.
+      return options.isField ? withExactTimes(code(frame)) : code(frame);
     } catch (error) {
       // As in SQL, an operation on null yields null.
       if (options.isField && required.some((slot) => messages.field(slot) === null)) return null;

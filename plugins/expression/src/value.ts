@@ -90,6 +90,13 @@ export function toExactJson(value: Value): string {
   return serialize(value, exactNumberText);
 }
 
+/** Replaces each date with a string that has the fraction of its second, which `toJson` omits. */
+export function withExactTimes(value: Value): Value {
+  if (isList(value)) return value.map(withExactTimes);
+  if (isObject(value)) return new Map([...value].map(([key, item]) => [key, withExactTimes(item)]));
+  return value instanceof Moment ? value.toExactString() : value;
+}
+
 function serialize(value: Value, number: (value: ZenNumber) => string): string {
   if (isNumber(value)) return number(value);
   if (isList(value)) return `[${value.map((item) => serialize(item, number)).join(",")}]`;

@@ -14,6 +14,8 @@ import {
   type JsonValue,
   parseJson,
   spliceFields,
+  type UnixTimeUnit,
+  unixTimeToIso,
   writeJson,
 } from "@mqb/json";
 import {
@@ -25,14 +27,15 @@ import {
   eachMessage,
   field,
   integer,
+  isTemplate,
   type Message,
   type MessageBatch,
   type MessageEffects,
   type MessagePart,
   type OpenContext,
   Session,
-  sessionKey,
   SOURCE_PREFIX,
+  sessionKey,
   systemClock,
   Template,
   type TemplateOptions,
@@ -103,6 +106,15 @@ const editSchema = z
         "x-mqb-expression": true,
       },
     ),
+    epoch: field(
+      z.record(z.string(), z.enum(["s", "ms", "us"])),
+      {},
+      {
+        description:
+          "The fields with Unix times, and their units. They become ISO 8601 in UTC, which typed targets store as timestamps.",
+        examples: [{ created_at: "ms", "header.time": "s" }],
+      },
+    ),
     hash: field(paths, [], {
       description: "Fields to replace with their SHA-256 in hexadecimal.",
       examples: [["email", "contacts[*].phone"]],
@@ -126,7 +138,8 @@ const editSchema = z
       default: "drop",
     }),
     expect: field(z.array(z.string()), [], {
-      description: "Templates whose fields are reported if no message has them. A copy lists those of its target.",
+      description:
+        "Fields, or templates with fields, that are reported if no message has them. A copy lists those of its target.",
       examples: [["${payload:region}"]],
       "x-mqb-template": true,
     }),
@@ -157,6 +170,7 @@ const COUNTER = sessionKey<{ next: number }>("counter");
 const NULL = Buffer.from("null");
 /** The items of an array in which a copy looks for the field of a path with `[*]`. */
 const INSPECTED_ITEMS = 8;
+const TIMESTAMP = { kind: "timestamp", precision: 6, utc: true } as const;
 const MAX_LISTED = 100;
 const ARITHMETIC =
   /^\$\{payload:[^}]*\} ?[*+] ?(?:\$\{payload:[^}]*\}|[\d.]+)$|^\$\{payload:[^}]*\} ?\/ ?10+$|^(?:lower|upper|trim|round|number)\(.+\)$/;
@@ -168,7 +182,7 @@ const GENERATOR_CALL = /^(now|uuid)\(\)$/i;
 
 export const edit = defineMiddleware<EditSettings>({
   description:
-    "Renames, sets, computes, hashes, masks, removes and selects JSON fields, in this order, and sets metadata",
+    "Renames, sets, computes, converts, hashes, masks, removes and selects JSON fields, in this order, and sets metadata",
   schema: editSchema,
   readOnly: true,
   effects,
@@ -186,7 +200,7 @@ export const edit = defineMiddleware<EditSettings>({
     ...(onlyExpects(settings)
       ? { process: (batch: MessageBatch) => ({ batch }) }
       : eachMessage(followChanges(createEditor(settings, context), settings, context))),
-    watch: FieldWatch.of(onlyExpects(settings) ? "a template" : "edit", referencesOf(settings, context), context),
+    watch: FieldWatch.of(onlyExpects(settings) ? "the target" : "edit", referencesOf(settings, context), context),
   })),
   commands: {
     examples: [
@@ -319,7 +333,8 @@ function referencesOf(settings: EditSettings, context: OpenContext): FieldRefere
       .filter(({ paths }) => !paths.some(([name]) => setFields.includes(name)))
       .map((one) => ({ ...one, isUrgent: consumes && !one.isOptional })),
     ...named(settings.remove),
-    ...settings.expect.flatMap(templateReferences),
+    ...named(Object.keys(settings.epoch)),
+    ...settings.expect.flatMap((text) => (isTemplate(text) ? templateReferences(text) : named([text]))),
   ];
   const oldNames = new Map<unknown, string>(Object.entries(rename).map(([from, to]) => [to, from]));
   const beforeRename = (path: JsonPath): JsonPath => path.map((step, at) => (at === 0 && oldNames.get(step)) || step);
@@ -333,12 +348,12 @@ function referencesOf(settings: EditSettings, context: OpenContext): FieldRefere
 }
 
 /** The top-level fields that the settings change. A path into a field changes that field. */
-function fieldChanges({ set, compute, hash, mask, remove }: EditSettings) {
+function fieldChanges({ set, compute, epoch, hash, mask, remove }: EditSettings) {
   const topLevel = (paths: readonly string[]): string[] => paths.map((text) => String(parsePattern(text)[0]));
   const whole = (paths: readonly string[]): string[] =>
     topLevel(paths.filter((text) => parsePattern(text).length === 1));
   const removed = whole(remove);
-  const rewritten = topLevel([...hash, ...mask, ...remove]);
+  const rewritten = topLevel([...Object.keys(epoch), ...hash, ...mask, ...remove]);
   const assigned = topLevel([...Object.keys(set), ...Object.keys(compute)]);
   const copies = Object.entries(set).flatMap(([text, value]) => {
     const [name, ...inner] = parsePattern(text);
@@ -354,13 +369,16 @@ function fieldChanges({ set, compute, hash, mask, remove }: EditSettings) {
   const kept = (names: readonly string[]): string[] => names.filter((name) => !removed.includes(name));
   const obscured = kept(whole([...hash, ...mask]));
   const otherwiseChanged = [...assigned, ...topLevel([...mask, ...remove])];
-  const hashed = whole(hash).filter((name) => !otherwiseChanged.includes(name));
+  const times = kept(whole(Object.keys(epoch))).filter((name) => !obscured.includes(name));
+  // Distinct values have distinct hashes and times.
+  const stillUnique = [...whole(hash), ...times].filter((name) => !otherwiseChanged.includes(name));
   return {
     copiesOf,
     assigned: kept(assigned),
     replaced: kept(changed),
     obscured,
-    hashed,
+    times,
+    stillUnique,
   };
 }
 
@@ -378,19 +396,25 @@ function describeEdited(received: TableDescription, settings: EditSettings): Tab
   const input = settings.wrap == null ? received : describeWrapped(received, settings.wrap);
   const renames = new Map(Object.entries(settings.rename));
   const table = renames.size === 0 ? input : describeCopies(input, (name) => [renames.get(name) ?? name], []);
-  const { copiesOf, assigned, replaced, obscured, hashed } = fieldChanges(settings);
+  const { copiesOf, assigned, replaced, obscured, times, stillUnique } = fieldChanges(settings);
   if (replaced.length + settings.remove.length === 0) return table;
   const edited = describeCopies(table, copiesOf, assigned, replaced);
   // Digits and asterisks must not be taken for another type.
   const strings = obscured
     .filter((name) => edited.fields!.includes(name))
     .map((name) => ({ name, type: { kind: "string" as const }, nullable: true }));
-  // Distinct values have distinct hashes.
-  const nameOf = (name: string): string | undefined => (hashed.includes(name) ? name : copiesOf(name)[0]);
+  // The strings of a change stream or a collection are not inspected for times.
+  const timestamps = times
+    .filter((name) => edited.fields!.includes(name))
+    .map((name) => ({ name, type: TIMESTAMP, nullable: true }));
+  const nameOf = (name: string): string | undefined => (stillUnique.includes(name) ? name : copiesOf(name)[0]);
   const key = table.primaryKey.map(nameOf);
   return {
     ...edited,
-    columns: [...edited.columns, ...new Map(strings.map((one) => [one.name, one])).values()],
+    columns: [
+      ...edited.columns,
+      ...new Map([...strings, ...timestamps].map((column) => [column.name, column])).values(),
+    ],
     primaryKey: edited.primaryKey.length === 0 && key.every((name) => name !== undefined) ? key : edited.primaryKey,
     uniqueKeys: renameKeys(table.uniqueKeys, nameOf),
   };
@@ -488,6 +512,7 @@ function createEditor(settings: EditSettings, context: Context): Editor {
   const rules = (["hash", "mask", "remove"] as const).flatMap((action) =>
     settings[action].map((text) => ({ action, pattern: parsePattern(text) })),
   );
+  const epochs = Object.entries(settings.epoch).map(([text, unit]) => ({ unit, pattern: parsePattern(text) }));
   const select = createSelector(settings);
   const replacement = {
     hash: (value: JsonValue) => (value === null ? NULL : writeJson(hash(value, settings.hash_key))),
@@ -524,7 +549,7 @@ function createEditor(settings: EditSettings, context: Context): Editor {
   function editPayload(batch: MessageBatch, skipped: Setter[] = [], unwrapped = batch): Uint8Array {
     let payload = batch.payload(0);
     // An empty payload is a tombstone, which must reach the sink.
-    if (payload.length === 0 || setters.length + rules.length === 0) return payload;
+    if (payload.length === 0 || setters.length + epochs.length + rules.length === 0) return payload;
     let document = parse(payload);
     if (setters.length > 0) {
       const evaluated = setters.filter((setter) => !skipped.includes(setter));
@@ -540,8 +565,17 @@ function createEditor(settings: EditSettings, context: Context): Editor {
         .filter((setter) => values.has(setter) || setter.path.length === 1)
         .map((setter) => ({ path: setter.path, value: values.get(setter) }));
       payload = spliceFields(payload, 0, payload.length, edits);
+      if (epochs.length + rules.length > 0) document = parse(payload);
+    }
+
+    const times = epochs.flatMap(({ pattern, unit }) =>
+      Array.from(find(document, pattern), ([path, value]) => ({ path, value: toInstant(value, unit, path) })),
+    );
+    if (times.length > 0) {
+      payload = spliceFields(payload, 0, payload.length, times);
       if (rules.length > 0) document = parse(payload);
     }
+
     const edits: FieldEdit[] = [];
     for (const rule of rules) {
       for (const [path, value] of find(document, rule.pattern))
@@ -773,6 +807,17 @@ function copiedPath(template: string, env: TemplateOptions["env"]): readonly str
   const [only, second] = parseTemplate(template, env);
   const isCopy = second === undefined && typeof only === "object" && (!only.filter || only.filter === "json");
   return isCopy && only.source.from === "payload" ? only.source.path : undefined;
+}
+
+/** Implements `epoch`. An empty string is null, as an empty cell of a CSV file is. */
+function toInstant(value: JsonValue, unit: UnixTimeUnit, path: JsonPath): Uint8Array {
+  if (value === null || value === "") return NULL;
+
+  const instant = unixTimeToIso(textOf(value), unit);
+  if (instant !== undefined) return writeJson(instant);
+  throw rejected("edit", `the field ${formatPath(path)} is not a Unix time in ${unit}`, {
+    hint: "set its epoch to s, ms or us; it must be a number within the years 1 to 9999",
+  });
 }
 
 /** A number is hashed as its digits, so that it matches the same value from a CSV file. */

@@ -30,7 +30,7 @@ export interface ExpressionOptions {
   readonly lenient?: boolean | undefined;
   /**
    * The result is one field and not a document. As in SQL, `a = 1` then compares instead of assigning, and an operation on null
-   * yields null. Default: `false`.
+   * yields null. A date keeps the fraction of its second. Default: `false`.
    */
   readonly isField?: boolean | undefined;
 }

@@ -1,12 +1,12 @@
 /** Rewrites CSV cells from local conventions to the forms that typed columns accept. The cells stay strings. */
 import { asBuffer } from "@mqb/core/plugin";
 import { fieldsFrom, GrowingBuffer, slabBatch } from "@mqb/core/unstable";
+import { type UnixTimeUnit, unixTimeToIso } from "@mqb/json";
 import { type CellOptions, datePattern, textColumns } from "../cell-options.ts";
 import { formatErrors } from "../errors.ts";
 import type { DecodedBatch, DecoderOptions } from "./decoder.ts";
 
 const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
-const EPOCH_DIGITS = { s: 0, ms: 3, us: 6 };
 const PLAIN_NUMBER = /^-?\d+(?:\.\d+)?$/;
 /** A member of a row as the CSV reader writes it. */
 const CELL = /("[^"\\]*(?:\\.[^"\\]*)*":)(?:null|"([^"\\]*(?:\\.[^"\\]*)*)")/g;
@@ -58,18 +58,10 @@ function numbers(decimal: string, thousands: CellOptions["thousands"]): Conventi
   };
 }
 
-function epochs(unit: keyof typeof EPOCH_DIGITS): Convention {
-  return (cell) => {
-    const [, whole, fraction = ""] = /^(-?\d{1,20})(?:\.(\d+))?$/.exec(cell) ?? [];
-    const invalid = { reason: `is not a Unix time in ${unit}`, hint: "set its csv.epoch to s, ms or us" };
-    if (whole === undefined) return invalid;
-    const digits = EPOCH_DIGITS[unit] + fraction.length;
-    const [value, scale] = [BigInt(whole + fraction), 10n ** BigInt(digits)];
-    const rest = ((value % scale) + scale) % scale;
-    const time = new Date(Number((value - rest) / scale) * 1000);
-    if (!(time.getUTCFullYear() >= 1 && time.getUTCFullYear() <= 9999)) return invalid;
-    return `${time.toISOString().slice(0, 19)}${rest === 0n ? "" : `.${String(rest).padStart(digits, "0")}`}Z`;
-  };
+function epochs(unit: UnixTimeUnit): Convention {
+  const invalid = { reason: `is not a Unix time in ${unit}`, hint: "set its csv.epoch to s, ms or us" };
+  // A spreadsheet that writes 1.76731E+12 has dropped the last digits.
+  return (cell) => (/e/i.test(cell) ? invalid : (unixTimeToIso(cell, unit) ?? invalid));
 }
 
 interface Column {

@@ -15,12 +15,28 @@ export function conventionHint(field: string, cell: string, column: "number" | "
     const thousands = /\s/.test(group[1]!) ? "space" : group[1];
     return add(`${group[2]?.startsWith(",") ? "decimal=,&csv." : ""}thousands=${thousands}`);
   }
-  const digits = /^(\d{9,10}|\d{12,13}|\d{15,16})(?:\.\d+)?$/.exec(text)?.[1]?.length;
-  if (digits) return `if it is a Unix time, ${add(`epoch.${field}=${["s", "ms", "us"][Math.floor(digits / 3) - 3]}`)}`;
+  const unit = unixTimeUnit(text);
+  if (unit) return `if it is a Unix time, ${add(`epoch.${field}=${unit}`)}`;
   const [, first, mark, second, year] = /^(\d\d?)([-/.])(\d\d?)\2(\d{4}|\d\d)\b/.exec(text) ?? [];
   if (year === undefined) return undefined;
   const orders = [...(Number(second) > 12 ? [] : [["DD", "MM"]]), ...(Number(first) > 12 ? [] : [["MM", "DD"]])];
   return orders.length > 0
     ? add(...orders.map((order) => `date_format=${[...order, "Y".repeat(year.length)].join(mark)}`))
     : undefined;
+}
+
+/**
+ * The remedy for a JSON number that a timestamp column cannot take.
+ * @param field The path of the field, as the step `edit` takes it.
+ * @param number Its text, from whose length the unit is suggested.
+ */
+export function unixTimeHint(field: string, number: string): string {
+  const unit = unixTimeUnit(number) ?? "s";
+  return `if it is a Unix time, convert it with the step '|edit?epoch.${field}=${unit}' (the units are s, ms and us)`;
+}
+
+/** The unit in which the number is a time between 1973 and 2286. */
+function unixTimeUnit(text: string): string | undefined {
+  const digits = /^(\d{9,10}|\d{12,13}|\d{15,16})(?:\.\d+)?$/.exec(text)?.[1]?.length;
+  return digits ? ["s", "ms", "us"][Math.floor(digits / 3) - 3] : undefined;
 }

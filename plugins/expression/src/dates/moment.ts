@@ -32,8 +32,18 @@ export class Moment {
     return Number.isNaN(this.epoch) ? "Invalid date" : strftime(pattern, this.wall, this.offset, this.zone, this.nanos);
   }
 
+  /** ISO 8601 in whole seconds, as in mq-bridge. */
   toString(): string {
+    return this.withOffset("%Y-%m-%dT%H:%M:%S");
+  }
+
+  /** ISO 8601 with the fraction of the second, if there is one. */
+  toExactString(): string {
+    return this.withOffset("%Y-%m-%dT%H:%M:%S%.f");
+  }
+
+  private withOffset(pattern: string): string {
     if (Number.isNaN(this.epoch)) return "Invalid date";
-    return this.format("%Y-%m-%dT%H:%M:%S") + (this.offset === 0 ? "Z" : offsetText(this.offset));
+    return this.format(pattern) + (this.offset === 0 ? "Z" : offsetText(this.offset));
   }
 }
