@@ -90,7 +90,14 @@ it("init takes the endpoint from a variable at the start of a URI", async () => 
 });
 
 it.each([
-  ["out/?partition_by=region&extension=jsonl", 'a template names "region"'],
+  ["out/?partition_by=region&extension=jsonl", 'the target names "region"'],
+  ["out/?format=csv&partition_by=id,place=user.citi", '"user.citi" (did you mean "user.city"?)'],
+  ["out/?format=parquet&partition_time=Amount", '"Amount" (did you mean "amount"?)'],
+  ["out/?format=parquet&schema.amout=double", '"amout" (did you mean "amount"?)'],
+  ["out.parquet?schema.user.nmae=string", '"user.nmae" (did you mean "user.name"?)'],
+  ['out.parquet?schema={"items":[{"sku":"string"}]}', 'the target names "items[*].sku"'],
+  ["out.csv?csv.columns=id,amout", '"amout" (did you mean "amount"?)'],
+  ["out.jsonl|edit?epoch.amout=s", '"amout" (did you mean "amount"?)'],
   ["out/${payload:amout}.jsonl", '"amout" (did you mean "amount"?)'],
   ["out.jsonl|edit?set.z={sku}", "write ${payload:sku}"],
   ["out.jsonl|edit?set.z=${field:sku}", "write ${payload:sku}"],
@@ -105,4 +112,14 @@ it.each([
   ['out.jsonl|edit?set.price={"net":"${payload:amount}"}', "as in set.price.NAME="],
 ])("fails for the target %s", async (target, text) => {
   expect(await copy("in.jsonl", target)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) });
+});
+
+it("finds the nested, sparse and oddly named fields that a target names", async () => {
+  folder.write(
+    "odd.jsonl",
+    '{"a.b":1,"tags":[],"items":[{"n":1},{"sku":"x"}],"h":{"at":[1767312000]},"my day":"mon"}\n',
+  );
+  const schema = encodeURIComponent(JSON.stringify({ "a\\.b": "int8", tags: ["string"], items: [{ sku: "string" }] }));
+  const target = `out/?format=parquet&partition_by=my day&partition_time=h.at.0&schema=${schema}`;
+  expect(await copy("odd.jsonl", target)).toMatchObject({ code: 0, stderr: expect.not.stringContaining("names") });
 });

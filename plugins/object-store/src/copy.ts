@@ -4,6 +4,7 @@ import {
   recordsOfCopy,
   requireFolderFormat,
   rollingFields,
+  STATE_FOLDER,
   withBackslashNull,
 } from "@mqb/dataset";
 import { EXTENSIONS, formatExtension } from "@mqb/formats";
@@ -61,7 +62,7 @@ export const withLoadMode: NonNullable<EndpointCommands["withLoadMode"]> = (writ
   if (mode === undefined) return written;
   if (mode === "replace" && written["single_object"] != null) return { ...written, single_object: "replace" };
   const reason = mode === "replace" ? "only a single object can be replaced" : "objects cannot be appended to";
-  const hint = "name one object, such as s3://bucket/orders.csv, or write to a new folder";
+  const hint = `name one object, such as s3://bucket/orders.csv, or write to a new folder; to replace a folder, first delete all of it, including ${STATE_FOLDER}`;
   throw errors.INVALID_CONFIG({ target: "object_store", reason }, { hint });
 };
 

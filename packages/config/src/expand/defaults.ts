@@ -168,19 +168,15 @@ export function withRowSplit(
 }
 
 /**
- * A target may write null or nothing for a field of its templates that does not exist, so a last step watches those fields.
+ * A target may write null or nothing for a field of its options that does not exist, so a last step watches those fields.
  * @param written The target without its defaults, whose templates may refer to optional values.
  */
 export function withFieldWatch(tree: RouteTree, written: Endpoint, input: InputCapabilities, scope: Scope): RouteTree {
   // Nested endpoints have steps of their own, and the sink of a mirror must see that nothing changes its rows.
   if (written.definition?.structural || input.changes) return tree;
 
-  const options = optionsOf(written);
-  const partitions = String(options["partition_by"] ?? "").split(",");
-  const expect = [
-    ...(exactJson(options).match(PLAIN_TOKEN) ?? []),
-    ...partitions.filter((column) => /^\w+$/.test(column)).map((column) => `\${payload:${column}}`),
-  ];
+  const tokens = exactJson(optionsOf(written)).match(PLAIN_TOKEN) ?? [];
+  const expect = [...tokens, ...(traitsOf(written).namedFields ?? [])];
   if (expect.length === 0) return tree;
 
   const { target } = tree;

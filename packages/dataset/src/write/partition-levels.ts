@@ -48,13 +48,11 @@ const MAX_NANOSECOND_DIGITS = 21;
 export function compileLevels(options: PartitionOptions, hasDates: boolean, context: LevelContext): Level[] {
   const { partition_by: by, partition_time: time, partition_granularity: granularity } = options;
   const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target: context.target, reason }, { hint });
-  const entries = (typeof by === "string" ? by.split(",") : (by ?? [])).map((entry) => entry.trim());
   const isHive = options.date_partition_style === "hive";
   const isDated = time != null || granularity != null || (options.date_partition ?? (isHive || (hasDates && !by)));
   const layout = isDated ? timeLayout(options) : [];
   const names = new Set(layout.map((part) => part.slice(0, -1)));
-  const levels = entries.map((entry) => {
-    const [, name = entry, source = entry] = /^([^=$]*)=(.+)$/s.exec(entry) ?? [];
+  const levels = partitionEntries(by).map(({ name, source }) => {
     if (!COLUMN_NAME.test(name))
       throw invalid(
         `"${name}" cannot name a partition folder`,
@@ -66,6 +64,15 @@ export function compileLevels(options: PartitionOptions, hasDates: boolean, cont
     return fieldLevel(name, source, context);
   });
   return isDated ? [...levels, timeLevel(time ?? undefined, layout, context)] : levels;
+}
+
+/** The name of each folder of `partition_by`, and the field or template that has its value. */
+export function partitionEntries(by: PartitionOptions["partition_by"]): { name: string; source: string }[] {
+  return (typeof by === "string" ? by.split(",") : (by ?? [])).map((written) => {
+    const entry = written.trim();
+    const [, name = entry, source = entry] = /^([^=$]*)=(.+)$/s.exec(entry) ?? [];
+    return { name, source };
+  });
 }
 
 function compileSource(source: string, { clock }: LevelContext): Template {

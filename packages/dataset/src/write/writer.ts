@@ -19,6 +19,7 @@ import { Losses } from "../losses.ts";
 import { BatchFiles } from "./batch-files.ts";
 import { withChangeColumns } from "./change-columns.ts";
 import { DataFile } from "./data-file.ts";
+import { warnOfEarlierFiles } from "./earlier-files.ts";
 import type { FileFormat } from "./file-format.ts";
 import { Folders } from "./folders.ts";
 import { configuredNaming, type WriteMode, type WriteOptions } from "./options.ts";
@@ -95,6 +96,9 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
   const files = await openFiles(setup, output, openFormat).catch((error: unknown) => {
     throw setup.classify(error);
   });
+  // Files that are named by position are not written twice.
+  if (mode === "rolling" || mode === "write_time") await warnOfEarlierFiles(output);
+
   let duplicates = 0;
   let lastError: MqbError | undefined;
   return {

@@ -35,6 +35,11 @@ export interface EndpointTraits {
   readonly replies?: boolean | undefined;
   /** A target stores only some fields of a message, so a source that `movesRecords` would lose the others. */
   readonly omits?: "fields" | undefined;
+  /**
+   * The fields that a target's options name outside of templates, as paths (`items[*].sku`) or tokens (`${payload:day}`). If no
+   * message has one of them, a copy fails and a route warns.
+   */
+  readonly namedFields?: readonly string[] | undefined;
   /** The local file that a source reads or a target appends to, or a folder if it ends with `/`. `--overwrite` empties the file. */
   readonly localPath?: string | undefined;
 }

@@ -22,6 +22,8 @@ import type { CopyInput } from "./input.ts";
 /** The beginning of a record in the formats `normal`, `json` and `text`. */
 const ENVELOPE = /^\{"message_id":"[\da-f-]{36}","payload(?:_base64)?":/;
 const TABLE_TOKEN = "${metadata:mqb.change.table}";
+/** The state of a folder has the column types and the positions of its earlier files. */
+const FOLDER_HINT = "first delete the whole folder, including _mqb/, or write to a new folder";
 const SNIFF_BYTES = 128;
 const FIRST_ROW_POLL_MS = 100;
 
@@ -45,14 +47,19 @@ export function checkFiles(
 
   const to = pathOf(plan.output);
   if (flag === "overwrite" && to !== undefined && /\$\{\w+:/.test(to))
-    throw hostErrors.INVALID_INPUT({
-      message: "--overwrite requires a target that is a single file, not a template or a folder",
-    });
+    throw hostErrors.INVALID_INPUT(
+      {
+        message: "--overwrite requires a target that is a single file, not a template or a folder",
+      },
+      { hint: "first delete the earlier files, and _mqb/ if their folder has it, or write to a new folder" },
+    );
   if (to !== undefined && target.bare && flag === undefined && !plan.input.input!.advances)
     rejectEarlierExport(to, cwd);
   if (flag === "overwrite" && plan.output.definition.commands?.withLoadMode) return undefined;
   const { requiresPositions, defersAcks } = plan.output.output ?? {};
   const isFolder = requiresPositions !== undefined || (defersAcks === true && flag === "overwrite");
+  if (flag === "overwrite" && to !== undefined && isFolder)
+    throw hostErrors.INVALID_INPUT({ message: `--overwrite cannot replace the folder ${to}` }, { hint: FOLDER_HINT });
   if (flag !== undefined && (to === undefined || isFolder))
     throw hostErrors.INVALID_INPUT({
       message: `--${flag} requires a target that is a single file${flag === "overwrite" ? ", a SQL table or a collection" : ""}`,
