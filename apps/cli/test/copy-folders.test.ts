@@ -25,7 +25,7 @@ it.each([
 
   rmSync(`${folder.path}/lake`, { recursive: true });
   expect(await copy("in.csv", target)).toMatchObject(QUIET);
-  expect((await copy("lake/", "back.jsonl")).stderr).toContain("copied 2 rows");
+  expect((await copy("lake/", "back.jsonl")).stdout).toContain("copied 2 rows");
 });
 
 it.each([

@@ -1,6 +1,6 @@
-import type { JsonObject } from "@mqb/json";
+import { JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
 import { errors, type MqbError } from "@mqb/sdk";
-import { conventionHint } from "@mqb/sdk/tables";
+import { conventionHint, unixTimeHint } from "@mqb/sdk/tables";
 import { describeTable } from "./catalog.ts";
 import type { Client } from "./client.ts";
 import type { DescribedColumn } from "./column-types.ts";
@@ -66,13 +66,15 @@ export function validateRow(table: Table, row: JsonObject, target: string): MqbE
   for (const [name, value] of row) {
     const column = table.columns.get(name);
     const problem = column?.validate(value);
-    if (!problem) continue;
-    const { type } = column!;
-    const local =
-      typeof value === "string" ? conventionHint(name, value, /Date/.test(type) ? "time" : "number") : undefined;
-    return misfit(column!, problem, target, type.startsWith("Array(") ? ARRAY_HINT : local);
+    if (column && problem) return misfit(column, problem, target, hintFor(column, value));
   }
   return undefined;
+}
+
+function hintFor({ name, type }: Column, value: JsonValue): string | undefined {
+  if (type.startsWith("Array(")) return ARRAY_HINT;
+  if (typeof value === "string") return conventionHint(name, value, /Date/.test(type) ? "time" : "number");
+  return value instanceof JsonNumber && /DateTime/.test(type) ? unixTimeHint(name, value.text) : undefined;
 }
 
 export function misfit({ name, type }: Column, problem: string, target: string, hint?: string): MqbError {

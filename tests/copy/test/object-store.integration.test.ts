@@ -63,3 +63,16 @@ it("does not read a target folder that is inside the source folder", async () =>
   expect((await succeed(copy)).stdout).toContain("copied 3 rows");
   expect(await keys()).toContain("in/orders.csv");
 });
+
+it("reports a misspelled field, and that a second copy into a folder appends", async () => {
+  const { run, succeed, keys } = await setUp();
+  const misspelled = await run('mqb copy orders.csv "$S3/lake/?format=parquet&partition_time=day"');
+  expect([misspelled.code, misspelled.stderr, await keys()]).toEqual([1, expect.stringContaining('names "day"'), []]);
+
+  for (const folder of ["lake2/?format=csv&name_by=write_time", "lake/?format=parquet&partition_by=customer"]) {
+    const copy = `mqb copy orders.csv "$S3/${folder}"`;
+    expect((await succeed(copy)).stderr).not.toContain("appends");
+    expect((await succeed(copy)).stderr).toContain("already has files, and the copy appends");
+    expect((await run(`${copy} --overwrite`)).stderr).toContain("delete all of it, including _mqb/");
+  }
+});

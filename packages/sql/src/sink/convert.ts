@@ -1,5 +1,12 @@
 import { FieldKind, JsonNumber, readString } from "@mqb/json";
-import { type ColumnType, conventionHint, fitsInferred, type StringRule, toInferredValue } from "@mqb/sdk/tables";
+import {
+  type ColumnType,
+  conventionHint,
+  fitsInferred,
+  type StringRule,
+  toInferredValue,
+  unixTimeHint,
+} from "@mqb/sdk/tables";
 import type { Coercion, ColumnInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { BOOLEANS, type Converter, castByKind, castFor, type SourceType, storageOf } from "./cast.ts";
@@ -52,8 +59,11 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
     types.isStrict && (!described || (described.type.kind === "string" && !cast)) ? stringCheck(column) : undefined;
   const checkCell = untyped && types.isStrict && !described ? cellCheck(field, column) : undefined;
   const checksDigits = types.isStrict && described?.type.kind === "decimal" && column.coercion?.type === "float64";
-  if (!isEmptyNull && !cast && !readsBoolean && !checkString && !checksDigits) return undefined;
+  // A column that converts nothing, as in SQLite, can hold a Unix time.
+  const rejectsNumbers = types.isStrict && target?.kind === "timestamp" && column.coercion?.type === "time";
+  if (!isEmptyNull && !cast && !readsBoolean && !checkString && !checksDigits && !rejectsNumbers) return undefined;
   return (kind, bytes, start, end) => {
+    if (rejectsNumbers && kind === FieldKind.number) checkNumericTime(field, column, textOf(kind, bytes, start, end));
     if (checksDigits) checkDouble(column.name, textOf(kind, bytes, start, end));
     if (kind === FieldKind.string) {
       checkCell?.(bytes, start, end);
@@ -98,6 +108,13 @@ function checkDouble(column: string, text: string): void {
   if (!/^-?\d+\.\d+$/.test(text) || (Number.isFinite(double) && JsonNumber.of(double).equals(new JsonNumber(text))))
     return;
   throw tooManyDigits(column);
+}
+
+/** Only a date or time without separators, such as 20310405, is a number that a timestamp column can read. */
+function checkNumericTime(field: string, { name }: ColumnInfo, text: string): void {
+  if (/^\d{8}(?:\d{6}(?:\.\d+)?)?$/.test(text)) return;
+  const reason = "it is a number, and the column's type is a timestamp";
+  throw errors.INEXACT({ column: name, reason }, { hint: unixTimeHint(field, text) });
 }
 
 export function tooManyDigits(column: string): Error {
