@@ -95,7 +95,6 @@ it.each([
   ["out/?format=parquet&partition_time=Amount", '"Amount" (did you mean "amount"?)'],
   ["out/?format=parquet&schema.amout=double", '"amout" (did you mean "amount"?)'],
   ["out.parquet?schema.user.nmae=string", '"user.nmae" (did you mean "user.name"?)'],
-  ['out.parquet?schema={"items":[{"sku":"string"}]}', 'the target names "items[*].sku"'],
   ["out.csv?csv.columns=id,amout", '"amout" (did you mean "amount"?)'],
   ["out.jsonl|edit?epoch.amout=s", '"amout" (did you mean "amount"?)'],
   ["out/${payload:amout}.jsonl", '"amout" (did you mean "amount"?)'],
@@ -122,4 +121,11 @@ it("finds the nested, sparse and oddly named fields that a target names", async 
   const schema = encodeURIComponent(JSON.stringify({ "a\\.b": "int8", tags: ["string"], items: [{ sku: "string" }] }));
   const target = `out/?format=parquet&partition_by=my day&partition_time=h.at.0&schema=${schema}`;
   expect(await copy("odd.jsonl", target)).toMatchObject({ code: 0, stderr: expect.not.stringContaining("names") });
+});
+
+it("only warns about a declared column that resembles no field", async () => {
+  expect(await copy("in.jsonl", 'out.parquet?schema={"items":[{"sku":"string"}]}')).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('the target names "items[*].sku"'),
+  });
 });

@@ -29,3 +29,16 @@ it.each(["1767312000123", '"soon"', "true", "[1]"])("epoch rejects %s as seconds
     stderr: expect.stringContaining("h.t is not a Unix time in s"),
   });
 });
+
+it("leads from a number in a declared Parquet timestamp to epoch", async () => {
+  folder.write("in.jsonl", '{"h":{"time":1767312000}}\n');
+  const lake = "lake/?format=parquet&schema.h.time=timestamp";
+  expect(await copy("in.jsonl", lake)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("'|edit?epoch.h.time=s'"),
+  });
+
+  await copy("in.jsonl", `${lake}|edit?epoch.h.time=s`);
+  await copy("lake/", "out.jsonl");
+  expect(output()).toBe('{"h":{"time":"2026-01-02T00:00:00Z"}}');
+});

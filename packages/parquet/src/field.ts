@@ -31,10 +31,13 @@ const MAX_COLUMNS = 4096;
 /** A value does not fit the type of its field. */
 export class Misfit extends InvalidValue {
   readonly field: Field;
+  /** Set if the field is a scalar. */
+  readonly value: JsonValue | undefined;
 
-  constructor(field: Field, reason: string) {
+  constructor(field: Field, reason: string, value?: JsonValue) {
     super(reason);
     this.field = field;
+    this.value = value;
   }
 }
 
@@ -103,7 +106,7 @@ export class LeafField implements Field {
 
   check(value: JsonValue, origin: Origin): void {
     const reason = this.isDeclared ? this.scalar.misfit(value, origin) : undefined;
-    if (reason) throw new Misfit(this, reason);
+    if (reason) throw new Misfit(this, reason, value);
   }
 
   add(value: JsonValue, origin: Origin): Split | undefined {

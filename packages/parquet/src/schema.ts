@@ -1,5 +1,6 @@
-import { isJsonObject, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
+import { isJsonObject, JsonNumber, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
+import { unixTimeHint } from "@mqb/sdk/tables";
 import { parquetErrors } from "./errors.ts";
 import { Misfit, type Owner, StructField } from "./field.ts";
 import { checkDeclaration, type Fields, formatFields, typeName, uniteFields, widerType } from "./field-type.ts";
@@ -186,10 +187,13 @@ export class RowSchema implements Owner {
       this.root.check(row, origin);
     } catch (error) {
       if (!(error instanceof Misfit)) throw error;
-      const { field, message } = error;
+      const { field, message, value } = error;
       if (field === this.root) throw parquetErrors.INVALID_ROW({ reason: message });
       const reason = `the field "${field.path}" does not fit its type ${typeName(field.type())}: ${message}`;
-      const hint = "correct the value with the transform middleware, or remove the field from schema";
+      const hint =
+        value instanceof JsonNumber && field.type().kind === "timestamp"
+          ? unixTimeHint(field.path.replaceAll("[]", "[*]"), value.text)
+          : "correct the value with the transform middleware, or remove the field from schema";
       throw parquetErrors.INVALID_ROW({ reason }, { hint });
     }
   }

@@ -139,7 +139,7 @@ const editSchema = z
     }),
     expect: field(z.array(z.string()), [], {
       description:
-        "Fields, or templates with fields, that are reported if no message has them. A copy lists those of its target.",
+        "Templates whose fields are reported if no message has them, or the paths of optional fields, which fail a copy only if they look misspelled. A copy lists those of its target.",
       examples: [["${payload:region}"]],
       "x-mqb-template": true,
     }),
@@ -334,7 +334,8 @@ function referencesOf(settings: EditSettings, context: OpenContext): FieldRefere
       .map((one) => ({ ...one, isUrgent: consumes && !one.isOptional })),
     ...named(settings.remove),
     ...named(Object.keys(settings.epoch)),
-    ...settings.expect.flatMap((text) => (isTemplate(text) ? templateReferences(text) : named([text]))),
+    ...settings.expect.flatMap(templateReferences),
+    ...named(settings.expect.filter((text) => !isTemplate(text))).map((path) => ({ ...path, isOptional: true })),
   ];
   const oldNames = new Map<unknown, string>(Object.entries(rename).map(([from, to]) => [to, from]));
   const beforeRename = (path: JsonPath): JsonPath => path.map((step, at) => (at === 0 && oldNames.get(step)) || step);

@@ -4,6 +4,7 @@ import { partitionEntries } from "./partition-levels.ts";
 
 /** Implements `EndpointTraits.namedFields`. The options are not validated yet, so invalid ones are skipped. */
 export function namedFields(written: RawConfig): string[] {
+  // A column is often declared because only some loads have it, so these are optional.
   const columns = [...declaredFields(written["schema"]), ...csvColumns(Object(written["csv"]))];
   // The writer adds the columns of change events itself.
   return [...partitionFields(written), ...columns.filter((path) => !path.startsWith("_mqb_"))];

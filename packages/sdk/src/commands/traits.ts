@@ -36,8 +36,8 @@ export interface EndpointTraits {
   /** A target stores only some fields of a message, so a source that `movesRecords` would lose the others. */
   readonly omits?: "fields" | undefined;
   /**
-   * The fields that a target's options name outside of templates, as paths (`items[*].sku`) or tokens (`${payload:day}`). If no
-   * message has one of them, a copy fails and a route warns.
+   * The fields that a target's options name outside of templates. If no message has one of them, a route warns. A copy fails
+   * for a token (`${payload:day}`). A path (`items[*].sku`) is optional: the copy warns, unless it looks misspelled.
    */
   readonly namedFields?: readonly string[] | undefined;
   /** The local file that a source reads or a target appends to, or a folder if it ends with `/`. `--overwrite` empties the file. */
