@@ -73,10 +73,10 @@ export class Column {
     step = 1,
   ): unknown[] {
     const cell = new Cell();
-    const values: unknown[] = [];
-    for (let row = 0; row < count; row += step) {
-      finder.at(row);
-      values.push(cell.select(finder, this.field) ? (cell.read(read) ?? convert(cell.parse())) : null);
+    const values = new Array<unknown>(Math.ceil(count / step));
+    for (let index = 0; index < values.length; index++) {
+      finder.at(index * step);
+      values[index] = cell.select(finder, this.field) ? (cell.read(read) ?? convert(cell.parse())) : null;
     }
     return values;
   }

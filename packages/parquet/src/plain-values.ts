@@ -17,7 +17,8 @@ const DATE_LENGTH = "2026-01-31".length;
 const SECONDS_LENGTH = "2026-01-31T10:00:00".length;
 const MONTH_DAYS = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 const DAY_SECONDS = 86_400;
-const UTC_SUFFIXES = ["Z", "+00", "+00:00"];
+/** Since March 1 of the year 0. */
+const DAYS_BEFORE_1970 = 719_468;
 
 export const plainBoolean: PlainReader<boolean> = (bytes, start, end) => {
   if (isText("true", bytes, start, end)) return true;
@@ -55,8 +56,16 @@ export const plainDate: PlainReader<number> = (bytes, start, end) => {
   const month = digitsAt(bytes, start + 5, 2);
   const day = digitsAt(bytes, start + 8, 2);
   const isValid = year >= 1000 && day >= 1 && day <= (MONTH_DAYS[month - 1] ?? 0);
-  return isValid ? Date.UTC(year, month - 1, day) / (DAY_SECONDS * 1000) : undefined;
+  return isValid ? daysSince1970(year, month, day) : undefined;
 };
+
+/** Faster than `Date.UTC`. It counts years from March, so that a leap day is the last day of its year. */
+function daysSince1970(year: number, month: number, day: number): number {
+  const years = month > 2 ? year : year - 1;
+  const leapDays = Math.floor(years / 4) - Math.floor(years / 100) + Math.floor(years / 400);
+  const daysSinceMarch = Math.floor((153 * ((month + 9) % 12) + 2) / 5) + day - 1;
+  return 365 * years + leapDays + daysSinceMarch - DAYS_BEFORE_1970;
+}
 
 /** Returns the microseconds since 1970, for the years in which a double represents them: 1685 to 2254. */
 export function plainMicroseconds(bytes: Buffer, start: number, end: number, utc: boolean): number | undefined {
@@ -73,8 +82,12 @@ export function plainMicroseconds(bytes: Buffer, start: number, end: number, utc
       microseconds += unit * digitsAt(bytes, at++, 1);
   }
 
-  const isComplete = utc ? UTC_SUFFIXES.some((suffix) => isText(suffix, bytes, at, end)) : at === end;
+  const isComplete = utc ? isUtcSuffix(bytes, at, end) : at === end;
   return isComplete && Math.abs(microseconds) < 9e15 ? microseconds : undefined;
+}
+
+function isUtcSuffix(bytes: Buffer, start: number, end: number): boolean {
+  return isText("Z", bytes, start, end) || isText("+00", bytes, start, end) || isText("+00:00", bytes, start, end);
 }
 
 /** Reads `HH:MM:SS`, or returns NaN. */

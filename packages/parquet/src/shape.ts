@@ -2,9 +2,17 @@ import { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "@mqb
 import { InferredType, type StringRule } from "@mqb/sdk/tables";
 import type { Cell } from "./cell.ts";
 import { DescribedType } from "./described-type.ts";
-import { DOUBLE_DIGITS, type Fields, type FieldType, isScalar, NULL_TYPE, type ScalarType } from "./field-type.ts";
+import {
+  DOUBLE_DIGITS,
+  type Fields,
+  type FieldType,
+  isNumeric,
+  isScalar,
+  NULL_TYPE,
+  type ScalarType,
+} from "./field-type.ts";
 import { LONE_SURROGATE } from "./leaf.ts";
-import { exceedsDouble, itemOrigin, memberOrigin, type Origin, storedType, withinValue } from "./scalar.ts";
+import { exceedsDouble, itemOrigin, memberOrigin, type Origin, Scalar, storedType, withinValue } from "./scalar.ts";
 
 /** An object with more distinct keys probably has data as its keys. */
 export const MAX_KEYS = 256;
@@ -136,6 +144,9 @@ class Scalars {
   /** A string must not be read by that rule, because its own input has another rule or describes it as text. */
   private hasText = false;
   private isLarge = false;
+  /** Recognizes the booleans or times that are like the first cell. They cannot change the inferred type. */
+  private likeFirst: Scalar | undefined;
+  private hasFirst = false;
 
   describe(type: ScalarType): void {
     if (this.described) this.described.widen(type, this.inferred !== undefined);
@@ -150,7 +161,10 @@ class Scalars {
 
   addCell(cell: Cell, origin: Origin): void {
     const inferred = this.inferenceFor(origin, cell.isString);
+    if (!this.described && !origin.type && this.likeFirst?.fitsPlainly(cell, origin)) return;
+
     inferred.add(cell.kind, cell.bytes, cell.start, cell.end);
+    this.rememberFirst(inferred);
     if (this.described?.acceptsCell(cell, origin) === false) this.described = undefined;
 
     if (this.isLarge || cell.end - cell.start <= DOUBLE_DIGITS) return;
@@ -162,6 +176,13 @@ class Scalars {
     if (this.hasText && !this.described) return { kind: "string" };
     const type = this.described?.resolve(isFinal) ?? (this.inferred && storedType(this.inferred, isFinal));
     return type?.kind === "integer" ? { ...type, isLarge: this.isLarge } : type;
+  }
+
+  private rememberFirst(inferred: InferredType): void {
+    if (this.hasFirst || !inferred.hasValues) return;
+    this.hasFirst = true;
+    const type = storedType(inferred, true);
+    if (!isNumeric(type) && type.kind !== "string") this.likeFirst = new Scalar(type);
   }
 
   private inferenceFor({ type, rule }: Origin, isString: boolean): InferredType {

@@ -57,6 +57,8 @@ export class ParquetFile {
     for (const batch of splitLines(lines, Math.min(ROW_GROUP.rows, MAX_CELLS / columns.length))) {
       finder.begin(batch);
       const columnData = columns.map((column) => column.source({ finder, count: batch.length }));
+      // The library reads the first column twice, so its values are converted now.
+      if (columnData[0]) columnData[0] = { ...columnData[0] };
       void writer.write({ columnData, rowGroupSize: batch.length, pageSize: PAGE_BYTES });
       this.detachStatistics();
     }

@@ -177,9 +177,8 @@ describe("Parquet output", () => {
     const { bucket, write, read, store } = await replay(721);
     await write(PARQUET);
     expect(await keys(bucket)).toEqual([recordedKey(721)]);
-    // Differences: mq-bridge turns a column of mixed types and an integer above 2^63 into strings, which changes them.
-    let expected = differ(recordedRows(721), '"mix":"1"', '"mix":1');
-    expected = differ(expected, '"huge":"18446744073709551615"', '"huge":18446744073709551615');
+    // Difference: mq-bridge turns an integer above 2^63 into a string.
+    let expected = differ(recordedRows(721), '"huge":"18446744073709551615"', '"huge":18446744073709551615');
     // Difference: a field that is only null is not a column yet, because its type would contradict that of later files.
     expected = expected.replaceAll('"n":null,', "");
     expect((await read(store("p", { format: "parquet" }))).lines.join("\n")).toBe(expected);

@@ -34,7 +34,7 @@ describe("a URL as the source", () => {
     await shell.succeed(rest("items.parquet").replace("example.org", host));
     expect(read(shell, "items.parquet")).toMatch(/^PAR1/);
     const { lines } = await shell.succeed(`mqb copy https://${host}/latest -`);
-    expect(lines).toEqual(['{"id":"1","price":"2.5","zip":"007"}']);
+    expect(lines).toEqual(['{"id":1,"price":2.5,"zip":"007"}']);
   });
 
   it("takes its options from the query and the fragment, and reads all pages", async () => {

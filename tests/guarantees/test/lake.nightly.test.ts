@@ -1,40 +1,14 @@
-import { execFile } from "node:child_process";
-import { mkdir, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
-import { eventually, integer, randomFrom, runProcess, TempDir } from "@mqb/testkit";
-import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { createLake, createTopic } from "./lake.ts";
+import { eventually, integer, randomFrom, runProcess } from "@mqb/testkit";
+import { expect, it, onTestFinished } from "vitest";
+import { CLI, createLake, createTopic, PLUGINS } from "./lake.ts";
+import { usePython } from "./python.ts";
 import { drain, orderFile, tempDir } from "./support.ts";
 
-const CLI = fileURLToPath(new URL("../../../apps/cli/dist/mqb.cjs", import.meta.url));
-const PLUGINS = ["kafka", "object-store"].flatMap((name) => [
-  "--plugin",
-  fileURLToPath(new URL(`../../../plugins/${name}`, import.meta.url)),
-]);
 const ROLL_INTERVAL_MS = 2000;
 const DAYS = ["2026-01-01", "2026-01-02", "2026-01-03"];
 
-const run = promisify(execFile);
-const environment = await TempDir.create();
-/** A Python with duckdb and pyarrow. Without one, they are installed into a temporary environment. */
-const given = process.env["MQB_TEST_PYTHON"];
-const python = given ?? environment.file("bin/python");
-
-beforeAll(async () => {
-  if (given) return;
-  await run("python3", ["-m", "venv", environment.path]);
-  await run(python, ["-m", "pip", "install", "--quiet", "duckdb", "pyarrow"]);
-}, 600_000);
-afterAll(() => environment.remove());
-
-/** Evaluates a Python expression, in which `sql` runs a DuckDB query. */
-async function evaluate<T>(cwd: string, expression: string): Promise<T> {
-  const prelude = "import duckdb, json, pyarrow.dataset as ds\nsql = lambda query: duckdb.sql(query).fetchall()";
-  return JSON.parse((await run(python, ["-c", `${prelude}\nprint(json.dumps(${expression}))`], { cwd })).stdout) as T;
-}
+const evaluate = usePython("pyarrow.dataset");
 
 it.each([
   [1, 10],
@@ -100,10 +74,7 @@ it.each([
     const intervals = (Date.now() - startedAt) / ROLL_INTERVAL_MS;
 
     const keys = await lake.keys();
-    for (const key of keys) {
-      await mkdir(dirname(dir.file(key)), { recursive: true });
-      await writeFile(dir.file(key), await lake.get(key));
-    }
+    await lake.download(dir);
     const ids = Array.from({ length: state.produced }, (_, id) => id);
     const query = (text: string) => evaluate<unknown[][]>(dir.path, `sql(${JSON.stringify(text)})`);
     expect(await query("SELECT id, dt::text, price, note FROM 'lake/**/*.parquet' ORDER BY id")).toEqual(
@@ -125,7 +96,7 @@ it("DuckDB, pyarrow and mqb read the values of partition folders back", { timeou
   const input = await orderFile(values.map((k, id) => JSON.stringify({ id, k })));
   await drain({ input, output: { file: { path: dir.file("lake"), format: "parquet", partition_by: "k" } } });
   const duckdb = `[row[0] for row in sql("SELECT k FROM 'lake/**/*.parquet' ORDER BY id")]`;
-  const pyarrow = `ds.dataset("lake", partitioning="hive").to_table().sort_by("id")["k"].to_pylist()`;
+  const pyarrow = `pyarrow.dataset.dataset("lake", partitioning="hive").to_table().sort_by("id")["k"].to_pylist()`;
   expect(await evaluate(dir.path, `[${duckdb}, ${pyarrow}]`)).toEqual([values, values]);
   await drain({
     input: { file: { path: dir.file("lake"), format: "parquet" } },

@@ -1,9 +1,18 @@
+import { mkdir, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 import { S3 } from "@aws-sdk/client-s3";
-import { eventually } from "@mqb/testkit";
+import { eventually, type TempDir } from "@mqb/testkit";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import pg from "pg";
 import { onTestFinished } from "vitest";
 import { uniqueName } from "./targets.ts";
+
+export const CLI = fileURLToPath(new URL("../../../apps/cli/dist/mqb.cjs", import.meta.url));
+export const PLUGINS = ["kafka", "object-store"].flatMap((name) => [
+  "--plugin",
+  fileURLToPath(new URL(`../../../plugins/${name}`, import.meta.url)),
+]);
 
 export const env = (name: string): string => process.env[`MQB_TEST_${name}`]!;
 
@@ -48,6 +57,12 @@ export async function createLake() {
     get,
     put: (Key: string, Body: Buffer) => s3.putObject({ Bucket, Key, Body }),
     location: { url: `s3://${Bucket}/lake`, endpoint },
+    async download(dir: TempDir): Promise<void> {
+      for (const key of await keys()) {
+        await mkdir(dirname(dir.file(key)), { recursive: true });
+        await writeFile(dir.file(key), await get(key));
+      }
+    },
     /** The folder and the rows of each JSON Lines object, in key order. */
     async files() {
       const names = (await keys()).filter((key) => key.endsWith(".jsonl"));

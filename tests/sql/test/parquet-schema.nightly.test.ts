@@ -28,8 +28,8 @@ it("DuckDB and pyarrow read the Parquet files of several runs as one table", asy
   expect(first).toMatchObject({ code: 0 });
   const second = await copy('{"id":3,"price":7,"note":5,"address":{"floor":2}}', '{"id":4,"price":"free"}');
   expect(second).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('"price" does not fit its type double') as string,
+    code: 0,
+    stderr: expect.stringContaining("_mqb_rescued") as string,
   });
 
   const given = process.env["MQB_TEST_PYTHON"];
@@ -40,8 +40,8 @@ it("DuckDB and pyarrow read the Parquet files of several runs as one table", asy
   }
   const { stdout } = await run(python, ["-c", READ], { cwd: dir.path });
   expect(stdout.trim().split("\n")).toEqual([
-    "[(10.0, '2024-01-02 03:04:05+00', Decimal('1.50'), '10115'), (10.4, None, None, None), (7.0, None, None, None)]",
-    "[(None, None), (None, None), (5, 2)]",
-    "[10.0, 10.4, 7.0]",
+    "[(10.0, '2024-01-02 03:04:05+00', Decimal('1.50'), '10115'), (10.4, None, None, None), (7.0, None, None, None), (None, None, None, None)]",
+    "[(None, None), (None, None), (5, 2), (None, None)]",
+    "[10.0, 10.4, 7.0, None]",
   ]);
 });

@@ -125,7 +125,7 @@ export const files = [
   }),
   claim(
     "a Parquet column that changes its type",
-    { mqBridge: ["ends", "ends"], mqb: ["ends", "fails"], log: "does not fit its type" },
+    { mqBridge: ["ends", "ends"], mqb: ["ends", "ends"], log: "_mqb_rescued" },
     async (lab) => {
       const output = store(lab, { format: "parquet", name_by: "write_time" });
       return [await lab.drain(lab.payloads('{"a":1}'), output), await lab.drain(lab.payloads('{"a":"x"}'), output)];
