@@ -73,7 +73,7 @@ const options = z.strictObject({
     .meta({
       ...OUTPUT,
       description:
-        "`replace`: the rows of a drain replace those of the table in one step. Its definition stays. A failed or interrupted load leaves it unchanged.",
+        "`replace`: the rows of a drain replace those of the table in one step. Its definition stays, except that inferred columns can widen. A failed or interrupted load leaves it unchanged.",
     }),
   async_insert: field(z.boolean(), false, { ...OUTPUT, description: "Let the server combine small inserts." }),
   wait_for_async_insert: field(z.boolean(), true, {

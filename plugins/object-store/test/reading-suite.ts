@@ -231,9 +231,10 @@ export function testReading(name: string, create: (dir: TempDir) => Promise<Fold
 
     it("describes the columns of csv.text as strings", async () => {
       const { read } = await folderWith({ "c/1.csv": 'sku,n,"a,b"\n1,2,3\n', "c/2.csv": '"a,b",n,sku\n4,5,6\n' });
-      const columnsWith = async (text: string) => (await read("c", { csv: { text } })).description?.columns;
-      expect(await columnsWith("sku,n")).toEqual(["sku", "n"].map((name) => column(name, { kind: "string" })));
-      expect(await columnsWith("a,b")).toEqual([column("a,b", { kind: "string" })]);
+      for (const names of [["sku", "n"], ["a,b"]]) {
+        const { description } = await read("c", { csv: { text: names.join() } });
+        expect(description).toMatchObject({ columns: names.map((name) => column(name, { kind: "string" })) });
+      }
     });
 
     it("adds Hive folders as fields and columns", async () => {

@@ -16,6 +16,8 @@ it("loads a file, and replaces the rows only if all are valid", async () => {
   write("2,b\n");
   await succeed(command('mqb copy events.csv "$CH?table=events"'));
   expect(await ids()).toEqual(["1", "2"]);
+  // Without its comment, the column counts as declared and is not widened.
+  await ch.run("ALTER TABLE events MODIFY COLUMN id REMOVE COMMENT");
   const definition = await ch.run("ALTER TABLE events MODIFY COMMENT 'mine'; SHOW CREATE events");
   write("3,a\nx,b\n");
   expect((await run(`${command("--overwrite")} --batch-size 1`)).code).toBe(1);
