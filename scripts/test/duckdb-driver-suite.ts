@@ -164,8 +164,18 @@ export function duckdbDriverSuite(packed: () => string): void {
     expect(await sql("SELECT table_name FROM duckdb_tables() WHERE table_name LIKE 'mqb_load%'")).toEqual([]);
   });
 
-  it("resumes a copy without a state store, and still widens its inferred columns", async () => {
-    const args = ["sizes.csv", table("sizes"), "--resume"];
+  it("resumes a copy, although it has no state store", async () => {
+    const args = [table("events&cursor_column=id"), table("archive"), "--resume"];
+    await sql("CREATE TABLE events AS SELECT 9 AS id");
+    await copy(...args);
+    await sql("INSERT INTO events VALUES (10)");
+    await copy(...args);
+
+    expect(await rowsOf("archive")).toEqual([["9"], ["10"]]);
+  });
+
+  it("widens an inferred column after a restart", async () => {
+    const args = ["sizes.csv?mode=group_subscribe&group_id=test", table("sizes"), "--drain", "--consume"];
     user.write("sizes.csv", "id,size\n1,7\n");
     await copy(...args);
     await user.sh("echo 2,XL >> sizes.csv");
