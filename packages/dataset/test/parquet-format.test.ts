@@ -214,6 +214,7 @@ describe("an inferred schema", () => {
     const { send, finish } = await open();
     expect(await send("{}")).toEqual([expect.stringContaining("it has no fields")]);
     expect(await send('{"a":1}', "text", "[1]", '{"a":1,"a":2}', "{}")).toHaveLength(3);
+    expect(await send(new Message(Buffer.from('{"a":"\xff"}', "latin1")))).toHaveLength(1);
     expect(await finish()).toEqual([['{"a":1}', '{"a":null}']]);
   });
 

@@ -1,14 +1,13 @@
-import type { BatchFields, JsonObject, JsonValue } from "@mqb/json";
+import { type BatchFields, type JsonObject, type JsonValue, readString } from "@mqb/json";
 import { readFloat } from "@mqb/sdk/tables";
 import type { ColumnSource, SchemaElement } from "hyparquet-writer";
 import { Cell } from "./cell.ts";
 import { type FieldType, isScalar } from "./field-type.ts";
 import { leafOf } from "./leaf.ts";
-import { isText, type PlainReader } from "./plain-values.ts";
+import type { PlainReader } from "./plain-values.ts";
 
 const SAMPLE_SIZE = 1000;
 const BACKSLASH = 0x5c;
-const MAX_ASCII = 0x7f;
 /** The prototype of converted structs. It has no `__proto__` accessor, and unlike `null` it keeps objects compact. */
 const NO_MEMBERS: object = Object.create(null) as object;
 
@@ -91,23 +90,25 @@ function withLazyData(source: Omit<ColumnSource, "data">, values: () => unknown[
   };
 }
 
-/** Returns a reader of ASCII strings without escapes that decodes a repeated one only once. */
+/** Returns a reader of the strings in one buffer that decodes a repeated string only once. */
 function repeatedText(): PlainReader<string> {
-  const byHash = new Map<number, string>();
+  const byHash = new Map<number, { readonly start: number; readonly length: number; readonly text: string }>();
   return (bytes, start, end) => {
     let hash = 0;
-    for (let at = start; at < end; at++) {
-      const byte = bytes[at]!;
-      if (byte === BACKSLASH || byte > MAX_ASCII) return undefined;
-      hash = (Math.imul(hash, 31) + byte) & 0x3fff_ffff;
-    }
+    for (let at = start; at < end; at++) hash = (Math.imul(hash, 31) + bytes[at]!) & 0x3fff_ffff;
 
+    const length = end - start;
     const known = byHash.get(hash);
-    if (known !== undefined && isText(known, bytes, start, end)) return known;
-    const text = bytes.toString("latin1", start, end);
-    byHash.set(hash, text);
+    if (known?.length === length && areEqual(bytes, known.start, start, length)) return known.text;
+    const text = readString(bytes, start - 1, end + 1);
+    byHash.set(hash, { start, length, text });
     return text;
   };
+}
+
+function areEqual(bytes: Buffer, first: number, second: number, length: number): boolean {
+  for (let at = 0; at < length; at++) if (bytes[first + at] !== bytes[second + at]) return false;
+  return true;
 }
 
 /** Returns a reader of the strings in this buffer that have no escapes. */

@@ -1,5 +1,6 @@
+import { isUtf8 } from "node:buffer";
 import { type BatchFields, compileBatchFields, FieldKind } from "@mqb/json";
-import type { MessageBatch } from "@mqb/sdk";
+import { asBuffer, type MessageBatch } from "@mqb/sdk";
 import { Cell } from "./cell.ts";
 import { LeafField, type Owner, type StructField } from "./field.ts";
 import { MAX_CELLS } from "./lines.ts";
@@ -30,6 +31,8 @@ export class FlatRows {
   private readonly fixed: Column<LeafField>[] = [];
   private readonly pending: Column<Shape>[] = [];
   private readonly cell = new Cell();
+  /** The range of a batch's buffer that is known to be valid Unicode. */
+  private checked: { readonly batch: MessageBatch; readonly start: number; readonly end: number } | undefined;
 
   /**
    * @param names The columns that a row may have.
@@ -59,7 +62,7 @@ export class FlatRows {
     const { finder, cell } = this;
     if (finder.width === 0 || finder.width * batch.length > MAX_CELLS) return false;
     if (finder.select(batch, index) !== FieldKind.object || !this.hasOnlyKnownScalars()) return false;
-    if (!finder.isPlain(index) && this.mayHaveSurrogates()) return false;
+    if (!this.isUnicode(batch, index)) return false;
 
     for (const { field, target, origin } of this.fixed)
       if (cell.select(finder, field) && !target.fits(cell, origin)) return false;
@@ -81,7 +84,6 @@ export class FlatRows {
       const kind = finder.kind(field);
       if (kind === FieldKind.absent) continue;
       if (kind === FieldKind.object || kind === FieldKind.array) return false;
-      if (kind === FieldKind.string && finder.isBinary(field)) return false;
 
       // Python and PostgreSQL write a space after each colon and comma.
       let start = finder.start(field);
@@ -93,8 +95,23 @@ export class FlatRows {
     return length === finder.payloadEnd - finder.payloadStart;
   }
 
-  private mayHaveSurrogates(): boolean {
-    const { bytes, payloadStart, payloadEnd } = this.finder;
-    return /\\ud/i.test(bytes.toString("latin1", payloadStart, payloadEnd));
+  /** Checks all payloads of a shared buffer at once, and single ones only if that fails. */
+  private isUnicode(batch: MessageBatch, index: number): boolean {
+    if (this.checked?.batch !== batch) {
+      const slab = batch.unsafeSlab;
+      const start = slab?.starts[0] ?? 0;
+      const end = slab?.ends[batch.length - 1] ?? 0;
+      const isValid = slab !== undefined && isPlainUnicode(slab.bytes.subarray(start, end));
+      this.checked = { batch, start, end: isValid ? end : start };
+    }
+
+    const { payloadStart, payloadEnd } = this.finder;
+    const isChecked = payloadStart >= this.checked.start && payloadEnd <= this.checked.end;
+    return isChecked || isPlainUnicode(asBuffer(batch.payload(index)));
   }
+}
+
+/** Whether it is UTF-8 without an escape that could be a lone surrogate. */
+function isPlainUnicode(json: Buffer): boolean {
+  return isUtf8(json) && !json.includes("\\ud") && !json.includes("\\uD");
 }

@@ -34,6 +34,7 @@ export interface Leaf {
 }
 
 export const LONE_SURROGATE = /\p{Surrogate}/u;
+const INT64_BYTES = new DataView(new ArrayBuffer(8));
 const UNITS = { 3: "MILLIS", 6: "MICROS", 9: "NANOS" } as const;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 export const HAS_OFFSET = /:\d\d(?:\.\d+)?[Z+-]/;
@@ -88,6 +89,13 @@ export function leafOf(type: ScalarType): Leaf {
   }
 }
 
+/** Converts a safe integer. `BigInt()` calls into the runtime, which is several times slower. */
+function toBigInt(integer: number): bigint {
+  INT64_BYTES.setInt32(0, Math.floor(integer / 2 ** 32));
+  INT64_BYTES.setUint32(4, integer >>> 0);
+  return INT64_BYTES.getBigInt64(0);
+}
+
 function rejectValue(): never {
   throw new InvalidValue("it is not null");
 }
@@ -115,7 +123,7 @@ function integerLeaf(bits: 8 | 16 | 32 | 64, unsigned: boolean): Leaf {
     read(bytes, from, to) {
       const integer = plainInteger(bytes, from, to);
       if (integer === undefined || integer < min || integer > max) return undefined;
-      return bits === 64 ? BigInt(integer) : integer;
+      return bits === 64 ? toBigInt(integer) : integer;
     },
   };
 }
@@ -146,8 +154,8 @@ function timestampLeaf(digits: 3 | 6 | 9, utc: boolean): Leaf {
     read(bytes, start, end) {
       const microseconds = plainMicroseconds(bytes, start, end, utc);
       if (microseconds === undefined) return undefined;
-      if (digits === 3) return microseconds % 1000 === 0 ? BigInt(microseconds / 1000) : undefined;
-      return digits === 6 ? BigInt(microseconds) : BigInt(microseconds) * 1000n;
+      if (digits === 3) return microseconds % 1000 === 0 ? toBigInt(microseconds / 1000) : undefined;
+      return digits === 6 ? toBigInt(microseconds) : toBigInt(microseconds) * 1000n;
     },
   };
 }

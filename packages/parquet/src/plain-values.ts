@@ -111,7 +111,7 @@ function digitsAt(bytes: Buffer, start: number, count: number): number {
   return value;
 }
 
-export function isText(text: string, bytes: Buffer, start: number, end: number): boolean {
+function isText(text: string, bytes: Buffer, start: number, end: number): boolean {
   if (end - start !== text.length) return false;
   for (let at = 0; at < text.length; at++) if (bytes[start + at] !== text.charCodeAt(at)) return false;
   return true;
