@@ -1,6 +1,13 @@
 import { JsonNumber, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import { batchOf, errors, kindOf, type MessageBatch, type OpenContext } from "@mqb/sdk";
-import { type CellTypes, type ColumnType, parseRowObject, type TableDescription, toRfc3339 } from "@mqb/sdk/tables";
+import {
+  type CellTypes,
+  type ColumnType,
+  InferredType,
+  parseRowObject,
+  type TableDescription,
+  toRfc3339,
+} from "@mqb/sdk/tables";
 import { cellTypesOf, describeMisfit } from "@mqb/sdk/unstable";
 import type { Product } from "./api.ts";
 import type { At } from "./change.ts";
@@ -61,6 +68,9 @@ export class Cells {
     const typedHeaders = product === "meilisearch" ? [...row.keys()].filter((name) => TYPED_NAME.test(name)) : [];
     const declared = [...table.columns, ...typedHeaders.map((name) => ({ name }))];
 
+    // Meilisearch's parser can change the last digit of a number that has more than 15.
+    const misreadsDoubles = product === "meilisearch";
+
     const converted = new Map(this.types.convert(row, declared, stop));
     for (const [field, value] of converted) {
       const type = this.types.typeOf(field);
@@ -70,8 +80,9 @@ export class Cells {
       if (keepsDigits || !(value instanceof JsonNumber)) continue;
 
       // The server would round long numbers, so a column that is known to have them remains text.
-      if (type.kind === "decimal" && !this.types.fitsDouble(field)) converted.set(field, value.text);
-      else if (!isMachineNumber(value)) stop(field, type, value.text);
+      const isLongDecimal = type.kind === "decimal" && !this.types.fitsDouble(field);
+      if (isLongDecimal || (misreadsDoubles && type.kind === "float")) converted.set(field, value.text);
+      else if (!isMachineNumber(value) || (misreadsDoubles && needsDouble(value))) stop(field, type, value.text);
     }
     return converted;
   }
@@ -101,4 +112,10 @@ export class Cells {
       reason: `the column "${header}" has a value that is not a ${type}`,
     });
   }
+}
+
+function needsDouble(number: JsonNumber): boolean {
+  const inferred = new InferredType("text");
+  inferred.addValue(number);
+  return inferred.type.kind === "float";
 }

@@ -155,7 +155,8 @@ export class Converter {
     const kind = this.kindOf(at, event);
     if (kind === "truncate") return this.truncate(at, event);
     const table = this.tables.of(metadata);
-    const isPlain = kind === "upsert" && !event && !table;
+    const mapsAllFields = this.cells !== undefined && this.mappings !== undefined;
+    const isPlain = kind === "upsert" && !event && !table && !mapsAllFields;
     const change = (isPlain && this.plain?.read(at)) || readChange(at, event, table, this.reading);
     const isTracked = this.isTracked(event);
     const place = isTracked ? this.locateIndex(change, kind) : { at: change.at, index: "" };
@@ -266,7 +267,7 @@ export class Converter {
     const { routing, row: content } = this.identity.routingOf(change);
     const fields = this.identity.document(content, this.validId(current.id, rule, row), rule);
     const cells = table?.untyped ? this.cells?.types : undefined;
-    if (table || event || this.isBson)
+    if (table || event || this.isBson || this.cells)
       this.mappings?.note(current.index, fields, change, { isBson: this.isBson, cells });
     const { index, id } = locate(current);
     const write: Write = {

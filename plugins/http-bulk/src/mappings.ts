@@ -38,6 +38,8 @@ interface Origin {
 
 /** Twice the server's default limit. */
 const MAX_FIELDS = 2000;
+/** Elasticsearch maps an array of this many fractions as a vector. */
+const MIN_VECTOR_LENGTH = 128;
 const METADATA_FIELD = /^_(?:id|index|source|routing|version|seq_no|primary_term|ignored|field_names|doc_count)$/;
 const INTEGER_TYPE = /^(?:long|integer|short|byte|unsigned_long)$/;
 const LONG: Mapping = { type: "long" };
@@ -215,6 +217,7 @@ function noteColumn({ seen, inferred }: Index, field: string, cells: CellTypes):
 function noteValue(index: Index, path: string, value: JsonValue, message: At, origin: Origin): void {
   if (value === null) return;
   if (isJsonArray(value)) {
+    if (value.length >= MIN_VECTOR_LENGTH && value[0] instanceof JsonNumber && hasFraction(value[0])) return;
     for (const item of value) noteValue(index, path, item, message, origin);
     return;
   }

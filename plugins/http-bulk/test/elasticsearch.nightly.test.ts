@@ -76,6 +76,14 @@ describe.each([
     expect(await documents()).toHaveLength(3);
   });
 
+  it("indexes a fraction that follows an integer in plain JSON", async () => {
+    const { index } = freshIndex(url);
+    const send = await output("elasticsearch", { url, index, infer_types: true });
+    await send({ id: "1", cart: { total: 10 } });
+    await send({ id: "2", cart: { total: 10.4 } });
+    expect(await search(url, index, "q=cart.total:>10.2")).toMatchObject([{ _id: "2" }]);
+  });
+
   it("lets an existing integer mapping truncate a fraction only with coerce", async () => {
     const index = await createIndex(url, { properties: { a: { type: "long" }, b: { type: "long", coerce: true } } });
     const send = await output("elasticsearch", { url, index, infer_types: true }, FROM_CSV);

@@ -25,6 +25,11 @@ function changedValues(columns: readonly Column[], { rows }: Stored): string[] {
   });
 }
 
+function expectedType({ substitutes, lacksLongNumbers }: Sink, { type, cells }: Column): string {
+  if (lacksLongNumbers && type === "number" && cells.some((cell) => cell.length > 16)) return "text";
+  return substitutes?.[type] ?? type;
+}
+
 function expectEachRowOnce({ rows }: Stored, count: number): void {
   expect([rows.length, new Set(rows.map((row) => row["id"])).size]).toEqual([count, count]);
 }
@@ -41,7 +46,7 @@ describe.each(["csv", "jsonl"] as const)(`from %s, with the seed ${SEED}`, (form
       expect(stderr).not.toMatch(/did not fit|rescued/);
 
       const stored = await read();
-      const expected = early.map(({ name, type }) => [name, sink.substitutes?.[type] ?? type]);
+      const expected = early.map((column) => [column.name, expectedType(sink, column)]);
       expect(stored.types).toMatchObject(Object.fromEntries(expected));
       expect(changedValues(early, stored)).toEqual([]);
       expectEachRowOnce(stored, 60);

@@ -27,6 +27,8 @@ export interface Sink {
   readonly storesDocuments?: boolean;
   /** What it stores for a type that it lacks. */
   readonly substitutes?: Partial<Record<TypeClass, TypeClass>>;
+  /** It stores a column as text if that has fractions and needs more than 15 digits. */
+  readonly lacksLongNumbers?: boolean;
   readonly stopsAtMisfit?: boolean;
   /** Returns a new target. */
   open(dir: string): { readonly uri: string; read(): Promise<Stored> };
@@ -158,7 +160,7 @@ export const SINKS: readonly Sink[] = [
     name: "a Parquet file",
     open(dir) {
       const path = join(dir, `${uniqueName()}.parquet`);
-      return { uri: path, read: () => readParquet([path]) };
+      return { uri: `${path}?compression=none`, read: () => readParquet([path]) };
     },
   },
   {
@@ -168,7 +170,7 @@ export const SINKS: readonly Sink[] = [
       const names = () =>
         readdirSync(path, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".parquet"));
       return {
-        uri: `${path}/?format=parquet`,
+        uri: `${path}/?format=parquet&compression=none`,
         read: () =>
           readParquet(
             names()
@@ -208,6 +210,7 @@ export const SINKS: readonly Sink[] = [
     name: "Meilisearch",
     storesDocuments: true,
     substitutes: JSON_SUBSTITUTES,
+    lacksLongNumbers: true,
     stopsAtMisfit: true,
     open() {
       const [url, name, key] = [serverUrl("MEILISEARCH"), uniqueName(), process.env["MQB_TEST_MEILISEARCH_KEY"]];
