@@ -1553,9 +1553,6 @@ importers:
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
-      '@mqb/json':
-        specifier: workspace:*
-        version: link:../../packages/json
       '@mqb/parquet':
         specifier: workspace:*
         version: link:../../packages/parquet
