@@ -250,6 +250,8 @@ export interface SqlConnection extends SqlDatabase {
    * transaction if it is idle for 30 seconds.
    */
   atomically<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T>;
+  /** Counts the transactions that were rolled back. When it changes, whatever was remembered about recent writes is void. Required with `atomically`. */
+  rollbacks?(): number;
   /** Like `execute` within the open transaction, but without the round trip for a savepoint: an error ends it. */
   executeOrAbort: SqlDatabase["execute"];
   /** Runs `work`, whose operations save the same round trip. The first that fails throws its error and ends the transaction. */

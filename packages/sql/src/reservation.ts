@@ -59,6 +59,7 @@ export class Reservation<C> {
   private open: Transaction<C> | undefined;
   private failure: MqbError | undefined;
   private currentRun: Run | undefined;
+  private rollbacks = 0;
   private usesSavepoints = true;
   private closing: Promise<void> | undefined;
 
@@ -81,6 +82,7 @@ export class Reservation<C> {
       begin: (signal) => this.serialized(() => this.start(signal)),
       commit: () => this.commit(),
       rollback: () => this.rollback(),
+      rollbacks: () => this.rollbacks,
       atomically: (work, signal) => this.atomically(work, signal),
       executeOrAbort: (sql, values) => this.runOrAbort((client) => execute(client, sql, values)),
       withoutSavepoints: (work) => this.withoutSavepoints(work),
@@ -288,6 +290,7 @@ export class Reservation<C> {
   private async discard(): Promise<void> {
     const { open } = this;
     if (!open) return;
+    this.rollbacks += 1;
     const broken = await this.driver.command(open.client, "ROLLBACK").then(
       () => undefined,
       (error: Error) => error,
@@ -303,6 +306,7 @@ export class Reservation<C> {
     const reason = `the transaction was rolled back: ${describeError(cause)}`;
     const failure =
       cause.kind === "connection" ? cause : commonErrors.UNAVAILABLE({ target: this.driver.target, reason }, { cause });
+    this.rollbacks += 1;
     this.failure = failure;
     this.open = undefined;
     await open?.release(failure);

@@ -119,8 +119,12 @@ function schemaDialect(pool: Connections, isMariaDb: boolean): SchemaDialect {
       return keyColumns > 0 && /^(?:var)?char\(/.test(declared) ? `${declared} COLLATE ${exact}` : declared;
     },
     async changeType(table, column, type, from) {
-      for (const sql of changeTypeStatements(table, quoteName(column), type, from))
-        await pool.define((session) => untilLocked(session, () => session.query(sql)));
+      await pool.define(async (session) => {
+        const { rows } = await session.query(`SHOW CREATE TABLE ${table}`);
+        const attributes = from ? attributesOf(String(rows[0]?.[1]), quoteName(column)) : "";
+        for (const sql of changeTypeStatements(table, quoteName(column), type, from, attributes))
+          await untilLocked(session, () => session.query(sql));
+      });
     },
     async alterWithin(sql, seconds) {
       await pool.define((session) => withLockTimeout(session, seconds, () => session.query(sql)));
@@ -128,9 +132,26 @@ function schemaDialect(pool: Connections, isMariaDb: boolean): SchemaDialect {
   };
 }
 
+/** Returns what follows the type in the definition of an inferred column, such as a comment, because MODIFY would remove it. */
+function attributesOf(createTable: string, column: string): string {
+  // A name can contain a line break, so the pattern consumes each name as a whole.
+  for (const [, name, attributes = ""] of createTable.matchAll(
+    /^ {2}(`(?:[^`]|``)*`) \w+(?:\([\d,]+\))?([^\n]*?),?\n/gm,
+  )) {
+    if (name === column) return attributes;
+  }
+  return "";
+}
+
 /** MySQL converts only text to JSON, and has no clause that chooses how values are converted. */
-function changeTypeStatements(table: string, column: string, type: string, from: ColumnType | undefined): string[] {
-  const modify = (next: string): string => `ALTER TABLE ${table} MODIFY ${column} ${next}`;
+function changeTypeStatements(
+  table: string,
+  column: string,
+  type: string,
+  from: ColumnType | undefined,
+  attributes: string,
+): string[] {
+  const modify = (next: string): string => `ALTER TABLE ${table} MODIFY ${column} ${next}${attributes}`;
   const isJson = type === "json";
   if (!isJson && !type.startsWith("longtext")) return [modify(type)];
 

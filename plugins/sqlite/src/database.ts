@@ -1,10 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import type { ColumnType } from "@mqb/sdk/tables";
 import {
   type Coercion,
   type ColumnInfo,
   followColumns,
-  parseTableName,
   qualifiedName,
   quoteIdentifier,
   requiringTable,
@@ -20,7 +18,7 @@ import { type Access, execute } from "./client/session.ts";
 import { neutralType, sqliteType } from "./column-types.ts";
 import { affinityOf } from "./convert.ts";
 import { dialect } from "./dialect/dialect.ts";
-import { prepareConversion, SPELLINGS } from "./sink/convert-column.ts";
+import { changeType } from "./sink/change-type.ts";
 import { prepareInsert } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
@@ -110,32 +108,6 @@ async function validateStatement(session: Access, whole: readonly (string | numb
     if (isTransient(cause)) throw cause;
     throw sqlErrors.STATEMENT({ field, reason: (cause as Error).message }, { cause });
   }
-}
-
-/** SQLite cannot alter a column, so the table is rebuilt with its indexes and triggers. */
-function changeType(session: Access, table: string, column: string, type: string, from: ColumnType | undefined): void {
-  const name = parseTableName(table, "table");
-  const { columns, primaryKey = [] } = describeTable(session, name)!;
-  const definitions = columns.map(
-    (item) =>
-      `${quoteIdentifier(item.name)} ${item.name === column ? type : item.type}${item.notNull ? " NOT NULL" : ""}`,
-  );
-  if (primaryKey.length > 0) definitions.push(`PRIMARY KEY (${primaryKey.map(quoteIdentifier).join(", ")})`);
-  const values = columns.map((item) =>
-    item.name === column && from ? prepareConversion(session, table, column, from, type) : quoteIdentifier(item.name),
-  );
-  const dependents = session
-    .prepare("SELECT sql FROM sqlite_schema WHERE tbl_name = ? AND type <> 'table' AND sql IS NOT NULL")
-    .all(name.table) as [string][];
-  for (const sql of [
-    `CREATE TABLE mqb_rebuilt (${definitions.join(", ")}${traitsOf(session, name)!.isMarked ? MARK_COMMENT : ""})`,
-    `INSERT INTO mqb_rebuilt SELECT ${values.join(", ")} FROM ${table}`,
-    `DROP TABLE IF EXISTS ${SPELLINGS}`,
-    `DROP TABLE ${table}`,
-    `ALTER TABLE mqb_rebuilt RENAME TO ${quoteIdentifier(name.table)}`,
-    ...dependents.flat(),
-  ])
-    session.prepare(sql).run();
 }
 
 function describeTable(session: Access, table: TableName): TableInfo | undefined {

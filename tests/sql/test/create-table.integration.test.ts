@@ -131,6 +131,48 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     ]);
   });
 
+  it("keeps CSV keys distinct that are equal as numbers", async () => {
+    await using dir = await TempDir.create();
+    await writeFile(dir.file("in.csv"), "code,n\n250,1\n250.0,2\n250.00,3\n");
+    const database = await createDatabase(server);
+    await copy(dir.file("in.csv"), `${uri(database, "t")}&key=code`);
+    expect(await database.query("SELECT code FROM t ORDER BY n")).toEqual(["250", "250.0", "250.00"]);
+  });
+
+  it.skipIf(server === "sqlite")("keeps the type and the default that the user has given a column", async () => {
+    const database = await createDatabase(server);
+    await (await openSink(database, CREATES)).send('{"id":1,"price":5,"n":1}');
+    await database.query(`ALTER TABLE t ${server === "postgres" ? "ALTER price TYPE" : "MODIFY price"} numeric(10,2)`);
+    await database.query("ALTER TABLE t ALTER n SET DEFAULT 3");
+
+    const sink = await openSink(database, CREATES);
+    expect(await sink.send('{"id":2,"price":"n/a"}')).toEqual([expect.stringMatching(/^permanent/)]);
+    expect(await sink.send('{"id":3,"n":"many"}', '{"id":4}')).toEqual(["ok", "ok"]);
+    expect(await database.query("SELECT n FROM t ORDER BY id")).toEqual(["1", "many", "3"]);
+  });
+
+  it.runIf(server === "sqlite")("rebuilds a table with the user's columns and views", async () => {
+    const database = await createDatabase(server);
+    const sink = await openSink(database, CREATES);
+    await sink.send('{"n":5,"t":1}');
+    await database.query("ALTER TABLE t ADD twice AS (n * 2)");
+    await database.query("ALTER TABLE t ADD state text NOT NULL DEFAULT 'new'");
+    await database.query("CREATE VIEW v AS SELECT * FROM t");
+    expect(await sink.send('{"n":5.25,"t":"007"}')).toEqual(["ok"]);
+    expect(await database.query("SELECT * FROM v")).toEqual(["5|1|10|new", "5.25|007|10.5|new"]);
+  });
+
+  it.skipIf(server === "mariadb")("names the column that another object keeps from widening", async () => {
+    const database = await createDatabase(server);
+    const sink = await openSink(database, { ...CREATES, key: "id" });
+    await sink.send('{"id":1,"n":5}');
+    await database.query("CREATE VIEW v AS SELECT * FROM t");
+    await database.query("CREATE TABLE child (id bigint REFERENCES t (id) ON DELETE CASCADE)");
+    await database.query("INSERT INTO child VALUES (1)");
+    expect(await sink.send('{"id":2,"n":"many"}')).toEqual([expect.stringMatching(/^connection: .*inferred column n/)]);
+    expect(await database.query("SELECT * FROM child")).toEqual(["1"]);
+  });
+
   it("lets several routes create their tables at once", async () => {
     const database = await createDatabase(server);
     const sinks = await Promise.all(["a", "b", "c", "d"].map((table) => openSink(database, { ...CREATES, table })));

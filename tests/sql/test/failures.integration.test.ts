@@ -31,13 +31,14 @@ const manyFields = (count: number, value: unknown) =>
   Object.fromEntries(Array.from({ length: count }, (_, i) => [`f${i}`, value]));
 
 describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
-  const long = "x".repeat(63);
+  // A name of up to this length is shortened instead.
+  const long = "x".repeat(4096);
   const unusable: Record<string, [fields: object, named: string]> = {
     NUL: [{ "a\0b": 1 }, "a\\\\u0000b"],
     surrogate: [{ "a\ud800": 1 }, "a\\\\ud800"],
     unnamed: [{ "": 1, _unnamed: 2 }, "_unnamed"],
     count: [manyFields(2500, 1), "f\\d+"],
-    ...(server !== "sqlite" && { length: [{ [`${long}aa`]: 1, [`${long}ab`]: 1 }, `${long}aa`] }),
+    ...(server !== "sqlite" && { length: [{ [`${long}aa`]: 1, [`${long}ab`]: 1 }, "x+"] }),
     ...(server !== "postgres" && { case: [{ ID: 1 }, "ID"] }),
     ...(server === "postgres" && { system: [{ xmin: 0.5 }, "xmin"] }),
     ...(server === "mariadb" && {

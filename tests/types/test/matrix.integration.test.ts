@@ -38,6 +38,20 @@ describe.each(SYSTEMS)("a scan of %s", (_, system) => {
 
 let tables = 0;
 
+it("keeps the change events whose transaction MariaDB repeats after creating their table", async () => {
+  const database = await matrix.database(mariadb);
+  const metadata = {
+    "mqb.change.operation": "insert",
+    "mqb.change.table": "public.source",
+    "mqb.change.key": '{"id":1}',
+    "mqb.change.position": "0/10#0",
+    "mqb.change.order": "0000000000000010-0000000000000001-0000000000000000",
+  };
+  const messages = [new Message('{"id":1}', metadata)];
+  await replay({ messages, tables: [], changes: true }, database.output("repeated", false));
+  expect([...(await database.read("repeated")).rows.keys()]).toEqual([1]);
+});
+
 describe.each([
   ["through the COPY pipe", true],
   ["as JSON", false],

@@ -21,7 +21,7 @@ const NINE = 0x39;
 const NUMBER = /^(-?)(?=\.?\d)(0|[1-9]\d*)?(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
 /** Also the form of hexadecimal ids and part numbers, such as `12E3`. */
 const BARE_EXPONENT = /^\d+e\d+$/i;
-const VERSION = /^(\d{1,3})\.(0|[1-9]\d?)$/;
+const VERSION = /^(\d{1,3})(?:\.(0|[1-9]\d?))?$/;
 
 /** What one number needs from its column. */
 export interface Digits {
@@ -162,9 +162,9 @@ export class NumberRange {
   }
 }
 
-/** Recognizes a column of versions: every cell is `MAJOR.MINOR`, and `1.10` occurs next to a cell such as `1.9`. */
+/** Recognizes a column of versions: every cell is `MAJOR` or `MAJOR.MINOR`, and `1.10` occurs next to `1.1` or `1.9`. */
 export class Versions {
-  /** The major versions with a minor version of one digit, and those with the minor version 10. */
+  /** The major versions with the minor version 1 or 9, and those with the minor version 10. */
   private readonly short = new Set<string>();
   private readonly tenth = new Set<string>();
 
@@ -177,7 +177,7 @@ export class Versions {
     const [, major, minor = ""] = VERSION.exec(cell) ?? [];
     if (major === undefined) return false;
 
-    if (minor.length === 1) this.short.add(major);
+    if (minor === "1" || minor === "9") this.short.add(major);
     if (minor === "10") this.tenth.add(major);
     return true;
   }

@@ -29,6 +29,7 @@ import { allowsCopyPipe, CopyPipe } from "./pipe.ts";
 import { SqlPublisher } from "./publisher.ts";
 import { payloadRows } from "./rows.ts";
 import { hasUniqueKey } from "./schema/keys.ts";
+import { refreshInferred } from "./schema/infer.ts";
 import type { SchemaSetup, SchemaState } from "./schema/setup.ts";
 import { TableSchema } from "./schema/table-schema.ts";
 import { type Loaded, SchemaCache } from "./schema-cache.ts";
@@ -175,6 +176,7 @@ async function loadWriter(sink: Sink, signal: AbortSignal): Promise<Loaded<Batch
   if (!writesColumns(config) || sink.schemaState.writes === "payload")
     return { value: await payloadWriter(sink, info, signal), signature: JSON.stringify(info) };
   sink.addedColumns.update(info.columns);
+  refreshInferred(sink.schemaState.inferred, info);
   const types = sink.schema.fieldTypes;
   const signature = JSON.stringify([info, sink.schema.sourceKey, types, [...types.described], [...types.inferred]]);
   const map = new ColumnMap(info.columns, undefined);

@@ -184,8 +184,8 @@ it.each(["postgres", "mariadb", "sqlite"] as const)("widens inferred columns aft
     "NULL|007|NULL",
     'NULL|NULL|{"a":1}',
   ]);
-  // Elsewhere the stored `true` would become the string "1".
-  expect(await run(5, '"flag":"maybe"')).toMatch(server === "postgres" ? "ok" : "column flag cannot store");
+  expect(await run(5, '"flag":"maybe"')).toBe("ok");
+  expect(await target.query("SELECT flag FROM t WHERE flag IS NOT NULL ORDER BY id")).toEqual(["true", "maybe"]);
 });
 
 it.each(["postgres", "mariadb"] as const)(

@@ -1,5 +1,6 @@
 import { describeError, type MessageBatch } from "@mqb/sdk";
 import { CHANGE_METADATA, readChangeEvent } from "@mqb/sdk/tables";
+import type { SqlConnection } from "../../contract.ts";
 import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
 import { errors } from "../../errors.ts";
 import type { Attempt } from "../attempt.ts";
@@ -32,6 +33,7 @@ export class ChangeWriter {
   private readonly setup: WriterSetup;
   private readonly reader: ChangeReader;
   private journal: Journal | undefined;
+  private rollbacks: number | undefined;
 
   constructor(setup: WriterSetup) {
     this.setup = setup;
@@ -45,7 +47,7 @@ export class ChangeWriter {
       this.reader.checkSourceTable(readChangeEvent(batch.shared!)!);
       if (await pipe.write(batch, attempt)) return;
     }
-    const journal = this.setup.usesJournal ? (this.journal ??= await Journal.open(this.setup, signal)) : undefined;
+    const journal = this.setup.usesJournal ? await this.currentJournal(signal) : undefined;
     const valid = new Map<number, Change>();
     for (let i = 0; i < batch.length; i++) {
       try {
@@ -77,6 +79,15 @@ export class ChangeWriter {
     });
     // A failed commit may have succeeded on the server. Only the stored journal shows whether it did.
     if (attempt.stopped) this.journal = undefined;
+  }
+
+  /** An enclosing transaction can be rolled back and repeated, as after DDL in MySQL. Its changes must not count as applied. */
+  private async currentJournal(signal: AbortSignal): Promise<Journal> {
+    const rollbacks = (this.setup.database as Partial<SqlConnection>).rollbacks?.();
+    if (rollbacks !== this.rollbacks) this.journal = undefined;
+    this.rollbacks = rollbacks;
+
+    return (this.journal ??= await Journal.open(this.setup, signal));
   }
 
   private async commit(

@@ -7,7 +7,7 @@ import { allowingNulls } from "../unstorable.ts";
 import { isConnectWrapper } from "./connect-wrapper.ts";
 import type { TableDdl } from "./ddl.ts";
 import type { TableFields } from "./fields.ts";
-import { groupByFields, type RecordGroup } from "./infer.ts";
+import { groupByFields, keyType, type RecordGroup } from "./infer.ts";
 import { ColumnNames } from "./names.ts";
 import type { TableOwnership } from "./ownership.ts";
 import type { SchemaSetup, SchemaState } from "./setup.ts";
@@ -123,7 +123,11 @@ export class TableCreator {
     this.fields.addDescribed(names, untypedFields);
     for (const name of untypedFields) fields.add(name);
     this.fields.sample(batch, admitted, fields);
-    const columns = this.inOrder(fields).map((name) => this.fields.columnOf(name, dialect));
+    const columns = this.inOrder(fields).map((name) => {
+      const column = this.fields.columnOf(name, dialect);
+      const isInferredKey = primaryKey.includes(name) && !this.fields.isDescribed(name);
+      return isInferredKey ? { ...column, type: keyType(column.type, this.fields.stringRule) } : column;
+    });
     const missing = primaryKey.find((key) => !columns.some(({ name }) => name === key));
     if (missing !== undefined && describedFields.length > 0 && !this.fields.source!.partial)
       throw errors.DEFINITION({ target, reason: `the input has no field for the key column ${missing}` });

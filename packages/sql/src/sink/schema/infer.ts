@@ -1,25 +1,69 @@
 import { FieldKind } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
-import { type ColumnType, INFERRED_TYPES } from "@mqb/sdk/tables";
-import type { ColumnInfo, Kind } from "../../contract.ts";
+import { type ColumnType, INFERRED_TYPES, type StringRule } from "@mqb/sdk/tables";
+import type { ColumnInfo, Kind, TableInfo } from "../../contract.ts";
+import { ColumnMap } from "../column-map.ts";
 import { kindAt, Members, type Shape } from "../members.ts";
 import { payloadAt } from "../rows.ts";
 
 const { BOOLEAN, DATE, DOUBLE, INSTANT, INTEGER, JSON_VALUE, LOCAL_TIME, STRING, TIME } = INFERRED_TYPES;
 
+const INFERRED_PRECISIONS = [15, 38, 65, undefined];
+
 /**
- * Returns the inferred type that a column has now, or `undefined` if there is none.
+ * Updates the types of inferred columns from their table. Another process may have widened one, or a transaction that did was
+ * rolled back. A column that the user has given another type or NOT NULL is no longer inferred.
+ * @returns The column of each field that is still inferred.
+ */
+export function refreshInferred(inferred: Map<string, ColumnType>, table: TableInfo): Map<string, ColumnInfo> {
+  const map = new ColumnMap(table.columns, undefined);
+  const columns = new Map<string, ColumnInfo>();
+
+  for (const [field, known] of inferred) {
+    const column = map.find(field);
+    // A field whose column was just added may also match an older column that differs in case.
+    if (!column || (column.name !== field && inferred.has(column.name))) continue;
+
+    const isRequired = column.notNull && !table.primaryKey?.includes(column.name);
+    const type = isRequired ? undefined : inferredTypeOf(column, isInstant(known));
+    if (type) {
+      inferred.set(field, type);
+      columns.set(field, column);
+    } else {
+      inferred.delete(field);
+    }
+  }
+  return columns;
+}
+
+/**
+ * Returns the inferred type that a column has now, or `undefined` if the inference would not choose its type.
  * @param holdsInstants It was created for instants. Not every database has a separate type for them.
  */
 export function inferredTypeOf({ neutral, type }: ColumnInfo, holdsInstants: boolean): ColumnType | undefined {
-  // SQLite reports the digits only in the declared type.
-  const [, precision, scale] = /^decimal\((\d+),(\d+)\)/i.exec(type) ?? [];
-  if (precision !== undefined) return { kind: "decimal", precision: Number(precision), scale: Number(scale) };
-  if (neutral?.kind === "decimal") return neutral;
-  // MySQL stores a boolean as tinyint.
-  if (neutral?.kind === "integer") return neutral.bits === 8 ? BOOLEAN : INTEGER;
-  if (neutral?.kind === "timestamp") return neutral.utc || holdsInstants ? INSTANT : LOCAL_TIME;
-  return [BOOLEAN, DOUBLE, DATE, TIME, STRING, JSON_VALUE].find(({ kind }) => kind === neutral?.kind);
+  switch (neutral?.kind) {
+    case "decimal": {
+      // SQLite reports the digits only in the declared type.
+      const [, precision, scale] = /^decimal\((\d+),(\d+)\)/i.exec(type) ?? [];
+      const decimal = precision ? { ...neutral, precision: Number(precision), scale: Number(scale) } : neutral;
+      return INFERRED_PRECISIONS.includes(decimal.precision) ? decimal : undefined;
+    }
+    case "integer":
+      // MySQL stores a boolean as tinyint.
+      if (neutral.bits === 8) return BOOLEAN;
+      return neutral.bits === 64 && !neutral.unsigned ? INTEGER : undefined;
+    case "float":
+      return neutral.bits === 64 ? DOUBLE : undefined;
+    case "timestamp":
+      return neutral.utc || holdsInstants ? INSTANT : LOCAL_TIME;
+    default:
+      return [BOOLEAN, DATE, TIME, STRING, JSON_VALUE].find(({ kind }) => kind === neutral?.kind);
+  }
+}
+
+/** As numbers, the CSV cells `1.1` and `1.10` would be one key, and one row would replace the other. */
+export function keyType(type: ColumnType, rule: StringRule): ColumnType {
+  return rule === "cells" && (type.kind === "decimal" || type.kind === "float") ? STRING : type;
 }
 
 export function isInstant(type: ColumnType): boolean {

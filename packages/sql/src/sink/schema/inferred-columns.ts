@@ -1,12 +1,11 @@
 import { FieldKind } from "@mqb/json";
-import type { MessageBatch } from "@mqb/sdk";
+import { codeOf, describeError, kindOf, type MessageBatch } from "@mqb/sdk";
 import { type ColumnType, fitsInferred, InferredType } from "@mqb/sdk/tables";
 import type { ColumnInfo, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
-import { ColumnMap } from "../column-map.ts";
 import type { TableDdl } from "./ddl.ts";
 import { inferredColumn, type TableFields } from "./fields.ts";
-import { forEachValue, inferredTypeOf, isInstant, type RecordGroup } from "./infer.ts";
+import { forEachValue, keyType, type RecordGroup, refreshInferred } from "./infer.ts";
 import type { SchemaSetup } from "./setup.ts";
 
 interface InferredColumn {
@@ -49,24 +48,18 @@ export class InferredColumns {
     for (const column of columns.values()) {
       if (!column.wider) continue;
       if (isNumeric(column.wider.type)) await this.addStoredRange(column.info, column.wider);
-      await this.change(column, column.wider.type);
+
+      const { type } = column.wider;
+      await this.change(column, this.table.primaryKey?.includes(column.info.name) ? keyType(type, stringRule) : type);
     }
   }
 
-  /** Returns the columns that can get wider. Another process may have widened one, so their types come from the table. */
+  /** Returns the columns that can get wider, by field. */
   private currentColumns(): Map<string, InferredColumn> {
     const { inferred } = this.setup.schemaState;
-    const map = new ColumnMap(this.table.columns, undefined);
     const columns = new Map<string, InferredColumn>();
-
-    for (const [field, known] of inferred) {
-      const info = map.find(field);
-      // A field whose column was just added may also match an older column that differs in case.
-      if (!info || isText(known) || (info.name !== field && inferred.has(info.name))) continue;
-
-      const type = inferredTypeOf(info, isInstant(known));
-      if (type) inferred.set(field, type);
-      else inferred.delete(field);
+    for (const [field, info] of refreshInferred(inferred, this.table)) {
+      const type = inferred.get(field);
       if (type && !isText(type)) columns.set(field, { field, info, type });
     }
     return columns;
@@ -97,7 +90,13 @@ export class InferredColumns {
 
     const column = inferredColumn(info.name, wider, this.ddl.dialect);
     const type = this.ddl.typeOf(column, key);
-    await this.ddl.dialect.changeType(this.table.sql, info.name, type, from);
+    await this.ddl.dialect.changeType(this.table.sql, info.name, type, from).catch((cause: unknown) => {
+      if (kindOf(cause, "retryable") !== "permanent" && codeOf(cause) !== errors.ENVIRONMENT.code) throw cause;
+
+      const reason = `a value needs the type ${type} for the inferred column ${info.name}: ${describeError(cause)}`;
+      const hint = "change that column yourself, or drop what prevents it, such as a view; no message is dropped";
+      throw errors.ENVIRONMENT({ target, reason }, { cause, hint });
+    });
     this.fields.remember({ ...column, name: field });
 
     const isRespelled = wider.kind === "string" && from.kind !== "integer" && from.kind !== "date";
