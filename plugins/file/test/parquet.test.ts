@@ -11,7 +11,9 @@ const { signal } = new AbortController();
 async function setUp() {
   const dir = await TempDir.create();
   onTestFinished(() => dir.remove());
-  const bridge = createBridge({ registry: createRegistry([plugin]), log: silentLogger, baseDir: dir.path });
+  const warnings: string[] = [];
+  const log: typeof silentLogger = { ...silentLogger, warn: (text) => void warnings.push(text), child: () => log };
+  const bridge = createBridge({ registry: createRegistry([plugin]), log, baseDir: dir.path });
   let runs = 0;
   const copy = async (input: object, output: object) => {
     const config = {
@@ -42,7 +44,7 @@ async function setUp() {
       await copyFile(dir.file(`live.parquet${suffix}`), dir.file(`out.parquet${suffix}`));
     await publisher.close();
   };
-  return { dir, bridge, copy, write, read, crashAfter };
+  return { dir, bridge, copy, write, read, crashAfter, warnings };
 }
 
 describe("format: parquet", () => {
@@ -54,6 +56,21 @@ describe("format: parquet", () => {
     await copy(PARQUET, { path: "back.csv", format: "csv" });
     expect(await dir.read("back.csv")).toBe(csv);
     expect((await readdir(dir.path)).sort()).toEqual(["back.csv", "in.csv", "out.parquet"]);
+  });
+
+  it("warns of each stored column that an append turns into text or JSON", async () => {
+    const { write, warnings } = await setUp();
+    await write('{"price":10.50,"at":"2026-01-02T10:00:00Z","u":{"on":[true]},"v":1,"n":1,"none":null,"s":"a"}');
+    const misfits = '{"price":"n/a","at":"soon","u":{"on":["?"]},"v":[1],"n":1.5,"none":"a","s":1}';
+    await write(misfits);
+    await write(misfits);
+    const changes = warnings.flatMap((text) => /changed the column (.*), because/.exec(text)?.[1] ?? []);
+    expect(changes).toEqual([
+      '"price" of out.parquet to string',
+      '"at" of out.parquet to string',
+      '"u.on[]" of out.parquet to string',
+      '"v" of out.parquet to json',
+    ]);
   });
 
   it("types CSV cells, and widens only the columns that appended rows do not fit", async () => {

@@ -7,6 +7,7 @@ import {
   CREATED_BY,
   describedType,
   type Fields,
+  type FieldType,
   formatFields,
   loadParquetWriter,
   type ParquetFile,
@@ -127,6 +128,8 @@ class JournaledParquet {
   private origin: RowOrigin = { type: undefined, rule: "text", columns: new Map(), omitted: [] };
   /** Has seen all rows of the file and of the journal. Its types are fixed only to write the file, and it is dropped then. */
   private schema: RowSchema | undefined;
+  /** The columns of the rows that the file had when `schema` was loaded. */
+  private storedColumns: Fields | undefined;
   private hasRejected = false;
 
   private constructor(
@@ -249,6 +252,7 @@ class JournaledParquet {
   private async loadSchema(): Promise<RowSchema> {
     const { origin } = this;
     const schema = new RowSchema(this.declared);
+    this.storedColumns = undefined;
     if (!(await sizeOf(this.path))) return schema;
     this.journal ??= await this.openJournal();
 
@@ -257,6 +261,7 @@ class JournaledParquet {
     const columns = columnsOf(file.reader);
     // The types of a file without rows, such as the scale of a decimal, were not derived from values.
     const hasRows = file.reader.rowCount > 0;
+    if (hasRows) this.storedColumns = columns;
     for (const described of hasRows ? [columns, origin.columns] : [origin.columns, columns]) schema.describe(described);
 
     await addLines(schema, this.storedLines(), { ...origin, columns, type: { kind: "struct", fields: columns } });
@@ -325,15 +330,32 @@ class JournaledParquet {
     try {
       const stats = await statIfExists(this.path);
       if (stats) await copyOwnership(fd, stats);
-      const file = this.begin(schema.fix(true));
+      const columns = schema.fix(true);
+      const file = this.begin(columns);
       if (lines) for await (const bytes of file.writeAll(lines)) await writeAll(fd, bytes);
       await writeAll(fd, file.finish());
       await sync(fd);
       await rename(temporary, this.path);
+      if (lines) for (const [name, type] of columns) this.warnOfText(name, this.storedColumns?.get(name), type);
       await syncDirectory(dirname(this.path));
     } finally {
       await close(fd);
       await rm(temporary, { force: true });
+    }
+  }
+
+  /** Reports each field whose stored values became text or JSON. */
+  private warnOfText(path: string, before: FieldType | undefined, after: FieldType): void {
+    if (!before || before.kind === "null") return;
+
+    if (before.kind === "struct" && after.kind === "struct") {
+      for (const [name, type] of after.fields) this.warnOfText(`${path}.${name}`, before.fields.get(name), type);
+    } else if (before.kind === "array" && after.kind === "array") {
+      this.warnOfText(`${path}[]`, before.element, after.element);
+    } else if (before.kind !== after.kind && (after.kind === "string" || after.kind === "json")) {
+      this.log.warn(
+        `changed the column ${JSON.stringify(path)} of ${this.config.path} to ${after.kind}, because a value did not fit; earlier rows have mqb's spelling of their ${before.kind} values`,
+      );
     }
   }
 
