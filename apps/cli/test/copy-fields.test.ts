@@ -113,6 +113,11 @@ it.each([
   expect(await copy("in.jsonl", target)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) });
 });
 
+it("reports an unknown partition field only once", async () => {
+  const { stderr } = await copy("in.jsonl", "out/?partition_by=region&extension=jsonl");
+  expect(stderr.match(/names "region"/g)).toHaveLength(1);
+});
+
 it("finds the nested, sparse and oddly named fields that a target names", async () => {
   folder.write(
     "odd.jsonl",

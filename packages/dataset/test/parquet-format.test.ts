@@ -160,20 +160,59 @@ describe("an inferred schema", () => {
     expect(warnings).toEqual([expect.stringContaining('"cart.*"')]);
   });
 
+  it.each(["", "name\0x"])("keeps the key %j out of structs", async (key) => {
+    const odd = { u: { [key]: 1 }, l: [{ [key]: 1 }] };
+    const later = await open({ state: '{"u":{"name":"string"},"l":[{"name":"string"}]}' });
+    await later.send(JSON.stringify(odd));
+    const rescued = { u: { name: null }, l: [{ name: null }], _mqb_rescued: odd };
+    expect(await later.finish()).toEqual([[JSON.stringify(rescued)]]);
+
+    const first = await open();
+    await first.send(JSON.stringify(odd));
+    expect(await first.finish()).toEqual([[JSON.stringify(odd)]]);
+    expect(first.types()).toEqual({ u: "json", l: ["json"] });
+  });
+
+  it("rescues a top-level key that is empty or has NUL, but not one in another case", async () => {
+    const { send, finish } = await open({ state: '{"a":"int64"}', tables: [table({ "": INT32 })] });
+    await send('{"A":1,"":2,"a\\u0000":3}');
+    expect(await finish()).toEqual([['{"a":null,"A":1,"_mqb_rescued":{"":2,"a\\u0000":3}}']]);
+  });
+
   it.each([
-    ['"2026-01-02T02:00:00+02:00"', "2026-01-02T00:00:00Z", 6],
-    ['"2026-01-02 00:00:00"', "2026-01-02T00:00:00Z", 6],
-    ['"20260102T000000Z"', "2026-01-02T00:00:00Z", 6],
-    ["1767312000.5", "2026-01-02T00:00:00.500Z", 6],
-    ["1767312000123", "2026-01-02T00:00:00.123Z", 6],
-    ["1767312000123456789", "2026-01-02T00:00:00.123456789Z", 9],
-  ])("stores the partition time %s as a timestamp", async (written, read, digits) => {
-    const flat = await open({ eventTime: "at" });
-    await flat.send('{"at":"2026-01-01T00:00:00Z"}', `{"at":${written}}`);
-    expect((await flat.finish())[0]![1]).toBe(`{"at":"${read}"}`);
-    const nested = await open({ eventTime: "h.at" });
-    await nested.send(`{"h":{"at":${written}}}`);
-    expect([flat.types(), nested.types()]).toEqual([{ at: `timestamp(${digits})` }, { h: flat.types() }]);
+    ['"2026-01-02T02:00:00+02:00"', "2026-01-02T00:00:00Z", false],
+    ['"2026-01-02 00:00:00"', "2026-01-02T00:00:00Z", false],
+    ['"20260102T000000Z"', "2026-01-02T00:00:00Z", false],
+    ['"2026-01-02"', "2026-01-02T00:00:00Z", false],
+    ['"9999-12-31"', "9999-12-31T00:00:00Z", false],
+    ['"2026-01-02T00:00:00.1234560Z"', "2026-01-02T00:00:00.123456Z", false],
+    ['"2026-01-02T02:00:00.1234567+02:00"', "2026-01-02T00:00:00.123456Z", true],
+    ["1767312000.5", "2026-01-02T00:00:00.500Z", false],
+    ["1767312000123", "2026-01-02T00:00:00.123Z", false],
+    ["1767312000123456789", "2026-01-02T00:00:00.123456Z", true],
+    ["-0.0000000001", "1969-12-31T23:59:59.999999Z", true],
+    ["1e-999999999", "1970-01-01T00:00:00Z", true],
+    ['""', null, true],
+    ['"2026-02-30T00:00:00Z"', null, true],
+  ])("stores the partition time %s as a timestamp", async (written, read, isRescued) => {
+    for (const eventTime of ["at", "h.at"]) {
+      const member = (value: string) => (eventTime === "at" ? `"at":${value}` : `"h":{"at":${value}}`);
+      const rescued = isRescued ? `,"_mqb_rescued":{${member(written)}}` : "";
+      const { send, finish, format } = await open({ eventTime });
+      // The type is open in the first file, and fixed in the second.
+      for (const file of [0, 1]) {
+        await send(`{${member('"2026-01-01T00:00:00Z"')}}`, `{${member(written)}}`);
+        expect((await finish())[file]![1]).toBe(`{${member(JSON.stringify(read))}${rescued}}`);
+      }
+      expect(format.state()).toContain(member('"timestamp(6)"'));
+    }
+  });
+
+  it("rescues an exact partition time together with other values", async () => {
+    const { send, finish } = await open({ eventTime: "h.at", state: '{"h":{"n":"int64"}}' });
+    const row = '{"h":{"n":"x","at":"2026-01-02T10:00:00.1234567Z"}}';
+    await send(row);
+    expect(await finish()).toEqual([[`{"h":{"n":null,"at":"2026-01-02T10:00:00.123456Z"},"_mqb_rescued":${row}}`]]);
   });
 
   it.each([

@@ -248,6 +248,17 @@ describe("folders", () => {
     expect(warn).toHaveBeenCalledTimes(warnings);
   });
 
+  it.each([{ partition_time: "createdAt" }, { partition_by: "id,day=${payload:createdAt}" }])(
+    "warns once of the unknown field in %j",
+    async (options) => {
+      const { send, context } = await openLake(new MemoryStore().view(), options);
+      const warn = vi.spyOn(context.log, "warn");
+      await send([{ id: 1, created_at: "2026-01-02" }]);
+      await send(Array.from({ length: 200 }, () => ({ id: 1 })));
+      expect(warn.mock.calls).toEqual([[expect.stringMatching(/names "createdAt".*fields: id, created_at$/)]]);
+    },
+  );
+
   it.each([{ partition_by: "_id" }, { partition_by: "a,A" }, { partition_by: "dt", partition_time: "t" }])(
     "rejects %j",
     (options) => {

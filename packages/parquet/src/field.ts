@@ -24,7 +24,7 @@ import {
   typeOfValue,
   withinValue,
 } from "./scalar.ts";
-import { MAX_KEYS, Shape, shapeIn, typesOf } from "./shape.ts";
+import { isMemberName, MAX_KEYS, Shape, shapeIn, typesOf } from "./shape.ts";
 
 const MAX_COLUMNS = 4096;
 
@@ -298,6 +298,8 @@ export class StructField implements Field {
   /** Returns why a new key cannot become a field. */
   private keyProblem(name: string, added: number): string | undefined {
     if (LONE_SURROGATE.test(name)) return "a key is not valid Unicode";
+    if (this.owner.onRescue && !isMemberName(name)) return "a key is empty or contains NUL";
+
     const limit = this.isDeclared ? MAX_COLUMNS : MAX_KEYS;
     return this.width + added > limit ? `the schema would have more than ${limit} fields` : undefined;
   }

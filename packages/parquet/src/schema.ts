@@ -6,7 +6,7 @@ import { Misfit, type Owner, StructField } from "./field.ts";
 import { checkDeclaration, type Fields, formatFields, typeName, uniteFields, widerType } from "./field-type.ts";
 import { FlatRows } from "./flat-rows.ts";
 import type { Origin } from "./scalar.ts";
-import { JSON_TYPE, shapeIn } from "./shape.ts";
+import { isMemberName, JSON_TYPE, shapeIn } from "./shape.ts";
 
 /** The JSON column for the values that do not fit the types of earlier files. */
 export const RESCUE_COLUMN = "_mqb_rescued";
@@ -93,6 +93,7 @@ export class RowSchema implements Owner {
     if (this.described.has(columns)) return;
     this.described.add(columns);
     for (const [name, type] of columns) {
+      if (this.onRescue && !isMemberName(name)) continue;
       this.order.add(name);
       if (this.root.fields.has(name)) continue;
       shapeIn(this.root.pending, name).describe(type);
@@ -120,11 +121,18 @@ export class RowSchema implements Owner {
     if (!this.hasFixed) for (const name of (split?.kept ?? row).keys()) this.order.add(name);
     if (!split) return row;
 
-    if (!root.fields.has(RESCUE_COLUMN)) {
-      root.extend({ kind: "struct", fields: new Map([[RESCUE_COLUMN, JSON_TYPE]]) }, false);
-      this.version++;
-    }
+    this.addRescueColumn();
     return split.kept.set(RESCUE_COLUMN, split.rescued);
+  }
+
+  /**
+   * In a folder, stores a value in the rescue column, in addition to what the row has at that path.
+   * @param row The result of `add`.
+   */
+  rescue(row: JsonObject, path: readonly string[], value: JsonValue, reason: string): JsonObject {
+    this.onRescue?.(path.join("."), reason);
+    this.addRescueColumn();
+    return new Map(row).set(RESCUE_COLUMN, withValueAt(row.get(RESCUE_COLUMN) ?? null, path, value));
   }
 
   /** A faster `add` for a payload that can be written as it is. If it returns `false`, parse the row and call `add`. */
@@ -176,6 +184,12 @@ export class RowSchema implements Owner {
     return united;
   }
 
+  private addRescueColumn(): void {
+    if (this.root.fields.has(RESCUE_COLUMN)) return;
+    this.root.extend({ kind: "struct", fields: new Map([[RESCUE_COLUMN, JSON_TYPE]]) }, false);
+    this.version++;
+  }
+
   private adopt(fields: Fields): void {
     checkDeclaration(fields, this.declared);
     this.root.extend({ kind: "struct", fields }, false);
@@ -197,4 +211,10 @@ export class RowSchema implements Owner {
       throw parquetErrors.INVALID_ROW({ reason }, { hint });
     }
   }
+}
+
+function withValueAt(parent: JsonValue, [name, ...rest]: readonly string[], value: JsonValue): JsonValue {
+  if (name === undefined) return value;
+  const members = new Map(isJsonObject(parent) ? parent : []);
+  return members.set(name, withValueAt(members.get(name) ?? null, rest, value));
 }

@@ -79,7 +79,7 @@ export class Shape {
       case "struct": {
         const fields = typesOf(this.fields ?? new Map(), isFinal);
         // Parquet has no struct without fields.
-        return fields.size > 0 ? { kind: "struct", fields } : JSON_TYPE;
+        return fields.size > 0 && [...fields.keys()].every(isMemberName) ? { kind: "struct", fields } : JSON_TYPE;
       }
       case "json":
         return JSON_TYPE;
@@ -109,6 +109,11 @@ export class Shape {
   private field(name: string): Shape {
     return shapeIn((this.fields ??= new Map()), name);
   }
+}
+
+/** DuckDB cannot combine files that have an unnamed field, and clients end a name at a NUL, so that it hides another field. */
+export function isMemberName(name: string): boolean {
+  return name !== "" && !name.includes("\0");
 }
 
 export function shapeIn(shapes: Map<string, Shape>, name: string): Shape {

@@ -26,6 +26,7 @@ const PLAIN_NAME = /^[^\p{C}"]{1,100}$/u;
 const WATCH = sessionKey<FieldWatch>("field watch");
 /** By the path of their component. */
 const MIRROR_WATCHES = routeKey("@mqb/sdk field watches of a mirror", () => new Map<string, FieldWatch>());
+const OPEN_WATCHES = routeKey("@mqb/sdk open field watches", () => new Set<FieldWatch>());
 
 /** The fields and metadata keys that a template reads. */
 export function templateReferences(template: string): FieldReference[] {
@@ -55,6 +56,7 @@ export function listsAllFields({ partial, isComplete, columns, fields }: TableDe
 export class FieldWatch {
   private readonly subject: string;
   private readonly context: OpenContext;
+  private readonly references: readonly FieldReference[];
   private readonly fields = new Set<string>();
   private readonly keys = new Set<string>();
   private unseen: readonly FieldReference[];
@@ -68,6 +70,7 @@ export class FieldWatch {
   /** @param subject The component in a sentence, such as `the filter`. */
   static of(subject: string, references: readonly FieldReference[], context: OpenContext): FieldWatch {
     const watch = context.session.ensure(WATCH, () => new FieldWatch(subject, references, context));
+    OPEN_WATCHES.of(context).add(watch);
     const { changes, isPipe, mirrors, rereadsRows } = context.routeInput ?? {};
     // A change stream and a followed folder can gain columns, and the header of a pipe may not have arrived.
     const hasFixedColumns = !changes && !isPipe && (context.draining || rereadsRows);
@@ -97,9 +100,17 @@ export class FieldWatch {
     }
   }
 
+  /** Whether an open component of the route, with this subject, already watches the field. */
+  static covers(subject: string, { name }: FieldReference, context: Pick<OpenContext, "local" | "route">): boolean {
+    return [...OPEN_WATCHES.of(context)].some(
+      (watch) => watch.subject === subject && watch.references.some((reference) => reference.name === name),
+    );
+  }
+
   private constructor(subject: string, references: readonly FieldReference[], context: OpenContext) {
     this.subject = subject;
     this.context = context;
+    this.references = references;
     this.unseen = references;
     context.fieldChecks?.checks.add(() => this.errorFor(this.unseen.filter((one) => this.isRequired(one))));
   }
@@ -121,6 +132,7 @@ export class FieldWatch {
 
   /** Call it when the component closes. */
   close(): void {
+    OPEN_WATCHES.of(this.context).delete(this);
     const { draining, fieldChecks } = this.context;
     if (draining) this.warn(this.unseen.filter((one) => !fieldChecks || !this.isRequired(one)));
   }

@@ -1,6 +1,8 @@
 import { type FieldType, parseDeclaration } from "@mqb/parquet";
+import type { OpenContext } from "@mqb/sdk";
 import type { RawConfig } from "@mqb/sdk/commands";
-import { partitionEntries } from "./partition-levels.ts";
+import { FieldWatch, templateReferences } from "@mqb/sdk/unstable";
+import { type PartitionOptions, partitionEntries, sourceTemplate } from "./partition-levels.ts";
 
 /** Implements `EndpointTraits.namedFields`. The options are not validated yet, so invalid ones are skipped. */
 export function namedFields(written: RawConfig): string[] {
@@ -8,6 +10,21 @@ export function namedFields(written: RawConfig): string[] {
   const columns = [...declaredFields(written["schema"]), ...csvColumns(Object(written["csv"]))];
   // The writer adds the columns of change events itself.
   return [...partitionFields(written), ...columns.filter((path) => !path.startsWith("_mqb_"))];
+}
+
+/**
+ * Returns a watch that warns of a partition field that no message has. Call it once the route's steps are open, because a
+ * short route usually has a step that watches the target's fields.
+ */
+export function watchPartitionFields(options: PartitionOptions, target: string, context: OpenContext): FieldWatch {
+  const sources = partitionEntries(options.partition_by).map(({ source }) => source);
+  if (options.partition_time) sources.push(options.partition_time);
+
+  const references = sources
+    .flatMap((source) => templateReferences(sourceTemplate(source)))
+    .filter((reference) => !FieldWatch.covers("the target", reference, context));
+  const withoutChecks = { ...context, fieldChecks: undefined, columnChecks: undefined };
+  return FieldWatch.of(`the partitioning of ${target}`, references, withoutChecks);
 }
 
 function partitionFields({ partition_by: by, partition_time: time }: RawConfig): string[] {

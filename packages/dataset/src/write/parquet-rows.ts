@@ -34,7 +34,7 @@ import {
 } from "@mqb/sdk/tables";
 import * as z from "zod";
 import { addChangeColumns, CHANGE_COLUMNS, sourceColumnName } from "./change-columns.ts";
-import { decodeEventTime, eventTimePath, withEventTime } from "./parquet-event-time.ts";
+import { decodeEventTime, eventTimePath, isPlainTime, withEventTime } from "./parquet-event-time.ts";
 
 /** The option `schema` of the outputs that write Parquet. */
 export const parquetSchemaConfig = z
@@ -112,7 +112,11 @@ export class ParquetRows {
     this.declared = this.toColumns(uniteFields(parseDeclaration(schema ?? {}), changeColumns));
 
     const timePath = eventTimePath(eventTime);
-    if (timePath && withEventTime({ kind: "struct", fields: this.declared }, timePath)) {
+    if (
+      timePath &&
+      !omit.includes(timePath.join(".")) &&
+      withEventTime({ kind: "struct", fields: this.declared }, timePath)
+    ) {
       this.timePath = timePath;
       this.timeFinder = compileBatchFields([timePath]);
     }
@@ -164,15 +168,18 @@ export class ParquetRows {
 
     const parsed = parseRow(payload);
     let row = decoders.size > 0 ? decode(parsed, table) : parsed;
-    if (timePath) row = decodeEventTime(row, timePath) as JsonObject;
+    const timed = timePath && decodeEventTime(row, timePath, origin.rule === "cells");
+    if (timed) row = timed.row;
     if (this.hasChanges) row = addChangeColumns(row, readChangeEvent(metadata));
     row = schema.add(this.toColumns(row), origin);
+    if (timePath && timed?.original !== undefined)
+      row = schema.rescue(row, timePath, timed.original, "its own column holds only times, to the microsecond");
     return row === parsed ? payload : writeJson(row);
   }
 
   private hasIsoTime(batch: MessageBatch, index: number): boolean {
     this.timeFinder?.select(batch, index);
-    return /^\d{4}-/.test(this.timeFinder?.text(0) ?? "");
+    return isPlainTime(this.timeFinder?.text(0) ?? "");
   }
 
   /** Removes and renames the top-level fields that cannot be stored under their name. */

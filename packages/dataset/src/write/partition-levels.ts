@@ -38,7 +38,9 @@ const UNIX_TIME = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 const BASIC_TIME = /^((?:19|20)\d\d)(\d\d)(\d\d)(?:T?(\d\d)(\d\d)(\d\d)(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
 /** As seconds, this is the year 5138, and as milliseconds 1973. */
 const MAX_UNIX_SECONDS = 1e11;
-const MAX_NANOSECOND_DIGITS = 21;
+/** Bounds the power of ten that a sender can cause with an exponent. */
+const MAX_SCALE = 100;
+const DATE = /^\d{4}-\d\d-\d\d$/;
 
 /**
  * Returns the levels of `partition_by`, followed by that of the time.
@@ -75,9 +77,13 @@ export function partitionEntries(by: PartitionOptions["partition_by"]): { name: 
   });
 }
 
+/** Returns the template for a field name or a template. */
+export function sourceTemplate(source: string): string {
+  return source.includes("${") ? source : `\${payload:${source}}`;
+}
+
 function compileSource(source: string, { clock }: LevelContext): Template {
-  const text = source.includes("${") ? source : `\${payload:${source}}`;
-  return new Template(text, { clock, env: process.env, counter: { next: 0 } });
+  return new Template(sourceTemplate(source), { clock, env: process.env, counter: { next: 0 } });
 }
 
 function fieldLevel(name: string, source: string, context: LevelContext): Level {
@@ -137,8 +143,7 @@ function timeLevel(source: string | undefined, layout: readonly string[], contex
   const template = compileSource(source, context);
   const checkedTime = (text: string): number => {
     const ms = parseTime(text);
-    const year = new Date(ms).getUTCFullYear();
-    if (year >= 1 && year <= 9999) return ms;
+    if (isInRange(ms)) return ms;
     const reason = `the partition_time ${source} is not an ISO 8601 time or a Unix time of the years 1 to 9999`;
     throw errors.REJECTED({ target: context.target, reason });
   };
@@ -156,14 +161,32 @@ function timeLevel(source: string | undefined, layout: readonly string[], contex
   };
 }
 
-/** Respells a Unix time, or a time without separators, in ISO 8601. Returns `undefined` for other text, or if digits would be lost. */
-export function toIsoTime(text: string): string | undefined {
-  const separated = withSeparators(text);
-  if (separated || !UNIX_TIME.test(text) || Number.isNaN(new Date(parseTime(text)).getTime())) return separated;
+function isInRange(ms: number): boolean {
+  const year = new Date(ms).getUTCFullYear();
+  return year >= 1 && year <= 9999;
+}
 
-  const { coefficient, scale } = Decimal.parse(text)!;
-  const shift = 9 - 3 * unixUnit(Number(text)) - scale;
-  return shift >= 0 && shift <= MAX_NANOSECOND_DIGITS ? formatIsoInstant(coefficient * powerOfTen(shift)) : undefined;
+/** Spells any time that has a folder as an ISO 8601 timestamp, rounded down to microseconds. Returns `undefined` for other text. */
+export function toIsoTime(text: string): { iso: string; isExact: boolean } | undefined {
+  const ms = parseTime(text);
+  if (!isInRange(ms)) return undefined;
+
+  const approximate = new Date(ms).toISOString();
+  if (BASIC_TIME.test(text)) return { iso: approximate, isExact: true };
+  if (!UNIX_TIME.test(text)) {
+    // `parseTime` has ignored the fraction.
+    const fraction = /:\d\d\.(\d+)/.exec(text)?.[1] ?? "0";
+    return { iso: `${approximate.slice(0, 19)}.${fraction.slice(0, 6)}Z`, isExact: !/[1-9]/.test(fraction.slice(6)) };
+  }
+
+  const time = Decimal.parse(text);
+  if (!time || Math.abs(time.scale) > MAX_SCALE) return { iso: approximate, isExact: false };
+  const shift = 6 - 3 * unixUnit(Number(text)) - time.scale;
+  const scaled = time.coefficient * powerOfTen(Math.max(shift, 0));
+  const divisor = powerOfTen(Math.max(-shift, 0));
+  const remainder = scaled % divisor;
+  const microseconds = scaled / divisor - (remainder < 0n ? 1n : 0n);
+  return { iso: formatIsoInstant(microseconds * 1000n), isExact: remainder === 0n };
 }
 
 function withSeparators(text: string): string | undefined {
@@ -188,7 +211,7 @@ function parseTime(text: string): number {
     return Math.floor(unit === 0 ? time * 1000 : time / 1000 ** (unit - 1));
   }
   try {
-    const time = /^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00` : text.replace(/(?<=:\d\d)\.\d+/, "");
+    const time = DATE.test(text) ? `${text}T00:00:00` : text.replace(/(?<=:\d\d)\.\d+/, "");
     return Number(readTimestamp(time, 3));
   } catch {
     return Number.NaN;

@@ -14,6 +14,7 @@ import {
   orAborted,
   type Publisher,
 } from "@mqb/sdk";
+import type { FieldWatch } from "@mqb/sdk/unstable";
 import { type Bucket, STATE_FOLDER } from "../bucket.ts";
 import { Losses } from "../losses.ts";
 import { BatchFiles } from "./batch-files.ts";
@@ -22,6 +23,7 @@ import { DataFile } from "./data-file.ts";
 import { warnOfEarlierFiles } from "./earlier-files.ts";
 import type { FileFormat } from "./file-format.ts";
 import { Folders } from "./folders.ts";
+import { watchPartitionFields } from "./named-fields.ts";
 import { configuredNaming, type WriteMode, type WriteOptions } from "./options.ts";
 import type { FileSet, Output } from "./output.ts";
 import { openParquetFormat } from "./parquet-format.ts";
@@ -69,9 +71,10 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
 
   const { clock, log } = context;
   const folderContext = { clock, log, target, assertWritable: isLocal ? context.assertWritable : undefined };
+  const partitioning = mode === "source_position" || mode === "single" ? { date_partition: false } : options;
   const folders = new Folders(
     mode === "single" ? prefix.slice(0, Math.max(0, prefix.lastIndexOf("/"))) : prefix,
-    mode === "source_position" || mode === "single" ? { date_partition: false } : options,
+    partitioning,
     hasDates,
     folderContext,
   );
@@ -99,11 +102,15 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
   // Files that are named by position are not written twice.
   if (mode === "rolling" || mode === "write_time") await warnOfEarlierFiles(output);
 
+  let watch: FieldWatch | undefined;
   let duplicates = 0;
   let lastError: MqbError | undefined;
   return {
     async send(batch, signal) {
       closing.signal.throwIfAborted();
+      watch ??= watchPartitionFields(partitioning, target, context);
+      watch.inspect(batch);
+
       const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
       try {
         signal.throwIfAborted();
@@ -118,6 +125,7 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
     },
     close: once(async () => {
       closing.abort(errors.CLOSED({ target }));
+      watch?.close();
       await files.close?.();
     }),
     status() {
