@@ -12,7 +12,7 @@ async function setUp() {
   const dir = await TempDir.create();
   onTestFinished(() => dir.remove());
   const warnings: string[] = [];
-  const log: typeof silentLogger = { ...silentLogger, warn: (text) => void warnings.push(text), child: () => log };
+  const log = { ...silentLogger, warn: (text: string) => void warnings.push(text) };
   const bridge = createBridge({ registry: createRegistry([plugin]), log, baseDir: dir.path });
   let runs = 0;
   const copy = async (input: object, output: object) => {
