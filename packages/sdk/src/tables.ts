@@ -31,7 +31,7 @@ export {
 // Reading a table once, or by a cursor column.
 export { parseTypedPosition } from "./checkpoint.ts";
 export { scanErrors } from "./errors.ts";
-export { CellTypes } from "./inference/cell-types.ts";
+export { type CellTarget, CellTypes } from "./inference/cell-types.ts";
 export { conventionHint, unixTimeHint } from "./inference/convention-hint.ts";
 export {
   fitsInferred,
@@ -42,6 +42,7 @@ export {
   valueFitsInferred,
 } from "./inference/inferred-type.ts";
 export { inferFields, readPrefix, stringRuleOf } from "./inference/prefix.ts";
+export type { StoredType } from "./inference/stored-type.ts";
 // Exact values of each column type.
 export { isJsonNull, JSON_NULLS, JSON_NULLS_CONTROL_KEY } from "./json-nulls.ts";
 export { keyId, Placement, parseRowObject, sourceKey, withoutRowKey } from "./sink/document-key.ts";

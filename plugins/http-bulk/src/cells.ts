@@ -1,69 +1,99 @@
 import { JsonNumber, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
-import { batchOf, errors, kindOf, type MessageBatch, type OpenContext } from "@mqb/sdk";
+import type { HttpClient } from "@mqb/net/http-client";
+import { batchOf, type ConnectorContext, errors, hasTokens, kindOf, type MessageBatch } from "@mqb/sdk";
 import {
   type CellTypes,
   type ColumnType,
+  INFERRED_TYPES,
   InferredType,
   parseRowObject,
   type TableDescription,
   toRfc3339,
+  valueFitsInferred,
 } from "@mqb/sdk/tables";
-import { cellTypesOf, describeMisfit } from "@mqb/sdk/unstable";
-import type { Product } from "./api.ts";
+import { cellTypesOf, describeMisfit, warnOfMisfit } from "@mqb/sdk/unstable";
+import type { Api, Product } from "./api.ts";
+import { readCellTarget } from "./cell-target.ts";
 import type { At } from "./change.ts";
+import type { Render } from "./templates.ts";
 import { isMachineNumber } from "./values.ts";
 
 /** The header of a CSV file for Meilisearch. */
 const TYPED_NAME = /^(.+):(number|boolean|string)$/;
 const NUMBER = /^([+-]?)0*(\d+(?:\.\d+)?(?:e[+-]?\d+)?)$/i;
+const { DOUBLE } = INFERRED_TYPES;
 
-type Context = Pick<OpenContext, "peekInput" | "session">;
+type Context = ConnectorContext<Api, HttpClient>;
 
 /** Implements `infer_types`: gives the cells of CSV rows the types that their headers declare or their values have. */
 export class Cells {
-  readonly types: CellTypes;
+  private readonly types: CellTypes;
   private readonly product: Product;
   private readonly context: Context;
+  private readonly indexOf: Render;
 
-  constructor(product: Product, context: Context) {
+  constructor(product: Product, context: Context, indexOf: Render) {
     this.types = cellTypesOf(context);
     this.product = product;
     this.context = context;
+    this.indexOf = indexOf;
   }
 
   /**
-   * Returns a batch with the same positions, and the errors of the rows that contradict their headers.
-   * @throws `INVALID_CONFIG` if a cell contradicts an inferred type, because an index cannot be widened.
+   * Returns a batch with the same positions, the types of each row, and the errors of the invalid rows.
+   * @throws `INVALID_CONFIG` if a cell contradicts the type of its column, because an index cannot be widened.
    */
   async convert(
     batch: MessageBatch,
     table: TableDescription,
-  ): Promise<{ batch: MessageBatch; rejected: Map<number, Error> }> {
+    signal: AbortSignal,
+  ): Promise<{ batch: MessageBatch; types: (CellTypes | undefined)[]; rejected: Map<number, Error> }> {
     await this.types.prepare(this.context, batch);
 
     const rejected = new Map<number, Error>();
-    const messages = Array.from(batch, (message, index) => {
+    const types: (CellTypes | undefined)[] = [];
+    const messages = Array.from(batch);
+    for (const [index, message] of messages.entries()) {
       const row = parseRowObject(message.payload);
+      if (!row) continue;
+
       try {
-        return row ? message.with({ payload: writeJson(this.typed(row, table, [batch, index])) }) : message;
+        const name = this.indexOf(...this.withFieldNames(row, [batch, index]));
+        const cells = await this.types.forTarget(name, () => readCellTarget(this.context, name, row, signal));
+        types[index] = cells;
+        messages[index] = message.with({ payload: writeJson(this.typed(row, table, cells, [batch, index])) });
       } catch (error) {
         if (kindOf(error, "config") !== "permanent") throw error;
         rejected.set(index, error as Error);
-        return message;
       }
-    });
+    }
 
     const converted = batchOf(messages);
     if (batch.locate) converted.locate = batch.locate.bind(batch);
-    return { batch: converted, rejected };
+    return { batch: converted, types, rejected };
+  }
+
+  /** The template of the index names the column `year:number` as `year`. */
+  private withFieldNames(row: JsonObject, at: At): At {
+    if (this.product.name !== "meilisearch" || !hasTokens(this.product.index.template)) return at;
+
+    const [batch, index] = at;
+    const renamed = Array.from(row, ([header, cell]) => [header.replace(TYPED_NAME, "$1"), cell] as const);
+    return [batchOf([batch.at(index).with({ payload: writeJson(new Map([...renamed, ...row])) })]), 0];
   }
 
   /** Gives the cells without a declared type the forms of described columns. */
-  private inferred(row: JsonObject, table: TableDescription, [batch, index]: At): JsonObject {
+  private inferred(row: JsonObject, table: TableDescription, types: CellTypes, [batch, index]: At): JsonObject {
     const { name: product, target, keepsDigits } = this.product;
     const stop = (field: string, type: ColumnType, cell: string): never => {
       const { reason, hint } = describeMisfit({ batch, index, field, type, cell });
       throw errors.INVALID_CONFIG({ target, reason }, { hint: `${hint}, and copy into a new index` });
+    };
+    const onMisfit = (field: string, type: ColumnType, cell: string): void => {
+      // Any other integer column takes a fraction as a number.
+      const isFractionKey = type.kind === "integer" && cell.includes(".") && valueFitsInferred(DOUBLE, "cells", cell);
+      if (isFractionKey) warnOfMisfit(this.context, { batch, index, field, type, cell });
+      else stop(field, type, cell);
     };
     const typedHeaders = product === "meilisearch" ? [...row.keys()].filter((name) => TYPED_NAME.test(name)) : [];
     const declared = [...table.columns, ...typedHeaders.map((name) => ({ name }))];
@@ -71,24 +101,30 @@ export class Cells {
     // Meilisearch's parser can change the last digit of a number that has more than 15.
     const misreadsDoubles = product === "meilisearch";
 
-    const converted = new Map(this.types.convert(row, declared, stop));
+    const converted = new Map(types.convert(row, declared, onMisfit));
     for (const [field, value] of converted) {
-      const type = this.types.typeOf(field);
+      const type = types.typeOf(field, value);
       if (!type || declared.some(({ name }) => name === field)) continue;
 
       if (type.kind === "timestamp" && typeof value === "string") converted.set(field, toRfc3339(value));
-      if (keepsDigits || !(value instanceof JsonNumber)) continue;
+      if (!(value instanceof JsonNumber)) continue;
 
       // The server would round long numbers, so a column that is known to have them remains text.
-      const isLongDecimal = type.kind === "decimal" && !this.types.fitsDouble(field);
-      if (isLongDecimal || (misreadsDoubles && type.kind === "float")) converted.set(field, value.text);
-      else if (!isMachineNumber(value) || (misreadsDoubles && needsDouble(value))) stop(field, type, value.text);
+      const isLongDecimal = type.kind === "decimal" && !types.fitsDouble(field);
+      if (isLongDecimal || (misreadsDoubles && type.kind === "float")) {
+        converted.set(field, value.text);
+      } else if (keepsDigits) {
+        // The document would keep the digits, but a search would use the nearest double.
+        if (types.fitsDouble(field) && !valueFitsInferred(DOUBLE, "cells", value)) stop(field, DOUBLE, value.text);
+      } else if (!isMachineNumber(value) || (misreadsDoubles && needsDouble(value))) {
+        stop(field, type, value.text);
+      }
     }
     return converted;
   }
 
-  private typed(row: JsonObject, table: TableDescription, at: At): JsonObject {
-    const inferred = this.inferred(row, table, at);
+  private typed(row: JsonObject, table: TableDescription, types: CellTypes, at: At): JsonObject {
+    const inferred = this.inferred(row, table, types, at);
     if (this.product.name !== "meilisearch") return inferred;
     return new Map(
       Array.from(inferred, ([header, value]) => {

@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { type BatchFields, compileBatchFields, FieldKind, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import { batchOf, hasTokens, type MessageBatch } from "@mqb/sdk";
 import {
+  type CellTypes,
   CHANGE_METADATA,
   type ChangeEvent,
   parseRowObject,
@@ -28,6 +29,8 @@ export interface Change {
   readonly key: JsonObject | undefined;
   /** The field `_id` before its conversion. */
   readonly documentId: JsonValue | undefined;
+  /** Set for a CSV row with `infer_types`. */
+  readonly cells?: CellTypes;
 }
 
 export interface ChangeOptions {

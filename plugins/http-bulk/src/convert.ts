@@ -2,14 +2,15 @@ import { isJsonObject, type JsonObject, type JsonValue, writeJson } from "@mqb/j
 import type { HttpClient } from "@mqb/net/http-client";
 import { asBuffer, type ConnectorContext, errors, kindOf, type MessageBatch, Template } from "@mqb/sdk";
 import {
+  type CellTypes,
   CHANGE_METADATA,
   type ChangeEvent,
   type ChangeMode,
   changeMode,
   changeToApply,
   InputTables,
-  parseRowObject,
   Placement,
+  parseRowObject,
   sourceKey,
 } from "@mqb/sdk/tables";
 import type { Api, WriteKind } from "./api.ts";
@@ -121,7 +122,7 @@ export class Converter {
       hasDocumentIds: this.isBson || product?.name === "elasticsearch",
     };
     this.plain = this.isBson ? undefined : PlainReader.open(api);
-    this.cells = product?.infersTypes ? new Cells(product, context) : undefined;
+    this.cells = product?.infersTypes ? new Cells(product, context, this.index) : undefined;
     this.tables = new InputTables(context);
     this.primaryKeys = new PrimaryKeys(context);
     this.identity = new Identity(context, this.primaryKeys);
@@ -135,12 +136,12 @@ export class Converter {
   async convert(received: MessageBatch, signal: AbortSignal): Promise<(Write | Error)[]> {
     if (this.api.product) await this.tables.load(received);
     const table = this.cells && received.length > 0 ? this.tables.of(received.metadata(0)) : undefined;
-    const typed = table?.untyped ? await this.cells!.convert(received, table) : undefined;
+    const typed = table?.untyped ? await this.cells!.convert(received, table, signal) : undefined;
     const batch = typed?.batch ?? received;
     const writes: (Write | Error)[] = [];
     for (let i = 0; i < batch.length; i++) {
       try {
-        writes.push(typed?.rejected.get(i) ?? (await this.convertOne([batch, i], signal)));
+        writes.push(typed?.rejected.get(i) ?? (await this.convertOne([batch, i], typed?.types[i], signal)));
       } catch (error) {
         if (kindOf(error, "connection") !== "permanent") throw error;
         writes.push(error as Error);
@@ -149,7 +150,7 @@ export class Converter {
     return writes;
   }
 
-  private async convertOne(at: At, signal: AbortSignal): Promise<Write> {
+  private async convertOne(at: At, cells: CellTypes | undefined, signal: AbortSignal): Promise<Write> {
     const metadata = at[0].metadata(at[1]);
     const event = changeToApply(metadata, this.mode);
     const kind = this.kindOf(at, event);
@@ -157,7 +158,8 @@ export class Converter {
     const table = this.tables.of(metadata);
     const mapsAllFields = this.cells !== undefined && this.mappings !== undefined;
     const isPlain = kind === "upsert" && !event && !table && !mapsAllFields;
-    const change = (isPlain && this.plain?.read(at)) || readChange(at, event, table, this.reading);
+    const read = (isPlain && this.plain?.read(at)) || readChange(at, event, table, this.reading);
+    const change = cells ? { ...read, cells } : read;
     const isTracked = this.isTracked(event);
     const place = isTracked ? this.locateIndex(change, kind) : { at: change.at, index: "" };
     const { index } = place;
@@ -257,7 +259,7 @@ export class Converter {
   }
 
   private upsert(change: Change, rule: IdRule, current: Place, old: Place | undefined): Write {
-    const { at, event, row, table } = change;
+    const { at, event, row, table, cells } = change;
     const kept = this.keptFields(change, old !== undefined);
     const kind = event?.unchanged?.length && !kept ? "update" : "upsert";
     const query = rule.primaryKey === undefined ? "" : `?primaryKey=${encodeURIComponent(rule.primaryKey)}`;
@@ -266,7 +268,6 @@ export class Converter {
     if (wrapper.after && !change.isObject) throw this.rejected("it is not a JSON object");
     const { routing, row: content } = this.identity.routingOf(change);
     const fields = this.identity.document(content, this.validId(current.id, rule, row), rule);
-    const cells = table?.untyped ? this.cells?.types : undefined;
     if (table || event || this.isBson || this.cells)
       this.mappings?.note(current.index, fields, change, { isBson: this.isBson, cells });
     const { index, id } = locate(current);

@@ -2,7 +2,7 @@
 import { isJsonObject, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
 import { type ConnectorContext, errors, hasTokens, Template } from "@mqb/sdk";
-import { keyId, parseRowObject, Placement } from "@mqb/sdk/tables";
+import { keyId, Placement, parseRowObject } from "@mqb/sdk/tables";
 import { type Api, MQB_ID, ROUTING } from "./api.ts";
 import type { At, Change } from "./change.ts";
 import { textOf } from "./json.ts";
@@ -224,7 +224,7 @@ export class Identity {
 }
 
 /** Meilisearch takes the only field whose name ends with `id`. */
-function inferredKey(row: JsonObject): string {
+export function inferredKey(row: JsonObject): string {
   const [only, other] = [...row.keys()].filter((name) => /^\w*id$/i.test(name));
   return only !== undefined && other === undefined ? only : "id";
 }

@@ -1,7 +1,7 @@
 import { isJsonArray, isJsonObject, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
 import type { HttpClient, HttpResponse } from "@mqb/net/http-client";
 import { type ConnectorContext, describeError, errors } from "@mqb/sdk";
-import { type CellTypes, type ColumnType, InferredType, type TableDescription } from "@mqb/sdk/tables";
+import { type CellTypes, type ColumnType, InferredType, type StoredType, type TableDescription } from "@mqb/sdk/tables";
 import { type Api, MAX_INDEXES } from "./api.ts";
 import type { At, Change } from "./change.ts";
 import { at, tryParse } from "./json.ts";
@@ -42,6 +42,8 @@ const MAX_FIELDS = 2000;
 const MIN_VECTOR_LENGTH = 128;
 const METADATA_FIELD = /^_(?:id|index|source|routing|version|seq_no|primary_term|ignored|field_names|doc_count)$/;
 const INTEGER_TYPE = /^(?:long|integer|short|byte|unsigned_long)$/;
+const FRACTION_TYPE = /^(?:double|float|half_float|scaled_float)$/;
+const STRING_TYPE = /^(?:text|match_only_text|keyword|constant_keyword|wildcard|version)$/;
 const LONG: Mapping = { type: "long" };
 /** With `ignore_malformed`, a document keeps `NaN` or `infinity` without indexing it. */
 const DOUBLE: Mapping = { type: "double", ignore_malformed: true };
@@ -96,6 +98,10 @@ export class Mappings {
       if (key?.has(field)) continue;
       if (origin.cells) noteColumn(index, field, origin.cells);
       noteValue(index, field, value, change.at, origin);
+
+      // A fraction among integer keys remains a string, which the server would truncate too.
+      const isFractionKey = typeof value === "string" && origin.cells?.typeOf(field)?.kind === "integer";
+      if (isFractionKey) noteFraction(index, field, change.at, origin);
     }
     if (index.described.size + index.inferred.size + index.numbers.size + index.fractions.size > 0)
       this.pending.add(name);
@@ -172,6 +178,23 @@ export class Mappings {
   }
 }
 
+/** Returns the type of a field in the indexes behind a name, unless they disagree. */
+export function mappedType(existing: readonly JsonValue[], path: string): StoredType | undefined {
+  const types = new Set(existing.flatMap((mappings) => fieldMapping(mappings, path) ?? []).map(storedTypeOf));
+  return types.size === 1 ? [...types][0] : undefined;
+}
+
+function storedTypeOf(field: JsonObject): StoredType | undefined {
+  const type = `${field.get("type")}`;
+  if (type === "boolean") return type;
+  if (INTEGER_TYPE.test(type)) return "long";
+  if (FRACTION_TYPE.test(type)) return "double";
+  if (STRING_TYPE.test(type)) return "string";
+
+  // A date that mqb did not map may have other formats, so the server validates it.
+  return type === "date" && field.get("ignore_malformed") === true && !field.has("format") ? type : undefined;
+}
+
 function mappingOf(type: ColumnType): Mapping | undefined {
   switch (type.kind) {
     case "boolean":
@@ -203,12 +226,16 @@ function numberMapping(type: ColumnType, fitsDouble: boolean): Mapping {
   return type.kind === "integer" && !fitsDouble ? LONG : DOUBLE;
 }
 
+function cellMapping(type: ColumnType, fitsDouble: boolean): Mapping | undefined {
+  if (type.kind === "decimal") return fitsDouble ? DOUBLE : TEXT;
+  return type.kind === "integer" ? numberMapping(type, fitsDouble) : mappingOf(type);
+}
+
 function noteColumn({ seen, inferred }: Index, field: string, cells: CellTypes): void {
   const type = cells.typeOf(field);
   if (!type || seen.has(field) || seen.size >= MAX_FIELDS) return;
 
-  const isNumber = type.kind === "integer" || type.kind === "decimal";
-  const mapping = isNumber ? numberMapping(type, cells.fitsDouble(field)) : mappingOf(type);
+  const mapping = cellMapping(type, cells.fitsDouble(field));
   if (!mapping) return;
   seen.set(field, false);
   inferred.set(field, mapping);

@@ -174,6 +174,47 @@ describe.each([
     expect(await search(url, index, "q=doc.secret:y")).toMatchObject([{ _id: "1" }]);
   });
 
+  /** Each call is a run of its own. */
+  const copyCsv = async (options: object, ...rows: object[]) =>
+    (await output("elasticsearch", { url, infer_types: true, ...options }, FROM_CSV))(...rows);
+
+  it("gives CSV cells the types of the existing mapping", async () => {
+    const { index, documents } = freshIndex(url);
+    const long = "0.12345678901234567890";
+    await copyCsv({ index }, { id: "1", zip: "12345", n: "1", code: "01", day: "2024-01-02", ok: "true", long });
+
+    for (const misfit of [
+      { zip: "01234" },
+      { zip: "SW1A" },
+      { zip: "12E3" },
+      { n: "9007199254740993" },
+      { day: "soon" },
+      { ok: "1" },
+    ]) {
+      expect(await copyCsv({ index }, { id: "3", ...misfit }), JSON.stringify(misfit)).toEqual(["config"]);
+    }
+    await copyCsv({ index }, { id: "2", n: "1.5", code: "12", long });
+    expect(await documents()).toMatchObject([
+      { id: 1, long },
+      { id: 2, n: 1.5, code: "12", long },
+    ]);
+  });
+
+  it.each([
+    ["id", undefined],
+    ["_id", undefined],
+    ["k", "k"],
+    ["k", "${payload:k}"],
+  ])("keeps the CSV keys in %s distinct with id_field %s", async (column, id_field) => {
+    const keys = [".5", "0.5", "1.1", "1.10", "2", "2.0"];
+    for (const hasIntegers of [false, true]) {
+      const { index } = freshIndex(url);
+      if (hasIntegers) await copyCsv({ index, id_field }, { [column]: "2" });
+      await copyCsv({ index, id_field }, ...keys.map((key) => ({ [column]: key })));
+      expect((await search(url, index, "size=10")).map((hit) => hit._id).sort()).toEqual(keys);
+    }
+  });
+
   it("truncates more documents than one page, with their routing", async () => {
     const index = await createIndex(url, {});
     const send = await output("elasticsearch", { url, index, apply_changes: true });

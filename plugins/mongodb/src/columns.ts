@@ -170,7 +170,7 @@ export class ColumnConverter {
 
 /** Returns the type in which a converted CSV cell is stored, or `undefined` if it is stored like any JSON value. */
 function storedType(cells: CellTypes, name: string, value: JsonValue): ColumnType | undefined {
-  const type = cells.typeOf(name);
+  const type = cells.typeOf(name, value);
   if (type?.kind === "date" || type?.kind === "timestamp")
     return value !== null && valueFitsInferred(type, "cells", value) ? type : undefined;
   if (!type || !(value instanceof JsonNumber)) return undefined;

@@ -9,22 +9,24 @@ import {
   Template,
 } from "@mqb/sdk";
 import {
+  type CellTarget,
   type CellTypes,
   CHANGE_METADATA,
   type ChangeEvent,
-  parseRowObject,
   Placement,
+  parseRowObject,
   sourceKey,
   type TableDescription,
   TOMBSTONE_REMEDY,
   withoutRowKey,
 } from "@mqb/sdk/tables";
 import { cellTypesOf, warnOfMisfit } from "@mqb/sdk/unstable";
-import { BSON, type MongoClient } from "mongodb";
+import { BSON, type Db, type MongoClient } from "mongodb";
 import { ColumnConverter } from "./columns.ts";
 import { type Config, collectionOf, type Format, formatOf, upsertsRows } from "./config.ts";
 import { parsePayload, uuidOf, wrap } from "./convert.ts";
 import { nest } from "./nest.ts";
+import { readStoredTypes } from "./stored-types.ts";
 import { ConversionError, type Fields, toBson } from "./to-bson.ts";
 import { collectionProblem, destinationProblem } from "./url.ts";
 
@@ -75,14 +77,19 @@ export class WriteBuilder {
   /** Set if the collection depends on the payload, so that an update can move a document to another one. */
   readonly collectionPlacement: Placement | undefined;
   /** Set with `infer_types`. */
-  readonly cells: CellTypes | undefined;
+  private readonly cells: CellTypes | undefined;
+  /** For each CSV row of a batch, the types of its collection. */
+  private readonly rowTypes = new WeakMap<MessageBatch, readonly CellTypes[]>();
   private readonly context: Context;
   private readonly format: Format;
   private readonly idField: string | undefined;
   private readonly idTemplate: Template | undefined;
   private readonly idPlacement: Placement | undefined;
   private readonly undescribed: ColumnConverter;
-  private readonly converters = new WeakMap<TableDescription, ColumnConverter>();
+  private readonly converters = new WeakMap<
+    TableDescription,
+    { converter: ColumnConverter; cells: CellTypes | undefined }
+  >();
 
   constructor(context: Context) {
     const { config, clock } = context;
@@ -101,14 +108,29 @@ export class WriteBuilder {
     this.idPlacement = new Placement({ option: "id_field", template, unique: true, within: name }, context);
   }
 
+  /** Call it for a batch of CSV rows before `build`. */
+  async prepareCells(batch: MessageBatch, db: Db): Promise<void> {
+    const { cells } = this;
+    if (!cells) return;
+    await cells.prepare(this.context, batch);
+
+    const types: CellTypes[] = [];
+    for (let index = 0; index < batch.length; index++) {
+      const name = this.tryResolve(batch, index);
+      types.push(name === undefined ? cells : await cells.forTarget(name, () => this.inspect(db, name)));
+    }
+    this.rowTypes.set(batch, types);
+  }
+
   build(batch: MessageBatch, index: number, change: ChangeEvent | undefined, table?: TableDescription): Write {
     const message = batch.at(index);
-    const row = change || this.format === "raw" || this.idField ? this.rowOf(batch, index, table) : undefined;
+    const cells = this.rowTypes.get(batch)?.[index];
+    const row = change || this.format === "raw" || this.idField ? this.rowOf(batch, index, table, cells) : undefined;
     const event = change && row ? withoutRowKey(change, table, row) : change;
-    const columns = this.converterOf(table);
+    const columns = this.converterOf(table, cells);
     // The rows of a table without a key can only be appended.
     if (event && (event.operation !== "insert" || event.key || this.idField))
-      return this.change(message, row, event, table);
+      return this.change(message, row, event, table, columns);
     const { config } = this.context;
     const collection = this.destination.resolve(batch, index);
     const key = event || this.identifiesRows(message) ? sourceKey(undefined, table, row) : undefined;
@@ -128,12 +150,36 @@ export class WriteBuilder {
     return { type: "replace", collection, document, isEnvelope: !raw, merges: config.merge, owner };
   }
 
-  private rowOf(batch: MessageBatch, index: number, table: TableDescription | undefined): JsonObject | undefined {
+  private tryResolve(batch: MessageBatch, index: number): string | undefined {
+    try {
+      return this.destination.resolve(batch, index);
+    } catch {
+      // `build` rejects this message.
+      return undefined;
+    }
+  }
+
+  private async inspect(db: Db, collection: string): Promise<CellTarget> {
+    const hasDates = this.format === "raw" && this.context.config.typed_values;
+    const storedType = await readStoredTypes(db.collection(collection), hasDates);
+    // A template reads the cells as they are written.
+    if (this.idTemplate) return { keys: [], storedType };
+
+    const key = this.idField ?? "_id";
+    return { keys: [key], storedType: (field) => (field === key && storedType("_id")) || storedType(field) };
+  }
+
+  private rowOf(
+    batch: MessageBatch,
+    index: number,
+    table: TableDescription | undefined,
+    cells: CellTypes | undefined,
+  ): JsonObject | undefined {
     const json = parsePayload(batch.payload(index));
     if (!isJsonObject(json)) return undefined;
-    if (!table?.untyped || !this.cells) return json;
+    if (!table?.untyped || !cells) return json;
 
-    return this.cells.convert(json, table.columns, (field, type, cell) =>
+    return cells.convert(json, table.columns, (field, type, cell) =>
       warnOfMisfit(this.context, { batch, index, field, type, cell }),
     );
   }
@@ -166,8 +212,8 @@ export class WriteBuilder {
     payload: JsonObject | undefined,
     event: ChangeEvent,
     table: TableDescription | undefined,
+    columns: ColumnConverter,
   ): Write {
-    const columns = this.converterOf(table);
     if (this.context.config.merge)
       throw new ConversionError("a change event cannot be merged; remove merge, or set apply_changes: false");
     if (event.operation === "truncate")
@@ -253,11 +299,13 @@ export class WriteBuilder {
   }
 
   /** An envelope is read back as the same JSON, so its values keep their form. */
-  private converterOf(table: TableDescription | undefined): ColumnConverter {
+  private converterOf(table: TableDescription | undefined, cells: CellTypes | undefined): ColumnConverter {
     if (!table || this.format !== "raw") return this.undescribed;
-    let converter = this.converters.get(table);
-    if (!converter)
-      this.converters.set(table, (converter = new ColumnConverter(table, this.context.config, this.cells)));
+    const cached = this.converters.get(table);
+    if (cached && cached.cells === cells) return cached.converter;
+
+    const converter = new ColumnConverter(table, this.context.config, cells);
+    this.converters.set(table, { converter, cells });
     return converter;
   }
 }

@@ -3,8 +3,8 @@ import {
   ACCEPTED,
   Backoff,
   batchOf,
-  classifyError,
   type ConnectorContext,
+  classifyError,
   DEDUPLICATED,
   errors,
   failed,
@@ -15,8 +15,8 @@ import {
   type MqbError,
   type Outcome,
   replied,
-  sleep,
   type SlowStep,
+  sleep,
   type Writer,
 } from "@mqb/sdk";
 import {
@@ -92,7 +92,7 @@ export class CollectionWriter implements Writer<Entry> {
     const { config } = this.context;
     if (config.id_field || formatOf(config, this.context) === "raw") await this.tables.load(batch);
     const isCsv = batch.length > 0 && this.tables.of(batch.metadata(0))?.untyped;
-    if (isCsv) await this.builder.cells?.prepare(this.context, batch);
+    if (isCsv) await this.builder.prepareCells(batch, this.db);
   }
 
   toRecord(batch: MessageBatch, index: number): Entry {

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { Decimal128, type Document, Long, MongoClient, ObjectId } from "mongodb";
-import { afterAll, expect, it } from "vitest";
+import { afterAll, expect, it, onTestFinished } from "vitest";
 import {
   clickhouseDatabase,
   expectTail,
@@ -108,6 +108,94 @@ it("keeps the types of CSV columns after a late misfit, and every digit", async 
     { _id: -3, qty: 5.5, day: null, at, at__exact: "2024-01-02T03:04:00.000001Z" },
     { _id: -4, qty: expect.any(Decimal128), qty__exact: long, day: null, at: null },
   ]);
+});
+
+/** Copies each CSV text in a run of its own, and returns the log of the last one. */
+async function copyEach(options: string, ...files: string[]): Promise<string> {
+  const { succeed, write } = await setUp();
+  let log = "";
+  for (const text of files) {
+    write("in.csv", text);
+    log = (await succeed(`mqb copy in.csv "$MONGO/shop?"'${options}'`)).stderr;
+  }
+  return log;
+}
+
+it("gives CSV keys the type that each collection already has", async () => {
+  const log = await copyEach(
+    "collection=zips_${payload:as}&id_field=zip&upsert=true",
+    "as,zip,v\ntext,01234,a\ntext,12345,b",
+    "as,zip,v\ntext,12345,new\nnumber,12345,b",
+    "as,zip,v\nnumber,01234,a\nnumber,12345,new",
+  );
+  expect(log).toMatch(/"zip" of record 1.*stored as text/);
+
+  const stored = (name: string) => shop.collection(name).find().sort("v").project({ v: 1 }).toArray();
+  expect(await stored("zips_text")).toEqual([
+    { _id: "01234", v: "a" },
+    { _id: "12345", v: "new" },
+  ]);
+  expect(await stored("zips_number")).toEqual([
+    { _id: "01234", v: "a" },
+    { _id: 12_345, v: "new" },
+  ]);
+});
+
+it("stores equal CSV cells as equal values in every run, however many misfits there are", async () => {
+  const header = "home.zip,qty,price,fee,ok,day";
+  const row = "12345,5,9.1,0.1,true,2024-01-02";
+  const misfits = "1,n/a,n/a,n/a,n/a,n/a\n".repeat(5);
+  const first = `${header}\n01234,,,0.12345678901234567890,,\n${row}`;
+  await copyEach("collection=people", first, `${header}\n${misfits}${row}`, `${header}\n${row}`);
+
+  const fee = Decimal128.fromString("0.1");
+  const values = { "home.zip": "12345", qty: 5, price: 9.1, fee, ok: true, day: new Date("2024-01-02") };
+  expect(await people.countDocuments(values)).toBe(3);
+});
+
+it("keeps the types of a CSV file when its copy resumes", async () => {
+  const { succeed, write } = await setUp();
+  for (const text of ["zip\n01234\n", "zip\n01234\n12345\n"]) {
+    write("in.csv", text);
+    await succeed(`mqb copy "in.csv?mode=group_subscribe&group_id=g" ${PEOPLE} --drain`);
+  }
+  expect(await people.find().project({ _id: 0 }).toArray()).toEqual([{ zip: "01234" }, { zip: "12345" }]);
+});
+
+it.each([
+  ["_id", ""],
+  ["k", "&id_field=k"],
+])("keeps the keys in %s distinct that are equal as numbers", async (key, option) => {
+  const options = `collection=people&upsert=true${option}`;
+  const fractions = `${key}\n1.1\n1.10\n2\n2.0`;
+  await copyEach(options, fractions);
+  expect(await people.distinct("_id")).toEqual(["1.1", "1.10", "2", "2.0"]);
+
+  expect(await copyEach(options, `${key}\n2`, fractions)).toContain("stored as text");
+  expect(await people.distinct("_id")).toEqual([2, "1.1", "1.10", "2.0"]);
+});
+
+it("imports CSV into a time series", async () => {
+  const series = await shop.createCollection("series", { timeseries: { timeField: "at" } });
+  await copyEach("collection=series", "at,zip\n2024-01-02,01234", "at,zip\n2024-01-03,12345");
+  expect(await series.find().sort("at").toArray()).toMatchObject([{ zip: "01234" }, { zip: "12345" }]);
+});
+
+it("imports CSV as a user who may not read", async () => {
+  const { succeed, write } = await setUp();
+  const db = shop.databaseName;
+  const privileges = [{ resource: { db, collection: "people" }, actions: ["insert"] }];
+  await shop.command({ createRole: "inserts", privileges, roles: [] });
+  await shop.command({ createUser: "writer", pwd: "s3cret-word", roles: ["inserts"] });
+  onTestFinished(async () => {
+    await shop.removeUser("writer");
+    await shop.command({ dropRole: "inserts" });
+  });
+
+  write("in.csv", "_id,qty\n1,5");
+  const { host } = new URL(serverUrl("MONGODB"));
+  await succeed(`mqb copy in.csv "mongodb://writer:s3cret-word@${host}/shop?collection=people&authSource=${db}"`);
+  expect(await people.find().toArray()).toEqual([{ _id: 1, qty: 5 }]);
 });
 
 it("nests dotted CSV headers, and merges them into stored subdocuments", async () => {

@@ -70,6 +70,28 @@ it.each(["many", "0.12345678901234567890"])("stops at the late cell %s in a colu
   expect(await (await fetch(`${index}/documents/10001`, { headers })).json()).toEqual({ id: 10_001, qty: cell });
 });
 
+it("gives CSV cells the types of the stored documents", async () => {
+  const index = `${serverUrl("MEILISEARCH")}/indexes/${randomUUID()}`;
+  const headers = { authorization: `Bearer ${KEY}` };
+  onTestFinished(async () => void (await fetch(index, { method: "DELETE", headers })));
+  const shell = await prepare({ INDEX: index.replace("http", "meilisearch").replace("/indexes", "") }, []);
+  const copy = (row: string) => {
+    writeFileSync(shell.dir.file("in.csv"), `id,zip,qty,at\n${row},2024-01-02 04:04+01:00`);
+    return shell.run('mqb copy in.csv "$INDEX?api_key=$KEY"');
+  };
+
+  await copy("1,01234,5");
+  await copy("2,12345,5.5");
+  expect(await copy("3,12345,n/a")).toMatchObject({ code: 1, stderr: expect.stringContaining('"qty" of record 1') });
+  const at = "2024-01-02T03:04:00Z";
+  expect(await (await fetch(`${index}/documents`, { headers })).json()).toMatchObject({
+    results: [
+      { zip: "01234", qty: 5, at },
+      { zip: "12345", qty: 5.5, at },
+    ],
+  });
+});
+
 it("updates some fields of documents, and removes the others only on request", async () => {
   const url = serverUrl("MEILISEARCH");
   const name = randomUUID();

@@ -23,7 +23,7 @@ export function cellTypesOf({ session }: Pick<OpenContext, "session">): CellType
 /** Names the record, the column and the remedy, but not the value, which may be confidential. */
 export function describeMisfit({ batch, index, field, type, cell }: CellMisfit): { reason: string; hint: string } {
   const record = batch.locate?.(index) ?? `message ${batch.id(index)}`;
-  const reason = `the column "${field}" of ${record} does not fit the type ${type.kind}, which was inferred from the first rows`;
+  const reason = `the column "${field}" of ${record} does not fit the type ${type.kind} of its earlier values`;
 
   const isTime = type.kind === "date" || type.kind === "timestamp";
   const convention = conventionHint(field, cell, isTime ? "time" : "number");
