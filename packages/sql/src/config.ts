@@ -136,7 +136,7 @@ export const sqlxSchema = z
     auto_create_table: flag.meta({
       ...output,
       description:
-        "Create a missing table. With `columns` it gets the input's column types, or types inferred from the first batch; otherwise it is a queue table (id, payload, locked_until, created_at). Default: on in a URI and without `table`.",
+        "Create a missing table. With `columns` it gets the input's column types, or types inferred from the first rows; otherwise it is a queue table (id, payload, locked_until, created_at). Default: on in a URI and without `table`.",
     }),
     bulk_copy: flag.meta({
       ...output,
