@@ -25,8 +25,14 @@ function changedValues(columns: readonly Column[], { rows }: Stored): string[] {
   });
 }
 
+/** The most digits before the point, plus the most after it. */
+function digitsOf(cells: readonly string[]): number {
+  const longest = (pattern: RegExp): number => Math.max(...cells.map((cell) => pattern.exec(cell)?.[1]?.length ?? 0));
+  return longest(/^-?(\d+)/) + longest(/\.(\d+)/);
+}
+
 function expectedType({ substitutes, lacksLongNumbers }: Sink, { type, cells }: Column): string {
-  if (lacksLongNumbers && type === "number" && cells.some((cell) => cell.length > 16)) return "text";
+  if (lacksLongNumbers && type === "number" && digitsOf(cells) > 15) return "text";
   return substitutes?.[type] ?? type;
 }
 
