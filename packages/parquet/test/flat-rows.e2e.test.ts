@@ -30,14 +30,14 @@ const LITERALS = [
   "1e400",
   "true",
 ];
-const TEXTS = [
+const STRINGS = [
   ...LITERALS,
   ...["", "007", ".5", "5.", "12E3", "TRUE", "é", "\\ud800", "\\u0031", "03:04:05"],
   ...["2024-02-29", "2023-02-29", "1900-03-01", "2000-03-01", "2024-13-01", "1000-01-01", "9999-12-31"],
   ...["", "Z", "+00", ".5Z", ".Z", ".123456", ".1234567Z", "+02:00"].map((end) => `1969-12-31T23:59:59${end}`),
   ...["2024-01-02 24:00:00", "9999-01-02T03:04:05.000001Z", "2024-01-02T03:04"],
 ];
-const VALUES = [...LITERALS, ...TEXTS.map((text) => `"${text}"`), "null", "[]", "[1]", '{"a":""}'];
+const VALUES = [...LITERALS, ...STRINGS.map((text) => `"${text}"`), "null", "[]", "[1]", '{"a":""}'];
 const begin = await loadParquetWriter(undefined);
 
 /** Returns the types and the rows that are read back. In a folder, the first row fixes the types. */
@@ -82,7 +82,7 @@ it.each(["boolean", "uint8", "int64", "double", "date", "timestamp(3)", "timesta
   (name) => {
     const { read, convert } = leafOf(parseDeclaration({ v: name }).get("v") as ScalarType);
     const readPlain = (text: string) => read?.(Buffer.from(`"${text}"`), 1, Buffer.byteLength(text) + 1);
-    const plain = TEXTS.filter((text) => readPlain(text) !== undefined);
+    const plain = STRINGS.filter((text) => readPlain(text) !== undefined);
     expect(plain).not.toEqual([]);
     expect(plain.map(readPlain)).toEqual(plain.map(convert));
   },

@@ -52,9 +52,9 @@ it("rejects a time outside the day", () => {
 it("escapes strings as JSON.stringify does, and rejects invalid UTF-8", () => {
   const pool = new TextPool();
   const characters = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code));
-  const texts = ["", "\ufeff😀", "\ufeff\n", '"'.repeat(5000), characters.join(""), ...characters];
-  const ids = texts.map((text) => pool.addString(Buffer.from(text)));
+  const strings = ["", "\ufeff😀", "\ufeff\n", '"'.repeat(5000), characters.join(""), ...characters];
+  const ids = strings.map((text) => pool.addString(Buffer.from(text)));
 
-  expect(ids.map((id) => json(pool.write.bind(pool), id))).toEqual(texts.map((text) => JSON.stringify(text)));
+  expect(ids.map((id) => json(pool.write.bind(pool), id))).toEqual(strings.map((text) => JSON.stringify(text)));
   expect(() => pool.addString(Uint8Array.of(0x0a, 0xc3))).toThrow("UTF-8");
 });

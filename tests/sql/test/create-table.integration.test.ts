@@ -173,6 +173,14 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     expect(await database.query("SELECT * FROM child")).toEqual(["1"]);
   });
 
+  it.each(["detect", "auto"])("widens a column for a field that differs in case, with columns: %s", async (columns) => {
+    const database = await createDatabase(server);
+    const sink = await openSink(database, { ...CREATES, columns });
+    await sink.send('{"id":1,"code":1,"price":1}');
+    expect(await sink.send('{"id":2,"CODE":"007","Price":10.4}')).toEqual(["ok"]);
+    expect(await database.query("SELECT * FROM t WHERE id = 2")).toEqual(["2|007|10.4"]);
+  });
+
   it("lets several routes create their tables at once", async () => {
     const database = await createDatabase(server);
     const sinks = await Promise.all(["a", "b", "c", "d"].map((table) => openSink(database, { ...CREATES, table })));

@@ -125,12 +125,6 @@ export class InferredType {
     const bytes = scalarText(value);
     this.add(kindOf(value), bytes, 0, bytes.length);
   }
-
-  /** Records that the column exists. From now on, the type only gets wider. */
-  settle(): void {
-    if (this.type.kind === "string") this.current = STRING;
-    this.versions = undefined;
-  }
 }
 
 /**

@@ -40,8 +40,8 @@ export function databaseOn(session: Session, dialect: Dialect): SqlDatabase {
       ),
     startLoad: (job) => startLoad(session, job),
     execute(sql, values, signal) {
-      const texts = values.map((value) => value?.toString() ?? null);
-      return session.rows(sql, texts, signal);
+      const parameters = values.map((value) => value?.toString() ?? null);
+      return session.rows(sql, parameters, signal);
     },
     reserve: async () => loadConnection(databaseOn(session.fork(), dialect)),
     close: () => session.close(),

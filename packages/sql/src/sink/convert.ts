@@ -45,7 +45,7 @@ const POINT = 0x2e;
 /** Returns the conversion from a field's type to its column's type, if the driver's encoder alone would get it wrong. */
 export function converterFor(field: string, column: ColumnInfo, types: FieldTypes): Converter | undefined {
   const { untyped } = types;
-  const inferred = types.inferred.get(field);
+  const inferred = inferredType(field, column, types);
   const described = types.described.get(field);
   if (inferred && !described) return inferredConverter(inferred, types.stringRule, column);
 
@@ -73,6 +73,11 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
     }
     return cast ? cast(kind, bytes, start, end) : undefined;
   };
+}
+
+/** A field also fills a column whose name differs from it in case. */
+function inferredType(field: string, column: ColumnInfo, { inferred }: FieldTypes): ColumnType | undefined {
+  return inferred.get(field) ?? inferred.get(column.name);
 }
 
 /** Rejects a value that does not fit an inferred column, which makes the sink widen it. */

@@ -3,6 +3,7 @@ import { codeOf, describeError, kindOf, type MessageBatch } from "@mqb/sdk";
 import { type ColumnType, fitsInferred, InferredType } from "@mqb/sdk/tables";
 import type { ColumnInfo, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
+import { ColumnMap } from "../column-map.ts";
 import type { TableDdl } from "./ddl.ts";
 import { inferredColumn, type TableFields } from "./fields.ts";
 import { forEachValue, keyType, type RecordGroup, refreshInferred } from "./infer.ts";
@@ -36,15 +37,22 @@ export class InferredColumns {
     const columns = this.currentColumns();
     if (columns.size === 0) return;
 
+    // A field without a column of its own fills one whose name differs in case.
+    const map = new ColumnMap(this.table.columns, undefined);
+    const columnOf = (field: string): InferredColumn | undefined => {
+      const hasOwnType = this.setup.schemaState.inferred.has(field) || this.fields.isDescribed(field);
+      return columns.get(hasOwnType ? field : (map.find(field)?.name ?? field));
+    };
+
     forEachValue(batch, groups, (field, ...value) => {
-      const column = columns.get(field);
+      const column = columnOf(field);
       if (!column || fitsInferred(column.type, stringRule, ...value)) return;
       column.wider ??= InferredType.of(column.type, stringRule);
       column.wider.add(...value);
     });
 
     // The wider type must also hold the other values of the batch.
-    forEachValue(batch, groups, (field, ...value) => columns.get(field)?.wider?.add(...value));
+    forEachValue(batch, groups, (field, ...value) => columnOf(field)?.wider?.add(...value));
     for (const column of columns.values()) {
       if (!column.wider) continue;
       if (isNumeric(column.wider.type)) await this.addStoredRange(column.info, column.wider);
