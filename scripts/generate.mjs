@@ -1,6 +1,6 @@
 // `pnpm generate` updates the files derived from the sources: TypeScript references, each plugin's manifest and schema.json,
 // option tables, the README's connector table, docs/reference and the code shown in guides. `--check` only lists stale files.
-import { existsSync, readdirSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
@@ -66,14 +66,15 @@ async function documents() {
   for (const { folder, name, manifest, schema, plugin } of plugins) {
     outputs.json(`${folder}/package.json`, pluginManifest(manifest, plugin));
     outputs.file(`${folder}/schema.json`, `${JSON.stringify(schema, undefined, 2)}\n`);
-    outputs.file(`${folder}/README.md`, pluginReadme({ folder, name, manifest, schema }));
+    if (isPublic({ manifest })) outputs.file(`${folder}/README.md`, pluginReadme({ folder, name, manifest, schema }));
   }
   outputs.file("packages/testkit/src/connector/control-keys.ts", controlKeysModule(plugins.filter(isPublic)));
   const configuration = await configurationSchemaOf(plugins);
   await reference(outputs, plugins.filter(isPublic), configuration);
   outputs.file("docs/reference/mqb.schema.json", `${JSON.stringify(configuration, undefined, 2)}\n`);
-  for (const page of ["deploy", "docs", "docs/guides", "docs/recipes"].flatMap(markdownFiles))
-    outputs.file(page, withSnippets(page));
+  for (const page of ["deploy", "docs"].flatMap(markdownFiles)) {
+    if (!page.startsWith("docs/reference/")) outputs.file(page, withSnippets(page));
+  }
   outputs.file(NIGHTLY_PAGE, nightlyPage(Object.keys(JOBS)));
   outputs.file("README.md", withConnectors(withSnippets("README.md"), plugins.filter(isPublic)));
   return outputs;
@@ -128,7 +129,7 @@ async function commandPage() {
 
 /** @param {string} folder */
 function markdownFiles(folder) {
-  const entries = existsSync(join(root, folder)) ? readdirSync(join(root, folder)) : [];
+  const entries = readdirSync(join(root, folder), { recursive: true, encoding: "utf8" });
   return entries.filter((entry) => entry.endsWith(".md")).map((entry) => `${folder}/${entry}`);
 }
 

@@ -53,7 +53,7 @@ function scaffold() {
   ];
   process.stdout.write(`\nCreated ${folder}. Edit, in this order:\n`);
   for (const [i, step] of steps.entries()) process.stdout.write(`  ${i + 1}. ${step}\n`);
-  process.stdout.write(`The guide: docs/guides/writing-a-${kind}.md\n`);
+  process.stdout.write(`The guide: docs/extend/${kind}.md\n`);
 }
 
 /**

@@ -1,23 +1,14 @@
 import { code, optionsTable } from "./options-table.mjs";
-import { read } from "./outputs.mjs";
-
-const START = "<!-- options: written by `pnpm generate` -->";
-const END = "<!-- /options -->";
 
 /** @typedef {ReturnType<typeof import("./schema-file.mjs").schemaFile>} PluginSchema */
 /** @typedef {import("../workspace.mjs").WorkspacePackage & { schema: PluginSchema }} PluginPackage */
 
 /**
- * The README of a plugin with an updated options table; the rest is hand-written.
+ * The README of a plugin: a short entry to its page in the documentation.
  * @param {PluginPackage} plugin
  */
-export function pluginReadme({ name, folder, manifest, schema }) {
-  const text = read(`${folder}/README.md`) ?? `# ${name}\n\n${manifest.description}.\n`;
-  const block = `${START}\n\n${sections(schema, "##")}\n${END}`;
-  const from = text.indexOf(START);
-  const to = text.indexOf(END);
-  if (from >= 0 && to > from) return text.slice(0, from) + block + text.slice(to + END.length);
-  return `${text.trimEnd()}\n\n${block}\n`;
+export function pluginReadme({ name, manifest }) {
+  return `# ${name}\n\n${manifest.description}.\n\nSee [the guide](../../${manifest.mqbDocs?.page}).\n`;
 }
 
 /**

@@ -9,7 +9,7 @@ const readme = readFileSync(join(root, "README.md"), "utf8");
 const commands = [...readme.matchAll(/^```sh\n(.*?)^```/gms)]
   .flatMap(([, block]) => block!.trim().split("\n"))
   .filter((line) => !line.startsWith("npm test"))
-  .concat(readFileSync(join(root, "docs/guides/writing-a-connector.md"), "utf8").match(/^\.\/mqb copy 'countdown.*/m)!);
+  .concat(readFileSync(join(root, "docs/extend/connector.md"), "utf8").match(/^\.\/mqb copy 'countdown.*/m)!);
 
 it("every command of the README works in the order given", async () => {
   const folder = mkdtempSync(join(tmpdir(), "mqb-readme-"));
@@ -43,7 +43,7 @@ it("every command of the README works in the order given", async () => {
 it("the commands of the getting started guide work", async () => {
   const folder = mkdtempSync(join(tmpdir(), "mqb-readme-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const guide = readFileSync(join(root, "docs/getting-started.md"), "utf8");
+  const guide = readFileSync(join(root, "docs/start/getting-started.md"), "utf8");
   const blocks = [...guide.matchAll(/^```sh\n(?!npm install)(.*?)^```/gms)].map(([, block]) => block);
   const env = { ...process.env, PATH: `${root}:${process.env["PATH"]}`, MQB__METRICS_ADDR: "127.0.0.1:0" };
 

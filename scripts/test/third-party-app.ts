@@ -10,7 +10,7 @@ export class ThirdPartyApp implements Disposable {
 
   /** Writes the code blocks of a guide that name a file. */
   writeGuide(guide: string): void {
-    const text = readFileSync(join(root, "docs/guides", guide), "utf8");
+    const text = readFileSync(join(root, "docs/extend", guide), "utf8");
     for (const [, path, code] of text.matchAll(/^```\w+ (?:templates\/\w+\/)?(\S+)\n(.*?)^```$/gms))
       this.write(path!, code!);
   }

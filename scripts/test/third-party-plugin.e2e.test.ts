@@ -39,10 +39,10 @@ beforeAll(async () => {
   // These are set aside, so that the installations below get only the CLI, the SDK and the test kit.
   await app.sh(`mkdir optional; mv ${OPTIONAL.map((name) => `tarballs/mqb-${name}-*.tgz`).join(" ")} optional`);
 
-  connector.writeGuide("writing-a-connector.md");
+  connector.writeGuide("connector.md");
   await connector.sh(`npm install --no-save "${tarballs}"/*.tgz; npm pack`);
   // Both guides have the same dependencies, so one installation is enough.
-  middleware.writeGuide("writing-a-middleware.md");
+  middleware.writeGuide("middleware.md");
   await middleware.sh(`ln -s "${connector.folder}/node_modules" .; npm pack`);
 
   await app.sh(`npm init -y; npm pkg set type=module; npm pack "${plugin}"`);

@@ -10,7 +10,9 @@ const inFolders = (group: string): string[] =>
 const files = [
   "README.md",
   "apps/cli/README.md",
-  ...readdirSync(new URL("docs/guides/", root)).map((file) => `docs/guides/${file}`),
+  ...readdirSync(new URL("docs/", root), { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".md"))
+    .map((file) => `docs/${file}`),
   ...inFolders("packages/"),
   ...inFolders("plugins/"),
 ];

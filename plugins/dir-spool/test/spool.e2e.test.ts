@@ -277,7 +277,7 @@ it.each([
 });
 
 it("the disk buffer of the guide accepts messages during an outage and delivers them after a restart", async () => {
-  const guide = readFileSync(new URL("../../../docs/recipes/disk-buffer.md", import.meta.url), "utf8");
+  const guide = readFileSync(new URL("../../../docs/routes/disk-buffer.md", import.meta.url), "utf8");
   const { routes } = parse(/```yaml\n(.*?)```/s.exec(guide)![1]!) as { routes: Record<"collect" | "deliver", object> };
   const sent = messages(50, { metadata: true });
   const source = new ScriptedConsumer();

@@ -6,7 +6,7 @@ import plugin from "../src/index.ts";
 import { adminClient, REDIS_URL, testBridge, uniqueName } from "./servers.ts";
 
 const admin = await adminClient(REDIS_URL);
-const README = readFileSync(new URL("../README.md", import.meta.url), "utf8");
+const README = readFileSync(new URL("../../../docs/connectors/redis.md", import.meta.url), "utf8");
 const ROWS = ['{"n":"1"}', '{"n":"2"}'];
 
 /** Returns the URL of a new user who has only the commands of one row of the README's table, on keys that begin with `name`. */

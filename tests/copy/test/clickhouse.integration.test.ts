@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { clickhouseDatabase, expectTail, fieldOf, postgresDatabase, SLOWLY, whileWriting } from "./databases.ts";
 import { createShell, recipe } from "./shell.ts";
 
-const command = recipe("clickhouse");
+const command = recipe("connectors/clickhouse");
 const [ch, pg] = await Promise.all([clickhouseDatabase(), postgresDatabase()]);
 const setUp = () => createShell({ CH: ch.url, PG: pg.url });
 

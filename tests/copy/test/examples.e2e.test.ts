@@ -7,8 +7,8 @@ import { commandsOf, ROOT } from "./shell.ts";
 const tests = readdirSync(`${ROOT}/tests/copy/test`)
   .filter((name) => name.endsWith(".test.ts"))
   .map((name) => readFileSync(`${ROOT}/tests/copy/test/${name}`, "utf8"));
-const recipes = tests.flatMap((text) => [...text.matchAll(/= recipe\("([\w-]+)"\)/g)].map((match) => match[1]));
-const tested = new Set(recipes.flatMap((name) => commandsOf(`docs/recipes/${name}.md`)));
+const recipes = tests.flatMap((text) => [...text.matchAll(/= recipe\("([\w/-]+)"\)/g)].map((match) => match[1]));
+const tested = new Set(recipes.flatMap((name) => commandsOf(`docs/${name}.md`)));
 
 it("every example of mqb describe is a command of a tested recipe", async () => {
   const examples: Example[] = [];

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { createShell, recipe } from "./shell.ts";
 
-const command = recipe("files");
+const command = recipe("copy/files");
 const ORDERS = "id,customer\n1,Ada\n2,Grace\n3,Ada\n";
 
 it("converts, tails and splits a file", async () => {

@@ -10,8 +10,8 @@ import { DatabaseSync } from "@photostructure/sqlite";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { createShell, recipe, type Shell } from "./shell.ts";
 
-const rest = recipe("rest-apis");
-const webhooks = recipe("webhooks");
+const rest = recipe("connectors/download");
+const webhooks = recipe("connectors/http");
 const TOKEN = "t0ken-of-the-test";
 const SECRET = "s3cret-of-the-test";
 const read = ({ dir }: Shell, name: string): string => readFileSync(join(dir.path, name), "utf8");

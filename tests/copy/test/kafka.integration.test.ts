@@ -21,8 +21,8 @@ CompressionCodecs[CompressionTypes.LZ4] = () => ({
   },
 });
 
-const command = recipe("kafka");
-const outboxCommand = recipe("outbox");
+const command = recipe("connectors/kafka");
+const outboxCommand = recipe("routes/outbox");
 const NOW = Date.now();
 
 async function connect(url: string) {
@@ -274,7 +274,7 @@ it("knows the key, the position and the headers of a record by their short names
 
 it("relays an outbox with its key, topic and headers", async () => {
   const { shell, name, succeed } = await setUp({ MQB__METRICS_ADDR: "127.0.0.1:0" });
-  const page = readFileSync(`${ROOT}/docs/recipes/outbox.md`, "utf8");
+  const page = readFileSync(`${ROOT}/docs/routes/outbox.md`, "utf8");
   const [sql = "", yaml = ""] = page.match(/(?<=^```(?:sql|yaml)\n).*?(?=^```)/gms) ?? [];
   const placeOrder = () =>
     postgres.run(sql.replaceAll(" orders ", ` ${uniqueName()} `).replace("'orders'", `'${name("orders")}'`));

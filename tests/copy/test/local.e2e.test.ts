@@ -6,8 +6,8 @@ import { expect, it, onTestFinished } from "vitest";
 import { WebSocketServer } from "ws";
 import { createShell, recipe } from "./shell.ts";
 
-const sockets = recipe("sockets");
-const queues = recipe("local-queues");
+const sockets = recipe("connectors/websocket");
+const queues = recipe("connectors/sled");
 const ORDERS = ['{"id":1}', '{"id":2}'];
 
 async function shellWithOrders() {

@@ -4,8 +4,8 @@ import { httpStub } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { createShell, recipe, type Shell } from "./shell.ts";
 
-const editing = recipe("edit-fields");
-const failures = recipe("retry-and-keep-failures");
+const editing = recipe("routes/steps/transform");
+const failures = recipe("routes/failures");
 
 const A = { id: 1, price: 200, quantity: 2, country: "DE", items: [{ sku: "a" }, { sku: "b" }] };
 const B = { id: 2, price: 5, quantity: 1, country: "FR", items: [{ sku: "c" }] };

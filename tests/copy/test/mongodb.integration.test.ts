@@ -13,7 +13,7 @@ import {
 } from "./databases.ts";
 import { createShell, recipe, serverUrl } from "./shell.ts";
 
-const command = recipe("mongodb");
+const command = recipe("connectors/mongodb");
 const [pg, clickhouse] = await Promise.all([postgresDatabase(), clickhouseDatabase()]);
 const client = await MongoClient.connect(serverUrl("MONGODB"));
 const [shop, archive] = [client.db(uniqueName()), client.db(uniqueName())];

@@ -4,7 +4,7 @@ import { connectAsync } from "mqtt";
 import { expect, it, onTestFinished } from "vitest";
 import { createShell, recipe, serverUrl } from "./shell.ts";
 
-const command = recipe("mqtt");
+const command = recipe("connectors/mqtt");
 const login = `${process.env["MQB_TEST_MQTT_USERNAME"]}:${process.env["MQB_TEST_MQTT_PASSWORD"]}`;
 const MQTT = serverUrl("MQTT").replace("//", `//${login}@`);
 const MQTT2 = serverUrl("MQTT_SPARE");

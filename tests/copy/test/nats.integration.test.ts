@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { hasBinary, PrivateServer } from "../../../plugins/nats/test/private-server.ts";
 import { createShell, recipe, serverUrl } from "./shell.ts";
 
-const command = recipe("nats");
+const command = recipe("connectors/nats");
 const row = (n: number) => `{"id":${n}}`;
 
 async function contentOf(manager: JetStreamManager, stream: string): Promise<string[]> {

@@ -4,7 +4,7 @@ import { S3 } from "@aws-sdk/client-s3";
 import { expect, it, onTestFinished } from "vitest";
 import { createShell, recipe, serverUrl } from "./shell.ts";
 
-const command = recipe("export-to-object-storage");
+const command = recipe("connectors/object-store");
 
 async function setUp() {
   const { origin, username: accessKeyId, password: secretAccessKey } = new URL(serverUrl("MINIO"));

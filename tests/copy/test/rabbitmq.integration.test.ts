@@ -3,7 +3,7 @@ import { AMQPClient } from "@cloudamqp/amqp-client";
 import { expect, it, onTestFinished } from "vitest";
 import { createShell, recipe, serverUrl } from "./shell.ts";
 
-const command = recipe("rabbitmq");
+const command = recipe("connectors/amqp");
 const AMQP = serverUrl("RABBITMQ");
 const ORDERS = ['{"id":1,"country":"de"}', '{"id":2,"country":"fr"}'];
 const options = { timeout: 120_000 };

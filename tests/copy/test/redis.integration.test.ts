@@ -4,7 +4,7 @@ import { Redis } from "ioredis";
 import { expect, it, onTestFinished } from "vitest";
 import { createShell, recipe, serverUrl } from "./shell.ts";
 
-const command = recipe("redis");
+const command = recipe("connectors/redis");
 const NOON = Date.parse("2026-01-31T12:00:00Z");
 const row = (n: number) => `{"id":"${n}","name":"n${n}"}`;
 

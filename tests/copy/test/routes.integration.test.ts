@@ -1,4 +1,4 @@
-/** Runs each route of docs/recipes/routes.md, stops it, adds messages and runs it again. */
+/** Runs each route of docs/routes/examples.md, stops it, adds messages and runs it again. */
 import { createHmac } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { appendFile, rename } from "node:fs/promises";
@@ -8,7 +8,7 @@ import { httpApi, jetStream, kafkaTopic, mqttBroker, rabbitQueues, redisStreams,
 import { clickhouseDatabase, postgresDatabase, uniqueName } from "./databases.ts";
 import { createShell, ROOT } from "./shell.ts";
 
-const PAGE = readFileSync(`${ROOT}/docs/recipes/routes.md`, "utf8");
+const PAGE = readFileSync(`${ROOT}/docs/routes/examples.md`, "utf8");
 /** The start of a name that must be unique on a shared server: that of a route, topic, subject, queue or stream. */
 const SHARED_NAME = /(?<=^routes:\n {2}|\$\{(?:KAFKA|MQTT|NATS)\}\/|(?:queue|stream): )/g;
 const TOKEN = "test-token";

@@ -4,9 +4,9 @@ import { expect, it } from "vitest";
 import { postgresDatabase } from "./databases.ts";
 import { createShell, ROOT, recipe } from "./shell.ts";
 
-const command = recipe("run-on-a-schedule");
+const command = recipe("routes/schedules");
 const postgres = await postgresDatabase();
-const [, CONFIG = ""] = /```yaml\n(.*?)```/s.exec(readFileSync(`${ROOT}/docs/recipes/run-on-a-schedule.md`, "utf8"))!;
+const [, CONFIG = ""] = /```yaml\n(.*?)```/s.exec(readFileSync(`${ROOT}/docs/routes/schedules.md`, "utf8"))!;
 
 it("runs once on demand, and then each time in one of two processes", async () => {
   await postgres.run(`

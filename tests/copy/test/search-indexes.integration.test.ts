@@ -5,7 +5,7 @@ import { httpStub, type StubRequest, type StubResponse } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import { createShell, recipe, serverUrl } from "./shell.ts";
 
-const command = recipe("search-indexes");
+const command = recipe("connectors/http-bulk");
 const KEY = process.env["MQB_TEST_MEILISEARCH_KEY"] ?? "test-password-0123456";
 const jsonl = (rows: readonly object[]): string => rows.map((row) => `${JSON.stringify(row)}\n`).join("");
 

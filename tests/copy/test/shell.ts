@@ -59,11 +59,11 @@ export function commandsOf(path: string): string[] {
 }
 
 /**
- * Reads `docs/recipes/NAME.md`. Call it at the top level of a test file, which then fails unless its tests take every command.
+ * Reads `docs/NAME.md`. Call it at the top level of a test file, which then fails unless its tests take every command.
  * @returns A function that returns the one command that contains `text`.
  */
 export function recipe(name: string): (text: string) => string {
-  const commands = commandsOf(`docs/recipes/${name}.md`);
+  const commands = commandsOf(`docs/${name}.md`);
   const untested = new Set(commands);
   afterAll(() => expect([...untested], `commands of the recipe ${name} that no test ran`).toEqual([]));
   return (text) => {

@@ -14,10 +14,10 @@ import {
 import { createShell, recipe } from "./shell.ts";
 
 const [pg, my] = await Promise.all([postgresDatabase(), mysqlDatabase()]);
-const load = recipe("load-csv-into-a-database");
-const exporting = recipe("export-a-table");
-const between = recipe("copy-a-table-between-databases");
-const incremental = recipe("incremental-loads");
+const load = recipe("copy/load-csv-into-a-database");
+const exporting = recipe("copy/export-a-table");
+const between = recipe("copy/copy-a-table-between-databases");
+const incremental = recipe("copy/incremental-loads");
 
 async function setUp() {
   await pg.run("DROP SCHEMA public CASCADE; CREATE SCHEMA public");

@@ -5,7 +5,7 @@ import { CLI, createDatabase, createLake, createTopic, PLUGINS } from "./lake.ts
 import { usePython } from "./python.ts";
 import { drain, orderFile, tempDir } from "./support.ts";
 
-const recipe = await readFile(new URL("../../../docs/recipes/data-lake.md", import.meta.url), "utf8");
+const recipe = await readFile(new URL("../../../docs/routes/data-lake.md", import.meta.url), "utf8");
 const blocks = (language: string): string[] =>
   Array.from(recipe.matchAll(new RegExp(`\`\`\`${language}\n([^\`]+)`, "g")), ([, code = ""]) => code);
 const evaluate = usePython();

@@ -21,7 +21,7 @@ async function findPython(dir: TempDir): Promise<string> {
 
 /** Returns the arguments of the recipe's commands, for these databases. */
 function recipeCommands(source: Database, target: Database): string[][] {
-  const recipe = readFileSync(new URL("../../../../docs/recipes/migrate-a-database.md", import.meta.url), "utf8");
+  const recipe = readFileSync(new URL("../../../../docs/copy/migrate-a-database.md", import.meta.url), "utf8");
   const section = recipe.slice(recipe.indexOf("## Between different systems"));
   const variables: Record<string, string> = {
     '"$MIRROR"': mirrorUri(source),

@@ -11,7 +11,7 @@ import { createMirror } from "../../../sql/test/mirror.ts";
 export const TIMEOUT = { timeout: 300_000 };
 export const POLL = { timeout: 120_000 };
 
-const RECIPE = readFileSync(new URL("../../../../docs/recipes/mirror-a-database.md", import.meta.url), "utf8");
+const RECIPE = readFileSync(new URL("../../../../docs/copy/mirror-a-database.md", import.meta.url), "utf8");
 
 /** Returns the statements of the recipe's SQL block that starts with `comment`, for the user `name`. */
 export function recipeStatements(comment: string, name: string): string[] {

@@ -51,7 +51,7 @@ it("migrates a schema with foreign keys, triggers, partitions and sequences as t
   await source.query("CALL purchase()");
   const dir = await TempDir.create();
   onTestFinished(() => dir.remove());
-  const recipe = readFileSync(new URL("../../../../docs/recipes/migrate-a-database.md", import.meta.url), "utf8");
+  const recipe = readFileSync(new URL("../../../../docs/copy/migrate-a-database.md", import.meta.url), "utf8");
   const [variables, dump, copy, switchover] = Array.from(recipe.matchAll(/```sh\n(.*?)\n```/gs), ([, block]) => block!);
   const MIRROR = source.url.replace("postgres:", "postgres-cdc:") + /\?tables=[^']+/.exec(variables!)![0];
   const env: Record<string, string> = { SOURCE: source.url, TARGET: target.url, MIRROR };

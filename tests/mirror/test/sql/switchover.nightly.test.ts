@@ -22,7 +22,7 @@ it("migrates a MariaDB database as the recipe says, while the mirror runs", TIME
   const target = await createDatabase("mariadb");
   const dir = await TempDir.create();
   onTestFinished(() => dir.remove());
-  const recipe = readFileSync(new URL("../../../../docs/recipes/migrate-a-database.md", import.meta.url), "utf8");
+  const recipe = readFileSync(new URL("../../../../docs/copy/migrate-a-database.md", import.meta.url), "utf8");
   const [schema, triggers] = recipe.match(/^mysqldump .*/gm)!;
   const login = ({ url, name }: Database): string => {
     const { hostname, port, username, password } = new URL(url);
