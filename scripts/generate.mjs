@@ -1,12 +1,12 @@
 // `pnpm generate` updates the files derived from the sources: TypeScript references, each plugin's manifest and schema.json,
-// option tables, the README's connector table, docs/reference and the code shown in guides. `--check` only lists stale files.
+// its README, the table of connectors, docs/reference and the code shown in guides. `--check` only lists stale files.
 import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { bootstrap, buildPackages, run } from "./bootstrap.mjs";
 import { configurationPage } from "./generate/configuration-page.mjs";
-import { withConnectors } from "./generate/connector-table.mjs";
+import { connectorIndex } from "./generate/connector-table.mjs";
 import { controlKeysModule, controlMetadataPage } from "./generate/control-metadata.mjs";
 import { copyPage } from "./generate/copy-page.mjs";
 import { errorPage } from "./generate/error-page.mjs";
@@ -76,7 +76,8 @@ async function documents() {
     if (!page.startsWith("docs/reference/")) outputs.file(page, withSnippets(page));
   }
   outputs.file(NIGHTLY_PAGE, nightlyPage(Object.keys(JOBS)));
-  outputs.file("README.md", withConnectors(withSnippets("README.md"), plugins.filter(isPublic)));
+  outputs.file("README.md", withSnippets("README.md"));
+  outputs.file("docs/connectors/README.md", connectorIndex(plugins.filter(isPublic)));
   return outputs;
 }
 

@@ -4,22 +4,27 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import GithubSlugger from "github-slugger";
-import { homepage, read, root, sections } from "./pages.mjs";
+import { allPages, homepage, read, root } from "./pages.mjs";
 
 const FENCE = /^ *(`{3,})[\s\S]*?^ *\1$/gm;
 const CODE_OR_LINK = new RegExp(`${FENCE.source}|(\`+).*?\\2|\\]\\(([^)\\s]+)\\)`, "gm");
 
 const output = join(root, "apps/docs/.cache/pages");
-const paths = new Map(sections.flatMap(({ pages }) => pages.map(({ source, path }) => [source, path])));
+const paths = new Map(allPages.map(({ source, path }) => [source, path]));
 const problems = [];
 
 rmSync(output, { recursive: true, force: true });
 const files = execFileSync("git", ["ls-files", "-co", "--exclude-standard", "*.md", ":!*/test/*"], { cwd: root });
 for (const source of files.toString().trim().split("\n")) {
+  // Git lists a deleted file until the deletion is staged.
+  if (!existsSync(join(root, source))) continue;
   const text = read(source).replace(CODE_OR_LINK, (match, _fence, _ticks, link) =>
     link === undefined || /^[a-z]+:/.test(link) ? match : `](${resolveLink(source, link)})`,
   );
-  if (!paths.has(source)) continue;
+  if (!paths.has(source)) {
+    if (source.startsWith("docs/")) problems.push(`${source} is not on the site: add it to apps/docs/pages.mjs`);
+    continue;
+  }
   const file = join(output, paths.get(source));
   mkdirSync(dirname(file), { recursive: true });
   // The site does not render HTML, so the generators' markers would be visible.

@@ -1,13 +1,11 @@
 // The pages of the site. Sources stay where GitHub and npm show them, and use relative links that work there.
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, readFileSync } from "node:fs";
+import { join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const root = fileURLToPath(new URL("../..", import.meta.url));
 export const read = (file) => readFileSync(join(root, file), "utf8");
 export const { homepage } = JSON.parse(read("package.json"));
-
-const list = (directory) => (existsSync(join(root, directory)) ? readdirSync(join(root, directory)).sort() : []);
 
 /** `source` is relative to the repository, and `path` to the site. */
 function page(source, path, title = /^# (.*)$/m.exec(read(source))?.[1]) {
@@ -15,64 +13,69 @@ function page(source, path, title = /^# (.*)$/m.exec(read(source))?.[1]) {
   return { source, path, title: title.replaceAll("`", "") };
 }
 
-const doc = (name, title) => page(`docs/${name}`, name.replace("README.md", "index.md"), title);
+const doc = (name) => page(`docs/${name}`, name.replace("README.md", "index.md"));
 
-const docsIn = (directory) =>
-  list(`docs/${directory}`)
-    .filter((file) => file.endsWith(".md"))
-    .map((file) => doc(`${directory}/${file}`));
+/**
+ * The pages of a folder of `docs`: its README, then the others in the order in which the README links to them.
+ * The last link to a page counts, because the introduction may mention a page before the list of all pages does.
+ */
+function folder(name, pagesElsewhere = []) {
+  const files = readdirSync(join(root, "docs", name)).filter((file) => file.endsWith(".md"));
+  const pages = [...files.sort().map((file) => doc(`${name}/${file}`)), ...pagesElsewhere];
+  if (!files.includes("README.md")) return pages;
 
-const plugins = list("plugins")
-  .filter((name) => existsSync(join(root, "plugins", name, "package.json")))
-  .map((name) => {
-    const { mqb, mqbDocs } = JSON.parse(read(`plugins/${name}/package.json`));
-    const isConnector = mqb.endpoints.length > 0 && name !== "standard";
-    const title = (isConnector && mqbDocs?.system) || name;
-    return { ...page(`plugins/${name}/README.md`, `plugins/${name}.md`, title), isConnector };
-  })
-  .sort((a, b) => a.title.localeCompare(b.title, "en"));
+  const readme = `docs/${name}/README.md`;
+  const links = Array.from(read(readme).matchAll(/\]\(([^)#\s]+)/g), ([, link]) => posix.join("docs", name, link));
+  const rank = ({ source }) => {
+    if (source === readme) return -1;
+    return links.includes(source) ? links.lastIndexOf(source) : links.length;
+  };
+  return pages.sort((a, b) => rank(a) - rank(b));
+}
 
-const isAuthoring = ({ path }) => path.startsWith("guides/writing-");
+const reference = folder("reference", [doc("compatibility.md"), doc("stability.md")]);
+const isPlugin = ({ title }) => title.startsWith("@mqb/");
 
+/** The sections of the top navigation. `groups` are listed after a section's own pages. */
 export const sections = [
+  { title: "Start", pages: folder("start", [page("examples/README.md", "start/examples.md")]) },
+  { title: "Routes", pages: folder("routes"), groups: [{ title: "Steps", pages: folder("routes/steps") }] },
+  { title: "Copy", pages: folder("copy") },
+  { title: "Connectors", pages: folder("connectors") },
+  { title: "Library", pages: folder("library") },
   {
-    title: "Introduction",
-    pages: [
-      page("README.md", "index.md", "Overview"),
-      doc("getting-started.md"),
-      doc("concepts.md"),
-      doc("migration.md"),
-      page("examples/README.md", "examples.md"),
-    ],
+    title: "Extend",
+    pages: folder("extend", [
+      page("packages/sdk/README.md", "extend/sdk.md"),
+      page("packages/testkit/README.md", "extend/testkit.md"),
+    ]),
   },
-  { title: "Recipes", pages: docsIn("recipes") },
-  {
-    title: "Guides",
-    pages: [...docsIn("guides").filter((one) => !isAuthoring(one)), page("deploy/README.md", "deploy.md")],
-  },
-  { title: "Connectors", pages: plugins.filter(({ isConnector }) => isConnector) },
-  { title: "Middlewares", pages: plugins.filter(({ isConnector }) => !isConnector) },
-  {
-    title: "Writing plugins",
-    pages: [
-      ...docsIn("guides").filter(isAuthoring),
-      page("packages/sdk/README.md", "sdk.md"),
-      page("packages/testkit/README.md", "testkit.md"),
-    ],
-  },
+  { title: "Operate", pages: folder("operate", [page("deploy/README.md", "operate/deploy.md")]) },
   {
     title: "Reference",
-    pages: [...docsIn("reference"), ...docsIn("types"), doc("compatibility.md"), doc("stability.md")],
-  },
-  {
-    title: "Project",
-    pages: [
-      page("bench/RESULTS.md", "benchmarks.md"),
-      doc("nightly.md"),
-      page("ARCHITECTURE.md", "architecture.md"),
-      doc("principles.md"),
-      page("CONTRIBUTING.md", "contributing.md"),
-      page("SECURITY.md", "security.md"),
+    pages: reference.filter((entry) => !isPlugin(entry)),
+    groups: [
+      { title: "Plugins", pages: reference.filter(isPlugin) },
+      { title: "Database types", pages: folder("types") },
     ],
   },
 ];
+
+export const home = [page("README.md", "index.md", "Overview"), page("docs/README.md", "contents.md")];
+
+export const project = {
+  title: "Project",
+  pages: [
+    page("bench/RESULTS.md", "benchmarks.md"),
+    doc("nightly.md"),
+    page("ARCHITECTURE.md", "architecture.md"),
+    doc("principles.md"),
+    doc("private-apis.md"),
+    page("CONTRIBUTING.md", "contributing.md"),
+    page("SECURITY.md", "security.md"),
+  ],
+};
+
+const pagesOf = ({ pages, groups = [] }) => [...pages, ...groups.flatMap(pagesOf)];
+
+export const allPages = [...home, ...[...sections, project].flatMap(pagesOf)];

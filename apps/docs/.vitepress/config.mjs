@@ -1,6 +1,14 @@
 import { slug } from "github-slugger";
 import { defineConfig } from "vitepress";
-import { homepage, sections } from "../pages.mjs";
+import { home, homepage, project, sections } from "../pages.mjs";
+
+const pageItem = ({ title, path }) => ({ text: title, link: `/${path}` });
+
+const sectionItem = ({ title, pages, groups = [] }) => ({
+  text: title,
+  collapsed: true,
+  items: [...pages.map(pageItem), ...groups.map(sectionItem)],
+});
 
 export default defineConfig({
   title: "mqb",
@@ -21,15 +29,12 @@ export default defineConfig({
     },
   },
   themeConfig: {
-    nav: [
-      { text: "Get started", link: "/getting-started" },
-      { text: "Reference", link: "/reference/" },
-    ],
-    sidebar: sections.map(({ title, pages }, index) => ({
+    nav: sections.map(({ title, pages }) => ({
       text: title,
-      collapsed: index > 1,
-      items: pages.map(({ title: text, path }) => ({ text, link: `/${path}` })),
+      link: `/${pages[0].path}`,
+      activeMatch: `^/${title.toLowerCase()}/`,
     })),
+    sidebar: [...home.map(pageItem), ...[...sections, project].map(sectionItem)],
     search: { provider: "local" },
     socialLinks: [{ icon: "github", link: homepage }],
   },
