@@ -31,21 +31,54 @@ interface Example {
   readonly yaml: string;
 }
 
-/** Every example of a page that is a configuration, or one or both sides of a route. */
+/** Every YAML block of a page that is a configuration or a part of a route. */
 function examplesIn(file: string): Example[] {
   const text = textOf(file);
-  return [...text.matchAll(/^```yaml[^\n]*\n(.*?)^```/gms)].flatMap(({ 1: yaml = "", index }) => {
+  return [...text.matchAll(/^```yaml[^\n]*\n(.*?)^```/gms)].flatMap(({ 1: block = "", index }) => {
     const name = `${file}:${text.slice(0, index).split("\n").length + 1}`;
-    if (/^routes:/m.test(yaml)) return [{ name, yaml }];
-    const sides = ["input", "output"].filter((side) => new RegExp(`^${side}:`, "m").test(yaml));
-    if (sides.length === 0) return [];
-    const other = sides.includes("input") ? "" : "input: { memory: { topic: other } }\n";
-    return [{ name, yaml: other + yaml }];
+    const yaml = configurationOf(block);
+    return yaml ? [{ name, yaml }] : [];
   });
+}
+
+/** Completes a part of a route with the endpoints that it lacks. Returns nothing for other YAML, such as Helm values. */
+function configurationOf(block: string): string | undefined {
+  const has = (key: string) => new RegExp(`^${key}:`, "m").test(block);
+  if (has("routes") || has("input")) return block;
+  if (has("output")) return `input: { memory: { topic: other } }\n${block}`;
+  if (!["from", "steps", "to", "dead_letter"].some(has)) return undefined;
+
+  let route = block;
+  if (!has("from")) route += "from: kafka://localhost:9092/other\n";
+  if (!has("to")) route += "to: other.jsonl\n";
+  return `routes:\n  example:\n${route.replace(/^/gm, "    ")}`;
 }
 
 const examples = files.flatMap(examplesIn);
 const VARIABLE = /\$\{(?:env:)?([A-Z][A-Z0-9_]*)\}/g;
+
+/** The variables that hold an address, with or without the suffix `_URL`. */
+const ADDRESSES: Readonly<Record<string, string>> = {
+  AMQP: "amqp://localhost",
+  API: "https://api.example/v1",
+  CH: "clickhouse://localhost:8123/default",
+  DATABASE: "postgres://app@localhost/shop",
+  KAFKA: "kafka://localhost:9092",
+  MONGO: "mongodb://localhost/shop",
+  MQTT: "mqtt://localhost",
+  MYSQL: "mysql://app@localhost/shop",
+  NATS: "nats://localhost",
+  PG: "postgres://app@localhost/shop",
+  REDIS: "redis://localhost",
+};
+
+/** The value of any other variable. It is valid as a password, a token and an encryption key. */
+const SECRET = Buffer.alloc(32, 1).toString("base64");
+
+function environmentFor(yaml: string): Record<string, string> {
+  const names = Array.from(yaml.matchAll(VARIABLE), ([, name = ""]) => name);
+  return Object.fromEntries(names.map((name) => [name, ADDRESSES[name.replace(/_URL$/, "")] ?? SECRET]));
+}
 
 describe("an example of the documentation", () => {
   it("is found on many pages", () => {
@@ -53,8 +86,7 @@ describe("an example of the documentation", () => {
   });
 
   it.each(examples)("is a configuration without an error: $name", ({ yaml }) => {
-    const key = Buffer.alloc(32, 1).toString("base64");
-    const environment = Object.fromEntries([...yaml.matchAll(VARIABLE)].map(([, name]) => [name!, key]));
+    const environment = environmentFor(yaml);
     for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
     const errors = linesOf(yaml, environment).filter((line) => line.startsWith("error"));
     vi.unstubAllEnvs();
