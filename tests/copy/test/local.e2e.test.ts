@@ -7,7 +7,8 @@ import { WebSocketServer } from "ws";
 import { createShell, recipe } from "./shell.ts";
 
 const sockets = recipe("connectors/websocket");
-const queues = recipe("connectors/sled");
+const spool = recipe("connectors/dir-spool");
+const sled = recipe("connectors/sled");
 const ORDERS = ['{"id":1}', '{"id":2}'];
 
 async function shellWithOrders() {
@@ -54,15 +55,15 @@ it("connects to a local WebSocket server instead of listening", async () => {
 });
 
 it.each([
-  ["spool", "spool:queue - --peek", ORDERS, "spool:queue taken"],
-  ["sled", "sled:queue - --last", ORDERS.slice(1), "delete_after_read"],
-])("fills, inspects and empties a %s", async (scheme, inspect, seen, take) => {
+  ["spool", spool, "spool:queue - --peek", ORDERS, "spool:queue taken"],
+  ["sled", sled, "sled:queue - --last", ORDERS.slice(1), "delete_after_read"],
+])("fills, inspects and empties a %s", async (scheme, command, inspect, seen, take) => {
   const { dir, succeed } = await shellWithOrders();
-  await succeed(queues(`orders.jsonl ${scheme}:`));
-  expect((await succeed(queues(inspect))).lines).toEqual(seen);
-  expect((await succeed(queues(take))).stderr).toMatch(/^note: this copy deletes/);
+  await succeed(command(`orders.jsonl ${scheme}:`));
+  expect((await succeed(command(inspect))).lines).toEqual(seen);
+  expect((await succeed(command(take))).stderr).toMatch(/^note: this copy deletes/);
   expect(readFileSync(dir.file("taken.jsonl"), "utf8").trimEnd().split("\n")).toEqual(ORDERS);
-  expect((await succeed(queues(inspect))).lines).toEqual([]);
+  expect((await succeed(command(inspect))).lines).toEqual([]);
 });
 
 it("loads a client through symbolic links after it has inspected a named pipe", async () => {
