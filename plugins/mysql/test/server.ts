@@ -50,7 +50,7 @@ export async function freshDatabase(server = SERVER): Promise<{ readonly url: st
   return { url: url.href, drop: async () => void (await sql(`DROP DATABASE ${name}`, server)) };
 }
 
-/** Whether the test server is MySQL rather than MariaDB. See the README. */
+/** Whether the test server is MySQL rather than MariaDB. See tests/README.md. */
 export async function isMysql(): Promise<boolean> {
   return !/mariadb/i.test(String(await sql("SELECT VERSION()")));
 }
