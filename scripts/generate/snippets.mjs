@@ -40,6 +40,13 @@ function declaration(source, name) {
   if (at < 0) return undefined;
   let first = at;
   while (/^( \*|\/\*\*|\/\/)/.test(lines[first - 1] ?? "")) first -= 1;
+
+  // The body of such an arrow function is indented once, and need not have a closing line.
+  if (lines[at]?.endsWith("=>")) {
+    const end = lines.findIndex((line, i) => i > at && /^ {0,2}\S.*;$/.test(line));
+    return lines.slice(first, end + 1).join("\n");
+  }
+
   const open = /[{([]$/.test(lines[at] ?? "");
   const last = open ? lines.findIndex((line, i) => i > at && /^[})\]]/.test(line) && !/[{([]$/.test(line)) : at;
   return lines.slice(first, last + 1).join("\n");

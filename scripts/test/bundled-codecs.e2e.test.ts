@@ -81,7 +81,7 @@ beforeAll(async () => {
   for (const name of ["empty", "files", "installed/node_modules"]) mkdirSync(join(folder, name), { recursive: true });
   writeFileSync(join(folder, "files/orders.jsonl.zst"), "never read");
 
-  // The options of docs/library/README.md. No route here uses the clients of the cloud providers, which are large.
+  // The options of docs/library/bundling.md. No route here uses the clients of the cloud providers, which are large.
   await build({
     stdin: { contents: PROGRAM, resolveDir: join(root, "apps/all") },
     bundle: true,

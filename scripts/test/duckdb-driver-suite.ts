@@ -88,6 +88,15 @@ export function duckdbDriverSuite(packed: () => string): void {
     expect(new Set(source.match(/@mqb\/[\w/]+/g))).toEqual(new Set(["@mqb/sdk", "@mqb/sdk/tables", "@mqb/sql"]));
   });
 
+  it("can be built from its guide alone", async () => {
+    using reader = new ThirdPartyApp();
+    await reader.writeGuide("sql-driver.md");
+    await reader.sh(`ln -s "${driver.folder}/node_modules" .; npm run build`);
+
+    const { name, mqb, dependencies } = JSON.parse(driver.read("package.json"));
+    expect(JSON.parse(reader.read("package.json"))).toMatchObject({ name, mqb, dependencies });
+  }, 300_000);
+
   it("passes the conformance suite", async () => {
     expect(await driver.sh("npm test")).toMatch(/pass [1-9]\d+/);
   }, 600_000);

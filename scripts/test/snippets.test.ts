@@ -24,6 +24,14 @@ describe("code in a guide", () => {
     expect(fill(block("src/a.ts#add", ""))).toBe(block("src/a.ts#add", `${add}\n`));
   });
 
+  it.each(["const f = wrap((x) =>\n  x + 1,\n);\n", "const f = (x) =>\n  x + 1;\n"])(
+    "includes a body that starts on the next line: %j",
+    (code) => {
+      const filled = fillSnippets(block("src/f.ts#f", ""), () => `${code}\n${source}`);
+      expect(filled).toBe(block("src/f.ts#f", code));
+    },
+  );
+
   it("does not change when it is filled in twice", () => {
     const once = fill(block("src/a.ts#add", ""));
     expect(fill(once)).toBe(once);

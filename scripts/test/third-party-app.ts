@@ -8,11 +8,16 @@ import { type CommandResult, capture } from "./workspace-copy.ts";
 export class ThirdPartyApp implements Disposable {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), "mqb-third-party-")));
 
-  /** Writes the code blocks of a guide that name a file. */
-  writeGuide(guide: string): void {
-    const text = readFileSync(join(root, "docs/extend", guide), "utf8");
-    for (const [, path, code] of text.matchAll(/^```\w+ (?:templates\/\w+\/)?(\S+)\n(.*?)^```$/gms))
-      this.write(path!, code!);
+  /** Creates the package of a guide. Each starts with the JSON files of the connector guide, and adapts them with npm. */
+  async writeGuide(guide: string): Promise<void> {
+    const read = (page: string) => readFileSync(join(root, "docs/extend", page), "utf8");
+    const text = read(guide);
+
+    const settings = read("connector.md").matchAll(/^```json (\S+)\n(.*?)^```$/gms);
+    const sources = text.matchAll(/^```ts (?:templates|examples)\/[\w-]+\/(\S+)\n(.*?)^```$/gms);
+    for (const [, path, code] of [...settings, ...sources]) this.write(path!, code!);
+
+    for (const [command] of text.matchAll(/^npm pkg set .*/gm)) await this.sh(command);
   }
 
   /** Runs a shell command and returns its output. Throws if it fails. */

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -39,10 +39,10 @@ beforeAll(async () => {
   // These are set aside, so that the installations below get only the CLI, the SDK and the test kit.
   await app.sh(`mkdir optional; mv ${OPTIONAL.map((name) => `tarballs/mqb-${name}-*.tgz`).join(" ")} optional`);
 
-  connector.writeGuide("connector.md");
+  await connector.writeGuide("connector.md");
   await connector.sh(`npm install --no-save "${tarballs}"/*.tgz; npm pack`);
   // Both guides have the same dependencies, so one installation is enough.
-  middleware.writeGuide("middleware.md");
+  await middleware.writeGuide("middleware.md");
   await middleware.sh(`ln -s "${connector.folder}/node_modules" .; npm pack`);
 
   await app.sh(`npm init -y; npm pkg set type=module; npm pack "${plugin}"`);
@@ -61,6 +61,14 @@ describe("plugins built outside the repository from the code blocks of the guide
 
   it("the middleware passes the conformance suite", async () => {
     expect(await middleware.sh("npm test")).toMatch(/Tests +[1-9]\d+ passed/);
+  });
+
+  it("the plugin in one file works with --plugin", async () => {
+    const page = readFileSync(join(root, "docs/extend/README.md"), "utf8");
+
+    // The connector's project has the CLI and the SDK, and no other plugin with this scheme.
+    connector.write("countdown.mjs", /^```js .*?\n(.*?)^```/ms.exec(page)![1]!);
+    expect(await connector.sh(/^npx mqb .*/m.exec(page)![0])).toContain("3\n2\n1\n");
   });
 
   it("the CLI discovers both without --plugin", async () => {

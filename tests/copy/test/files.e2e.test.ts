@@ -1,8 +1,11 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
 import { expect, it } from "vitest";
 import { createShell, recipe } from "./shell.ts";
 
 const command = recipe("copy/files");
+const folders = recipe("copy/folders");
+const parquet = recipe("copy/parquet");
 const ORDERS = "id,customer\n1,Ada\n2,Grace\n3,Ada\n";
 
 it("converts, tails and splits a file", async () => {
@@ -38,6 +41,43 @@ it("reads local conventions", async () => {
     "2024-04-03\t1234.56",
     "\t",
   ]);
+});
+
+it("converts a JSON array to CSV and back", async () => {
+  const { dir, succeed } = await createShell();
+  const items = [{ name: "Ada" }, { name: "Grace" }];
+  writeFileSync(dir.file("items.json"), JSON.stringify(items));
+
+  await succeed(command("items.json items.csv"));
+  await succeed(command("items.json.gz"));
+
+  expect(JSON.parse(gunzipSync(readFileSync(dir.file("items.json.gz"))).toString())).toEqual(items);
+});
+
+it("merges a folder or the matches of a pattern, and writes partitions", async () => {
+  const { dir, succeed } = await createShell();
+  mkdirSync(dir.file("exports/b"), { recursive: true });
+  writeFileSync(dir.file("exports/a.jsonl"), '{"id":1}\n');
+  writeFileSync(dir.file("exports/b/c.csv"), "id\n2\n");
+  writeFileSync(dir.file("exports/_hidden.csv"), "id\n3\n");
+  writeFileSync(dir.file("orders.csv"), ORDERS);
+
+  await succeed(folders("merged.csv"));
+  expect(readFileSync(dir.file("merged.csv"), "utf8")).toBe("id\n1\n2\n");
+  await succeed(folders("merged.jsonl"));
+  expect(readFileSync(dir.file("merged.jsonl"), "utf8")).toBe('{"id":"2"}\n');
+  await succeed(folders("lake/"));
+  expect(readdirSync(dir.file("lake")).sort()).toEqual(["_mqb", "customer=Ada", "customer=Grace"]);
+});
+
+it("gives a Parquet column its declared type", async () => {
+  const { dir, succeed } = await createShell();
+  writeFileSync(dir.file("orders.csv"), "id,total\n1,9.5\n");
+
+  await succeed(parquet("schema.total"));
+  await succeed(parquet("orders.jsonl"));
+
+  expect(readFileSync(dir.file("orders.jsonl"), "utf8")).toBe('{"id":1,"total":9.50}\n');
 });
 
 it("says first that it consumes a queue, and leaves it alone with --peek", async () => {
