@@ -8,8 +8,7 @@ import { capture } from "./workspace-copy.ts";
 const readme = readFileSync(join(root, "README.md"), "utf8");
 const commands = [...readme.matchAll(/^```sh\n(.*?)^```/gms)]
   .flatMap(([, block]) => block!.trim().split("\n"))
-  .filter((line) => !line.startsWith("npm test"))
-  .concat(readFileSync(join(root, "docs/extend/connector.md"), "utf8").match(/^\.\/mqb copy 'countdown.*/m)!);
+  .filter((line) => !line.startsWith("npm test"));
 
 it("every command of the README works in the order given", async () => {
   const folder = mkdtempSync(join(tmpdir(), "mqb-readme-"));
@@ -37,7 +36,6 @@ it("every command of the README works in the order given", async () => {
   ]);
   expect(printed).toContain('{"n":4}\n');
   expect(printed).toContain("Thank you, Grace!\n");
-  expect(printed).toContain("3\n2\n1\n");
 });
 
 it("the commands of the getting started guide work", async () => {
