@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { createBridge, createRegistry, type Route } from "@mqb/core";
 import {
@@ -25,7 +25,6 @@ import {
   texts,
 } from "@mqb/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { parse } from "yaml";
 import { schema } from "../src/config.ts";
 import plugin from "../src/index.ts";
 
@@ -276,9 +275,9 @@ it.each([
   expect(scheme.config({ scheme: "spool", body, params: [] }, "input")).toEqual({ path });
 });
 
-it("the disk buffer of the guide accepts messages during an outage and delivers them after a restart", async () => {
-  const guide = readFileSync(new URL("../../../docs/routes/disk-buffer.md", import.meta.url), "utf8");
-  const { routes } = parse(/```yaml\n(.*?)```/s.exec(guide)![1]!) as { routes: Record<"collect" | "deliver", object> };
+it("a disk buffer accepts messages during an outage and delivers them after a restart", async () => {
+  const spool = { dir_spool: { path: "buffer", shard_depth: 2 } };
+  const routes = { collect: { output: spool }, deliver: { input: spool, reconnect_interval_ms: 1000 } };
   const sent = messages(50, { metadata: true });
   const source = new ScriptedConsumer();
   const down = new CollectingPublisher();

@@ -6,6 +6,7 @@ import { createShell, recipe, type Shell } from "./shell.ts";
 
 const editing = recipe("routes/steps/transform");
 const failures = recipe("routes/failures");
+const steps = recipe("routes/steps/README");
 
 const A = { id: 1, price: 200, quantity: 2, country: "DE", items: [{ sku: "a" }, { sku: "b" }] };
 const B = { id: 2, price: 5, quantity: 1, country: "FR", items: [{ sku: "c" }] };
@@ -68,15 +69,15 @@ it.each([
 });
 
 it.each([
-  { text: "rejected.jsonl", statuses: [400], attempts: 1, kept: true },
-  { text: "failed.jsonl", statuses: [503, 503], attempts: 2, kept: true },
-  { text: "max_attempts=5", statuses: [503], attempts: 2, kept: false },
-  { text: "limiter", statuses: [], attempts: 1, kept: false },
-])("posts the orders with $text", async ({ text, statuses, attempts, kept }) => {
+  { page: failures, text: "rejected.jsonl", statuses: [400], attempts: 1, kept: true },
+  { page: failures, text: "failed.jsonl", statuses: [503, 503], attempts: 2, kept: true },
+  { page: failures, text: "max_attempts=5", statuses: [503], attempts: 2, kept: false },
+  { page: steps, text: "limiter", statuses: [], attempts: 1, kept: false },
+])("posts the orders with $text", async ({ page, text, statuses, attempts, kept }) => {
   const isFirst = (request: { text: string }): boolean => JSON.parse(request.text).id === A.id;
   await using api = await httpStub((request) => ({ status: (isFirst(request) && statuses.shift()) || 200 }));
   const shell = await shellWithFiles({ API: api.url });
-  await shell.succeed(failures(text));
+  await shell.succeed(page(text));
   expect(api.requests.filter(isFirst)).toHaveLength(attempts);
   expect(api.requests.filter((request) => !isFirst(request))).toHaveLength(2);
   if (kept) expect(await rowsOf(shell, text)).toMatchObject([{ payload: JSON.stringify(A) }]);

@@ -19,9 +19,11 @@ it("the lake recipe stores each event once, with kills, while an integer becomes
     ["session.timeout.ms", "6000"],
     ["heartbeat.interval.ms", "500"],
   ];
+  const { url, group_id } = topic.input;
+  const from = { uri: `kafka://${url}/${topic.input.topic}`, group_id, consumer_options };
   const config = blocks("yaml")[0]!
-    .replace(/\{ url: "localhost.*/, JSON.stringify({ ...topic.input, consumer_options }))
-    .replace(/( +)url: s3:.*/, `$1url: ${lake.location.url}\n$1endpoint: ${lake.location.endpoint}`)
+    .replace(/kafka:.*/, JSON.stringify(from))
+    .replace(/( +)uri: s3:.*/, `$1uri: ${lake.location.url}\n$1endpoint: ${lake.location.endpoint}`)
     .replace("300000", "500");
   await dir.write("mqb.yaml", config);
   const start = () => runProcess({ args: [CLI, "run", "-c", "mqb.yaml", ...PLUGINS], cwd: dir.path });
