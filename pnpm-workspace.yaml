@@ -28,6 +28,9 @@ allowBuilds:
   "@swc/core": false
   unrs-resolver: false
 catalogs:
+  # TypeDoc needs the compiler's JavaScript API.
+  docs:
+    typescript: 5.9.3
   # The compiler of a new NestJS project. ts-jest needs its JavaScript API.
   nest:
     typescript: 5.9.3
@@ -132,6 +135,8 @@ catalog:
   ts-jest: 29.4.15
   tsx: 4.23.15
   turbo: 2.11.11
+  typedoc: 0.28.20
+  typedoc-plugin-markdown: 4.14.1
   typescript: 7.0.2
   undici: 7.30.2
   uplot: 1.6.32

@@ -17,7 +17,8 @@ import { NIGHTLY_PAGE, nightlyPage } from "./generate/nightly-page.mjs";
 import { Outputs, read } from "./generate/outputs.mjs";
 import { generateMetadata } from "./generate/package-metadata.mjs";
 import { generateScripts } from "./generate/package-scripts.mjs";
-import { pageName, pluginReadme, referenceIndex, referencePage } from "./generate/reference-pages.mjs";
+import { pluginReadme, templateReadme } from "./generate/plugin-readme.mjs";
+import { referencePages } from "./generate/reference-pages.mjs";
 import { generateReferences } from "./generate/references.mjs";
 import { schemaFile } from "./generate/schema-file.mjs";
 import { withSnippets } from "./generate/snippets.mjs";
@@ -63,10 +64,11 @@ async function documents() {
   (await import("tsx/esm/api")).register();
   const outputs = new Outputs();
   const plugins = await loadPlugins();
-  for (const { folder, name, manifest, schema, plugin } of plugins) {
+  for (const found of plugins) {
+    const { folder, manifest, schema, plugin } = found;
     outputs.json(`${folder}/package.json`, pluginManifest(manifest, plugin));
     outputs.file(`${folder}/schema.json`, `${JSON.stringify(schema, undefined, 2)}\n`);
-    if (isPublic({ manifest })) outputs.file(`${folder}/README.md`, pluginReadme({ folder, name, manifest, schema }));
+    outputs.file(`${folder}/README.md`, isPublic(found) ? pluginReadme(found) : templateReadme(found));
   }
   outputs.file("packages/testkit/src/connector/control-keys.ts", controlKeysModule(plugins.filter(isPublic)));
   const configuration = await configurationSchemaOf(plugins);
@@ -89,23 +91,19 @@ async function documents() {
 async function reference(outputs, plugins, configuration) {
   const errors = await errorTables(packages.filter(isPublic));
   const { languageReference } = await import(pathToFileURL(join(root, "plugins/expression/src/reference.ts")).href);
-  /** @type {Record<string, string>} */
-  const functions = { "@mqb/expression": expressionSections(languageReference()) };
+  const packagesWithErrors = errors.map(({ name }) => name);
   const pages = new Map([
-    ["README.md", referenceIndex(plugins)],
     ["errors.md", errorPage(errors, await problemCodes(packages.filter(isPublic)))],
     ["control-metadata.md", controlMetadataPage(plugins)],
     ["copy-sources.md", await copyPage(plugins)],
     ["cli.md", await commandPage()],
     ["configuration.md", configurationPage(configuration)],
-    ...plugins.map((plugin) => {
-      const hasErrors = errors.some(({ name }) => name === plugin.name);
-      return /** @type {const} */ ([pageName(plugin.name), referencePage(plugin, hasErrors, functions[plugin.name])]);
-    }),
+    ...referencePages(plugins, packagesWithErrors, expressionSections(languageReference())),
   ]);
   for (const [page, text] of pages) outputs.file(`docs/reference/${page}`, text);
   for (const file of markdownFiles("docs/reference")) {
-    if (!pages.has(basename(file))) outputs.remove(file);
+    const isHandWritten = basename(file) === "api.md";
+    if (!isHandWritten && !pages.has(basename(file))) outputs.remove(file);
   }
 }
 

@@ -1,12 +1,14 @@
 // `npm run new connector NAME` and `npm run new middleware NAME` copy a template to plugins/NAME and run the generators.
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { bootstrap, run } from "./bootstrap.mjs";
+import { OPTIONS_BLOCK } from "./generate/plugin-readme.mjs";
 import { root, workspacePackages } from "./workspace.mjs";
 
 /** The name of each template, which occurs nowhere else in it. */
 const TEMPLATE_NAMES = { connector: "pigeonhole", middleware: "postmark" };
 const PARTS = { connector: "endpoints", middleware: "middlewares" };
+const GUIDE_FOLDERS = { connector: "docs/connectors", middleware: "docs/routes/steps" };
 const EXCLUDED = new Set(["node_modules", "dist", ".cache", ".turbo"]);
 
 const [kind = "", name = "", ...rest] = process.argv.slice(2);
@@ -30,13 +32,18 @@ function scaffold() {
   if (existing || existsSync(join(root, folder))) throw new Error(`${existing?.folder ?? folder} already exists`);
   const conflicting = packages.find(({ manifest }) => manifest.mqb?.[PARTS[kind]]?.includes(keyOf(name)));
   if (conflicting) throw new Error(`${conflicting.name} already provides \`${keyOf(name)}\``);
+  const page = `${GUIDE_FOLDERS[kind]}/${name}.md`;
+  const takenPage = [page, `docs/reference/${name}.md`].find((path) => existsSync(join(root, path)));
+  if (takenPage) throw new Error(`${takenPage} already exists`);
 
   const env = bootstrap({ build: false });
   const rename = renamer(TEMPLATE_NAMES[kind], name);
   const template = `templates/${kind}`;
   for (const file of filesIn(template)) {
     const text = rename(readFileSync(join(root, template, file), "utf8").replaceAll(template, folder));
-    write(`${folder}/${file}`, file === "package.json" ? published(text) : text);
+    // The README of a published plugin is generated, so the template's text starts its guide.
+    if (file === "README.md") write(page, guide(text, page));
+    else write(`${folder}/${file}`, file === "package.json" ? published(text, page) : text);
   }
   write(`.changeset/new-${name}.md`, `---\n"@mqb/${name}": minor\n---\n\nThe ${kind} \`${keyOf(name)}\`.\n`);
 
@@ -49,7 +56,7 @@ function scaffold() {
       ? "src/client.ts, src/errors.ts and src/convert.ts, then src/source.ts and src/sink.ts"
       : "src/middleware.ts: the logic",
     `the tests: npx vitest run ${folder}`,
-    "README.md and package.json; then run `npm run generate` and `npm run check`",
+    `${page} and package.json; then run \`npm run generate\` and \`npm run check\``,
   ];
   process.stdout.write(`\nCreated ${folder}. Edit, in this order:\n`);
   for (const [i, step] of steps.entries()) process.stdout.write(`  ${i + 1}. ${step}\n`);
@@ -84,12 +91,24 @@ function keyOf(packageName) {
   return packageName.replaceAll("-", "_");
 }
 
-/** @param {string} text the package.json of a template, which is private */
-function published(text) {
+/**
+ * @param {string} readme of a template
+ * @param {string} page the path of the guide
+ */
+function guide(readme, page) {
+  const reference = posix.relative(posix.dirname(page), `docs/reference/${name}.md`);
+  return readme.replace("# @mqb/", "# ").replace(OPTIONS_BLOCK, `The [reference](${reference}) lists all options.`);
+}
+
+/**
+ * @param {string} text the package.json of a template, which is private
+ * @param {string} page the path of the guide
+ */
+function published(text, page) {
   const { private: _, ...manifest } = JSON.parse(text);
   // All published packages share one version.
   const { version } = JSON.parse(readFileSync(join(root, "packages/core/package.json"), "utf8"));
-  return `${JSON.stringify({ ...manifest, version }, undefined, 2)}\n`;
+  return `${JSON.stringify({ ...manifest, version, mqbDocs: { ...manifest.mqbDocs, page } }, undefined, 2)}\n`;
 }
 
 /**

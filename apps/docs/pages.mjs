@@ -33,6 +33,28 @@ function folder(name, pagesElsewhere = []) {
   return pages.sort((a, b) => rank(a) - rank(b));
 }
 
+/** The page of an entry point such as `@mqb/sdk/tables`. `only` names its public exports, if not all are public. */
+function apiPage(specifier, only) {
+  const [, name, ...subpath] = specifier.split("/");
+  const { exports } = JSON.parse(read(`packages/${name}/package.json`));
+  const source = posix.join("packages", name, exports[[".", ...subpath].join("/")]["@mqb/source"]);
+  return { ...page(source, `${specifier.replace("@mqb", "api")}.md`, specifier), only };
+}
+
+/** The entry points of docs/stability.md. `@mqb/core/plugin` has no page, because the SDK exports its names. */
+export const apiEntries = [
+  apiPage("@mqb/core"),
+  apiPage("@mqb/config/uri", ["uris"]),
+  apiPage("@mqb/handlers"),
+  apiPage("@mqb/prometheus"),
+  apiPage("@mqb/sdk"),
+  apiPage("@mqb/sdk/tables"),
+  apiPage("@mqb/sdk/commands"),
+  apiPage("@mqb/sql"),
+  apiPage("@mqb/testkit"),
+];
+
+const apiIndex = page("docs/reference/api.md", "api/index.md");
 const reference = folder("reference", [doc("compatibility.md"), doc("stability.md")]);
 const isPlugin = ({ title }) => title.startsWith("@mqb/");
 
@@ -53,12 +75,13 @@ export const sections = [
   { title: "Operate", pages: folder("operate", [page("deploy/README.md", "operate/deploy.md")]) },
   {
     title: "Reference",
-    pages: reference.filter((entry) => !isPlugin(entry)),
+    pages: reference.filter((entry) => !isPlugin(entry) && entry.source !== apiIndex.source),
     groups: [
       { title: "Plugins", pages: reference.filter(isPlugin) },
       { title: "Database types", pages: folder("types") },
     ],
   },
+  { title: "API", pages: [apiIndex, ...apiEntries] },
 ];
 
 export const home = [page("README.md", "index.md", "Overview"), page("docs/README.md", "contents.md")];

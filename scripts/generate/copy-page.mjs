@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { root } from "../workspace.mjs";
 import { COPY_SOURCES } from "./copy-sources.mjs";
-import { code } from "./options-table.mjs";
+import { code, table } from "./markdown.mjs";
 
 /** Sources that exist only inside a process, or that compose others. */
 const NOT_LISTED = new Set(["@mqb/standard"]);
@@ -17,10 +17,13 @@ export async function copyPage(plugins) {
   const prepare = await planner();
   const accepts = (/** @type {string} */ uri, /** @type {object} */ flags) =>
     prepare(uri, flags).then(
-      () => "yes",
-      (/** @type {any} */ error) => (error.kind === "config" ? "no" : Promise.reject(error)),
+      () => true,
+      (/** @type {any} */ error) => (error.kind === "config" ? false : Promise.reject(error)),
     );
-  const rows = [];
+  /** @type {string[][]} */
+  const finite = [];
+  /** @type {string[][]} */
+  const endless = [];
   const covered = new Set();
   for (const [name, uri, flags] of COPY_SOURCES) {
     const { plan, source, draining, effect } = await prepare(uri, flags);
@@ -28,11 +31,13 @@ export async function copyPage(plugins) {
     covered.add(plan.input.type);
     const { listener, isPipe } = plan.input.input;
     const command = code(flags?.resume ? `${uri} --resume` : uri);
-    const end = draining || isPipe ? `at ${source.ends}` : `when stopped; \`--drain\`: at ${source.ends}`;
-    const options = [await accepts(uri, { ...flags, peek: true }), await accepts(uri, { ...flags, last: 1 })];
+    const options = [];
+    if (await accepts(uri, { ...flags, peek: true })) options.push("`--peek`");
+    if (await accepts(uri, { ...flags, last: 1 })) options.push("`--last`");
     const consumes = effect === undefined ? "no" : `**yes**: it ${effect}`;
     const receives = listener || isPipe ? "receives each message once" : consumes;
-    rows.push(`| ${[`${name}<br>${command}`, receives, source.starts, end, ...options].join(" | ")} |`);
+    const rows = draining || isPipe ? finite : endless;
+    rows.push([`${name}: ${command}`, receives, source.starts, source.ends, options.join(", ")]);
   }
   const missing = plugins
     .filter(({ name }) => !NOT_LISTED.has(name))
@@ -47,11 +52,15 @@ export async function copyPage(plugins) {
     "",
     "A copy that consumes its source, or stores a position in it, says so in its first line. `--peek` changes nothing in the source, and",
     "`--last N` peeks at the newest messages. Where a source cannot honor one of them, the copy fails before it reads anything.",
-    "Some refusals depend on the server, as for a queue with a delivery limit. See [copying](../guides/copying.md).",
+    "The server can also rule them out, as for a queue with a delivery limit. See [copying](../copy/README.md).",
     "",
-    "| Source | Consumes | Starts at | Ends | `--peek` | `--last` |",
-    "| --- | --- | --- | --- | --- | --- |",
-    ...rows,
+    "## Sources that end",
+    "",
+    table(["Source", "Consumes", "Starts at", "Ends at", "Accepts"], finite),
+    "",
+    "## Sources that are read until you stop the copy",
+    "",
+    table(["Source", "Consumes", "Starts at", "`--drain` ends at", "Accepts"], endless),
     "",
   ].join("\n");
 }

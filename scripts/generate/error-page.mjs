@@ -1,7 +1,9 @@
+import { code } from "./markdown.mjs";
+
 const KINDS = {
-  retryable: "a later attempt may succeed: `retry` resends the message; without `retry` it is nacked",
+  retryable: "a later attempt may succeed, so the message is tried again",
   permanent:
-    "retrying cannot help: the message goes to the `dlq`, or is logged, counted and dropped; from a source, the error fails the route",
+    "retrying cannot help: the message becomes a dead letter, or `on_error` applies; from a source, the error fails the route",
   connection: "the external system is unavailable: the route reconnects, and the message is never dead-lettered",
   config: "the configuration is invalid: the route does not start",
   end: "the source has reached the end of its input",
@@ -19,8 +21,8 @@ export function errorPage(tables, problems) {
 
 # Errors
 
-Every error has a code, which stays the same between major versions, and a message, which may change. The kind decides
-what the route does with it:
+Every error has a code, which is [stable](../stability.md), and a message, which may change. To start from a symptom, see
+[troubleshooting](../operate/troubleshooting.md). The kind of an error decides [what the route does](../routes/failures.md):
 
 ${kinds.join("\n")}
 
@@ -30,21 +32,14 @@ ${sections.join("\n")}
 Validation reports every problem with its location in the document. Errors prevent the route from starting; warnings do
 not.
 
-| Code | Meaning |
-| --- | --- |
-${problems.map(([name, meaning]) => `| ${name} | ${meaning.replaceAll("|", "\\|")} |`).join("\n")}
+${problems.map(([name, meaning]) => `- **${name}**: ${meaning}`).join("\n")}
 `;
 }
 
 /** @param {import("./error-tables.mjs").ErrorEntry} error */
 function section({ code: name, kind, message, hint }) {
   const remedy = hint === undefined ? "" : `\n${prose(hint)}\n`;
-  return `### ${name}\n\n${kind}: ${quote(message.replace(/\s+/g, " "))}\n${remedy}`;
-}
-
-/** @param {string} message */
-function quote(message) {
-  return message.includes("`") ? `\`\` ${message} \`\`` : `\`${message}\``;
+  return `### ${name}\n\n${kind}: ${code(message.replace(/\s+/g, " "))}\n${remedy}`;
 }
 
 /**

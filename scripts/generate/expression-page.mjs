@@ -1,4 +1,4 @@
-import { code } from "./options-table.mjs";
+import { code, paragraphs } from "./markdown.mjs";
 
 /**
  * Renders the function reference of the expression language. The tests run every example.
@@ -6,30 +6,29 @@ import { code } from "./options-table.mjs";
  */
 export function expressionSections({ functions, loops, methods }) {
   const sections = [
-    ["## Functions", "", table(functions, "")],
+    [
+      "## Functions",
+      "A function takes as many arguments as its example has, unless a range is given.",
+      list(functions, ""),
+    ],
     [
       "## Functions of lists",
       "The second argument is evaluated for each item, which it refers to as `#`. The first argument can also be a range such as `[1..10]`.",
-      table(loops, ""),
+      list(loops, ""),
     ],
-    ["## Date methods", "These are available on the result of `d(…)`.", table(methods, ".")],
+    ["## Date methods", "These are available on the result of `d(…)`.", list(methods, ".")],
   ];
-  return sections.map((parts) => parts.filter((part) => part !== "").join("\n\n")).join("\n\n");
+  return paragraphs(sections.flat());
 }
 
 /**
  * @param {readonly import("../../plugins/expression/src/reference.ts").ReferenceEntry[]} entries
  * @param {string} prefix
  */
-function table(entries, prefix) {
-  const rows = entries.map(
-    ({ name, inputs, description, example, result }) =>
-      `| ${code(prefix + name)} | ${inputsText(inputs)} | ${description} | ${code(example)} | ${code(result)} |`,
-  );
-  return ["| Name | Arguments | Returns | Example | Result |", "| --- | --- | --- | --- | --- |", ...rows].join("\n");
-}
-
-/** @param {readonly [number, number]} inputs */
-function inputsText([min, max]) {
-  return min === max ? String(min) : `${min} to ${max}`;
+function list(entries, prefix) {
+  const lines = entries.map(({ name, inputs: [min, max], description, example, result }) => {
+    const range = min === max ? "" : ` *(${min}–${max} arguments)*`;
+    return `- **${code(prefix + name)}**${range}: ${description}. ${code(example)} is ${code(result)}.`;
+  });
+  return lines.join("\n");
 }

@@ -11,16 +11,18 @@ const section = (title: string): string => page.split(`## ${title}`)[1]!.split("
 it.each(Object.keys(schema.$defs.route.properties))(
   "the option %s of a route has a row, that does not mention variables",
   (name) => {
-    const row = new RegExp(`^\\| \`${name}\` \\| (.+?) \\| (.*?) \\| \\S.* \\|$`, "m").exec(section("Route options"));
+    const row = new RegExp(`^- \\*\\*\`${name}\`\\*\\* \\*\\(([^;)]+).*?\\)\\* \\S`, "m").exec(
+      section("Route options"),
+    );
     expect(row?.[1]).toBeDefined();
     expect(row![1]).not.toMatch(/any|null|variable/);
   },
 );
 
 it.each(Object.keys(schema.$defs.document.properties))("the key %s of the top level has a row", (name) => {
-  expect(section("Top-level keys")).toContain(`| \`${name}\` |`);
+  expect(section("Top-level keys")).toContain(`- **\`${name}\`**`);
 });
 
 it("an option has its range and its default", () => {
-  expect(section("Route options")).toContain("| `concurrency` | integer, 1 to 1000000 | `1` |");
+  expect(section("Route options")).toContain("**`concurrency`** *(integer 1–1000000; default `1`)*");
 });

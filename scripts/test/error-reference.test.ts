@@ -13,13 +13,21 @@ const packages = workspacePackages().filter(
 );
 const page = readFileSync(join(root, "docs/reference/errors.md"), "utf8");
 const documented = [...page.matchAll(/^### (\S+)\n\n(\w+): /gm)].map(([, code, kind]) => ({ code, kind }));
-const documentedProblems = [...page.matchAll(/^\| (MQB_\w+) \|/gm)].map(([, code]) => code);
+const documentedProblems = [...page.matchAll(/^- \*\*(MQB_\w+)\*\*: \S/gm)].map(([, code]) => code);
 const declared = await declaredErrors();
 const problems = await declaredProblems();
 
 describe("docs/reference/errors.md", () => {
   it("has every error of every table with its kind, in order, and no others", () => {
     expect(documented).toEqual(declared.map(({ code, kind }) => ({ code, kind })));
+  });
+
+  it("shows the message of every error under its code", () => {
+    const unexplained = declared.filter((create) => {
+      const entry = page.split(`### ${create.code}\n`)[1]?.split("\n#")[0];
+      return !entry?.includes(create(placeholder()).message.replace(/\s+/g, " "));
+    });
+    expect(unexplained.map(({ code }) => code)).toEqual([]);
   });
 
   it("has every code of a configuration problem, and no others", () => {

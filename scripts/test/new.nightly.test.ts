@@ -59,6 +59,14 @@ describe("pnpm new connector foo && pnpm new middleware bar", () => {
     expect(text(".changeset/new-bar.md")).toContain('"@mqb/bar": minor');
   });
 
+  it("starts a guide, to which the README, the reference and the list of connectors link", () => {
+    expect(text("docs/connectors/slow-mail.md")).toContain("(../reference/slow-mail.md)");
+    expect(text("docs/routes/steps/bar.md")).toContain("(../../reference/bar.md)");
+    expect(text("plugins/bar/README.md")).toContain("/docs/routes/steps/bar.md)");
+    expect(text("docs/reference/bar.md")).toContain("(../routes/steps/bar.md)");
+    expect(text("docs/connectors/README.md")).toContain("[SlowMail](slow-mail.md)");
+  });
+
   it(
     "can be packed and published",
     async () => {
@@ -71,6 +79,7 @@ describe("pnpm new connector foo && pnpm new middleware bar", () => {
   const invalidNames = [
     ["foo", "plugins/foo already exists"],
     ["memory", "already provides `memory`"],
+    ["errors", "docs/reference/errors.md already exists"],
     ["Foo", "is not a valid package name"],
   ] as const;
   it.each(invalidNames)("rejects the name %s: %s", async (name, message) => {

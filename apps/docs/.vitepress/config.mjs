@@ -15,6 +15,9 @@ export default defineConfig({
   description: "Moves messages and data between brokers, databases, web services and files",
   base: process.env.MQB_DOCS_BASE ?? "/",
   srcDir: ".cache/pages",
+  // TypeDoc's own index, which docs/reference/api.md replaces.
+  srcExclude: ["api/modules.md"],
+  metaChunk: true,
   cacheDir: ".cache/vite",
   outDir: "dist",
   ignoreDeadLinks: "localhostLinks",
@@ -35,6 +38,7 @@ export default defineConfig({
       activeMatch: `^/${title.toLowerCase()}/`,
     })),
     sidebar: [...home.map(pageItem), ...[...sections, project].map(sectionItem)],
+    outline: [2, 3],
     search: { provider: "local" },
     socialLinks: [{ icon: "github", link: homepage }],
   },

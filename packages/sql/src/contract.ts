@@ -20,8 +20,8 @@ import type { NameRules, TableName } from "./table-name.ts";
 import type { ValueConfig, ValueOptions } from "./value-format.ts";
 
 declare module "@mqb/core/plugin" {
-  /** The drivers that the database plugins provide, by URL scheme. */
   interface PluginServices {
+    /** The drivers that the database plugins provide, by URL scheme. */
     readonly [driver: `sql:${string}`]: SqlDriver;
   }
 }

@@ -1,0 +1,59 @@
+// Writes the API reference to .cache/pages/api, one page per public entry point, from the TSDoc in the sources.
+import { join } from "node:path";
+import { Application, Converter, ReflectionKind } from "typedoc";
+import { apiEntries, root } from "./pages.mjs";
+
+const entries = new Map(apiEntries.map((entry) => [join(root, entry.source), entry]));
+
+const app = await Application.bootstrapWithPlugins({
+  plugin: ["typedoc-plugin-markdown"],
+  name: "API reference",
+  entryPoints: [...entries.keys()],
+  tsconfig: join(root, "apps/docs/tsconfig.api.json"),
+  out: join(root, "apps/docs/.cache/pages/api"),
+  logLevel: "Warn",
+  // `pnpm typecheck` does that, with the compiler that builds the packages.
+  skipErrorChecking: true,
+  disableSources: true,
+  excludeInternal: true,
+  excludeExternals: true,
+  readme: "none",
+  router: "module",
+  // collect.mjs has written the index, from docs/reference/api.md.
+  cleanOutputDir: false,
+  entryFileName: "modules",
+  excludeScopesInPaths: true,
+  groupOrder: ["Functions", "Classes", "Variables", "Interfaces", "Type Aliases", "*"],
+  hidePageHeader: true,
+  hideBreadcrumbs: true,
+  useCodeBlocks: true,
+  expandParameters: true,
+  parametersFormat: "table",
+});
+
+// Compile only the entry points, because internal packages augment the public interfaces.
+app.options.setCompilerOptions([...entries.keys()], app.options.getCompilerOptions(app.logger), undefined);
+
+app.converter.on(Converter.EVENT_RESOLVE_BEGIN, (context) => {
+  for (const module of context.project.children) {
+    const [file] = context.getSymbolFromReflection(module).declarations;
+    const { title, only } = entries.get(join(file.fileName));
+    module.name = title;
+
+    const internal = module.children.filter(({ name }) => only && !only.includes(name));
+    for (const member of internal) context.project.removeReflection(member);
+  }
+});
+
+const project = await app.convert();
+if (!project) throw new Error("TypeDoc could not read the entry points");
+
+// A type links to its base type, so it need not repeat the members that are described there.
+const inherited = project.getReflectionsByKind(ReflectionKind.SomeMember).filter((member) => {
+  const original = member.inheritedFrom?.reflection;
+  return original && original !== member;
+});
+for (const member of inherited) project.removeReflection(member);
+
+await app.generateOutputs(project);
+if (app.logger.hasErrors()) process.exitCode = 1;
