@@ -17,7 +17,7 @@ it.each(components)("$page explains every option of $name, or links to its expla
   for (const option of component.options) expectExplained(option, location);
 });
 
-it.each(["ca_file", "backslash_null", "outbox_order", "roll_bytes", "split_on_reject"])(
+it.each(["ca_file", "backslash_null", "outbox_order", "roll_bytes", "delete_values"])(
   "the shared option %s is explained once",
   (name) => {
     const pages = readdirSync(join(root, "docs/reference")).map((file) => read(`docs/reference/${file}`));
