@@ -9,7 +9,7 @@ import { Server, send, testBridge } from "./servers.ts";
 const elasticmq = new Server("MQB_TEST_ELASTICMQ_URL");
 const moto = new Server("MQB_TEST_MOTO_URL");
 
-/** The permissions of the README. */
+/** The permissions that the connector page lists. */
 const SOURCE = ["ReceiveMessage", "DeleteMessage", "ChangeMessageVisibility"];
 
 /** Neither emulator enforces IAM policies, so a proxy denies all other actions. Returns its URL. */

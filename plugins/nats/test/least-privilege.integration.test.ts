@@ -5,7 +5,7 @@ import { Endpoints, receive, send } from "./endpoints.ts";
 import { hasBinary, PrivateServer } from "./private-server.ts";
 import { RawClient } from "./raw-client.ts";
 
-/** The permissions that the README lists. */
+/** The permissions that the connector page lists. */
 const WRITE = ["S.>"];
 const READ = ["$JS.API.CONSUMER.INFO.S.C", "$JS.API.CONSUMER.MSG.NEXT.S.C", "$JS.ACK.S.C.>"];
 const CREATE_CONSUMER = ["$JS.API.CONSUMER.CREATE.S.C.>"];

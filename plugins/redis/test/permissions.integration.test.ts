@@ -6,12 +6,12 @@ import plugin from "../src/index.ts";
 import { adminClient, REDIS_URL, testBridge, uniqueName } from "./servers.ts";
 
 const admin = await adminClient(REDIS_URL);
-const README = readFileSync(new URL("../../../docs/connectors/redis.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../../docs/connectors/redis.md", import.meta.url), "utf8");
 const ROWS = ['{"n":"1"}', '{"n":"2"}'];
 
-/** Returns the URL of a new user who has only the commands of one row of the README's table, on keys that begin with `name`. */
+/** Returns the URL of a new user who has only the commands of one row of the documented table, on keys that begin with `name`. */
 async function userFor(row: string, name: string): Promise<string> {
-  const [, commands] = new RegExp(`^\\| ${row} \\| \`([^\`]+)\``, "m").exec(README)!;
+  const [, commands] = new RegExp(`^\\| ${row} \\| \`([^\`]+)\``, "m").exec(PAGE)!;
   const user = uniqueName();
   await admin.call("acl", ["SETUSER", user, "on", ">s3cret", `~${name}*`, `&${name}*`, ...commands!.split(" ")]);
   onTestFinished(async () => {
@@ -30,17 +30,17 @@ async function rowsInput() {
 }
 
 it.each([
-  ["stream sink", "stream source with a group", { stream: "" }, { stream: "", read_from_start: true }],
+  ["stream target", "stream source with a group", { stream: "" }, { stream: "", read_from_start: true }],
   [
-    "stream sink",
+    "stream target",
     "stream source without a group",
     { stream: "" },
     { stream: "", read_from_start: true, subscriber_mode: true },
   ],
-  ["list sink", "list source", { list: "" }, { list: "" }],
-  ["list sink", "list source with `delete_acked`", { list: "" }, { list: "", delete_acked: true }],
-  ["`key` sink", "`keys` source", { key: "${payload:n}" }, { keys: "*" }],
-  ["`hash` sink", "`keys` source", { hash: "${payload:n}" }, { keys: "*" }],
+  ["list target", "list source", { list: "" }, { list: "" }],
+  ["list target", "list source with `delete_acked`", { list: "" }, { list: "", delete_acked: true }],
+  ["`key` target", "`keys` source", { key: "${payload:n}" }, { keys: "*" }],
+  ["`hash` target", "`keys` source", { hash: "${payload:n}" }, { keys: "*" }],
 ])("a %s and a %s work with the documented permissions", async (sinkRow, sourceRow, output, input) => {
   const name = uniqueName();
   const named = (options: object) =>
@@ -58,7 +58,7 @@ it.each([
 
 it("a channel works with the documented permissions", async () => {
   const channel = uniqueName();
-  const [source, sink] = [await userFor("channel source", channel), await userFor("channel sink", channel)];
+  const [source, sink] = [await userFor("channel source", channel), await userFor("channel target", channel)];
   const { start, drain, texts } = testBridge();
   await start({ input: { redis: { url: source, channel } } });
   await drain({ input: await rowsInput(), output: { redis: { url: sink, channel } } });
@@ -76,7 +76,7 @@ it("the state store works with the documented permissions", async () => {
 });
 
 it.each([
-  ["stream sink", "output", {}],
+  ["stream target", "output", {}],
   ["stream source with a group", "input", {}],
   ["stream source without a group", "input", { subscriber_mode: true }],
 ] as const)("the probe accepts the documented permissions of a %s", async (row, side, options) => {

@@ -11,7 +11,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { createShell, recipe, type Shell } from "./shell.ts";
 
 const rest = recipe("connectors/download");
-const webhooks = recipe("connectors/http");
+const httpCommand = recipe("connectors/http");
 const TOKEN = "t0ken-of-the-test";
 const SECRET = "s3cret-of-the-test";
 const read = ({ dir }: Shell, name: string): string => readFileSync(join(dir.path, name), "utf8");
@@ -105,8 +105,8 @@ describe("a URL as the target", () => {
     );
     const shell = await createShell({ API: api.url, TOKEN });
     await shell.succeed(`printf '${LINES}' > orders.jsonl`);
-    await shell.succeed(rest('"$API/orders?bearer_token'));
-    const { code, stderr } = await shell.run(rest("method=PUT"));
+    await shell.succeed(httpCommand('"$API/orders?bearer_token'));
+    const { code, stderr } = await shell.run(httpCommand("method=PUT"));
     expect([code, stderr]).toEqual([1, expect.stringContaining("no such order")]);
     const seen = api.requests.map(({ method, path, text }) => `${method} ${path} ${text}`).sort();
     expect(seen).toEqual([
@@ -125,7 +125,7 @@ describe("the requests to a target", () => {
     await using api = await httpStub(({ path }) => ({ json: path === "/score" ? { ok: false, error: "low" } : {} }));
     const shell = await createShell({ API: api.url });
     writeFileSync(join(shell.dir.path, "orders.jsonl"), LINES);
-    await Promise.all(["/bulk", "/chat", "/form", "/score"].map((path) => shell.succeed(rest(path))));
+    await Promise.all(["/bulk", "/chat", "/form", "/score"].map((path) => shell.succeed(httpCommand(path))));
     const bodies = (path: string) =>
       api.requests.flatMap((request) => (request.path === path ? request.text : [])).sort();
     expect(bodies("/bulk")).toEqual([JSON.stringify(ROWS)]);
@@ -207,7 +207,7 @@ describe("a listener", () => {
   /** Starts a command of the recipe on a free port, and returns a function that posts `body`. */
   async function listen(shell: Shell, text: string) {
     const port = await freePort();
-    const command = webhooks(text).replace("8080", String(port));
+    const command = httpCommand(text).replace("8080", String(port));
     const started = shell.start(command);
     const url = `http://127.0.0.1:${port}${/:\d+(\/\w+)/.exec(command)![1]}`;
     await eventually(

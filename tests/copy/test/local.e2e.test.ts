@@ -6,9 +6,11 @@ import { expect, it, onTestFinished } from "vitest";
 import { WebSocketServer } from "ws";
 import { createShell, recipe } from "./shell.ts";
 
-const sockets = recipe("connectors/websocket");
 const spool = recipe("connectors/dir-spool");
 const sled = recipe("connectors/sled");
+const grpc = recipe("connectors/grpc");
+const zeromq = recipe("connectors/zeromq");
+const websocket = recipe("connectors/websocket");
 const ORDERS = ['{"id":1}', '{"id":2}'];
 
 async function shellWithOrders() {
@@ -26,15 +28,15 @@ function isListening(port: number): Promise<boolean> {
 }
 
 it.each([
-  ["ws://0.0.0.0", "orders.jsonl ws:"],
-  ["server_mode", "orders.jsonl grpc:"],
-  ["bind=true", "orders.jsonl zeromq:"],
-])("receives with %s what the other command sends", async (receive, send) => {
+  ["ws://0.0.0.0", "orders.jsonl ws:", websocket],
+  ["server_mode", "orders.jsonl grpc:", grpc],
+  ["bind=true", "orders.jsonl zeromq:", zeromq],
+])("receives with %s what the other command sends", async (receive, send, command) => {
   const { start, succeed } = await shellWithOrders();
   const port = await freePort();
-  const receiver = start(sockets(receive).replace("9000", String(port)));
+  const receiver = start(command(receive).replace("9000", String(port)));
   await eventually(() => isListening(port), "the receiver listens", 30_000);
-  await succeed(sockets(send).replace("9000", String(port)));
+  await succeed(command(send).replace("9000", String(port)));
   for (const order of ORDERS) await receiver.line(new RegExp(order.slice(1, -1)));
   expect(await receiver.kill("SIGTERM")).toMatchObject({ code: 0 });
   expect(receiver.stdout.trimEnd().split("\n").sort()).toEqual(ORDERS);
@@ -48,7 +50,7 @@ it("connects to a local WebSocket server instead of listening", async () => {
   const handshakes: unknown[] = [];
   server.on("connection", (_, { url, headers }) => handshakes.push([url, headers.authorization]));
   const { succeed } = await createShell();
-  const command = sockets("first_message").replace("9000", String(port));
+  const command = websocket("first_message").replace("9000", String(port));
   const { lines } = await succeed(command.replace("?", "?v=2&bearer_token=t&"));
   expect(handshakes).toEqual([["/feed?v=2", "Bearer t"]]);
   expect(lines).toEqual(['got {"subscribe":"EURUSD"}']);
