@@ -10,7 +10,13 @@ const LOGIN_LOG_INTERVAL_MS = 10_000;
 
 export interface AccessEnv {
   Bindings: HttpBindings;
-  Variables: { readOnly?: boolean };
+  Variables: {
+    readOnly?: boolean;
+    /** For the audit log: the operation's input and result, or the replica to which it was forwarded. */
+    input?: unknown;
+    result?: unknown;
+    replica?: string;
+  };
 }
 
 export interface AccessPolicy {

@@ -7,6 +7,7 @@ import { type Context, Hono } from "hono";
 import { secureHeaders } from "hono/secure-headers";
 import { streamSSE } from "hono/streaming";
 import { type AccessEnv, type AccessPolicy, checkHost, checkOrigin, checkToken, reject } from "./access.ts";
+import { audit } from "./audit.ts";
 import { adminErrors } from "./errors.ts";
 import { API, allowsGet, openApiDocument } from "./openapi.ts";
 import type { Replicas } from "./replicas.ts";
@@ -52,8 +53,14 @@ export function createApp(
   const exposed = host.operations.filter((operation) => !operation.privileged);
   const invalid = (c: Context, status: 400 | 404 | 405 | 413 | 415, reason: string): Response =>
     reject(c, status, adminErrors.INVALID_REQUEST({ reason }));
-  const execute = async (c: Context, operation: Operation, input: Record<string, unknown>): Promise<Response> => {
+  const execute = async (
+    c: Context<AccessEnv>,
+    operation: Operation,
+    input: Record<string, unknown>,
+  ): Promise<Response> => {
+    c.set("input", input);
     const result = await host.execute(operation, input, { signal: c.req.raw.signal });
+    c.set("result", result);
     return c.body(exactJson(result), 200, { "content-type": "application/json" });
   };
 
@@ -78,7 +85,7 @@ export function createApp(
   app.use(checkToken(policy, log));
   // Before forwarding, because a replica may have other tokens or none.
   for (const { name } of exposed.filter(({ mutates }) => mutates)) {
-    app.post(`${API}/${name}`, async (c, next) =>
+    app.post(`${API}/${name}`, audit(name, host, log), async (c, next) =>
       c.var.readOnly ? reject(c, 403, adminErrors.READ_ONLY({ operation: name })) : await next(),
     );
   }

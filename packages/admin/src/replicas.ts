@@ -2,7 +2,7 @@ import { lookup } from "node:dns/promises";
 import { describeError } from "@mqb/core/plugin";
 import { type Address, formatAddress } from "@mqb/net";
 import type { Context } from "hono";
-import { reject } from "./access.ts";
+import { type AccessEnv, reject } from "./access.ts";
 import { adminErrors } from "./errors.ts";
 
 const FORWARDED_HEADERS = ["authorization", "content-type"];
@@ -28,9 +28,11 @@ export class Replicas {
    * Forwards a request with the caller's own token, so the replica decides what the caller may do. The address must be
    * in `list`, or a caller could reach any host through this process.
    */
-  async forward(c: Context, address: string, body: string): Promise<Response> {
+  async forward(c: Context<AccessEnv>, address: string, body: string): Promise<Response> {
     const fail = (status: 404 | 502, reason: string) => reject(c, status, adminErrors.REPLICA({ address, reason }));
     if (!(await this.list()).includes(address)) return fail(404, "it is not one of the replicas");
+    c.set("replica", address);
+
     const { method, headers, signal, url } = c.req.raw;
     try {
       const response = await fetch(`http://${address}${new URL(url).pathname}`, {

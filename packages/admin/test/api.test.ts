@@ -126,6 +126,31 @@ describe("access", () => {
     ]);
   });
 
+  it("logs each change once, with its outcome and without the client's text", async () => {
+    const info = vi.fn();
+    const log = { ...silentLogger, module: () => ({ ...silentLogger, info }) };
+    const { call } = await start({ token: "full", readToken: "read", replicas: ["127.0.0.1:1"], log });
+    const full = { authorization: "Bearer full" };
+
+    await call("route_status", { name: "orders" }, full);
+    await call("route_pause", { name: "orders" }, full);
+    await call("route_resume", { name: "orders" }, { authorization: "Bearer read" });
+    await call("route_send", { name: "x\nINFO forged", payload: "private" }, full);
+    await call("dlq_discard", { route: "orders", search: "private", all: true }, full);
+    await call("config_reload?replica=127.0.0.1:1", {}, full);
+    await call("config_reload?replica=forged", {}, full);
+
+    const address = "127.0.0.1";
+    expect(info.mock.calls).toEqual([
+      ["audit: route_pause", { address, route: "orders", status: 200 }],
+      ["audit: route_resume", { address, status: 403 }],
+      ["audit: route_send", { address, status: 404, code: "MQB_HOST_NO_ROUTE" }],
+      ["audit: dlq_discard", { address, route: "orders", status: 200, discarded: 0 }],
+      ["audit: config_reload", { address, replica: "127.0.0.1:1", status: 502 }],
+      ["audit: config_reload", { address, status: 404 }],
+    ]);
+  });
+
   it("serves only metrics and probes on a public address without a token", async () => {
     const { send } = await start({ address: "0.0.0.0:0", token: "" });
     for (const path of PUBLIC_PATHS) expect((await send(path, { host: "10.0.0.7:9091" })).status, path).toBe(200);

@@ -109,6 +109,86 @@ it("shows a hostile payload exactly in the tap and as a dead letter, and replays
   expect(problems).toEqual([]);
 });
 
+it("confirms a bulk action with its scope, and offers none while a search is not submitted", async () => {
+  const { page, host, sink, click, shows, problems } = await openConsole();
+  sink.status = 422;
+  for (const payload of ["green tea", "green pea", "coffee"])
+    await host.execute(operations.routeSend, { name: "orders", payload });
+  sink.status = 200;
+  await click("link", "orders");
+  await click("link", "Dead letters");
+
+  await page.getByRole("button", { name: "Replay 3 messages…" }).dblclick();
+  await shows("Replay all 3 messages of orders to the target?");
+  await page.getByLabel("Search dead letters").fill("green");
+  await shows("Select Search to apply your text");
+  expect(await page.getByRole("button", { name: /replay|discard/i }).count()).toBe(0);
+
+  await click("button", "Search");
+  await click("button", "Discard…");
+  await shows("Discard all 2 messages of orders with the text “green” permanently?");
+  await click("button", "Cancel");
+  await click("button", "Replay 2 messages…");
+  await expectAccessible(page);
+  expect(sink.accepted).toEqual([]);
+  await click("button", "Yes, replay");
+  await shows("Replayed 2 messages.");
+  expect(sink.accepted.toSorted()).toEqual(["green pea", "green tea"]);
+  expect(problems).toEqual([]);
+});
+
+/** Records the horizontal extent of the time labels on each canvas, which are its only centered text. */
+const RECORD_LABELS = `
+  const context = CanvasRenderingContext2D.prototype;
+  const { clearRect, fillText } = context;
+  context.clearRect = function (...area) {
+    this.canvas.labels = [];
+    clearRect.apply(this, area);
+  };
+  context.fillText = function (text, x, y) {
+    const half = this.measureText(text).width / 2;
+    if (this.textAlign === "center") this.canvas.labels.push({ text, left: x - half, right: x + half });
+    fillText.call(this, text, x, y);
+  };`;
+
+it("keeps the time labels apart at every width and time range", async () => {
+  const { page, host } = await openConsole();
+  const routes = await host.execute(operations.routesList, {});
+  const sampleAt = (seconds: number) => ({ time_ms: Date.UTC(2026, 0, 1, 20, 0, 7 + seconds), routes: [] });
+  await page.addInitScript(RECORD_LABELS);
+
+  for (const seconds of [5, 185, 300, 7200, 300_000]) {
+    const events = Object.entries({ history: [sampleAt(0)], status: { routes, sample: sampleAt(seconds) } });
+    const body = events.map(([name, data]) => `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`).join("");
+    await page.route("**/events", (route) => route.fulfill({ contentType: "text/event-stream", body }));
+
+    for (const width of [320, 600, 1280]) {
+      await page.setViewportSize({ width, height: 640 });
+      await page.reload();
+      const charts = () =>
+        page.evaluate<{ text: string; left: number; right: number }[][]>(
+          "[...document.querySelectorAll('canvas')].map((canvas) => canvas.labels ?? [])",
+        );
+      await expect.poll(async () => (await charts()).filter((labels) => labels.length > 0)).toHaveLength(4);
+
+      for (const labels of await charts()) {
+        const crowded = labels.filter(({ right }, index) => right + 6 > (labels[index + 1]?.left ?? Infinity));
+        expect(crowded, `${seconds} s at ${width} px`).toEqual([]);
+        expect(new Set(labels.map(({ text }) => text)).size).toBe(labels.length);
+      }
+    }
+  }
+});
+
+it("filters the routes by name, endpoint and health", async () => {
+  const { page, shows } = await openConsole();
+  for (const [text, count] of Object.entries({ RDER: 1, kafka: 0, http: 1, paused: 0, healthy: 1 })) {
+    await page.getByLabel("Filter routes").fill(text);
+    await shows(`${count} of 1 route`);
+    expect(await page.getByRole("link", { name: "orders" }).count(), text).toBe(count);
+  }
+});
+
 it("shows the configuration as written, and validates and keeps a draft", async () => {
   const { page, cwd, click, shows, problems } = await openConsole();
   await click("link", "Configuration");

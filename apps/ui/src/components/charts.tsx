@@ -13,6 +13,31 @@ const AGE_STEPS = [
   0.5, 1, 2, 5, 10, 15, 60, 120, 300, 900, 3600, 7200, 21_600, 86_400, 604_800, 8_640_000, 864_000_000,
 ];
 
+const DAY_SECONDS = 86_400;
+/** In seconds. A tab that was suspended can have samples that are days apart. */
+const TIME_STEPS = [
+  10,
+  20,
+  30,
+  60,
+  120,
+  300,
+  600,
+  1800,
+  3600,
+  7200,
+  21_600,
+  43_200,
+  ...[1, 2, 7, 15].map((days) => days * DAY_SECONDS),
+];
+/** The least distance between two time labels in pixels: the longest one, `23:59:30`, and a gap. */
+const TIME_LABEL_SPACE = 60;
+
+function formatTick(seconds: number, step: number): string {
+  if (step >= DAY_SECONDS) return new Date(seconds * 1000).toLocaleDateString("en", { month: "short", day: "numeric" });
+  return formatTime(seconds * 1000).slice(0, step < 60 ? 8 : 5);
+}
+
 export function Charts({ series: { times, throughput, errors, lag, lagBytes, age, failing } }: { series: Series }) {
   const common = { times, failing };
   const isInBytes = lag.every((value) => value === null) && lagBytes.some((value) => value !== null);
@@ -110,11 +135,10 @@ function plotOptions(element: HTMLElement, color: string, format: (value: number
       {
         ...axis,
         size: 24,
-        // Whole minutes have shorter labels.
-        space: (_, __, first, last) => (last - first > 180 ? 30 : 54),
-        incrs: [10, 20, 30, 60, 120, 300, 900, 3600, 21_600, 86_400],
+        space: TIME_LABEL_SPACE,
+        incrs: TIME_STEPS,
         grid: { show: false },
-        values: (_, ticks, __, ___, step) => ticks.map((t) => formatTime(t * 1000).slice(0, step < 60 ? 8 : 5)),
+        values: (_, ticks, __, ___, step) => ticks.map((tick) => formatTick(tick, step)),
       },
       {
         ...axis,

@@ -39,7 +39,11 @@ export function isFailing(route: Route): boolean {
   return healthOf(route)[1] === "bad";
 }
 
-function healthOf({ state, healthy, paused }: Route): [label: string, tone: "good" | "warning" | "bad" | "neutral"] {
+export function healthOf({
+  state,
+  healthy,
+  paused,
+}: Route): [label: string, tone: "good" | "warning" | "bad" | "neutral"] {
   const label = capitalize(state);
   if (state === "failed") return [label, "bad"];
   if (["idle", "stopping", "stopped", "completed"].includes(state)) return [label, "neutral"];

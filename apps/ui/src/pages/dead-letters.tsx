@@ -33,6 +33,7 @@ interface Actions {
 
 export function DeadLetters({ name: route }: { name: string }) {
   const [view, setView] = useState<View>({ filter: {}, cursors: [] });
+  const [typed, setTyped] = useState("");
   const [peeks, setPeeks] = useState(false);
   const list = useQuery(
     useCallback(
@@ -60,17 +61,19 @@ export function DeadLetters({ name: route }: { name: string }) {
         className="toolbar"
         onSubmit={(event) => {
           event.preventDefault();
-          const text = String(new FormData(event.currentTarget).get("search"));
-          filterBy({ reason, cause, search: text || undefined });
+          filterBy({ reason, cause, search: typed || undefined });
         }}
       >
         <input
           type="search"
-          name="search"
+          value={typed}
           aria-label="Search dead letters"
           placeholder="Text or id"
           title="Searches payloads, metadata, errors and ids"
-          onChange={({ target }) => target.value === "" && search !== undefined && filterBy({ reason, cause })}
+          onChange={({ target }) => {
+            setTyped(target.value);
+            if (target.value === "" && search !== undefined) filterBy({ reason, cause });
+          }}
         />
         <button type="submit">Search</button>
         <button type="button" onClick={list.refresh}>
@@ -102,7 +105,14 @@ export function DeadLetters({ name: route }: { name: string }) {
       {list.data && list.data.listing.total > 0 && (
         <>
           <Reasons reasons={list.data.listing.reasons} onSelect={(group) => filterBy({ search, ...group })} />
-          <Letters key={JSON.stringify(list.data.view)} {...list.data} actions={actions} onNavigate={setView} />
+          <Letters
+            key={JSON.stringify(list.data.view)}
+            {...list.data}
+            route={route}
+            typed={typed}
+            actions={actions}
+            onNavigate={setView}
+          />
         </>
       )}
     </>
@@ -149,19 +159,26 @@ function Reasons({ reasons, onSelect }: { reasons: Listing["reasons"]; onSelect(
 }
 
 interface LettersProps {
+  readonly route: string;
+  /** The text in the search field, which may not have been submitted. */
+  readonly typed: string;
   readonly view: View;
   readonly listing: Listing;
   readonly actions: Actions;
   onNavigate(view: View): void;
 }
 
-function Letters({ view: { filter, cursors }, listing, actions, onNavigate }: LettersProps) {
+function Letters({ route, typed, view: { filter, cursors }, listing, actions, onNavigate }: LettersProps) {
   const { letters, total, until, next } = listing;
   const [checked, setChecked] = useState<readonly string[]>([]);
   const ids = letters.map(({ id }) => id).filter((id) => checked.includes(id));
   // `until` excludes the letters that have arrived since the listing.
   const selection = ids.length > 0 ? { ids } : { ...filter, until };
   const subject = ids.length > 0 ? `${formatCount(ids.length)} selected` : plural(total, "message");
+  const scope =
+    ids.length > 0 ? `${plural(ids.length, "selected message")} of ${route}` : describeScope(route, filter, listing);
+  // The field suggests a selection that the listing does not have yet.
+  const isSearchPending = ids.length === 0 && typed !== (filter.search ?? "");
   return (
     <section className="card list">
       <header className="toolbar">
@@ -174,12 +191,17 @@ function Letters({ view: { filter, cursors }, listing, actions, onNavigate }: Le
           Select this page
         </label>
         <div className="toolbar end">
-          <Commands
-            key={JSON.stringify([selection, total])}
-            subject={subject}
-            selection={selection}
-            actions={actions}
-          />
+          {isSearchPending ? (
+            <span className="muted">Select Search to apply your text before you replay or discard.</span>
+          ) : (
+            <Commands
+              scope={scope}
+              key={JSON.stringify([selection, total])}
+              subject={subject}
+              selection={selection}
+              actions={actions}
+            />
+          )}
         </div>
       </header>
       {letters.map((letter) => (
@@ -226,43 +248,61 @@ function Letters({ view: { filter, cursors }, listing, actions, onNavigate }: Le
   );
 }
 
+/** Such as `all 3 messages of orders with the text “A-1”`. */
+function describeScope(route: string, { search, reason, cause }: Filter, { total, reasons }: Listing): string {
+  const pattern = reasons.flatMap(({ causes }) => causes).find(({ id }) => id === cause)?.pattern;
+  const conditions = Object.entries({ text: search, reason, cause: pattern ?? cause }).flatMap(([name, value]) =>
+    value === undefined ? [] : `the ${name} “${visible(value)}”`,
+  );
+
+  const messages = `${total > 1 ? "all " : ""}${plural(total, "message")} of ${route}`;
+  return conditions.length > 0 ? `${messages} with ${conditions.join(" and ")}` : messages;
+}
+
 interface CommandsProps {
   readonly subject: string;
+  /** What a bulk action affects, for its confirmation. Without it, only a discard is confirmed. */
+  readonly scope?: string;
   readonly selection: Selection;
   readonly actions: Actions;
   readonly canReplay?: boolean;
 }
 
-function Commands({ subject, selection, actions, canReplay = true }: CommandsProps) {
-  const [isConfirming, setConfirming] = useState(false);
-  if (!isConfirming)
+function Commands({ subject, scope, selection, actions, canReplay = true }: CommandsProps) {
+  const [confirming, setConfirming] = useState<"replay" | "discard">();
+  if (confirming === undefined)
     return (
       <>
         <ActionButton
           className="primary"
           disabled={actions.isBusy || !canReplay}
-          onClick={() => actions.replay(selection)}
+          onClick={() => (scope ? setConfirming("replay") : actions.replay(selection))}
         >
           Replay {subject}
+          {scope && "…"}
         </ActionButton>
-        <ActionButton disabled={actions.isBusy} onClick={() => setConfirming(true)}>
+        <ActionButton disabled={actions.isBusy} onClick={() => setConfirming("discard")}>
           Discard…
         </ActionButton>
       </>
     );
   return (
     <>
-      <strong role="alert">Discard {subject} permanently?</strong>
+      <strong role="alert">
+        {confirming === "replay" ? `Replay ${scope} to the target?` : `Discard ${scope ?? subject} permanently?`}
+      </strong>
       <ActionButton
         disabled={actions.isBusy}
-        onClick={() => {
-          setConfirming(false);
-          actions.discard(selection);
+        onClick={({ detail: clicks }) => {
+          // This button appears under the pointer, so a double click would confirm its own question.
+          if (clicks > 1) return;
+          setConfirming(undefined);
+          actions[confirming](selection);
         }}
       >
-        Yes, discard
+        Yes, {confirming}
       </ActionButton>
-      <button type="button" onClick={() => setConfirming(false)}>
+      <button type="button" onClick={() => setConfirming(undefined)}>
         Cancel
       </button>
     </>

@@ -1,6 +1,7 @@
+import { useState } from "react";
 import type { Route } from "../api.ts";
 import { Charts, Sparkline } from "../components/charts.tsx";
-import { Empty, HealthBadge, isFailing } from "../components/feedback.tsx";
+import { Empty, HealthBadge, healthOf, isFailing } from "../components/feedback.tsx";
 import { summarizeTables } from "../components/tables.tsx";
 import { formatBytes, formatCompact, formatCount, formatDuration, formatTime, plural, visible } from "../format.ts";
 import { linkTo } from "../hooks.ts";
@@ -8,6 +9,8 @@ import { type Sample, seriesOf } from "../status.ts";
 
 export function RoutesPage({ routes, history }: { routes: readonly Route[]; history: readonly Sample[] }) {
   const failing = routes.filter(isFailing).length;
+  const [filter, setFilter] = useState("");
+  const shown = routes.filter((route) => matches(route, filter));
   return (
     <>
       <div className="toolbar">
@@ -25,7 +28,20 @@ export function RoutesPage({ routes, history }: { routes: readonly Route[]; hist
       ) : (
         <>
           <Charts series={seriesOf(history)} />
-          <div className="card table">
+          <div className="toolbar">
+            <input
+              type="search"
+              aria-label="Filter routes"
+              placeholder="Filter by name, endpoint or health"
+              value={filter}
+              onChange={({ target }) => setFilter(target.value)}
+            />
+            <span className="muted" aria-live="polite">
+              {filter !== "" && `${formatCount(shown.length)} of ${plural(routes.length, "route")}`}
+            </span>
+          </div>
+          {shown.length === 0 && <Empty title="No routes match" />}
+          <div className="card table" hidden={shown.length === 0}>
             <table>
               <thead>
                 <tr>
@@ -39,7 +55,7 @@ export function RoutesPage({ routes, history }: { routes: readonly Route[]; hist
                 </tr>
               </thead>
               <tbody>
-                {routes.map((route) => (
+                {shown.map((route) => (
                   <RouteRow key={route.name} route={route} history={history} />
                 ))}
               </tbody>
@@ -49,6 +65,14 @@ export function RoutesPage({ routes, history }: { routes: readonly Route[]; hist
       )}
     </>
   );
+}
+
+function matches(route: Route, filter: string): boolean {
+  const text = filter.trim().toLowerCase();
+  const [health] = healthOf(route);
+  // Only the start of the health counts, or "healthy" would also find the unhealthy routes.
+  if (health.toLowerCase().startsWith(text)) return true;
+  return [route.name, route.input?.type, route.output?.type].some((name) => name?.toLowerCase().includes(text));
 }
 
 function RouteRow({ route, history }: { route: Route; history: readonly Sample[] }) {

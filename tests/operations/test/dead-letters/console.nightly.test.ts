@@ -76,7 +76,7 @@ it("finds one dead letter among 5,000 in Kafka, and replays it into PostgreSQL",
   const button = (name: string | RegExp) => page.getByRole("button", { name, exact: true });
   const shows = (text: string) => page.getByText(text).first().waitFor();
   await page.goto(`${server.url}#route=orders&tab=dead-letters`);
-  await button("Replay 5,000 messages").waitFor();
+  await button("Replay 5,000 messages…").waitFor();
   for (const cause of [/^2,500 .*foreign key/, /^1,250 .*not-null/, /^1,250 .*check constraint/])
     await button(cause).waitFor();
   await button("Next").click();
@@ -85,7 +85,7 @@ it("finds one dead letter among 5,000 in Kafka, and replays it into PostgreSQL",
 
   await page.getByLabel("Search dead letters").fill("A-4242");
   await button("Search").click();
-  await button("Replay 1 message").waitFor();
+  await button("Replay 1 message…").waitFor();
   await page.locator("summary").click();
   await expectFits(page, "found");
   await client.query("INSERT INTO customers VALUES ('customer 4242')");
@@ -101,14 +101,14 @@ it("finds one dead letter among 5,000 in Kafka, and replays it into PostgreSQL",
   await button("Edit…").click();
   await page.getByLabel("Edited payload").fill('{"id":1,"reference":"edited","customer":"known","total":1}');
   await button("Replay with this payload").click();
-  await button("Replay 4,998 messages").waitFor();
+  await button("Replay 4,998 messages…").waitFor();
   expect((await rows())[0]).toEqual({ reference: "edited", total: 1 });
 
   await page.getByLabel("Select this page").check();
   await button("Discard…").click();
   await expectFits(page, "discard");
   await button("Yes, discard").click();
-  await button("Replay 4,973 messages").waitFor();
+  await button("Replay 4,973 messages…").waitFor();
   await button(/foreign key/).click();
   await button(/^Replay 2,4\d\d messages/).waitFor();
   await button("Discard…").click();
