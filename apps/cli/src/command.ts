@@ -32,6 +32,8 @@ export interface CommandDefinition<Options = never> {
   /** Runs when its group is given without a subcommand. */
   readonly isDefault?: true;
   readonly arguments?: readonly Argument[];
+  /** Its own arguments are YAML files, so the first one is not taken for the configuration. */
+  readonly takesYamlFiles?: true;
   readonly options: readonly Option[];
   readonly examples: readonly string[];
   /** @returns The exit code. Default: 0. */
@@ -67,8 +69,13 @@ export const PLUGIN_OPTION = new Option("--plugin <package|path>", "load a plugi
   (plugin, previous: readonly string[] = []) => [...previous, plugin],
 );
 
+export const CONFIG_FILE_OPTION = new Option(
+  "-c, --config <path>",
+  "the configuration file (env: CONFIG_FILE; default: config.yml or mqb.yaml)",
+);
+
 export const CONFIG_OPTIONS: readonly Option[] = [
-  new Option("-c, --config <path>", "the configuration file (env: CONFIG_FILE; default: config.yml or mqb.yaml)"),
+  CONFIG_FILE_OPTION,
   new Option("--config-str <yaml>", "a configuration to merge over the file (env: CONFIG_STRING)"),
   new Option("-i, --init-config <path>", "the configuration to use if the file does not exist (env: INIT_CONFIG_FILE)"),
   new Option("--init-config-str <yaml>", "like --init-config, as a string (env: INIT_CONFIG_STRING)"),

@@ -1,6 +1,6 @@
 import { shellQuoted } from "@mqb/config";
 import { Command, CommanderError, Option } from "commander";
-import { type CommandDefinition, PLUGIN_OPTION } from "./command.ts";
+import { type CommandDefinition, CONFIG_FILE_OPTION, PLUGIN_OPTION } from "./command.ts";
 import { cliErrors } from "./errors.ts";
 import { EXIT, EXIT_MEANINGS } from "./exit.ts";
 import { columns, indent } from "./format.ts";
@@ -35,11 +35,26 @@ const GROUPS: Readonly<Record<string, string>> = {
   state: "Check or repair state on disk",
 };
 
+/** The headings of the help, with the first words of their commands. */
+const HEADINGS: Readonly<Record<string, readonly string[]>> = {
+  "Move messages:": ["run", "copy"],
+  "Write and check a configuration:": ["init", "check", "test", "doctor", "explain", "config"],
+  "Find endpoints and steps:": ["list", "describe", "plugins"],
+  "Operate routes:": ["status", "top", "tap", "dlq", "checkpoint", "state"],
+  "Migrate a database:": ["verify", "switchover"],
+};
+const OTHER_HEADING = "Other commands:";
+
 const EXAMPLES = [
-  "mqb copy orders.csv orders.jsonl",
-  "mqb init --from orders.csv --to orders.jsonl --out mqb.yaml",
-  "mqb check && mqb run",
+  ["mqb copy orders.csv orders.jsonl", "# convert a file"],
+  ["mqb copy kafka://localhost:9092/orders - --last 5", "# print the newest messages"],
+  ["mqb init --from orders.csv --to orders.jsonl --out mqb.yaml", "# write a route"],
+  ["mqb run mqb.yaml", "# run it"],
+  ["mqb describe file", "# see examples and options"],
 ];
+
+/** A path, but not a URI whose last parameter names such a file. */
+const YAML_FILE = /^[^?|]*\.ya?ml$/i;
 
 const DEFAULT_COMMAND = "run";
 /** Prefixed to URIs such as `-?format=csv`, which commander would parse as options. Arguments cannot contain it. */
@@ -68,9 +83,11 @@ export function parseCommandLine(
     .description(`${SUMMARY} Without a command, it runs the configuration.`)
     .version(`mqb ${version}`)
     .exitOverride()
-    .configureHelp({ helpWidth: 110 })
+    .configureHelp({ helpWidth: 100, subcommandTerm: (command) => command.name() })
+    .commandsGroup(OTHER_HEADING)
+    .helpCommand("help [command]", "Show the examples and options of a command")
     .configureOutput({ writeOut: print, writeErr: (text) => void (usage += text), outputError: () => {} })
-    .addHelpText("after", section("Examples", EXAMPLES))
+    .addHelpText("before", examplesSection(columns(EXAMPLES)))
     .addHelpText("after", section("Environment (also read from .env)", columns(VARIABLES)))
     .addHelpText("after", section("Exit codes", columns(EXIT_CODES)));
   for (const definition of commands) {
@@ -80,7 +97,11 @@ export function parseCommandLine(
       parsed = { definition, args: command.args.map(removeEscape), options: Object.fromEntries(options) };
     });
   }
-  const line = commandFirst(argv, program).map((argument) => (/^-[?|]/.test(argument) ? ESCAPE + argument : argument));
+  for (const command of program.commands) arrangeHelp(command, commands);
+
+  const line = withConfigOption(commandFirst(argv, program), commands).map((argument) =>
+    /^-[?|]/.test(argument) ? ESCAPE + argument : argument,
+  );
   try {
     // Unlike the built-in help command, this also handles subcommands and rejects unknown names.
     if (line[0] === "help") findCommand(program, line.slice(1)).help();
@@ -103,7 +124,7 @@ function addCommand(program: Command, definition: CommandDefinition): Command {
   const command = (second === undefined ? program.command(first) : group().command(second, { isDefault }))
     .summary(summary)
     .description(description === undefined ? summary : `${summary}.\n\n${description}`)
-    .addHelpText("after", section("Examples", examples));
+    .addHelpText("before", examplesSection(examples));
   for (const argument of definition.arguments ?? []) command.addArgument(argument);
   const seenOptions = new Map<string, Option>();
   for (const option of [...definition.options, COLOR_OPTION]) {
@@ -120,6 +141,16 @@ function addCommand(program: Command, definition: CommandDefinition): Command {
   return command;
 }
 
+/** Puts a top-level command under its heading. A group, such as `dlq`, gets one example of each subcommand. */
+function arrangeHelp(command: Command, definitions: readonly CommandDefinition[]): void {
+  const heading = Object.entries(HEADINGS).find(([, names]) => names.includes(command.name()));
+  if (heading) command.helpGroup(heading[0]);
+
+  const subcommands = definitions.filter(({ name }) => name.startsWith(`${command.name()} `));
+  const examples = subcommands.flatMap((subcommand) => subcommand.examples.slice(0, 1));
+  if (examples.length > 0) command.addHelpText("before", examplesSection(examples));
+}
+
 function findCommand(parent: Command, [name, ...rest]: readonly string[]): Command {
   if (name === undefined || name === "help" || name.startsWith("-")) return parent;
   const command = parent.commands.find((one) => one.name() === name);
@@ -130,18 +161,37 @@ function findCommand(parent: Command, [name, ...rest]: readonly string[]): Comma
 /** Moves the command before the options, as in `mqb -c FILE check`, or adds the default command. */
 function commandFirst(argv: readonly string[], program: Command): string[] {
   const { options } = findCommand(program, [DEFAULT_COMMAND]);
-  const takesValue = (flag: string): boolean =>
-    options.some(({ required, long, short }) => required && (long === flag || short === flag));
+  const [index] = operandIndexes(argv, options);
+  if (index === undefined)
+    return argv.includes("--help") || argv.includes("-h") ? ["--help"] : [DEFAULT_COMMAND, ...argv];
+
+  const group = program.commands.find((command) => command.name() === argv[index]);
+  const end = index + (group?.commands.some((command) => command.name() === argv[index + 1]) ? 2 : 1);
+  return [...argv.slice(index, end), ...argv.slice(0, index), ...argv.slice(end)];
+}
+
+/** Without `--config`, a YAML file as the first argument is the configuration, as in `mqb explain mqb.yaml orders`. */
+function withConfigOption(line: readonly string[], commands: readonly CommandDefinition[]): readonly string[] {
+  const definition = commands.find(({ name }) => name === line[0] || name === `${line[0]} ${line[1]}`);
+  if (!definition?.options.includes(CONFIG_FILE_OPTION) || definition.takesYamlFiles) return line;
+  if (line.some((argument) => /^(?:-c|--config(?:=|$)|--$)/.test(argument))) return line;
+
+  const commandWords = definition.name.split(" ").length;
+  const index = operandIndexes(line, [...definition.options, COLOR_OPTION])[commandWords];
+  if (index === undefined || !YAML_FILE.test(line[index] ?? "")) return line;
+  return line.toSpliced(index, 0, "-c");
+}
+
+/** The indexes of the arguments that are neither an option nor its value. */
+function operandIndexes(argv: readonly string[], options: readonly Option[]): number[] {
+  const indexes: number[] = [];
   for (let index = 0; index < argv.length; index++) {
-    const argument = argv[index]!;
-    if (takesValue(argument)) index++;
-    else if (!argument.startsWith("-")) {
-      const group = program.commands.find((one) => one.name() === argument);
-      const end = index + (group?.commands.some((one) => one.name() === argv[index + 1]) ? 2 : 1);
-      return [...argv.slice(index, end), ...argv.slice(0, index), ...argv.slice(end)];
-    }
+    const argument = argv[index] ?? "";
+    const takesValue = options.some(({ required, long, short }) => required && [long, short].includes(argument));
+    if (takesValue) index++;
+    else if (!argument.startsWith("-")) indexes.push(index);
   }
-  return argv.includes("--help") || argv.includes("-h") ? ["--help"] : [DEFAULT_COMMAND, ...argv];
+  return indexes;
 }
 
 function usageError({ code, message }: CommanderError, line: readonly string[]): Error {
@@ -152,7 +202,9 @@ function usageError({ code, message }: CommanderError, line: readonly string[]):
   const unknownCommand = code === "commander.unknownCommand";
   const hasStrayArgument = unknownCommand || (code === "commander.excessArguments" && line[0] !== "copy");
   const file =
-    hasStrayArgument && !line.includes("-c") ? line.find((argument) => /\.(?:ya?ml|json)$/i.test(argument)) : undefined;
+    hasStrayArgument && !line.includes("-c")
+      ? line.find((argument) => /\.(?:ya?ml|json|[cm]?[jt]s)$/i.test(argument))
+      : undefined;
   const fallback = suggestion?.replace(/^D(.*)\)$/, "d$1") ?? `see mqb ${unknownCommand ? "" : `${line[0]} `}--help`;
   if (code === "commander.excessArguments" && line[0] === "copy")
     return cliErrors.USAGE({
@@ -170,6 +222,10 @@ function usageError({ code, message }: CommanderError, line: readonly string[]):
 
 function removeEscape<T>(value: T): T {
   return typeof value === "string" ? (value.replace(ESCAPE, "") as T) : value;
+}
+
+function examplesSection(examples: readonly string[]): string {
+  return ["Examples:", ...indent(examples), ""].join("\n");
 }
 
 function section(title: string, lines: readonly string[]): string {

@@ -22,6 +22,28 @@ describe("parsing", () => {
     });
   });
 
+  const configured = COMMANDS.filter(
+    ({ name, options }) => name !== "test" && options.some(({ short }) => short === "-c"),
+  );
+  it.each(configured)(
+    "takes a first YAML file for the configuration of $name",
+    ({ name, options, arguments: declared = [] }) => {
+      const args = declared.map((argument) => argument.name());
+      const mandatory = options.filter((option) => option.mandatory).map(({ long }) => `${long}=1`);
+      const parsed = parse(...name.split(" "), "--color", "never", "a.yaml", ...args, ...mandatory);
+      expect(parsed).toMatchObject({ args, options: { config: "a.yaml" } });
+    },
+  );
+
+  it.each([
+    ["test", "a.yaml"],
+    ["copy", "a.yaml", "b"],
+    ["run", "-i", "a.yaml"],
+    ["checkpoint", "show", "http-bulk:?config_file=a.yaml"],
+  ])("takes no other YAML file for the configuration: %s %s", (...argv) => {
+    expect(parse(...argv).options).not.toHaveProperty("config");
+  });
+
   it("accepts URIs that start with a dash", () => {
     expect(parse("copy", "-?format=csv", "-|filter?a", "-v").args).toEqual(["-?format=csv", "-|filter?a"]);
     expect(parse("copy", "--", "--odd", "-x").args).toEqual(["--odd", "-x"]);
@@ -34,7 +56,10 @@ describe("parsing", () => {
     [["cpoy", "a", "b"], /unknown command 'cpoy'\n.*did you mean copy\?/],
     [["help", "cpoy"], /unknown command 'cpoy'/],
     [["mqb.yaml"], /pass a configuration with -c mqb\.yaml/],
-    [["run", "mqb.yaml"], /pass a configuration with -c mqb\.yaml/],
+    [["run", "mqb.config.ts"], /pass a configuration with -c mqb\.config\.ts/],
+    [["run", "a.yaml", "b.yaml"], /too many arguments/],
+    [["run", "a.yaml", "-c", "b.yaml"], /too many arguments/],
+    [["run", "orders"], /too many arguments/],
     [["checkpoint"], /requires a subcommand/],
     [["copy", "a", "b", "c"], /too many arguments/],
     [["--config", "x", "copy", "a", "b"], /unknown option '--config'/],
@@ -73,10 +98,18 @@ describe("help", () => {
     expect(await mqb(...argv)).toEqual({ code: 0, stdout: expect.stringMatching(/^mqb \d+\.\d+\.\d+\n$/), stderr: "" });
   });
 
-  it.each(COMMANDS)("of $name is the same in both forms, and has examples", async ({ name, examples }) => {
+  it("starts with examples, and groups the commands", async () => {
+    const { stdout } = await mqb("--help");
+    expect(stdout).toMatch(/^Examples:\n {2}mqb copy /);
+    expect(stdout).toMatch(/^Move messages:\n {2}run .*^Operate routes:\n {2}status .*^Other commands:\n {2}schema /ms);
+    expect(stdout).not.toMatch(/^Commands:/m);
+    expect((await mqb("dlq", "--help")).stdout).toMatch(/^Examples:\n {2}mqb dlq list /);
+  });
+
+  it.each(COMMANDS)("of $name is the same in both forms, and starts with examples", async ({ name, examples }) => {
     const help = await mqb(...name.split(" "), "--help");
     expect(help).toEqual({ code: 0, stdout: expect.stringContaining(`Usage: mqb ${name} `), stderr: "" });
-    expect(help.stdout).toContain(examples[0]);
+    expect(help.stdout.split("\n", 2)).toEqual(["Examples:", `  ${examples[0]}`]);
     expect(await mqb("help", ...name.split(" "))).toEqual(help);
     expect(commandReference()).toContain(`\n## mqb ${name}\n`);
   });

@@ -39,9 +39,9 @@ describe("mqb describe", () => {
   });
 
   it("prints one line per parameter of a middleware", async () => {
-    const { stdout } = await folder.mqb(["describe", "retry"]);
+    const { stdout } = await folder.mqb(["describe", "retry", "--all"]);
     expect(stdout).toMatch(
-      /^retry \(middleware\): .*\n\n {2}examples:\n {4}# .*\n {4}mqb copy .*^ {2}spec: +\|retry\n/ms,
+      /^retry \(middleware\): .*\n\n {2}examples:\n {4}# .*\n {4}mqb copy .*^ {2}after a uri: +\|retry\n/ms,
     );
     expect(stdout).toMatch(/^ {4}max_attempts .*\(integer.*, default 3\)$/m);
   });
@@ -60,10 +60,25 @@ describe("mqb describe", () => {
   });
 
   it("groups options by role and mode", async () => {
-    const { stdout } = await folder.mqb(["describe", "postgres"], ALL_PLUGINS);
+    const { stdout } = await folder.mqb(["describe", "postgres", "--all"], ALL_PLUGINS);
     expect(stdout).toMatch(
       /^ {2}common:\n {4}url .*^ {2}connection:.*^ {4}tls\.ca_file .*^ {2}target:.*^ {4}bulk_copy .*^ {2}source as a queue:\n {4}delete_after_read /ms,
     );
+  });
+
+  it.each([
+    ["postgres", "uri: postgres://app@localhost/shop"],
+    ["mariadb", "uri: mysql://app@localhost/shop"],
+    ["limiter", "- limiter: { messages_per_second: 250 }"],
+  ])("shows a route with %s, and points to --all", async (name, line) => {
+    const { stdout } = await folder.mqb(["describe", name], ALL_PLUGINS);
+    expect(stdout).toContain(line);
+    expect(stdout).toContain(`mqb describe ${name} --all`);
+  });
+
+  it("shows a route and the options of a plugin that declares no examples", async () => {
+    const { stdout } = await folder.mqb(["describe", "echo", "--plugin", ECHO]);
+    expect(stdout).toMatch(/from: \{ echo: \{\} \}\n.*common options:\n.*mode +\(live, snapshot, kept\)/s);
   });
 
   it("points to mqb list for an unknown name", async () => {

@@ -342,6 +342,11 @@ export const sqlxSchema = z
       config.auto_create_table ?? (config.table ?? config.query ?? config.insert_query ?? config.lookup_query) == null,
   }))
   .meta({
+    "x-mqb-examples": [
+      { url: "postgres://app@localhost/shop", table: "orders", key: "id" },
+      { url: "mysql://app@localhost/shop", table: "orders", key: "id" },
+      { url: "sqlite://shop.db", table: "orders", key: "id" },
+    ],
     "x-mqb-groups": {
       common:
         "url table tables query where select_columns cursor_column key on_conflict columns auto_create_table load_mode",

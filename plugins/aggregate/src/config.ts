@@ -117,6 +117,7 @@ export const aggregateSchema = z
     }),
   })
   .meta({
+    "x-mqb-examples": [{ key: "${payload:sensor_id}", fields: { total: "sum(reading)" }, into: "stats" }],
     "x-mqb-order": [
       { side: "output", others: ["retry"], handles: "before", consequence: "each retry is aggregated again" },
       {

@@ -93,6 +93,7 @@ export const schema = z
     }),
   })
   .meta({
+    "x-mqb-examples": [{ queue_url: "https://sqs.eu-central-1.amazonaws.com/123456789012/orders" }],
     "x-mqb-groups": {
       common: "queue_url topic_arn region",
       "FIFO target": "message_group_id message_deduplication_id",

@@ -50,6 +50,7 @@ const compressionSchema = z
     }),
   })
   .meta({
+    "x-mqb-examples": [{ algorithm: "gzip" }],
     "x-mqb-order": [
       {
         side: "output",

@@ -49,6 +49,7 @@ export const deduplicationSchema = z
     }),
   })
   .meta({
+    "x-mqb-examples": [{ key: "${payload:order_id}", ttl_seconds: 3600 }],
     "x-mqb-order": [{ side: "input", others: ["aggregate"], handles: "before", consequence: "duplicates are counted" }],
     "x-mqb-identity": "key",
     "x-mqb-option-hints": {

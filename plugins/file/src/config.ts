@@ -123,6 +123,7 @@ export const fileConfig = z
   .meta({
     "x-mqb-position-hint":
       "for one plain file set mode: group_subscribe and a group_id, or write the route with from and to",
+    "x-mqb-examples": [{ path: "orders.csv", format: "csv" }],
     "x-mqb-groups": {
       common: "path format compression csv.separator csv.header csv.encoding csv.decimal csv.date_format records_at",
       CSV: "csv",

@@ -106,6 +106,7 @@ export const meilisearchSchema = z
     ...pollingFields,
   })
   .meta({
+    "x-mqb-examples": [{ url: "http://localhost:7700", index: "books" }],
     "x-mqb-groups": {
       common: "url index api_key primary_key mode",
     },
@@ -205,6 +206,7 @@ const elasticsearchOptions = z.strictObject({
 });
 
 export const elasticsearchSchema = elasticsearchOptions.meta({
+  "x-mqb-examples": [{ url: "http://localhost:9200", index: "books" }],
   "x-mqb-groups": {
     common: "url index api_key id_field mode",
   },
@@ -283,6 +285,7 @@ const typesenseOptions = z.strictObject({
 });
 
 export const typesenseSchema = typesenseOptions.meta({
+  "x-mqb-examples": [{ url: "http://localhost:8108", collection: "books" }],
   "x-mqb-groups": {
     common: "url collection api_key id_field",
   },
@@ -320,6 +323,7 @@ const qdrantOptions = z.strictObject({
 });
 
 export const qdrantSchema = qdrantOptions.meta({
+  "x-mqb-examples": [{ url: "http://localhost:6333", collection: "books" }],
   "x-mqb-groups": {
     common: "url collection api_key",
   },

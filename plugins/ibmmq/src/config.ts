@@ -55,6 +55,7 @@ export const schema = z
     disable_status_inq: field(z.boolean(), false, { description: "Do not inquire the queue depth for the status." }),
   })
   .meta({
+    "x-mqb-examples": [{ url: "localhost(1414)", queue_manager: "QM1", channel: "DEV.APP.SVRCONN", queue: "ORDERS" }],
     "x-mqb-groups": {
       common: "url queue_manager channel queue topic",
       connection: "max_connections call_timeout_ms",

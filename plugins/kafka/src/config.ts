@@ -317,6 +317,7 @@ export const kafkaSchema = z
       "security_protocol sasl_mechanism sasl_mechanisms":
         "write security.protocol or sasl.mechanism: in a URI as a parameter, otherwise in consumer_options or producer_options",
     },
+    "x-mqb-examples": [{ url: "localhost:9092", topic: "orders", group_id: "billing" }],
     "x-mqb-groups": {
       record: "value tombstone timestamp partition headers",
       common: "url topic group_id start_from peek key_field key",

@@ -98,6 +98,13 @@ export const lookupSchema = z
     }),
   })
   .meta({
+    "x-mqb-examples": [
+      {
+        from: { http: { url: "http://users:8080" } },
+        metadata: { http_method: "GET", http_path: "/users/${payload:user_id}" },
+        into: "user",
+      },
+    ],
     "x-mqb-order": [
       {
         side: "output",

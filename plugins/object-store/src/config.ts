@@ -118,6 +118,11 @@ const options = z.strictObject({
 });
 
 export const schema = options.meta({
+  "x-mqb-examples": [
+    { url: "s3://lake/orders/", format: "parquet" },
+    { url: "gs://lake/orders/", format: "parquet" },
+    { url: "az://lake/orders/", format: "parquet" },
+  ],
   "x-mqb-groups": {
     common: "url format compression partition_by partition_time",
     connection: "endpoint",

@@ -34,6 +34,7 @@ const embeddingsOptions = common.extend({
 });
 
 export const embeddingsSchema = embeddingsOptions.meta({
+  "x-mqb-examples": [{ model: "text-embedding-3-small", input: "${payload:text}", api_key: "${KEY}" }],
   "x-mqb-groups": {
     common: "model input api_key",
   },
@@ -55,6 +56,7 @@ const chatOptions = common.extend({
 });
 
 export const chatSchema = chatOptions.meta({
+  "x-mqb-examples": [{ model: "gpt-4o-mini", prompt: "Summarize: ${payload:text}", api_key: "${KEY}" }],
   "x-mqb-groups": {
     common: "model prompt system json api_key",
   },

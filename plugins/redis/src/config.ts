@@ -159,6 +159,7 @@ const options = z.strictObject({
 });
 
 export const schema = options.meta({
+  "x-mqb-examples": [{ url: "redis://localhost:6379", stream: "orders" }],
   "x-mqb-groups": {
     common: "url stream list channel keys key hash group start_from format maxlen",
     "source with a consumer group": "consumer_name redelivery_timeout_ms delete_acked peek",

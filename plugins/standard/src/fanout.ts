@@ -34,7 +34,10 @@ const fanoutSchema = z
     { error: "expected a list of endpoints" },
   )
   .min(1, { error: "expected at least one endpoint" })
-  .meta({ description: "The endpoints that receive every message; the first reply wins." });
+  .meta({
+    description: "The endpoints that receive every message; the first reply wins.",
+    "x-mqb-examples": [[{ file: { path: "orders.jsonl" } }, { file: { path: "audit.jsonl" } }]],
+  });
 
 export type FanoutConfig = readonly (EndpointConfig<"output"> | null)[];
 

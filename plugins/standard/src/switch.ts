@@ -95,7 +95,15 @@ export const switchSchema = z
       reportIssue(["cases"], "`metadata_key` needs at least one case, or `default`");
     else if (cases == null) reportIssue(["cases"], "`metadata_key` needs `cases`");
   })
-  .meta({ "x-mqb-splits": true });
+  .meta({
+    "x-mqb-examples": [
+      {
+        when: [{ if: "total > 1000", to: { file: { path: "large.jsonl" } } }],
+        default: { file: { path: "small.jsonl" } },
+      },
+    ],
+    "x-mqb-splits": true,
+  });
 
 /** Switch configuration: `metadata_key` with `cases`, or `when`. */
 export interface SwitchConfig {

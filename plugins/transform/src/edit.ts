@@ -155,6 +155,7 @@ const editSchema = z
     ),
   })
   .meta({
+    "x-mqb-examples": [{ rename: { price: "amount" }, set: { status: "new" } }],
     "x-mqb-order": NEEDS_JSON,
   });
 

@@ -116,6 +116,7 @@ const options = z.strictObject({
 });
 
 export const websocketSchema = options.meta({
+  "x-mqb-examples": [{ url: "ws://localhost:9000/orders" }],
   "x-mqb-groups": {
     common: "url connect first_message path",
   },

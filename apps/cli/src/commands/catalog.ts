@@ -1,14 +1,19 @@
 import { type Field, type OutputOf, operations } from "@mqb/host";
-import { Argument } from "commander";
+import { Argument, Option } from "commander";
 import { CONFIG_OPTIONS, defineCommand, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit.ts";
-import { columns, indent, terminalWidth, wrap } from "../format.ts";
+import { columns, indent, plural, terminalWidth, wrap } from "../format.ts";
 
 type Catalog = OutputOf<typeof operations.describe>;
-type Entry = Pick<Catalog["middlewares"][number], "examples" | "params">;
+type Entry = Pick<Catalog["middlewares"][number], "examples" | "params" | "yaml">;
+type Param = Entry["params"][number];
 type PluginInfo = OutputOf<typeof operations.pluginsInfo>[number];
 
 const OPTIONS = [...CONFIG_OPTIONS, JSON_OPTION];
+
+/** Without `--all`, a description fits on a screen of this size. */
+const SCREEN = { lines: 40, columns: 100 };
+const BRIEF_COMMANDS = 3;
 
 export const list = defineCommand({
   name: "list",
@@ -30,63 +35,120 @@ export const list = defineCommand({
           "middlewares",
           middlewares.map(({ name, summary }) => [name, summary]),
         ),
-        "Run `mqb describe NAME` for the parameters of an entry.",
+        "Run `mqb describe NAME` for the examples and options of an entry.",
       ];
     });
   },
 });
 
-export const describe = defineCommand({
+export const describe = defineCommand<{ readonly all?: true }>({
   name: "describe",
-  summary: "Show the examples, URI syntax and parameters of an endpoint or middleware",
+  summary: "Show examples and options of an endpoint or middleware",
   arguments: [new Argument("<name>", "a URI scheme, an alias, an endpoint type or a middleware; see `mqb list`")],
-  options: OPTIONS,
-  examples: ["mqb describe postgres", "mqb describe csv", "mqb describe retry --json"],
-  async run({ args: [name = ""], host, output, runtime }) {
+  options: [new Option("--all", "show every example and option, with types and defaults"), ...OPTIONS],
+  examples: ["mqb describe postgres", "mqb describe csv --all", "mqb describe retry --json"],
+  async run({ args: [name = ""], options, host, output, runtime }) {
     // In a pipe each option stays on one line, for grep.
     const width = terminalWidth(runtime.environment) ?? Infinity;
-    output.print(await host.execute(operations.describe, { name }), (catalog) => renderCatalog(catalog, width));
+    const render = options.all ? renderAll : renderBrief;
+    output.print(await host.execute(operations.describe, { name }), (catalog) =>
+      pagesOf(catalog)
+        .flatMap((page) => ["", ...render(page, width)])
+        .slice(1),
+    );
   },
 });
 
-function renderCatalog({ endpoints, middlewares }: Catalog, width: number): string[] {
+/** What `mqb describe` shows of one endpoint or middleware. */
+interface Page extends Entry {
+  readonly name: string;
+  readonly title: string;
+  readonly syntax: Readonly<Record<string, string>>;
+  /** Shown only with `--all`. */
+  readonly details?: Readonly<Record<string, string>>;
+}
+
+function pagesOf({ endpoints, middlewares }: Catalog): Page[] {
   return [
-    ...endpoints.flatMap((entry) => {
+    ...endpoints.map((entry) => {
       const { scheme, summary, category, endpoint, aliases, uri, example, unknown_params } = entry;
       const unknown = unknown_params === "rejected" ? "" : "passed to the driver or server, if it accepts them";
-      const attributes = {
-        uri,
+      const details = {
         example: entry.examples.length > 0 ? "" : example,
         endpoint,
         category,
         aliases: aliases.join(", "),
         "other parameters": unknown,
       };
-      return renderEntry(`${scheme}: ${summary}`, attributes, entry, width);
+      return { ...entry, name: scheme, title: `${scheme}: ${summary}`, syntax: { uri }, details };
     }),
-    ...middlewares.flatMap((entry) =>
-      renderEntry(`${entry.name} (middleware): ${entry.summary}`, { spec: entry.spec }, entry, width),
-    ),
-  ].slice(1);
+    ...middlewares.map((entry) => ({
+      ...entry,
+      title: `${entry.name} (middleware): ${entry.summary}`,
+      syntax: { "after a uri": entry.spec },
+    })),
+  ];
 }
 
-function renderEntry(
-  title: string,
-  attributes: Record<string, string>,
-  { examples, params }: Entry,
-  width: number,
-): string[] {
-  const details = Object.entries(attributes).flatMap(([key, value]) => (value ? [[`${key}:`, value]] : []));
+function renderAll(page: Page, width: number): string[] {
+  const groups = [...new Set(page.params.map(({ group }) => group))].flatMap((group) => {
+    const rows = page.params.filter((param) => param.group === group).map(paramRow);
+    return block(group, wrappedColumns(rows, width - 4));
+  });
+  return [...renderIntroduction(page, width), ...groups];
+}
+
+/** The first examples, and as many of the common options as fit on the screen. */
+function renderBrief(page: Page, width: number): string[] {
+  const topLevel = page.params.filter(({ name }) => !/[.[]/.test(name));
+  const common = page.params.filter(({ group }) => group === "common");
+  const useful = new Set([...topLevel.filter(({ required }) => required), ...(common.length > 0 ? common : topLevel)]);
+  const hasListedParent = ({ name }: Param): boolean => common.some((parent) => name.startsWith(`${parent.name}.`));
+  const rows = [...useful].filter((param) => !hasListedParent(param)).map(briefRow);
+
+  const brief = { ...page, examples: page.examples.slice(0, BRIEF_COMMANDS), details: {} };
+  const footer = `Run \`mqb describe ${page.name} --all\` for the full description (${plural(page.params.length, "option")}).`;
+  const render = (lineWidth: number): string[] => [
+    ...renderIntroduction(brief, lineWidth),
+    ...block("common options", wrappedColumns(rows, lineWidth - 4)),
+    ...(page.params.length > 0 ? ["", ...wrap(footer, lineWidth)] : []),
+  ];
+
+  // The real width does not decide this, so that every terminal shows the same options.
+  while (rows.length > 1 && screenLines(render(SCREEN.columns)) > SCREEN.lines) rows.pop();
+  return render(width);
+}
+
+/** Commands are left whole, so the terminal breaks a long one. */
+function screenLines(lines: readonly string[]): number {
+  return lines.reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / SCREEN.columns)), 0);
+}
+
+function renderIntroduction({ title, yaml, examples, syntax, details }: Page, width: number): string[] {
   const commands = examples.flatMap(({ description, command }) => [
     ...wrap(description, width - 6, 0).map((line) => `# ${line}`),
     command,
   ]);
-  const groups = [...new Set(params.map(({ group }) => group))].flatMap((group) => {
-    const rows = params.filter((param) => param.group === group).map(paramRow);
-    return ["", `${group}:`, ...indent(wrappedColumns(rows, width - 4))];
-  });
-  const first = commands.length > 0 ? ["", "examples:", ...indent(commands), ""] : [];
-  return ["", ...wrap(title, width), ...indent([...first, ...wrappedColumns(details, width - 2), ...groups])];
+  const attributes = Object.entries({ ...syntax, ...details }).flatMap(([key, value]) =>
+    value ? [[`${key}:`, value]] : [],
+  );
+  return [
+    ...wrap(title, width),
+    ...block("in mqb.yaml", yaml.trimEnd().split("\n")),
+    ...block("examples", commands),
+    ...(attributes.length > 0 ? ["", ...indent(wrappedColumns(attributes, width - 2))] : []),
+  ];
+}
+
+function block(title: string, lines: readonly string[]): string[] {
+  return lines.length > 0 ? indent(["", `${title}:`, ...indent(lines)]) : [];
+}
+
+/** It omits the default, which is that of the long form and may differ in a short route. */
+function briefRow({ name, description, values, side }: Param): string[] {
+  const [sentence = ""] = description.replace(/\s+/g, " ").split(/(?<=\.) (?=[A-Z`])/);
+  const notes = [values?.join(", "), side && (side === "input" ? "source only" : "target only")].filter(Boolean);
+  return [name, notes.length > 0 ? `${sentence} (${notes.join("; ")})`.trim() : sentence];
 }
 
 /** Aligns names and their descriptions, and wraps each description within its column. */
@@ -98,7 +160,7 @@ function wrappedColumns(rows: readonly string[][], width: number): string[] {
   return columns(lines);
 }
 
-function paramRow({ name, type, required, default: fallback, description, group, side }: Entry["params"][number]) {
+function paramRow({ name, type, required, default: fallback, description, group, side }: Param) {
   const role = side && (side === "input" ? "source" : "target");
   const notes = [
     type,

@@ -14,7 +14,7 @@ export const configShow = defineCommand<{ readonly origin?: true }>({
   description:
     "Merges files, options, variables and defaults as `mqb run` does. Secrets are shown as `***`. If the configuration is invalid, the values are still shown and the exit code is 1.",
   options: [...CONFIG_OPTIONS, new Option("--origin", "show where each value comes from"), JSON_OPTION],
-  examples: ["mqb config show -c mqb.yaml --origin"],
+  examples: ["mqb config show mqb.yaml --origin"],
   async run({ options, host, output }) {
     const { values, errors } = await host.execute(operations.configShow, {});
     output.print(values, () => {
@@ -57,7 +57,7 @@ export const toCli = defineCommand({
   summary: "Print a command line that is equivalent to a configuration",
   description: "Secrets are replaced by environment variables, whose names are printed to standard error.",
   options: [...CONFIG_OPTIONS, JSON_OPTION],
-  examples: ["mqb to-cli -c mqb.yaml"],
+  examples: ["mqb to-cli mqb.yaml"],
   async run({ options, host, output }) {
     const result = await host.execute(operations.toCli, {});
     output.print(result, ({ command }) => [command]);

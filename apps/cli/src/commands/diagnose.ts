@@ -14,7 +14,7 @@ export const check = defineCommand<{ readonly strict?: true }>({
   summary: "Validate a configuration without connecting",
   description: "Checks every enabled route against the installed plugins, and lists all problems with their location.",
   options: [...CONFIG_OPTIONS, new Option("--strict", "also fail on warnings"), JSON_OPTION],
-  examples: ["mqb check -c mqb.yaml", "mqb check -c mqb.yaml --strict --json"],
+  examples: ["mqb check mqb.yaml", "mqb check mqb.yaml --strict --json"],
   async run({ options, host, output }) {
     const result = await host.execute(operations.check, {});
     const { source, problems, routes, errors, warnings, notes } = result;
@@ -44,7 +44,7 @@ export const doctor = defineCommand<{ readonly timeout?: number }>({
     integerOption("--timeout <secs>", "how long to wait for each probe (default: 5)", 1, 3600),
     JSON_OPTION,
   ],
-  examples: ["mqb doctor -c mqb.yaml", "mqb doctor -c mqb.yaml orders --timeout 20 --json"],
+  examples: ["mqb doctor mqb.yaml", "mqb doctor mqb.yaml orders --timeout 20 --json"],
   async run({ args, options, host, output, runtime }) {
     const input = { routes: [...args], timeout: options.timeout };
     const result = await host.execute(operations.doctor, input, { signal: runtime.stop });
@@ -86,7 +86,7 @@ export const explain = defineCommand<{ readonly expand?: true }>({
     "Lists the steps in execution order, what can be duplicated or lost, and the behavior on drain, stop and reconnect. Nothing is opened.",
   arguments: [ROUTES],
   options: [...CONFIG_OPTIONS, new Option("--expand", "print the routes in the long form, as YAML"), JSON_OPTION],
-  examples: ["mqb explain -c mqb.yaml orders", "mqb explain -c mqb.yaml --expand"],
+  examples: ["mqb explain mqb.yaml orders", "mqb explain mqb.yaml --expand"],
   async run({ args, options, host, output }) {
     const result = await host.execute(operations.explain, { routes: [...args], expand: options.expand });
     const problems = result.routes.flatMap((route) => route.problems);

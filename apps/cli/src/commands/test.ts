@@ -15,6 +15,7 @@ export const test = defineCommand({
   description:
     "Each test lists the input messages and the expected output and dead letters. The middlewares run as configured, while sources, sinks and state stores are replaced. The exit code is 1 if a test fails.",
   arguments: [new Argument("[file...]", `files with tests (default: ${DEFAULT_FILE})`)],
+  takesYamlFiles: true,
   options: [...CONFIG_OPTIONS, JSON_OPTION],
   examples: ["mqb test", "mqb test -c mqb.yaml tests/*.yaml"],
   async run({ args, host, output, runtime }) {

@@ -122,7 +122,7 @@ export function noPosition({ name, plan, endpoints: [input] }: LintContext): Pro
 /** Names the options that the source would get in the short form. */
 function positionHint({ endpoint, written, name }: EndpointComponent, route: string): string {
   const options = isMap(written) ? written : {};
-  const fallback = `see \`mqb describe ${name}\` for the options that store one`;
+  const fallback = `see \`mqb describe ${name} --all\` for the options that store one`;
 
   try {
     const resumed = endpoint.definition.commands?.resume?.(options, route, "file:positions.json") ?? options;

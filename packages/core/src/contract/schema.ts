@@ -53,6 +53,8 @@ export interface SchemaIssue {
  * - `x-mqb-send-delay`, `x-mqb-send-timeout`: a send delay or send timeout in milliseconds.
  *
  * On a configuration:
+ * - `x-mqb-examples: [options]`: for the route that `mqb describe` shows, which takes the first or the one whose `url` has the
+ *   requested scheme. Default: the required fields, with their own `examples`.
  * - `x-mqb-groups: { title: "field field …" }`: the sections of `mqb describe`. `common` comes first, and the other titles name
  *   modes. Fields that are not listed are grouped as connection, source or target.
  * - `x-mqb-option-hints: { "name name …": hint }`: hints for options that users expect and that do not exist, or not on this side.

@@ -6,6 +6,7 @@ import { availablePlugins } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
 import { defineOperation, verbatim } from "../operation.ts";
 import type { FoundPlugin } from "../plugins/discover.ts";
+import { endpointExample, middlewareExample } from "../plugins/example-route.ts";
 import { fieldSchema } from "../plugins/fields.ts";
 import { importPlugin } from "../plugins/load.ts";
 import { type GeneralGroup, groupedFields } from "../plugins/option-groups.ts";
@@ -40,6 +41,7 @@ const paramsSchema = z.array(
     .extend({ name: z.string(), group: z.string().describe("`common`, a role such as `connection`, or a mode") }),
 );
 const examplesSchema = z.array(z.object({ description: z.string(), command: z.string() }));
+const yamlSchema = z.string().describe("A configuration with one route that uses it");
 type Params = z.input<typeof paramsSchema>;
 
 const endpointSchema = z.object({
@@ -48,6 +50,7 @@ const endpointSchema = z.object({
   category: z.enum(CATEGORIES),
   summary: z.string(),
   examples: examplesSchema,
+  yaml: yamlSchema,
   aliases: z.array(z.string()),
   uri: z.string().describe("The URI syntax; empty if there is no URI form"),
   example: z.string(),
@@ -60,6 +63,7 @@ const middlewareSchema = z.object({
   name: z.string(),
   summary: z.string(),
   examples: examplesSchema,
+  yaml: yamlSchema,
   spec: z.string(),
   params: paramsSchema,
 });
@@ -107,12 +111,14 @@ async function entriesFor(written: string | undefined, context: HostContext): Pr
   const middlewares = plugins
     .flatMap((plugin) => Object.entries(plugin.middlewares ?? {}))
     .filter(([key, { aliases = [] }]) => matches(key, ...aliases))
-    .map(([key, { description, schema, commands }]) => {
+    .map(([key, definition]) => {
+      const { description, schema, commands } = definition;
       const params = paramsOf(schema, "options");
       return {
         name: key,
         summary: description,
         examples: [...(commands?.examples ?? [])],
+        yaml: middlewareExample(key, definition),
         spec: `|${key}${requiredQuery(params)}`,
         params,
       };
@@ -139,9 +145,10 @@ function bestOf(entries: readonly EndpointEntry[], endpoint: string, name: strin
 /** One entry per endpoint. The scheme `name`, or else its first one, names the entry, and the others are aliases. */
 function endpointEntries({ endpoints = {}, schemes = {} }: Plugin, name: string | undefined): EndpointEntry[] {
   return Object.entries(endpoints).map(([endpoint, definition]) => {
-    const [first, ...others] = Object.entries(schemes)
+    const ownSchemes = Object.entries(schemes)
       .filter(([, scheme]) => scheme.endpoint === endpoint)
       .sort(([a], [b]) => Number(b === name) - Number(a === name));
+    const [first, ...others] = ownSchemes;
     const scheme = first?.[0] ?? endpoint;
     const params = paramsOf(definition.schema, sidesOf(definition));
     const aliases = new Set([...others.map(([alias]) => alias), ...(definition.aliases ?? [])]);
@@ -151,6 +158,11 @@ function endpointEntries({ endpoints = {}, schemes = {} }: Plugin, name: string 
       category: categoryOf(endpoint, definition),
       summary: definition.description,
       examples: [...(definition.commands?.examples ?? [])],
+      yaml: endpointExample(
+        endpoint,
+        definition,
+        ownSchemes.map(([key]) => key),
+      ),
       aliases: [...aliases].filter((alias) => alias !== scheme),
       ...(first ? uriSyntax(scheme, first[1], params) : { uri: "", example: "" }),
       unknown_params: first?.[1].driverParams === undefined ? "rejected" : "driver_option",

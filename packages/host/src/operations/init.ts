@@ -139,7 +139,7 @@ function render({ name, file, from, to, plan }: RouteTemplate): string {
 #   mqb check -c ${path}      validates it
 #   mqb explain -c ${path}    describes its routes and their delivery guarantees
 #   mqb run -c ${path}        runs it
-#   ${types.map((type) => `mqb describe ${type}`).join(", ")}: all options
+#   ${types.map((type) => `mqb describe ${type}`).join(", ")}: examples and options
 # \${NAME} expands to an environment variable. Use variables for passwords.
 
 # log_level: info               # debug, info, warn, error or off; per module: info,kafka=debug

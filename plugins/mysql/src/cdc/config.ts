@@ -61,6 +61,7 @@ export const cdcSchema = z
     }),
   })
   .meta({
+    "x-mqb-examples": [{ url: "mysql://app@localhost/shop", tables: ["orders"] }],
     "x-mqb-groups": {
       common: "url tables consume cursor_id checkpoint_store",
       connection: "server_id heartbeat_ms response_timeout_ms",

@@ -98,6 +98,7 @@ export const cdcSchema = z
     }),
   })
   .meta({
+    "x-mqb-examples": [{ url: "postgres://app@localhost/shop", tables: ["orders"] }],
     "x-mqb-groups": {
       common: "url tables consume cursor_id checkpoint_store",
       connection: "response_timeout_ms",

@@ -48,7 +48,10 @@ const sequenceSchema = z
         "x-mqb-store": true,
       }),
   })
-  .meta({ description: "several inputs, one after another" });
+  .meta({
+    description: "several inputs, one after another",
+    "x-mqb-examples": [{ endpoints: [{ file: { path: "history.jsonl" } }, { file: { path: "live.jsonl" } }] }],
+  });
 
 type SequenceSettings = z.output<typeof sequenceSchema>;
 
