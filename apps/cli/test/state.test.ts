@@ -96,6 +96,8 @@ describe("mqb state", () => {
     expect((await folder.mqb(["state", "check", "positions.json"])).stdout).toContain("intact");
     folder.write("positions.json", "");
     expect(await folder.mqb(["state", "check", "positions.json"])).toMatchObject({ code: 1 });
+    expect((await folder.mqb(["state", "repair", "positions.json"])).stderr).toContain("MQB_STORE_HEADER_LOST");
+    folder.write("positions.json", "{");
     expect((await folder.mqb(["state", "repair", "positions.json"])).stdout).toContain("repaired");
     expect([existsSync(at("positions.json")), existsSync(at("positions.json.damaged"))]).toEqual([false, true]);
   });

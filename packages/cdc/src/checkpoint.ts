@@ -9,13 +9,13 @@ import {
   type Logger,
   type OpenContext,
   orAborted,
+  type StateStore,
   sessionKey,
   stateStorage,
-  type StateStore,
   storedCheckpoint,
   storeScheme,
 } from "@mqb/sdk";
-import { checkpointErrors, logStart, type StoredCheckpoint } from "@mqb/sdk/unstable";
+import { checkCheckpointFormat, checkpointErrors, logStart, type StoredCheckpoint } from "@mqb/sdk/unstable";
 
 /** The position that this route last read or wrote. */
 const KNOWN_POSITION = sessionKey<string | undefined>("stored position");
@@ -104,6 +104,7 @@ export class ChangeCheckpoint {
       context.ownership?.lose();
     };
 
+    await this.checkFormats();
     // Reports an invalid record with the connector's error.
     await this.read("");
     await this.position.acquire!({
@@ -134,6 +135,7 @@ export class ChangeCheckpoint {
 
   /** Takes the lease from any holder, until `close`. */
   async takeOver(context: Pick<OpenContext, "route" | "clock" | "signal">): Promise<void> {
+    await this.checkFormats();
     await this.position.acquire!({ ...context, preempts: true, draining: true, standby: () => () => {}, onLost() {} });
   }
 
@@ -211,6 +213,7 @@ export class ChangeCheckpoint {
 
   /** A mirror keeps the names of its tables, so that the next copy replaces their rows. */
   async clear(): Promise<void> {
+    await this.checkFormats();
     const mirrored = await this.readDocument<object>("tables").catch(() => undefined);
     if (mirrored) await this.writeDocument("tables", { ...mirrored, server: "" });
     await this.position.clear();
@@ -234,10 +237,20 @@ export class ChangeCheckpoint {
     await this.store.close();
   }
 
+  /** The documents are otherwise read only after the lease has been written. */
+  private async checkFormats(): Promise<void> {
+    const { key } = this.setup;
+    const keys = [key, ...["server", ...DOCUMENTS].map((name) => `${key}:${name}`)];
+    for (const entry of await this.store.getMany(keys)) {
+      if (entry) checkCheckpointFormat(Buffer.from(entry.value).toString("utf8"), entry.key);
+    }
+  }
+
   private async read(suffix: string): Promise<Pick<Envelope, "value" | "updated_at_ms"> | undefined> {
     const [entry] = await this.store.getMany([this.setup.key + suffix]);
     if (!entry) return undefined;
     const text = Buffer.from(entry.value).toString("utf8");
+    checkCheckpointFormat(text, entry.key);
     // Older versions of mq-bridge store the bare position.
     if (!text.startsWith("{")) return { value: text, updated_at_ms: 0 };
     const { mqb_checkpoint: version, source, value, updated_at_ms: at, lease } = this.parse<Partial<Envelope>>(text);

@@ -1,8 +1,12 @@
-import type { StateStore } from "@mqb/core/plugin";
+import { isMap, type StateStore, tryParseJson } from "@mqb/core/plugin";
 import type { Checkpoint } from "./commands/checkpoint.ts";
 import { checkpointErrors } from "./errors.ts";
 import { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
-import { isRouteKey, isRoutePosition, parseCopyKey } from "./position/names.ts";
+import { isCopyPosition, isRouteKey, isRoutePosition, parseCopyKey } from "./position/names.ts";
+import { StoredFormat, storeErrors } from "./stored-format.ts";
+
+/** Covers the position, its detail and its lease. */
+const FORMAT = new StoredFormat(1);
 
 /** String values by key: a state store, or a table in the source's own database. */
 export interface CheckpointStorage {
@@ -100,6 +104,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
   const storage = (): Promise<CheckpointStorage> => (opening ??= options.open());
   const decode = (text: string | undefined): Partial<Envelope> => {
     if (text === undefined) return {};
+    checkCheckpointFormat(text, key);
     const envelope = parseEnvelope(text, key) ?? { source, value: text };
     // A route checks in `acquire`, so that its position can still be shown and confirmed.
     if (envelope.source !== source && !isOfRoute)
@@ -115,7 +120,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
       const { value, detail, updated_at_ms } = decode(text);
       if (value === undefined && holder === undefined) return undefined;
       return JSON.stringify({
-        mqb_checkpoint: 1,
+        mqb_checkpoint: FORMAT.version,
         source,
         location,
         value,
@@ -139,7 +144,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
     async write(value, detail) {
       if (isDryRun) return;
       const text = JSON.stringify({
-        mqb_checkpoint: 1,
+        mqb_checkpoint: FORMAT.version,
         source,
         location,
         value: parse(value),
@@ -147,7 +152,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
         updated_at_ms: now(),
       });
       if (copy && !isCopyRecorded) {
-        const pointer = { mqb_checkpoint: 1, source, value: key, updated_at_ms: now() };
+        const pointer = { mqb_checkpoint: FORMAT.version, source, value: key, updated_at_ms: now() };
         await (await storage()).write(jobKey(copy.job), JSON.stringify(pointer));
         isCopyRecorded = true;
       }
@@ -193,7 +198,12 @@ function jobKey(job: string): string {
 
 /** Only the user knows whether two host names are one server, and either guess would repeat or skip messages. */
 async function rejectOtherHost(storage: CheckpointStorage, job: string): Promise<void> {
-  const valueAt = async (key: string) => parseEnvelope((await storage.read(key)) ?? "", key)?.value;
+  const valueAt = async (key: string) => {
+    const text = await storage.read(key);
+    if (text === undefined) return undefined;
+    checkCheckpointFormat(text, key);
+    return parseEnvelope(text, key)?.value;
+  };
 
   const otherKey = await valueAt(jobKey(job));
   if (otherKey === undefined || (await valueAt(otherKey)) === undefined) return;
@@ -212,6 +222,17 @@ interface Envelope {
   readonly lease?: LeaseHolder;
 }
 
+/** @throws One of `storeErrors` if the record of a checkpoint has lost its header, or was written by a newer release. */
+export function checkCheckpointFormat(text: string, key: string): void {
+  const store = `the checkpoint "${key}"`;
+  // Only mq-bridge has stored bare values, and never under a name that mqb derives.
+  const needsEnvelope = isRouteKey(key) || isCopyPosition(key);
+  if (text === "" || (needsEnvelope && !text.startsWith("{"))) throw storeErrors.HEADER_LOST({ store });
+
+  const record = tryParseJson(text);
+  if (isMap(record)) FORMAT.check(store, record["mqb_checkpoint"]);
+}
+
 /** Returns `undefined` for a bare value, which may itself be JSON, as a MongoDB resume token is. */
 function parseEnvelope(text: string, id: string): Envelope | undefined {
   if (!text.startsWith("{")) return undefined;
@@ -223,8 +244,7 @@ function parseEnvelope(text: string, id: string): Envelope | undefined {
   }
   const { mqb_checkpoint: version, source, value } = parsed;
   if (version === undefined) return undefined;
-  if (version === 1 && typeof source === "string" && (typeof value === "string" || parsed.lease))
-    return { ...parsed, source };
+  if (typeof source === "string" && (typeof value === "string" || parsed.lease)) return { ...parsed, source };
   throw checkpointErrors.INVALID({ id, reason: "its format is not supported" });
 }
 

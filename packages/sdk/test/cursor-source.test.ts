@@ -3,8 +3,8 @@ import { describe, expect, it, vi } from "vitest";
 import {
   ACK,
   batchOf,
-  checkpointKey,
   type CursorReader,
+  checkpointKey,
   cursorSource,
   errors,
   isEndOfInput,
@@ -219,7 +219,8 @@ describe("cursorSource", () => {
 
   it.each([
     ["{", "MQB_CHECKPOINT_INVALID"],
-    ['{"mqb_checkpoint":2}', "MQB_CHECKPOINT_INVALID"],
+    ['{"mqb_checkpoint":1}', "MQB_CHECKPOINT_INVALID"],
+    ['{"mqb_checkpoint":2}', "MQB_STORE_NEWER"],
     ['{"mqb_checkpoint":1,"source":"other","value":"1"}', "MQB_CHECKPOINT_WRONG_SOURCE"],
   ])("rejects the checkpoint %s and releases the client", async (value, code) => {
     const { openSource, storage, clients } = setup();

@@ -1,4 +1,5 @@
 export { stateErrors } from "./errors.ts";
+export { checkStateFileFormat } from "./file/document.ts";
 export { locateStateFile } from "./file/location.ts";
 export { nearestDirectory } from "./file/probe.ts";
 export { syncDirectory } from "./file/replace.ts";

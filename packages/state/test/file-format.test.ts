@@ -62,11 +62,7 @@ it("accepts keys that resemble its reserved key", async () => {
 });
 
 it.each([
-  ["", /empty/],
-  ["  \n", /empty/],
   ['{"a": "1"', /not valid JSON/],
-  ['["a"]', /not a JSON object/],
-  ["null", /not a JSON object/],
   ['{"a": 1}', /"a" is neither a string nor/],
   ['{"a": {"value": "1"}}', /"a" is neither/],
   ['{"a": "1", "mqb:revisions": "what?"}', /mqb:revisions/],
@@ -77,6 +73,28 @@ it.each([
   await expect(open(path)).rejects.toThrow(reason);
   await expect(open(path)).rejects.toThrow(path);
   expect(await dir.read("cp.json")).toBe(content);
+});
+
+it.each([
+  ["", "MQB_STORE_HEADER_LOST"],
+  ["  \n", "MQB_STORE_HEADER_LOST"],
+  ['["a"]', "MQB_STORE_HEADER_LOST"],
+  ["null", "MQB_STORE_HEADER_LOST"],
+  ['{"a": "1", "mqb_format_2": ""}', "MQB_STORE_NEWER"],
+  ['{"mqb_format_2": "", "trunca', "MQB_STORE_NEWER"],
+  ['{"a": {"mqb_entry": 2}}', "MQB_STORE_NEWER"],
+])("rejects the format of the file %j", async (content, code) => {
+  await using dir = await TempDir.create();
+  const path = await dir.write("cp.json", content);
+  await expect(open(path)).rejects.toMatchObject({ code, kind: "config", message: expect.stringContaining(path) });
+  expect(await dir.read("cp.json")).toBe(content);
+});
+
+it("does not take the keys or values of messages for a version", async () => {
+  await using dir = await TempDir.create();
+  const hostile = ['{"mqb_entry": 2, "mqb_format_2": ""}', ',"mqb_format_2', "sums:mqb_format_2"];
+  await (await open(dir.file("cp.json"))).putMany(hostile.map((key) => text(key, key)));
+  expect(await (await open(dir.file("cp.json"))).getMany(hostile)).not.toContain(undefined);
 });
 
 it("never overwrites a file that has become corrupt while it was open", async () => {

@@ -1,8 +1,8 @@
 import { parsePath } from "@mqb/json";
 import {
   type CheckContext,
-  defineMiddleware,
   type Diagnostic,
+  defineMiddleware,
   diagnosticOf,
   inputStage,
   type MqbError,
@@ -12,6 +12,7 @@ import {
 } from "@mqb/sdk";
 import type { StepRequest } from "@mqb/sdk/commands";
 import { withComputedFields } from "@mqb/sdk/tables";
+import { StoredFormat } from "@mqb/sdk/unstable";
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";
@@ -27,6 +28,9 @@ import { WriteBehindMode } from "./modes/write-behind.ts";
 import { ResultWriter } from "./result.ts";
 import { AggregateInput, aggregateOutput, requeuesInvalid } from "./stages.ts";
 import { StateCache } from "./states.ts";
+
+/** Covers the states and the writer's lease. */
+const FORMAT = new StoredFormat(1);
 
 const MAX_KEYS = 1_000_000;
 const CACHES = sessionKey<readonly StateCache[]>("states");
@@ -99,15 +103,18 @@ async function open(settings: AggregateSettings, context: OpenContext, stopsAtIn
   const table = settings.table ?? `mqb_aggregate_${context.route.replace(/[^A-Za-z0-9_]/g, "_")}`;
   const prefix = isLocalStore(store) ? `${table}/` : "";
   const opened = await context.openStore(store, { purpose: "aggregate", namespace: context.route });
-  if (consistency === "single_writer" && !readOnly && !context.readOnly) {
+  try {
+    await FORMAT.checkEntries(`the aggregate store of route ${context.route}`, opened, prefix);
+    if (consistency !== "single_writer" || readOnly || context.readOnly)
+      return new SharedMode(aggregator, writer, opened, prefix, readOnly);
+
     const keys = entries.map(({ into }) => leaseKey(prefix, into));
-    const lease = await acquireWriterLease(opened, keys, context).catch(async (error: unknown) => {
-      await opened.close();
-      throw error;
-    });
+    const lease = await acquireWriterLease(opened, keys, context);
     return new WriteBehindMode(aggregator, writer, opened, lease, prefix, max);
+  } catch (error) {
+    await opened.close();
+    throw error;
   }
-  return new SharedMode(aggregator, writer, opened, prefix, readOnly);
 }
 
 /** The in-memory states, which survive reconnects. */

@@ -1,4 +1,5 @@
 import type { StateStore, WriteResult } from "@mqb/sdk";
+import { rethrowFormatError } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import { toStoreKey } from "./key.ts";
 import type { Reducer } from "./reducers/reducer.ts";
@@ -52,6 +53,7 @@ export async function loadStates(
   const targets = loaded.flatMap((states, entry) => Array.from(states.values(), (cached) => ({ entry, cached })));
   if (targets.length === 0) return loaded;
   const values = await store.getMany(targets.map(({ cached }) => cached.storeKey)).catch((cause: unknown) => {
+    rethrowFormatError(cause);
     throw errors.STORE({ action: "read from" }, { cause });
   });
   for (const [i, { entry, cached }] of targets.entries()) {
@@ -75,6 +77,7 @@ export function saveStates(
     expectedVersion: cached.version,
   }));
   return store.putMany(writes).catch((cause: unknown) => {
+    rethrowFormatError(cause);
     throw errors.STORE({ action: "written to" }, { cause });
   });
 }

@@ -20,7 +20,7 @@ class ManualStore implements StateStore {
   }
 
   getMany(keys: readonly string[]) {
-    this.reads += keys.filter((key) => !isLease(key)).length;
+    this.reads += keys.filter((key) => !isLease(key) && !key.includes("mqb_format")).length;
     return this.inner.getMany(keys);
   }
 

@@ -2,21 +2,21 @@ import { randomBytes } from "node:crypto";
 import { realpath } from "node:fs/promises";
 import {
   type CheckContext,
-  defineMiddleware,
   type Diagnostic,
-  diagnosticOf,
   Diagnostics,
+  defineMiddleware,
+  diagnosticOf,
   type InputCapabilities,
   inputStage,
-  type MessageEffects,
-  templateParts,
   type Message,
+  type MessageEffects,
   type MiddlewareContext,
-  sessionKey,
   type Stage,
+  sessionKey,
+  templateParts,
 } from "@mqb/sdk";
 import type { StepRequest } from "@mqb/sdk/commands";
-import { FieldWatch, templateReferences } from "@mqb/sdk/unstable";
+import { FieldWatch, StoredFormat, templateReferences } from "@mqb/sdk/unstable";
 import { type DeduplicationSettings, deduplicationSchema } from "./config.ts";
 import { errors, invalidConfig } from "./errors.ts";
 import { KeyHash } from "./key/hash.ts";
@@ -30,6 +30,9 @@ import { Claims, KeyEncoder } from "./shared/claims.ts";
 import { SharedDeduplicator } from "./shared/stage.ts";
 import { Deduplicator } from "./stage.ts";
 import { Table } from "./table/table.ts";
+
+/** The keys in a store that processes share. */
+const SHARED_FORMAT = new StoredFormat(1);
 
 /** The default `max_keys` of a memory store. */
 const MAX_KEYS = 1_000_000;
@@ -100,10 +103,14 @@ async function open(settings: DeduplicationSettings, context: MiddlewareContext<
   const location = parseLocation(settings, context.route, context.baseDir);
   const ttlMs = Math.min(ttl_seconds * 1000, MAX_TTL_MS);
   if (location.kind === "shared") {
-    const claims = new Claims(
-      await context.openStore(location.url, { purpose: "dedup", namespace: context.route }),
-      context.clock,
-    );
+    const store = await context.openStore(location.url, { purpose: "dedup", namespace: context.route });
+    try {
+      await SHARED_FORMAT.checkEntries(`the deduplication store of route ${context.route}`, store);
+    } catch (error) {
+      await store.close();
+      throw error;
+    }
+    const claims = new Claims(store, context.clock);
     const keys = new KeyEncoder(key ?? undefined, process.env);
     return new SharedDeduplicator({ claims, keys, ttlMs }, context);
   }

@@ -187,8 +187,8 @@ describe("an unusable directory", () => {
     bytes.writeUInt32LE(crc32(bytes.subarray(0, 60)), 60);
     writeFileSync(first(), bytes);
     await expect(onDisk()).rejects.toMatchObject({
-      code: "MQB_INVALID_CONFIG",
-      message: expect.stringContaining("of the format"),
+      code: "MQB_STORE_NEWER",
+      message: expect.stringContaining(first()),
     });
   });
 });
@@ -216,7 +216,7 @@ describe("an incomplete write", () => {
   it("of a new file's header is skipped", async () => {
     await deliver(["a"]);
     for (const size of [0, 8, 63]) {
-      writeFileSync(`${folder()}/keys-0000000002.log`, Buffer.alloc(size));
+      writeFileSync(`${folder()}/keys-0000000002.log.tmp`, Buffer.alloc(size));
       expect((await inspectFolder(folder(), 0))!.some(isDamaged)).toBe(false);
       expect(await deliver(["a"])).toEqual([]);
       expect(files()).toEqual(["keys-0000000001.log"]);
@@ -256,7 +256,7 @@ describe("corruption", () => {
     expect(await deliver(["a", "b", "c"])).toEqual(["b"]);
   });
 
-  it("of a file header is repaired from the other files", async () => {
+  it("of a file header is an error, and no file is repaired", async () => {
     await deliver(["a"]);
     await deliver(["b"]);
     truncateSync(first(), statSync(first()).size - 1);
@@ -266,18 +266,19 @@ describe("corruption", () => {
     bytes.fill(0, 0, 64);
     writeFileSync(second, bytes);
     expect((await inspectFolder(folder(), 0))!.map((one) => one.headless)).toEqual([false, true]);
-    expect(await deliver(["a"]), "it starts").toEqual([]);
-    const repaired = await repairFolder(folder());
-    expect(repaired.map(({ lost }) => lost)).toEqual([39, 0]);
-    expect(await deliver(["a", "b", "c"])).toEqual(["b"]);
+    const before = readFileSync(first());
+    await expect(onDisk()).rejects.toMatchObject({ code: "MQB_STORE_HEADER_LOST" });
+    await expect(repairFolder(folder())).rejects.toMatchObject({ code: "MQB_STORE_HEADER_LOST" });
+    expect([readFileSync(first()), readFileSync(second)]).toEqual([before, bytes]);
   });
 
-  it("of a whole file removes the file and keeps a backup", async () => {
+  it.each([0, 8, 63])("that leaves %i bytes of a file is an error until the file is moved away", async (size) => {
     await deliver(["a"]);
-    writeFileSync(first(), Buffer.alloc(500, "x"));
-    const [repaired] = await repairFolder(folder());
-    expect([repaired!.lost, repaired!.bytes]).toEqual([500, 0]);
-    expect(readdirSync(folder())).toEqual(["keys-0000000001.log.damaged"]);
+    truncateSync(first(), size);
+    expect((await inspectFolder(folder(), 0))!.some(isDamaged)).toBe(true);
+    await expect(onDisk()).rejects.toMatchObject({ code: "MQB_STORE_HEADER_LOST" });
+
+    await rename(first(), dir.file("moved"));
     expect(await deliver(["a"])).toEqual(["a"]);
   });
 

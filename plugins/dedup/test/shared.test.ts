@@ -69,7 +69,8 @@ describe("keys in a shared store", () => {
     const delivery = await first.consumer.receive(10, NEVER);
     expect(texts(delivery.batch)).toEqual(["a", "b"]);
     await delivery.commit();
-    expect(store.calls).toMatchObject({ getMany: 0, putMany: 2 });
+    // Each process reads once, to check the format of the store.
+    expect(store.calls).toMatchObject({ getMany: 2, putMany: 2 });
     const other = await second.consumer.receive(10, NEVER);
     expect(texts(other.batch)).toEqual(["c"]);
     await other.commit();

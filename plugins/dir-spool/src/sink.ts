@@ -40,6 +40,7 @@ export const sink = batchSink<Config, Spool, Message>({
   }),
   async open(context) {
     const { client: spool, config } = context;
+    spool.checkFormat();
     await spool.provision(context);
     const lock = await claimRole(context, config.producer_file);
     try {

@@ -7,8 +7,8 @@ import {
   Message,
   type Poller,
   pollSource,
-  sessionKey,
   type SourceBacklog,
+  sessionKey,
 } from "@mqb/sdk";
 import type { CopyDefinition } from "@mqb/sdk/commands";
 import type { Config } from "./config.ts";
@@ -65,6 +65,7 @@ export const source = pollSource<Config, Spool, Chunk>({
   toMessage: ({ message }) => message,
   async open(context) {
     const { client: spool, config, log, target } = context;
+    spool.checkFormat();
     if (context.readOnly) return new SpoolReader(context, undefined);
     await spool.provision(context);
     // `stop_on_done` asks to wait for the producer.

@@ -1,11 +1,14 @@
+import { existsSync } from "node:fs";
 import { lstat, mkdir, opendir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type OpenContext, provision } from "@mqb/sdk";
-import { DEFAULT_MODES, PRIVATE_MODES, type ProvisionContext } from "@mqb/sdk/unstable";
+import { DEFAULT_MODES, PRIVATE_MODES, type ProvisionContext, StoredFormat } from "@mqb/sdk/unstable";
 import { syncDirectory as sync } from "@mqb/state";
 import { type Config, suffixOf } from "./config.ts";
 import { codeOf, ignoreMissing } from "./errors.ts";
 import { GUARD_SUFFIX, isShardName } from "./names.ts";
+
+const FORMAT = new StoredFormat(1);
 
 /** The number of files that are read, written or deleted at the same time. */
 const FILES_IN_FLIGHT = 32;
@@ -39,6 +42,11 @@ export class Spool {
 
   path(relative: string): string {
     return join(this.root, relative);
+  }
+
+  /** Throws if a newer release has changed the layout. */
+  checkFormat(): void {
+    FORMAT.checkMarker(`the spool ${this.root}`, existsSync(this.path(FORMAT.nextMarker)));
   }
 
   /** Creates the directory when the route starts. Later it may be missing because its volume is not mounted. */

@@ -104,13 +104,14 @@ describe("a group", () => {
     expect(await run(workspace, { ...group, read_from_tail: true })).toEqual(["new"]);
   });
 
-  it("restarts with a warning if the stored position is invalid", async () => {
+  it("rejects an invalid position, but not the empty file that mq-bridge creates", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\n");
     await workspace.dir.write("a.log.g.offset", "not a number");
-    const context = workspace.context({ draining: true });
-    expect(await run(workspace, group, context)).toEqual(["a"]);
-    expect(context.log.entries.some(({ message }) => message.includes("a.log.g.offset"))).toBe(true);
+    await expect(run(workspace, group)).rejects.toMatchObject({ code: "MQB_STORE_HEADER_LOST" });
+
+    await workspace.dir.write("a.log.g.offset", "");
+    expect(await run(workspace, group)).toEqual(["a"]);
   });
 
   it("resumes a CSV file with its header", async () => {

@@ -3,9 +3,12 @@ import { type JsonObject, writeJson } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
 import { type ConnectorContext, describeError, errors, kindOf } from "@mqb/sdk";
 import { parseRowObject } from "@mqb/sdk/tables";
+import { StoredFormat } from "@mqb/sdk/unstable";
 import type { Api } from "./api.ts";
 import { at, tryParse } from "./json.ts";
 import { ResultReader } from "./result.ts";
+
+const FORMAT = new StoredFormat(1);
 
 type Request = readonly [method: string, path: string, json?: object];
 
@@ -70,7 +73,10 @@ export class Journal {
     try {
       const response = await client.request({ path: this.requests.get(id), signal });
       if (response.status >= 300 && response.status !== 404) throw client.errorFor(response);
-      const recorded = at(tryParse(response.body), "/fields");
+      const stored = tryParse(response.body);
+      const version = at(stored, "/mqb_format");
+      if (version != null) FORMAT.check(`an entry of the index ${INDEX} of ${target}`, writeJson(version).toString());
+      const recorded = at(stored, "/fields");
       if (typeof recorded === "string") return parseRowObject(recorded)!;
       const now = Math.floor(clock.now());
       if (now - this.preparedAt > DAY_MS) {
@@ -79,7 +85,8 @@ export class Journal {
         this.preparedAt = now;
       }
       const fields = read();
-      await this.send(this.requests.put(id, { at: now, fields: writeJson(fields).toString() }), signal);
+      const entry = { mqb_format: FORMAT.version, at: now, fields: writeJson(fields).toString() };
+      await this.send(this.requests.put(id, entry), signal);
       return fields;
     } catch (cause) {
       // `read` throws a configuration error if the change cannot be applied at all.

@@ -3,10 +3,11 @@ import { type Classifier, describeError, type ErrorCode, errors, type MqbError }
 export const DUPLICATE_KEY = 11000;
 export const IMMUTABLE_FIELD = 66;
 export const UNAUTHORIZED = 13;
+export const NAMESPACE_NOT_FOUND = 26;
 
 const SERVER_CODES: [ErrorCode, number[]][] = [
   ["AUTH_FAILED", [391, 8000]],
-  ["NOT_FOUND", [26]],
+  ["NOT_FOUND", [NAMESPACE_NOT_FOUND]],
   ["TIMEOUT", [50, 89, 262]],
   ["THROTTLED", [24, 46, 112, 462]],
   ["UNAVAILABLE", [6, 7, 43, 91, 133, 134, 175, 189, 9001, 10107, 11600, 11601, 11602, 13435, 13436]],
@@ -30,7 +31,7 @@ const BY_NAME = new Map<unknown, ErrorCode>([
 ]);
 
 const AUTHENTICATION_FAILED = 18;
-const NOT_SUPPORTED_ON_VIEW = 166;
+export const NOT_SUPPORTED_ON_VIEW = 166;
 const NOT_A_REPLICA_SET = 40573;
 const HISTORY_LOST: readonly unknown[] = [260, 280, 286];
 

@@ -2,12 +2,10 @@ import { hash, randomBytes } from "node:crypto";
 import { type ConnectorContext, classifyError, errors, type Writer } from "@mqb/sdk";
 import type { CollectionInfo, Db, MongoClient } from "mongodb";
 import { type Config, collectionOf } from "./config.ts";
-import { classify, ignore } from "./errors.ts";
+import { classify, ignore, NAMESPACE_NOT_FOUND } from "./errors.ts";
 import { CollectionWriter, type Entry } from "./writer.ts";
 
 type Context = ConnectorContext<Config, MongoClient>;
-
-const NAMESPACE_NOT_FOUND = 26;
 
 /**
  * Implements `load_mode: replace`. The documents go to a staging collection with the collection's options and indexes,

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { type ConnectorContext, errors } from "@mqb/sdk";
 import type { ChangeEvent } from "@mqb/sdk/tables";
+import { StoredFormat } from "@mqb/sdk/unstable";
 import type { ClientSession, Collection, Db, MongoClient } from "mongodb";
 import { exactName } from "./columns.ts";
 import type { Config } from "./config.ts";
@@ -9,6 +10,8 @@ import { byId, replaceDocument } from "./operations.ts";
 import type { Location, Upsert, Write } from "./record.ts";
 import { copyValue, type Fields } from "./to-bson.ts";
 import { BsonValue } from "./to-json.ts";
+
+const FORMAT = new StoredFormat(1);
 
 type Context = ConnectorContext<Config, MongoClient>;
 
@@ -74,12 +77,14 @@ export class Mover {
     if (position === undefined) return this.readFields(write.unchanged, [current, write.previous]);
     const journal = this.db.collection<{ _id: string }>(JOURNAL);
     const _id = hash("sha256", JSON.stringify([write.collection, table, key, position]));
-    const recorded = (await findRaw(this.db.collection(JOURNAL), _id))?.get("fields");
+    const stored = await findRaw(this.db.collection(JOURNAL), _id);
+    FORMAT.check(`an entry of ${journal.namespace}`, stored?.get("mqb_format")?.json("plain"));
+    const recorded = stored?.get("fields");
     if (recorded) return copyValue(recorded) as Fields;
     const fields = await this.readFields(write.unchanged, [write.previous, current]);
     if (!this.hasIndex) await journal.createIndex({ created_at: 1 }, { expireAfterSeconds: JOURNAL_TTL_SECONDS });
     this.hasIndex = true;
-    const entry = { _id, created_at: new Date(this.context.clock.now()), fields };
+    const entry = { _id, mqb_format: FORMAT.version, created_at: new Date(this.context.clock.now()), fields };
     if (fields.size > 0) await journal.insertOne(entry);
     return fields;
   }

@@ -1,7 +1,10 @@
 import { type ConnectorContext, errors } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
+import { StoredFormat } from "@mqb/sdk/unstable";
 import type { Db, MongoClient } from "mongodb";
 import { type Config, collectionOf } from "./config.ts";
+
+const FORMAT = new StoredFormat(1);
 
 type Context = ConnectorContext<Config, MongoClient>;
 
@@ -43,13 +46,19 @@ export class SourceTables {
   }
 
   private async store(_id: string, table: string): Promise<void> {
-    const claims = this.db.collection<{ _id: string; table: string }>(CLAIMS);
+    const claims = this.db.collection<{ _id: string; mqb_format: number; table: string }>(CLAIMS);
     const known = this.owners.get(_id);
-    const owner = known ?? (await claims.findOne({ _id }))?.table ?? table;
+    const stored = await claims.findOne({ _id });
+    FORMAT.check(`the entry for ${_id} in ${claims.namespace}`, stored?.mqb_format);
+    const owner = known ?? stored?.table ?? table;
     const isTaken =
       owner !== table &&
       (known !== undefined || (await this.db.collection(_id).findOne({}, { projection: { _id: 1 } })) !== null);
-    await claims.updateOne({ _id }, { $set: { table: isTaken ? owner : table } }, { upsert: true });
+    await claims.updateOne(
+      { _id },
+      { $set: { mqb_format: FORMAT.version, table: isTaken ? owner : table } },
+      { upsert: true },
+    );
     if (!isTaken) return;
     const reason = `the changes of ${owner} and ${table} go to one collection, where equal keys would overwrite each other`;
     const hint = `set collection to ${TABLE_TOKEN}, or set merge_tables: true if their keys are disjoint, as those of partitions are`;

@@ -13,12 +13,16 @@ import {
   type WriteResult,
 } from "@mqb/sdk";
 import { failedProbe } from "@mqb/sdk/commands";
+import { StoredFormat } from "@mqb/sdk/unstable";
 import { connect } from "./client.ts";
 import { inKeyOrder } from "./cluster.ts";
 import { type Client, type ConnectOptions, close, disconnect } from "./connection.ts";
 import { classify } from "./errors.ts";
 import { probeWritable } from "./probe.ts";
 import { parseUrl, type RedisUrl } from "./url.ts";
+
+/** The number after `mqb` in a stored value. */
+const FORMAT = new StoredFormat(1);
 
 const TLS_PARAMS = ["ca_file", "cert_file", "key_file"];
 /** Limits how long one command blocks the server. */
@@ -212,8 +216,10 @@ class RedisStore implements StateStore {
   }
 
   private decode(key: string, stored: Buffer): StateEntry {
-    const header = HEADER.exec(stored.toString("latin1", 0, MAX_HEADER_BYTES));
+    const head = stored.toString("latin1", 0, MAX_HEADER_BYTES);
+    const header = HEADER.exec(head);
     if (!header) {
+      FORMAT.check(`a key with the prefix "${this.prefix}" in ${targetOf(this.url)}`, /^mqb(\d+):/.exec(head)?.[1]);
       const reason = `a key with the prefix "${this.prefix}" was not written by mqb`;
       throw errors.UNAVAILABLE({ target: targetOf(this.url), reason }, { hint: "set another ?prefix= in the URL" });
     }

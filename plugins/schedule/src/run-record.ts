@@ -1,13 +1,15 @@
 import { randomUUID } from "node:crypto";
-import { type Clock, onAbort, type OpenContext, orAborted, stateStorage, type StateStore } from "@mqb/sdk";
+import { type Clock, type OpenContext, onAbort, orAborted, type StateStore, stateStorage } from "@mqb/sdk";
 import {
   checkpointErrors,
-  isMap,
   Lease,
   type LeasedRecord,
   type LeaseHolder,
   type RunSummary,
+  StoredFormat,
 } from "@mqb/sdk/unstable";
+
+const FORMAT = new StoredFormat(1);
 
 /** A time that is further ahead was written by a replica with a wrong clock, and would suppress every run until then. */
 const MAX_CLOCK_SKEW_MS = 3_600_000;
@@ -67,7 +69,7 @@ export function runRecord(
     read: () => storage.read(key),
     compareAndSet: (expected, value) => storage.compareAndSet(key, expected, value),
     holderOf: (text) => decode(text, key).lease,
-    withHolder: (text, lease) => JSON.stringify({ ...decode(text, key), lease }),
+    withHolder: (text, lease) => FORMAT.stringify({ ...decode(text, key), lease }),
   };
 
   async function read(): Promise<Runs> {
@@ -124,7 +126,7 @@ function holdClaim(lease: Lease, runs: Runs, clock: Clock, onExpired: () => void
     async finish(last, through = runs.through) {
       cancel();
       try {
-        await lease.write(JSON.stringify({ through, last } satisfies Runs));
+        await lease.write(FORMAT.stringify({ through, last } satisfies Runs));
       } finally {
         await lease.release();
       }
@@ -133,11 +135,5 @@ function holdClaim(lease: Lease, runs: Runs, clock: Clock, onExpired: () => void
 }
 
 function decode(text: string | undefined, id: string): Runs {
-  try {
-    const runs: unknown = JSON.parse(text ?? "{}");
-    if (isMap(runs)) return runs;
-  } catch {
-    // Reported below.
-  }
-  throw checkpointErrors.INVALID({ id, reason: "it is not the record of a schedule" });
+  return text === undefined ? {} : FORMAT.parse<Runs>(`the record "${id}"`, text);
 }

@@ -1,11 +1,17 @@
 import { randomInt } from "node:crypto";
 import { existsSync, statSync } from "node:fs";
-import { mkdir, realpath, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { type ConnectorContext, errors, Notifier, provision, type Shared } from "@mqb/sdk";
-import { PRIVATE_MODES } from "@mqb/sdk/unstable";
-import { acquireFileLock } from "@mqb/state";
+import { mkdir, realpath, rename, rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { type ConnectorContext, describeError, errors, Notifier, provision, type Shared } from "@mqb/sdk";
+import { PRIVATE_MODES, StoredFormat, storeErrors } from "@mqb/sdk/unstable";
+import { acquireFileLock, syncDirectory } from "@mqb/state";
 import type { Config } from "./config.ts";
+
+/** Stored as SQLite's `user_version`. */
+const FORMAT = new StoredFormat(1);
+/** "mqbq", which tells a queue from another SQLite database. */
+const APPLICATION_ID = 0x6d716271;
+const SQLITE_HEADER_BYTES = 100;
 
 export const DATABASE_FILE = "queue.sqlite";
 export const NOT_CREATED = "it does not exist yet, and a dry run creates nothing";
@@ -18,17 +24,19 @@ export interface Connection {
   close(): void;
 }
 
+type Driver = new (path: string, options?: { readOnly: boolean }) => Connection;
+
 export interface Statement {
   run(...values: unknown[]): unknown;
   get(...values: unknown[]): unknown;
 }
 
 /** Loads SQLite from Node.js, or from the fallback package on versions without `node:sqlite`. */
-export async function loadSqlite(target: string): Promise<new (path: string) => Connection> {
+export async function loadSqlite(target: string): Promise<Driver> {
   let cause: unknown;
   for (const name of ["node:sqlite", FALLBACK_PACKAGE]) {
     try {
-      return ((await import(name)) as { DatabaseSync: new (path: string) => Connection }).DatabaseSync;
+      return ((await import(name)) as { DatabaseSync: Driver }).DatabaseSync;
     } catch (error) {
       cause = error;
     }
@@ -75,19 +83,20 @@ const HANDOVER_MS = 1000;
 
 // AUTOINCREMENT never reuses a key, so a cursor stays valid when the newest rows are deleted.
 const SCHEMA = `
-  PRAGMA busy_timeout = 1000;
   PRAGMA auto_vacuum = FULL;
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = FULL;
-  CREATE TABLE IF NOT EXISTS messages (
+  PRAGMA application_id = ${APPLICATION_ID};
+  PRAGMA user_version = ${FORMAT.version};
+  CREATE TABLE messages (
     key INTEGER PRIMARY KEY AUTOINCREMENT,
     tree TEXT NOT NULL,
     id TEXT NOT NULL,
     metadata TEXT NOT NULL,
     payload BLOB NOT NULL
   ) STRICT;
-  CREATE INDEX IF NOT EXISTS messages_by_tree ON messages (tree, key);
-  CREATE TABLE IF NOT EXISTS instance (id INTEGER NOT NULL) STRICT;`;
+  CREATE INDEX messages_by_tree ON messages (tree, key);
+  CREATE TABLE instance (id INTEGER NOT NULL) STRICT;`;
 
 /** Opens the database of a directory. The endpoints of a bridge share it; other processes are locked out. */
 export async function openDatabase(context: Context): Promise<Shared<Database>> {
@@ -112,13 +121,10 @@ export async function openDatabase(context: Context): Promise<Shared<Database>> 
     }
     let connection: Connection | undefined;
     try {
-      // SQLite gives its log files the mode of the database.
-      if (!existsSync(path)) await writeFile(path, "", { flag: "a", mode: PRIVATE_MODES.file });
+      if (existsSync(path)) checkFormat(path, Sqlite);
+      else await createFile(path, Sqlite);
       connection = new Sqlite(path);
-      connection.exec(SCHEMA);
-      connection
-        .prepare("INSERT INTO instance SELECT ? WHERE NOT EXISTS (SELECT 1 FROM instance)")
-        .run(randomInt(2 ** 31));
+      connection.exec("PRAGMA busy_timeout = 1000; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
       return new Database(path, connection, new Notifier(context.clock), () => lock.release());
     } catch (error) {
       connection?.close();
@@ -129,13 +135,52 @@ export async function openDatabase(context: Context): Promise<Shared<Database>> 
   return await context.share(`sled ${path}`, create, (database) => database.close());
 }
 
+/** Builds the database under another name, so that a crash cannot leave one without a header. Needs the lock. */
+async function createFile(path: string, Sqlite: Driver): Promise<void> {
+  const temporary = `${path}.tmp`;
+  // SQLite would apply the log of a deleted database to the new one.
+  const logs = ["-wal", "-shm", "-journal"].flatMap((suffix) => [path + suffix, temporary + suffix]);
+  for (const leftover of [temporary, ...logs]) await rm(leftover, { force: true });
+
+  // SQLite gives its log files the mode of the database.
+  await writeFile(temporary, "", { flag: "wx", mode: PRIVATE_MODES.file });
+  const connection = new Sqlite(temporary);
+  try {
+    connection.exec(`${SCHEMA} INSERT INTO instance VALUES (${randomInt(2 ** 31)}); PRAGMA wal_checkpoint(TRUNCATE)`);
+  } finally {
+    connection.close();
+  }
+
+  await rename(temporary, path);
+  await syncDirectory(dirname(path));
+}
+
+/** @throws One of `storeErrors` unless the file is a queue that this release can use. */
+export function checkFormat(path: string, Sqlite: Driver): void {
+  const store = `the queue ${path}`;
+  // SQLite takes an empty file for a new database, and deletes its log.
+  if (statSync(path).size < SQLITE_HEADER_BYTES) throw storeErrors.HEADER_LOST({ store });
+
+  // A connection that may write moves the log into the file when it closes.
+  const connection = new Sqlite(path, { readOnly: true });
+  try {
+    connection.exec("PRAGMA busy_timeout = 1000");
+    const select = connection.prepare("SELECT * FROM pragma_application_id, pragma_user_version");
+    const header = select.get() as { application_id: number; user_version: number };
+    if (header.application_id !== APPLICATION_ID) throw storeErrors.HEADER_LOST({ store });
+    FORMAT.check(store, header.user_version);
+  } catch (cause) {
+    const isDamaged = /file is not a database|disk image is malformed/.test(describeError(cause));
+    throw isDamaged ? storeErrors.HEADER_LOST({ store }, { cause }) : cause;
+  } finally {
+    connection.close();
+  }
+}
+
 /** Takes no lock, so the route that owns the database can keep running. */
-function openToRead(
-  path: string,
-  Sqlite: new (path: string) => Connection,
-  { clock, target }: Context,
-): Shared<Database> {
+function openToRead(path: string, Sqlite: Driver, { clock, target }: Context): Shared<Database> {
   if (!existsSync(path)) throw errors.INVALID_CONFIG({ target, reason: NOT_CREATED });
+  checkFormat(path, Sqlite);
   const connection = new Sqlite(path);
   try {
     connection.exec("PRAGMA busy_timeout = 1000; PRAGMA query_only = ON");

@@ -15,8 +15,16 @@ import {
 import type { ProbeResult } from "@mqb/sdk/commands";
 import { savedMetadata } from "@mqb/sdk/unstable";
 import { type Config, type SledConfig, schema } from "./config.ts";
-import { DATABASE_FILE, loadSqlite, type NewRow, NOT_CREATED, openDatabase, rejectNativeSled } from "./database.ts";
-import { copy, source, backlog } from "./source.ts";
+import {
+  checkFormat,
+  DATABASE_FILE,
+  loadSqlite,
+  type NewRow,
+  NOT_CREATED,
+  openDatabase,
+  rejectNativeSled,
+} from "./database.ts";
+import { backlog, copy, source } from "./source.ts";
 
 export type { SledConfig };
 
@@ -49,13 +57,15 @@ const sink = batchSink<Config, string, NewRow>({
 /** The `mqb doctor` checks of an endpoint. */
 async function probe({ client: directory, config, target }: ClientContext<Config, string>): Promise<ProbeResult[]> {
   rejectNativeSled(directory, target);
-  await loadSqlite(target);
+  const Sqlite = await loadSqlite(target);
   let existing = directory;
   while (!existsSync(existing) && existing !== dirname(existing)) existing = dirname(existing);
   if (!(await stat(existing)).isDirectory())
     throw errors.UNAVAILABLE({ target, reason: `${existing} is not a directory` });
   await access(existing, constants.W_OK);
-  const detail = existsSync(join(directory, DATABASE_FILE)) ? "the database exists" : "the database will be created";
+  const path = join(directory, DATABASE_FILE);
+  if (existsSync(path)) checkFormat(path, Sqlite);
+  const detail = existsSync(path) ? "the database exists" : "the database will be created";
   return [{ check: "exists", ok: true, detail, identity: `sled ${directory} ${config.tree}` }];
 }
 

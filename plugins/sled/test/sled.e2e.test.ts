@@ -50,6 +50,19 @@ it("delivers to every topic reader, which starts after the newest message of its
   expect(await received).toEqual([["new"], ["new"]]);
 });
 
+it("creates the database again after a crash during its creation", async () => {
+  await dir.write("queue.sqlite.tmp", "SQLite for");
+  await write(["a"]);
+  expect(await next(await reader({ delete_after_read: true }))).toEqual(["a"]);
+});
+
+it("keeps the log of an emptied database, which may hold its messages", async () => {
+  await dir.write("queue.sqlite", "");
+  await dir.write("queue.sqlite-wal", "messages");
+  await expect(write(["a"])).rejects.toMatchObject({ code: "MQB_STORE_HEADER_LOST", kind: "config" });
+  expect([await dir.read("queue.sqlite"), await dir.read("queue.sqlite-wal")]).toEqual(["", "messages"]);
+});
+
 it("keeps the position of a topic reader across a reconnect", async () => {
   const session = new Session();
   const first = await reader({}, { session });

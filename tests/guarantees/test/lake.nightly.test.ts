@@ -62,7 +62,7 @@ it.each([
       expect(await topic.committed(), processes.map(({ stderr }) => stderr).join()).toBeGreaterThan(before);
       // Every other kill aims between the commit point and the last file.
       const deadline = Date.now() + 3 * ROLL_INTERVAL_MS;
-      if (kill % 2 === 0) while (Date.now() < deadline && !(await positions()).includes('"pending"'));
+      if (kill % 2 === 0) while (Date.now() < deadline && !(await positions()).includes("pending"));
       else await sleep(integer(random, 0, ROLL_INTERVAL_MS));
       await processes[kill % count]!.kill("SIGKILL");
       processes[kill % count] = start();

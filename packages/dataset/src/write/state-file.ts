@@ -1,8 +1,12 @@
-import { text } from "node:stream/consumers";
+import { buffer } from "node:stream/consumers";
 import { errors } from "@mqb/sdk";
+import { rethrowFormatError, StoredFormat } from "@mqb/sdk/unstable";
 import { STATE_FOLDER } from "../bucket.ts";
 import { ignoring, statusOf } from "../status.ts";
 import type { Storage } from "./storage.ts";
+
+/** Covers the positions, the pending commit and the schemas. */
+const FORMAT = new StoredFormat(1);
 
 /** A read fails if another process replaces the object between the two requests. */
 const READ_ATTEMPTS = 5;
@@ -27,7 +31,7 @@ export class StateFile {
   async load(signal: AbortSignal): Promise<void> {
     if (this.isDenied || (await this.tryRead(signal))) return;
     // S3 denies the request for a missing object to a role that may not list.
-    await this.output.bucket.write(this.key, Buffer.alloc(0), null, signal);
+    await this.output.bucket.write(this.key, encode(undefined), null, signal);
     this.isDenied = !(await this.tryRead(signal));
   }
 
@@ -36,7 +40,7 @@ export class StateFile {
     if (!this.isDenied) {
       const { bucket, target } = this.output;
       const expected = this.version;
-      const version = await bucket.write(this.key, Buffer.from(value), expected, signal);
+      const version = await bucket.write(this.key, encode(value), expected, signal);
       if (version === undefined) {
         await this.read(signal);
         if (this.version !== expected) return false;
@@ -53,18 +57,26 @@ export class StateFile {
   }
 
   private async read(signal: AbortSignal): Promise<void> {
-    const { bucket } = this.output;
+    const { bucket, root, target } = this.output;
+    const store = `${this.key.slice(root.length)} in ${target}`;
     for (let attempt = 1; ; attempt++) {
       const object = await bucket.stat(this.key, signal);
       try {
-        const value = object?.size ? await text(await bucket.read(object, 0, object.size, signal)) : undefined;
-        if (Buffer.byteLength(value ?? "") !== (object?.size ?? 0)) throw new Error(`${this.key} was read in part`);
-        this.value = value;
+        const content = object?.size
+          ? await buffer(await bucket.read(object, 0, object.size, signal))
+          : Buffer.alloc(0);
+        if (content.length !== (object?.size ?? 0)) throw new Error(`${this.key} was read in part`);
+        this.value = object && FORMAT.parse<{ value?: string }>(store, content.toString()).value;
         this.version = object?.version ?? null;
         return;
       } catch (error) {
+        rethrowFormatError(error);
         if (attempt === READ_ATTEMPTS || statusOf(error) === 403) throw error;
       }
     }
   }
+}
+
+function encode(value: string | undefined): Buffer {
+  return Buffer.from(FORMAT.stringify({ value }));
 }

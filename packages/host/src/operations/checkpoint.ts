@@ -1,7 +1,8 @@
 import type { Registry, RoutePlan } from "@mqb/core";
-import * as z from "zod";
 import type { Checkpoint } from "@mqb/sdk";
 import type { CheckpointValue } from "@mqb/sdk/commands";
+import { rethrowFormatError } from "@mqb/sdk/unstable";
+import * as z from "zod";
 import { errorsOf, invalidConfiguration, loadRunnable, selectRoutes } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
@@ -40,8 +41,7 @@ export const checkpointReset = defineOperation({
   output,
   run: (input, context) =>
     withCheckpoint(input, context, async (checkpoint) => {
-      // A corrupt checkpoint can be reset too.
-      const previous = await checkpoint.read().catch(() => undefined);
+      const previous = await readBeforeChange(checkpoint);
       await checkpoint.clear();
       return previous;
     }),
@@ -56,10 +56,21 @@ export const checkpointSet = defineOperation({
   output,
   run: (input, context) =>
     withCheckpoint(input, context, async (checkpoint) => {
+      await readBeforeChange(checkpoint);
       await checkpoint.write(input.value);
       return await checkpoint.read();
     }),
 });
+
+/** An invalid position can be replaced, but not one whose format this release does not know. */
+async function readBeforeChange(checkpoint: Checkpoint): Promise<CheckpointValue | undefined> {
+  try {
+    return await checkpoint.read();
+  } catch (error) {
+    rethrowFormatError(error);
+    return undefined;
+  }
+}
 
 type Selection = z.output<typeof selector> & { readonly force: boolean };
 

@@ -1,5 +1,8 @@
 import type { OffsetRange, SourcePartition, SourcePosition, StoredOffsets } from "@mqb/core/plugin";
+import { StoredFormat } from "../stored-format.ts";
 import { OffsetSet } from "./offset-set.ts";
+
+const FORMAT = new StoredFormat(1);
 
 /** The stored form of a `Coverage`. */
 interface Stored {
@@ -44,7 +47,8 @@ export class Coverage {
 
   /** @param text The result of `serialize`. It is ignored if it belongs to another incarnation. */
   constructor(partition: SourcePartition, text: string | undefined) {
-    const parsed = text === undefined ? undefined : (JSON.parse(text) as Stored);
+    const parsed =
+      text === undefined ? undefined : FORMAT.parse<Stored>(`the target's position of ${partition.id}`, text);
     const { streamId, incarnation } = partition;
     this.isReplaced = streamId !== undefined && parsed?.streamId !== undefined && parsed.streamId !== streamId;
     const stored = parsed?.incarnation === incarnation && !this.isReplaced ? parsed : undefined;
@@ -56,6 +60,11 @@ export class Coverage {
     this.latestTime = stored?.latestTime;
     const ends = [this.settled.span?.to, this.writtenSpan()?.to].filter((end) => end !== undefined);
     this.end = ends.length === 0 ? undefined : ends.reduce(max);
+  }
+
+  /** @throws One of `storeErrors` unless this release can read `text`. */
+  static checkFormat(store: string, text: string): void {
+    FORMAT.parse(store, text);
   }
 
   /** What was stored, unless that is nothing. */
@@ -141,7 +150,7 @@ export class Coverage {
   serialize(): string {
     this.advance();
     const { incarnation, streamId } = this.partition;
-    return JSON.stringify({
+    return FORMAT.stringify({
       incarnation,
       streamId,
       latestTime: this.latestTime,

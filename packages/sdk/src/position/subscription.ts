@@ -1,5 +1,6 @@
 import type { OpenContext } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
+import { rethrowFormatError } from "../stored-format.ts";
 import { routeFolder, routePositionName } from "./names.ts";
 
 interface Subscription {
@@ -25,6 +26,7 @@ export async function claimSubscription(context: OpenContext, subscription: Subs
 
   const path = `${routeFolder(route)}/subscription.json`;
   const noted = await noteOnce(context, path, subscription).catch((error: unknown) => {
+    rethrowFormatError(error);
     // The position is at the broker, so the route also works on a read-only file system.
     log.warn(`cannot keep ${path}; if you change what this route reads, rename the route too`, { error });
     return source;

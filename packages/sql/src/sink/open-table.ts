@@ -8,6 +8,7 @@ import {
   type OpenContext,
 } from "@mqb/sdk";
 import { changeToApply, isOneTimeCopy } from "@mqb/sdk/tables";
+import { storeErrors } from "@mqb/sdk/unstable";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, Rejections, TableInfo } from "../contract.ts";
 import { changeMetadata } from "../copy-pipe.ts";
@@ -28,8 +29,8 @@ import { changeModeOf, storedPositionsOf, writesColumns } from "./mode.ts";
 import { allowsCopyPipe, CopyPipe } from "./pipe.ts";
 import { SqlPublisher } from "./publisher.ts";
 import { payloadRows } from "./rows.ts";
-import { hasUniqueKey } from "./schema/keys.ts";
 import { refreshInferred } from "./schema/infer.ts";
+import { hasUniqueKey } from "./schema/keys.ts";
 import type { SchemaSetup, SchemaState } from "./schema/setup.ts";
 import { TableSchema } from "./schema/table-schema.ts";
 import { type Loaded, SchemaCache } from "./schema-cache.ts";
@@ -132,15 +133,21 @@ function suggestKey({ code, kind, message, cause }: MqbError): MqbError {
   });
 }
 
+const FATAL_CODES = [
+  "MQB_SQLITE_FILE_REMOVED",
+  "MQB_SQL_DEFINITION",
+  "MQB_SQL_MISSING_COLUMNS",
+  storeErrors.NEWER.code,
+  storeErrors.HEADER_LOST.code,
+];
+
 function isEnvironmentFault(sink: Sink, error: unknown, batch: MessageBatch): boolean {
   const { config, mode, addedColumns, schemaState } = sink;
   const { rejections } = sink.dialect;
   switch (kindOf(error, "retryable")) {
     case "config":
       // The configuration worked when the sink opened. A deleted SQLite file stays fatal: reopening would hide the loss.
-      return !["MQB_SQLITE_FILE_REMOVED", "MQB_SQL_DEFINITION", "MQB_SQL_MISSING_COLUMNS"].includes(
-        codeOf(error) ?? "",
-      );
+      return !FATAL_CODES.includes(codeOf(error) ?? "");
     case "retryable":
       // Only a reconnect keeps later batches from overtaking nacked change events.
       return mode === "apply" && hasChangeEvents(batch);

@@ -1,10 +1,13 @@
 import { type ConnectorContext, Message, type PendingMessages, type Poller, pollSource, sessionKey } from "@mqb/sdk";
-import { groupBy } from "@mqb/sdk/unstable";
+import { groupBy, StoredFormat } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
 import { driverFor } from "../database.ts";
 import { parseTableName, type TableName } from "../table-name.ts";
 import { type OutboxEntry, openOutbox } from "./outbox.ts";
+
+/** Its marker is a column. */
+const FORMAT = new StoredFormat(1);
 
 const LEASE_MS = 60_000;
 const RENEW_EVERY_MS = 20_000;
@@ -41,8 +44,11 @@ export const outboxSource = pollSource<SqlxConfig, SqlDatabase, OutboxEntry>({
 async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Promise<Poller<Row>> {
   const { config, client, session } = context;
   const table = parseTableName(config.table, "table");
+  const columns = (await client.describe(table, context.signal))?.columns.map(({ name }) => name) ?? [];
+  FORMAT.checkMarker(`the queue ${context.target}`, columns.includes(FORMAT.nextMarker));
+
   let queue = await client.queue(table, config.select_query ?? undefined);
-  if (config.delete_after_read && !config.peek && config.select_query == null) await reportLostColumns(context, table);
+  if (config.delete_after_read && !config.peek && config.select_query == null) reportLostColumns(context, columns);
 
   // A claim skips locked rows, so the last row of the backlog can arrive before earlier ones. The drain therefore ignores
   // newer rows, and ends when no other row is pending.
@@ -114,12 +120,11 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
 }
 
 /** mq-bridge accepts such a table, and its other columns may be mere bookkeeping, so this is not an error. */
-async function reportLostColumns(
-  { client, log, target }: ConnectorContext<SqlxConfig, SqlDatabase>,
-  table: TableName,
-): Promise<void> {
-  const columns = (await client.describe(table))?.columns ?? [];
-  const lost = columns.map(({ name }) => name).filter((name) => !QUEUE_COLUMNS.includes(name.toLowerCase()));
+function reportLostColumns(
+  { log, target }: ConnectorContext<SqlxConfig, SqlDatabase>,
+  columns: readonly string[],
+): void {
+  const lost = columns.filter((name) => !QUEUE_COLUMNS.includes(name.toLowerCase()));
   if (lost.length === 0) return;
 
   const remedy = "set outbox_order=id to deliver them as metadata";

@@ -1,5 +1,8 @@
+import { StoredFormat } from "@mqb/sdk/unstable";
 import type { SqlDatabase } from "../contract.ts";
 import type { TableName } from "../table-name.ts";
+
+const FORMAT = new StoredFormat(1);
 
 export const MARKER_TABLE = "mqb_switchovers";
 
@@ -26,10 +29,11 @@ export async function findSwitchover(
 ): Promise<SwitchoverMarker | undefined> {
   if (!(await hasMarkerTable(database))) return undefined;
   const rows = await database.execute(`SELECT mirror, switched_at, table_names FROM ${MARKER_TABLE}`, []);
+  const store = `a row in ${MARKER_TABLE} of ${database.target}`;
   const markers = rows.map(([owner, time, names]) => ({
     mirror: String(owner),
     time: String(time),
-    tables: JSON.parse(String(names)) as TableName[],
+    tables: FORMAT.parse<{ tables: TableName[] }>(store, String(names)).tables,
   }));
   return (
     markers.find((marker) => marker.mirror === mirror) ??
@@ -48,7 +52,7 @@ export async function createMarkerTable(database: SqlDatabase): Promise<void> {
 
 export async function writeMarker(database: SqlDatabase, { mirror, time, tables }: SwitchoverMarker): Promise<void> {
   const insert = `INSERT INTO ${MARKER_TABLE} (mirror, switched_at, table_names) VALUES (?, ?, ?)`;
-  await database.execute(insert, [mirror, time, JSON.stringify(tables)]);
+  await database.execute(insert, [mirror, time, FORMAT.stringify({ tables })]);
 }
 
 async function hasMarkerTable(database: SqlDatabase): Promise<boolean> {

@@ -1,6 +1,7 @@
 import { isMap } from "@mqb/core/plugin";
+import { storeErrors } from "@mqb/sdk/unstable";
 import { stateErrors } from "../errors.ts";
-import { type FileEntry, formatEntry, parseEntry } from "./entry.ts";
+import { type FileEntry, FORMAT, formatEntry, parseEntry } from "./entry.ts";
 
 export type Entries = ReadonlyMap<string, FileEntry>;
 
@@ -10,11 +11,24 @@ export type Entries = ReadonlyMap<string, FileEntry>;
  */
 const REVISIONS = "mqb:revisions";
 
+/**
+ * Works on the text, so that it also protects a truncated file from a repair.
+ * @throws One of `storeErrors` if the file does not begin like a state file, or was written by a newer release.
+ */
+export function checkStateFileFormat(text: string, path: string): void {
+  const store = `the state file ${path}`;
+  if (!/^\s*\{/.test(text)) throw storeErrors.HEADER_LOST({ store });
+
+  // Quotes are escaped inside a key or a value, so only a member of the file itself can match.
+  FORMAT.checkMarker(store, new RegExp(`[{,]\\s*"${FORMAT.nextMarker}"\\s*:`).test(text));
+  for (const [, version] of text.matchAll(/\{\s*"mqb_entry":\s*(\d+)/g)) FORMAT.check(store, version);
+}
+
 /** Parses a state file. Throws a `config` error for content that neither mqb nor mq-bridge writes. */
 export function parseDocument(text: string, path: string): Map<string, FileEntry> {
   const invalid = (reason: string, cause?: unknown) =>
     stateErrors.CORRUPT({ path, reason }, cause === undefined ? {} : { cause });
-  if (text.trim() === "") throw invalid("it is empty");
+  checkStateFileFormat(text, path);
   let document: unknown;
   try {
     document = JSON.parse(text);

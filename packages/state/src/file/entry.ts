@@ -1,6 +1,10 @@
 import { isUtf8 } from "node:buffer";
 import { createHash, randomBytes } from "node:crypto";
 import { asBuffer } from "@mqb/core/plugin";
+import { StoredFormat } from "@mqb/sdk/unstable";
+
+/** Covers the file and its entries. */
+export const FORMAT: StoredFormat = new StoredFormat(1);
 
 /** An entry of the state file. */
 export interface FileEntry {
@@ -34,7 +38,7 @@ export function parseEntry(stored: unknown, revision: number | undefined): FileE
   if (typeof stored === "string") return textEntry(Buffer.from(stored), revision);
   if (typeof stored !== "object" || stored === null) return undefined;
   const { [MARK]: mark, version, text, base64, expires_at_ms: expiresAt } = stored as Record<string, unknown>;
-  if (mark !== 1 || typeof version !== "string") return undefined;
+  if (mark !== FORMAT.version || typeof version !== "string") return undefined;
   if (expiresAt !== undefined && typeof expiresAt !== "number") return undefined;
   const value = typeof text === "string" ? Buffer.from(text) : fromBase64(base64);
   if (!value) return undefined;
@@ -48,7 +52,7 @@ export function formatEntry(entry: FileEntry): string {
   const { version, expiresAt } = entry;
   const content = isUtf8(bytes) ? { text: bytes.toString("utf8") } : { base64: bytes.toString("base64") };
   const expiry = expiresAt === undefined ? {} : { expires_at_ms: expiresAt };
-  return JSON.stringify({ [MARK]: 1, version, ...expiry, ...content }, null, 2).replaceAll("\n", "\n  ");
+  return JSON.stringify({ [MARK]: FORMAT.version, version, ...expiry, ...content }, null, 2).replaceAll("\n", "\n  ");
 }
 
 function isPlain({ value, expiresAt }: FileEntry): boolean {

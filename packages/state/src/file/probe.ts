@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { describeError } from "@mqb/core/plugin";
+import { describeError, isMqbError } from "@mqb/core/plugin";
 import type { ProbeResult } from "@mqb/sdk/commands";
 import { parseDocument } from "./document.ts";
 
@@ -23,7 +23,7 @@ async function probeContents(path: string): Promise<ProbeResult> {
       check: "exists",
       ok: false,
       detail: describeError(error),
-      hint: "use another file, or move this one away",
+      hint: (isMqbError(error) && error.hint) || "use another file, or move this one away",
     };
   }
 }

@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import { idFromBytes, idToBytes, Message } from "@mqb/sdk";
+import { StoredFormat, storeErrors } from "@mqb/sdk/unstable";
 
 /**
  * A segment is a 64-byte header followed by frames. Numbers are little-endian, and everything begins at a
@@ -15,7 +16,7 @@ export const HEADER_SIZE = 64;
 export const FRAME_HEADER_SIZE = 16;
 export const KEY_SIZE = 24;
 export const FrameKind = { keys: 1, reply: 2 } as const;
-export const VERSION = 1;
+const FORMAT = new StoredFormat(1);
 
 const FILE_MAGIC = Buffer.from("MQBDEDUP");
 export const FRAME_MAGIC: Buffer = Buffer.from("MQBf");
@@ -26,18 +27,32 @@ const HEADER_CRC_OFFSET = 60;
 export function headerOf(seed: Uint8Array): Buffer {
   const header = Buffer.alloc(HEADER_SIZE);
   FILE_MAGIC.copy(header);
-  header.writeUInt32LE(VERSION, FILE_MAGIC.length);
+  header.writeUInt32LE(FORMAT.version, FILE_MAGIC.length);
   header.set(seed, SEED_OFFSET);
   header.writeUInt32LE(crc32(header.subarray(0, HEADER_CRC_OFFSET)), HEADER_CRC_OFFSET);
   return header;
 }
 
 /** Parses a segment header. Returns undefined if its checksum is wrong. */
-export function readHeader(bytes: Buffer): { readonly version: number; readonly seed: Buffer } | undefined {
+export function readHeader(bytes: Buffer): { readonly seed: Buffer } | undefined {
   if (bytes.length < HEADER_SIZE || !bytes.subarray(0, FILE_MAGIC.length).equals(FILE_MAGIC)) return undefined;
   if (bytes.readUInt32LE(HEADER_CRC_OFFSET) !== crc32(bytes.subarray(0, HEADER_CRC_OFFSET))) return undefined;
   const seed = Buffer.from(bytes.subarray(SEED_OFFSET, SEED_OFFSET + SEED_SIZE));
-  return { version: bytes.readUInt32LE(FILE_MAGIC.length), seed };
+  return { seed };
+}
+
+/** Looks only at the first twelve bytes, because a newer version may have another header. */
+export function checkVersion(bytes: Buffer, file: string): void {
+  const hasVersion = bytes.length >= FILE_MAGIC.length + 4 && FILE_MAGIC.equals(bytes.subarray(0, FILE_MAGIC.length));
+  if (hasVersion) FORMAT.check(`the key file ${file}`, bytes.readUInt32LE(FILE_MAGIC.length));
+}
+
+/** Returns the seed of a segment. Throws one of `storeErrors` unless this release can read its header. */
+export function requireSeed(bytes: Buffer, file: string): Buffer {
+  checkVersion(bytes, file);
+  const header = readHeader(bytes);
+  if (!header) throw storeErrors.HEADER_LOST({ store: `the key file ${file}` });
+  return header.seed;
 }
 
 /** A key frame that is filled in place through `words` and `doubles`, then completed with `seal`. */

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { fileName, listFiles } from "./folder.ts";
-import { HEADER_SIZE } from "./frame.ts";
+import { checkVersion } from "./frame.ts";
 import { readSegment } from "./log.ts";
-import { checkHeader } from "./open.ts";
+import { checkSeed } from "./open.ts";
 import { forEachKey, type Range, type Scan, scan } from "./scan.ts";
 
 /** The result of checking one segment. */
@@ -30,7 +30,8 @@ export async function inspectFolder(folder: string, now: number): Promise<readon
     const bytes = await readSegment(folder, number);
     const scanned = scan(bytes);
     const file = join(folder, fileName(number));
-    checkHeader(scanned, seed, file, folder);
+    checkVersion(bytes, file);
+    checkSeed(scanned, seed, file, folder);
     seed ??= scanned.header?.seed;
     reports.push(reportOf(file, bytes, scanned, now));
   }
@@ -45,11 +46,7 @@ function reportOf(file: string, bytes: Buffer, { frames, damaged, unfinished, he
     if (expiresAt > now) keys++;
     else expired++;
   });
-  const headless = header === undefined && bytes.length >= HEADER_SIZE;
-  const report = { file, bytes: bytes.length, keys, expired, damaged, headless };
-  // A crash can occur between creating a file and writing its header.
-  if (bytes.length < HEADER_SIZE) return { ...report, unfinished: { from: 0, to: bytes.length } };
-  return { ...report, unfinished };
+  return { file, bytes: bytes.length, keys, expired, damaged, unfinished, headless: header === undefined };
 }
 
 /** Whether a segment has lost stored keys. */

@@ -1,4 +1,4 @@
-import { type FileHandle, open, readFile, rm } from "node:fs/promises";
+import { type FileHandle, open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger, Message } from "@mqb/sdk";
 import { describeError } from "@mqb/sdk";
@@ -159,10 +159,13 @@ export class Log {
     this.isAppendable = true;
     const header = headerOf(this.options.seed);
     const segment: Segment = { number: (last?.number ?? 0) + 1, size: header.length, expiresAt: 0 };
-    const file = await open(this.path(segment.number), "wx", 0o600);
-    await writeAll(file, [header], 0);
-    await file.sync();
+    // A crash must not leave a segment without a header, which the next start would reject.
+    const path = this.path(segment.number);
+    await rm(`${path}.tmp`, { force: true });
+    await writeFile(`${path}.tmp`, header, { flag: "wx", mode: 0o600, flush: true });
+    await rename(`${path}.tmp`, path);
     await syncDirectory(this.options.folder);
+    const file = await open(path, "r+");
     segments.push(segment);
     this.active = { segment, file };
     await this.removeExpired();

@@ -6,7 +6,7 @@ import { acquireFileLock, type FileLockResult, syncDirectory } from "@mqb/state"
 import { errors, folderUnavailable, invalidConfig } from "../errors.ts";
 import { Table } from "../table/table.ts";
 import { createFolder, fileName, listFiles, removeTemporaryFiles, writeAll } from "./folder.ts";
-import { FrameKind, HEADER_SIZE, headerOf, KEY_SIZE, keysFrame, seal, VERSION } from "./frame.ts";
+import { FrameKind, HEADER_SIZE, headerOf, KEY_SIZE, keysFrame, requireSeed, seal } from "./frame.ts";
 import { Log, readSegment, type Segment, type StoredReply } from "./log.ts";
 import { forEachKey, type Scan, scan } from "./scan.ts";
 
@@ -40,8 +40,8 @@ export async function openFolder(folder: string, context: FolderContext): Promis
   await createFolder(folder);
   const lock = await lockFolder(folder, context.lockWaitMs);
   try {
-    await removeTemporaryFiles(folder);
     let loaded = await load(folder, context);
+    await removeTemporaryFiles(folder);
     if (loaded.expired * 2 > loaded.keys && loaded.keys * KEY_SIZE > COMPACT_THRESHOLD_BYTES && loaded.isIntact) {
       await compact(folder, loaded, context.clock.now());
       loaded = await load(folder, context);
@@ -83,6 +83,7 @@ interface Loaded {
 async function load(folder: string, { clock, log, readOnly }: FolderContext): Promise<Loaded> {
   const table = new Table<StoredReply>();
   const segments: Segment[] = [];
+  const expiredFiles: string[] = [];
   const now = clock.now();
   let seed: Uint8Array | undefined;
   let clean: Segment | undefined;
@@ -94,19 +95,9 @@ async function load(folder: string, { clock, log, readOnly }: FolderContext): Pr
     const bytes = await readSegment(folder, number);
     const scanned = scan(bytes);
     const file = join(folder, fileName(number));
-    if (!scanned.header) {
-      // A crash occurred between creating the file and writing its header.
-      if (bytes.length < HEADER_SIZE && number === numbers.at(-1)) {
-        if (!readOnly) await rm(file, { force: true });
-        continue;
-      }
-      log.warn(`${file} has an unreadable header, so its keys are ignored; see mqb state repair ${folder}`);
-      segments.push({ number, size: bytes.length, expiresAt: Number.POSITIVE_INFINITY });
-      isIntact = false;
-      continue;
-    }
-    checkHeader(scanned, seed, file, folder);
-    seed ??= scanned.header.seed;
+    const ownSeed = requireSeed(bytes, file);
+    checkSeed(scanned, seed, file, folder);
+    seed ??= ownSeed;
     const segment: Segment = { number, size: bytes.length, expiresAt: 0 };
     forEachKey(bytes, scanned.frames, (words, expiresAt, storedReply) => {
       segment.expiresAt = Math.max(segment.expiresAt, expiresAt);
@@ -121,9 +112,12 @@ async function load(folder: string, { clock, log, readOnly }: FolderContext): Pr
     warnOfDamage(scanned, file, folder, number === numbers.at(-1), log);
     if (scanned.damaged.length > 0) isIntact = false;
     if (!scanned.unfinished) clean = segment;
-    if (segment.expiresAt <= now && number !== numbers.at(-1) && !readOnly) await rm(file, { force: true });
+    if (segment.expiresAt <= now && number !== numbers.at(-1) && !readOnly) expiredFiles.push(file);
     else segments.push(segment);
   }
+
+  // Nothing is changed until every header has been accepted.
+  for (const file of expiredFiles) await rm(file, { force: true });
   return {
     table,
     seed,
@@ -135,14 +129,8 @@ async function load(folder: string, { clock, log, readOnly }: FolderContext): Pr
   };
 }
 
-export function checkHeader({ header }: Scan, seed: Uint8Array | undefined, file: string, path: string): void {
-  if (!header) return;
-  if (header.version !== VERSION)
-    throw invalidConfig(
-      `${file} has version ${header.version} of the format, which this version of mqb does not know`,
-      { hint: "it was written by a newer mqb, or on a machine with another byte order" },
-    );
-  if (seed && !header.seed.equals(seed))
+export function checkSeed({ header }: Scan, seed: Uint8Array | undefined, file: string, path: string): void {
+  if (header && seed && !header.seed.equals(seed))
     throw invalidConfig(`${file} does not belong to the other files in ${path}: files of different stores were mixed`, {
       hint: "keep the files of one folder, and move the others away",
     });

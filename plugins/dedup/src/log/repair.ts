@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { syncDirectory } from "@mqb/state";
 import { folderUnavailable } from "../errors.ts";
 import { fileName, listFiles } from "./folder.ts";
-import { HEADER_SIZE, headerOf } from "./frame.ts";
+import { HEADER_SIZE, headerOf, requireSeed } from "./frame.ts";
 import { readSegment } from "./log.ts";
-import { checkHeader, lockFolder } from "./open.ts";
+import { checkSeed, lockFolder } from "./open.ts";
 import { type Range, type Scan, scan } from "./scan.ts";
 
 /** The result of repairing one segment. */
@@ -28,17 +28,18 @@ export async function repairFolder(folder: string, lockWaitMs?: number): Promise
   if (numbers.length === 0) return [];
   const lock = await lockFolder(folder, lockWaitMs);
   try {
-    const scans: { readonly number: number; readonly scanned: Scan }[] = [];
-    let seed: Buffer | undefined;
+    const scans: { readonly number: number; readonly scanned: Scan; readonly seed: Buffer }[] = [];
     for (const number of numbers) {
-      const scanned = scan(await readSegment(folder, number));
-      checkHeader(scanned, seed, join(folder, fileName(number)), folder);
-      seed ??= scanned.header?.seed;
-      scans.push({ number, scanned });
+      const file = join(folder, fileName(number));
+      const bytes = await readSegment(folder, number);
+      const seed = requireSeed(bytes, file);
+      const scanned = scan(bytes);
+      checkSeed(scanned, scans[0]?.seed, file, folder);
+      scans.push({ number, scanned, seed });
     }
     const repaired: Repaired[] = [];
-    for (const { number, scanned } of scans) {
-      if (scanned.header && scanned.damaged.length === 0 && !scanned.unfinished) continue;
+    for (const { number, scanned, seed } of scans) {
+      if (scanned.damaged.length === 0 && !scanned.unfinished) continue;
       repaired.push(await repairFile(folder, number, scanned, seed));
     }
     return repaired;
@@ -51,12 +52,11 @@ export async function repairFolder(folder: string, lockWaitMs?: number): Promise
   }
 }
 
-async function repairFile(folder: string, number: number, scanned: Scan, seed: Buffer | undefined): Promise<Repaired> {
+async function repairFile(folder: string, number: number, scanned: Scan, seed: Buffer): Promise<Repaired> {
   const file = join(folder, fileName(number));
   const kept = await unusedName(`${file}.damaged`);
   const validBytes = sizeOf(scanned.frames);
-  // The hashes are useless without the seed.
-  const usable = seed !== undefined && validBytes > 0;
+  const usable = validBytes > 0;
   const bytes = usable ? HEADER_SIZE + validBytes : 0;
   if (!usable) await rename(file, kept);
   else {

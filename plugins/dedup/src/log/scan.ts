@@ -10,7 +10,7 @@ export interface Range {
 export interface Scan {
   readonly size: number;
   /** Undefined if the header is unreadable. */
-  readonly header: { readonly version: number; readonly seed: Buffer } | undefined;
+  readonly header: { readonly seed: Buffer } | undefined;
   /** The valid frames, in order. */
   readonly frames: readonly Range[];
   /** Corrupt ranges between valid frames. */

@@ -1,18 +1,18 @@
 import {
   AbortScope,
   ACK,
-  describeError,
   type Disposition,
+  describeError,
   EMPTY_BATCH,
   type EndpointStatus,
   type MessageBatch,
   nack,
-  sleep,
   type Stage,
   type StageCall,
   type StageResult,
+  sleep,
 } from "@mqb/sdk";
-import { bestEffort } from "@mqb/sdk/unstable";
+import { bestEffort, rethrowFormatError } from "@mqb/sdk/unstable";
 import { closedError, errors, storeUnavailable } from "../errors.ts";
 import { type DeduplicationContext, failedOf, isProcessed, MAX_WAIT_MS, warnMissingKeys } from "../stage.ts";
 import type { KeyEncoder } from "./claims.ts";
@@ -71,8 +71,9 @@ export class SharedDeduplicator implements Stage {
   }
 
   beforeRead({ max }: StageCall): number {
-    if (this.lastError !== undefined) throw storeUnavailable(this.lastError);
-    return max;
+    if (this.lastError === undefined) return max;
+    rethrowFormatError(this.lastError);
+    throw storeUnavailable(this.lastError);
   }
 
   status(inner: EndpointStatus): EndpointStatus {

@@ -1,6 +1,7 @@
 import { createReadStream } from "node:fs";
 import { realpath, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
+import { text } from "node:stream/consumers";
 import { checkDeclaredTypes, ParquetRows } from "@mqb/dataset";
 import type { RejectedRecord } from "@mqb/formats";
 import {
@@ -31,7 +32,7 @@ import {
   once,
   type Publisher,
 } from "@mqb/sdk";
-import { DEFAULT_MODES, fileModes } from "@mqb/sdk/unstable";
+import { DEFAULT_MODES, fileModes, StoredFormat, storeErrors } from "@mqb/sdk/unstable";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, isDirectoryError, notRegularError, reasonOf } from "../errors.ts";
 import {
@@ -48,7 +49,11 @@ import {
 } from "../fs-calls.ts";
 import { lockOutput } from "../paths.ts";
 import { isStdout } from "../sink/stream-publisher.ts";
+import { writeAtomically } from "../write-atomically.ts";
 import { journalOf, openParquetFile } from "./source.ts";
+
+const JOURNAL_FORMAT = new StoredFormat(1);
+const JOURNAL_HEADER = `${JOURNAL_FORMAT.stringify({})}\n`;
 
 const NEWLINE = Buffer.from("\n");
 const READ_BYTES = 1024 * 1024;
@@ -154,6 +159,7 @@ class JournaledParquet {
     context: OpenContext,
     declared: Fields,
   ): Promise<JournaledParquet> {
+    await checkJournal(journalOf(path));
     const begin = await loadParquetWriter(config.compression === "none" ? undefined : config.compression);
     if (await sizeOf(path)) {
       const foreign = { path: config.path, reason: "it is not a Parquet file that mqb wrote" };
@@ -279,12 +285,18 @@ class JournaledParquet {
   private async openJournal(): Promise<NonNullable<JournaledParquet["journal"]>> {
     const name = journalOf(this.config.path);
     const stats = await statIfExists(this.path);
-    const fd = await open(journalOf(this.path), "a+", stats ? Number(stats.mode) & 0o777 : this.mode);
+    const path = journalOf(this.path);
+    const mode = stats ? Number(stats.mode) & 0o777 : this.mode;
+    if (!(await checkJournal(path))) await writeAtomically(path, JOURNAL_HEADER, mode);
+
+    const fd = await open(path, "a+");
     try {
-      const journalSize = Number((await fstat(fd)).size);
+      const start = JOURNAL_HEADER.length;
+      const journalSize = Number((await fstat(fd)).size) - start;
       const hasFile = stats !== undefined && stats.size > 0n;
-      const size = hasFile ? ((await endOfLast(fd, NEWLINE, 0, journalSize)) ?? 0) : 0;
-      await truncate(fd, size);
+      const end = hasFile ? ((await endOfLast(fd, NEWLINE, start, start + journalSize)) ?? start) : start;
+      await truncate(fd, end);
+      const size = end - start;
       if (size > 0) this.log.info(`recovered ${size} bytes of rows from ${name}`);
       if (!hasFile && journalSize > 0) this.log.warn(`discarded ${name}, because its Parquet file was removed`);
       if (hasFile) await syncDirectory(dirname(this.path));
@@ -308,7 +320,7 @@ class JournaledParquet {
   }
 
   private journalLines(): AsyncIterable<Buffer> {
-    return createReadStream(journalOf(this.path), { highWaterMark: READ_BYTES });
+    return createReadStream(journalOf(this.path), { start: JOURNAL_HEADER.length, highWaterMark: READ_BYTES });
   }
 
   private async *storedLines(): AsyncGenerator<Buffer> {
@@ -362,6 +374,17 @@ class JournaledParquet {
   private failure(cause: unknown): { path: string; journal: string; reason: string } {
     return { path: this.config.path, journal: journalOf(this.config.path), reason: reasonOf(cause) };
   }
+}
+
+/** Returns whether the journal exists. Throws one of `storeErrors` unless it begins with the header. */
+async function checkJournal(path: string): Promise<boolean> {
+  if (!(await statIfExists(path))?.isFile()) return false;
+
+  const store = `the journal ${path}`;
+  const head = await text(createReadStream(path, { end: READ_BYTES }));
+  JOURNAL_FORMAT.parse(store, head.split("\n", 1)[0] ?? "");
+  if (!head.startsWith(JOURNAL_HEADER)) throw storeErrors.HEADER_LOST({ store });
+  return true;
 }
 
 function columnsOf({ description }: ParquetReader): Fields {

@@ -40,8 +40,7 @@ async function bytesLeft(context: BacklogContext<FileConfig, void>): Promise<num
   const { generation, offset = 0 } = context.session.get(STATE)?.acked ?? {};
   // Until the source has opened, only the store knows the offset.
   if (!generation && config.checkpoint_store != null) return undefined;
-  const group =
-    mode === "group_subscribe" ? new OffsetFile(`${path}.${config.group_id}.offset`, context.log) : undefined;
+  const group = mode === "group_subscribe" ? new OffsetFile(`${path}.${config.group_id}.offset`) : undefined;
   const from = generation ? { offset: offset - generation.shift, identity: generation.identity } : await group?.load();
   if (!from) return mode === "subscribe" || (group && config.read_from_tail) ? 0 : size;
   // A replaced or truncated file is read from its start.

@@ -1,10 +1,10 @@
-import { rm, stat, writeFile } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { type Checkpoint, type CheckpointContext, errors } from "@mqb/sdk";
 import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { type FileConfig, modeOf } from "../config.ts";
-import { fileErrors } from "../errors.ts";
-import { readIfExists } from "./offset-file.ts";
+import { writeAtomically } from "../write-atomically.ts";
+import { OffsetFile } from "./offset-file.ts";
 import { checkpointInStore } from "./stored-offset.ts";
 
 const DIGITS = 20;
@@ -20,12 +20,9 @@ export function groupCheckpoint(config: FileConfig, context: CheckpointContext):
   return {
     source: `file:${config.path}:${config.group_id}`,
     async read() {
-      const text = await readIfExists(position);
-      if (text === undefined) return undefined;
-      if (!/^\s*\d{1,20}\s*$/.test(text)) {
-        throw fileErrors.NOT_READABLE({ path: position, reason: "it holds no offset of a stored position" });
-      }
-      return { value: `int:${BigInt(text.trim())}`, updatedAt: Math.floor((await stat(position)).mtimeMs) };
+      const stored = await new OffsetFile(position).load();
+      if (!stored) return undefined;
+      return { value: `int:${stored.offset}`, updatedAt: Math.floor((await stat(position)).mtimeMs) };
     },
     async write(value) {
       const [, digits] = /^(?:int:)?(\d{1,20})$/.exec(value) ?? [];
@@ -37,7 +34,7 @@ export function groupCheckpoint(config: FileConfig, context: CheckpointContext):
       assertWritable?.(position);
       // Without the identity file, the offset applies to the current file.
       await rm(`${position}.id`, { force: true });
-      await writeFile(position, BigInt(digits).toString().padStart(DIGITS, "0"), { mode: PRIVATE_MODES.file });
+      await writeAtomically(position, BigInt(digits).toString().padStart(DIGITS, "0"), PRIVATE_MODES.file);
     },
     async clear() {
       await rm(position, { force: true });

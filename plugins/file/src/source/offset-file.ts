@@ -1,13 +1,15 @@
-import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
-import { access, readFile, rename, stat, unlink, writeFile } from "node:fs/promises";
+import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { Logger } from "@mqb/sdk";
-import { PRIVATE_MODES } from "@mqb/sdk/unstable";
+import { PRIVATE_MODES, StoredFormat, storeErrors } from "@mqb/sdk/unstable";
 import { GroupCommit } from "@mqb/state";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
-import { close, open, sync, truncate, write } from "../fs-calls.ts";
+import { close, open, sync, write } from "../fs-calls.ts";
+import { writeAtomically } from "../write-atomically.ts";
 import type { FileIdentity } from "./identity.ts";
+
+/** Covers both files. It is stored in the second, because mq-bridge reads the first. */
+const FORMAT = new StoredFormat(1);
 
 export interface StoredPosition {
   readonly offset: number;
@@ -28,7 +30,7 @@ export interface PendingPosition {
 export class OffsetFile {
   private readonly path: string;
   private readonly idPath: string;
-  private readonly log: Logger;
+
   private fd: number | undefined;
   /** The serialized identity on disk. */
   private stored: string | undefined;
@@ -40,10 +42,9 @@ export class OffsetFile {
     }),
   );
 
-  constructor(path: string, log: Logger) {
+  constructor(path: string) {
     this.path = path;
     this.idPath = `${path}.id`;
-    this.log = log;
   }
 
   /**
@@ -66,15 +67,17 @@ export class OffsetFile {
     }
   }
 
-  /** Returns the stored position, or undefined if it is missing or invalid. */
+  /** Returns the stored position, or undefined if it is missing. Rejects with one of `storeErrors`. */
   async load(): Promise<StoredPosition | undefined> {
     const text = await readIfExists(this.path);
-    if (text === undefined) return undefined;
-    if (!/^\s*\d{1,20}\s*$/.test(text)) {
-      this.log.warn(`${this.path} contains no valid offset; ignoring it`);
-      return undefined;
-    }
     this.stored = await readIfExists(this.idPath);
+    if (this.stored !== undefined) FORMAT.parse(`the position file ${this.idPath}`, this.stored);
+
+    // mq-bridge leaves an empty file until its first ack, and writes no identity.
+    if (text === undefined || (text === "" && this.stored === undefined)) return undefined;
+    // Fewer than 20 digits with leading zeros are the rest of a truncated file.
+    if (!/^(?:\d{20}|0|[1-9]\d{0,18})$/.test(text.trim()))
+      throw storeErrors.HEADER_LOST({ store: `the position file ${this.path}` });
     return { offset: Number(text), identity: parseIdentity(this.stored) };
   }
 
@@ -99,19 +102,11 @@ export class OffsetFile {
   private async write({ offset, file }: PendingPosition): Promise<void> {
     if (!file) return this.writeOffset(offset);
 
-    const identity = JSON.stringify(file.identity);
+    const identity = FORMAT.stringify(file.identity);
     if (identity !== this.stored) {
       // A crash between these steps leaves offset 0, so either file is read from its start.
       if (file !== this.file) await this.writeOffset(0);
-      // A random name prevents symbolic link attacks and collisions.
-      const temporary = `${this.idPath}.${randomUUID()}.tmp`;
-      try {
-        await writeFile(temporary, identity, { flag: "wx", mode: PRIVATE_MODES.file });
-        await rename(temporary, this.idPath);
-      } catch (error) {
-        await unlink(temporary).catch(() => {});
-        throw error;
-      }
+      await writeAtomically(this.idPath, identity, PRIVATE_MODES.file);
       this.stored = identity;
     }
     this.file = file;
@@ -119,17 +114,18 @@ export class OffsetFile {
   }
 
   private async writeOffset(offset: number): Promise<void> {
-    if (this.fd === undefined) {
-      this.fd = await open(this.path, constants.O_RDWR | constants.O_CREAT, PRIVATE_MODES.file);
-      await truncate(this.fd, 20);
-    }
     const digits = Buffer.from(offset.toString().padStart(20, "0"));
+    if (this.fd === undefined) {
+      const hasFullLength = (await readIfExists(this.path))?.length === digits.length;
+      if (!hasFullLength) await writeAtomically(this.path, digits.toString(), PRIVATE_MODES.file);
+      this.fd = await open(this.path, constants.O_RDWR);
+    }
     const count = await write(this.fd, [digits], 0);
     if (count < digits.length) throw new Error(`only ${count} of ${digits.length} digits were written`);
   }
 }
 
-export async function readIfExists(path: string): Promise<string | undefined> {
+async function readIfExists(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, "utf8");
   } catch (cause) {

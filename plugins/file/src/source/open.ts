@@ -96,8 +96,7 @@ class FileSource {
     }));
     const checkpoint = checkpointInStore(config, context);
     if (checkpoint) this.offsets = new StoredOffset(checkpoint, config, context);
-    else if (this.mode === "group_subscribe")
-      this.offsets = new OffsetFile(`${path}.${config.group_id}.offset`, context.log);
+    else if (this.mode === "group_subscribe") this.offsets = new OffsetFile(`${path}.${config.group_id}.offset`);
     else if (!deletes(config)) context.session.keepAsPosition(STATE);
   }
 

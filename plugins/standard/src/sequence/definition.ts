@@ -3,19 +3,21 @@ import {
   type Checkpoint,
   type CheckpointContext,
   type Consumer,
-  defineEndpoint,
   type Diagnostic,
   Diagnostics,
+  defineEndpoint,
   type EndpointConfig,
   type InputCapabilities,
   type OpenContext,
-  sessionKey,
   type StateStore,
+  sessionKey,
 } from "@mqb/sdk";
-import { checkpointErrors, type ResolvedChild } from "@mqb/sdk/unstable";
+import { checkpointErrors, type ResolvedChild, StoredFormat } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { probeComposite } from "../composite.ts";
 import { SequenceConsumer } from "./consumer.ts";
+
+const PHASE_FORMAT = new StoredFormat(1);
 
 const sequenceSchema = z
   .strictObject({
@@ -214,6 +216,7 @@ class Marker {
    * @throws A `config` error if it was stored for a different endpoint list.
    */
   async read(): Promise<number | undefined> {
+    await PHASE_FORMAT.checkEntries(`the checkpoint "${this.key}"`, this.store, `${this.key}:`);
     const [entry] = await this.store.getMany([this.key]);
     if (!entry) return undefined;
     const text = Buffer.from(entry.value).toString("utf8");

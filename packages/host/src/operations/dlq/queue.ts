@@ -13,7 +13,6 @@ import {
   reject,
 } from "@mqb/core/plugin";
 import { writesLetterRecords } from "@mqb/core/unstable";
-import { acquireFileLock } from "@mqb/state";
 import {
   type ConsumingQueue,
   DEAD_LETTER,
@@ -22,8 +21,14 @@ import {
   type RetainedLog,
   toLetterRecord,
 } from "@mqb/sdk/commands";
+import { StoredFormat } from "@mqb/sdk/unstable";
+import { acquireFileLock } from "@mqb/state";
 import { fingerprint } from "../../configuration/fingerprint.ts";
 import { hostErrors } from "../../errors.ts";
+
+const FORMAT = new StoredFormat(1);
+/** The metadata that has the version of a letter or a journal entry. Version 1 omits it, as mq-bridge does. */
+const FORMAT_KEY = "mqb.dlq.format";
 
 /** Names the log, next to the dead letters, that records which of them were replayed or discarded. */
 const JOURNAL_SUFFIX = ".replayed";
@@ -104,6 +109,7 @@ export abstract class DeadLetterQueue {
     return (stored) => {
       const message = stored.metadata.has(DEAD_LETTER.route) ? stored : fromLetterRecord(stored);
       if (message?.metadata.get(DEAD_LETTER.route) !== this.route) return undefined;
+      FORMAT.check(`a dead letter of route ${this.route}`, message.metadata.get(FORMAT_KEY));
       const hash = hashOf(message);
       const occurrence = (occurrences.get(hash) ?? 0) + 1;
       if (isIndexed(hash)) this.assertFits(occurrences.set(hash, occurrence));
@@ -215,6 +221,7 @@ export class LetterLog extends DeadLetterQueue {
     for await (const messages of this.batches(this.journal))
       for (const stored of messages) {
         const entry = this.journal.payloadOnly ? fromLetterRecord(stored) : stored;
+        FORMAT.check(`the replay journal of route ${this.route}`, entry?.metadata.get(FORMAT_KEY));
         for (const id of entry?.text().split(" ") ?? []) this.assertFits(ids.add(id));
       }
     return ids;

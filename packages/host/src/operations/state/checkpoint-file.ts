@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { describeError, systemClock, tryParseJson } from "@mqb/core/plugin";
-import { fileStore, type StateReport } from "@mqb/state";
+import { checkStateFileFormat, fileStore, type StateReport } from "@mqb/state";
 import { hostErrors } from "../../errors.ts";
 
 /** The file store starts a document with one of these. */
@@ -12,7 +12,12 @@ export async function checkCheckpointFile(path: string): Promise<StateReport> {
   if (!existsSync(path)) return { state: "absent", details: [] };
   const results = await fileStore.commands!.probe!(path, { baseDir: "/", clock: systemClock });
   const { ok, detail } = results.find(({ check }) => check === "exists")!;
-  return { state: ok ? "intact" : "damaged", details: [detail] };
+  if (ok) return { state: "intact", details: [detail] };
+
+  // The file of a newer release is not damaged.
+  const text = await readFile(path, "utf8").catch(() => "");
+  if (text.startsWith("{")) checkStateFileFormat(text, path);
+  return { state: "damaged", details: [detail] };
 }
 
 /**
@@ -28,6 +33,7 @@ export async function repairCheckpointFile(path: string): Promise<StateReport> {
   });
   const foreign = describeForeignContent(text);
   if (foreign !== undefined) throw reject(`it is not a checkpoint file, but contains ${foreign}`);
+  checkStateFileFormat(text, path);
 
   let backup = `${path}.damaged`;
   for (let n = 1; existsSync(backup); n++) backup = `${path}.damaged-${n}`;

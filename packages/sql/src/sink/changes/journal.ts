@@ -1,10 +1,13 @@
 import { hash, randomUUID } from "node:crypto";
 import { codeOf, describeError, type Logger } from "@mqb/sdk";
+import { StoredFormat } from "@mqb/sdk/unstable";
 import type { KeyedTable, SqlDatabase, TableInfo, TableTransaction } from "../../contract.ts";
 import { chunks } from "../../state/batches.ts";
 import type { TableName } from "../../table-name.ts";
 import type { Change } from "./change-reader.ts";
 import { OrderedRun } from "./ordered-run.ts";
+
+const FORMAT = new StoredFormat(1);
 
 const TABLE = "mqb_applied_changes";
 const COLUMNS =
@@ -13,8 +16,13 @@ const RETAINED_EVENTS = 100_000;
 const PRUNE_EVERY_EVENTS = 1000;
 /** Fits a MySQL TEXT column. */
 const DIGESTS_PER_ROW = 2000;
-/** Follows the digests of a row whose events continue an `OrderedRun`, and precedes the order at which it then ends. */
-const RUN_END = " @";
+
+/** The column `digests`. */
+interface Entry {
+  readonly digests: readonly string[];
+  /** If the events continue an `OrderedRun`: the order at which it then ends. */
+  readonly end: string | undefined;
+}
 
 export interface JournalSetup {
   readonly database: SqlDatabase;
@@ -81,13 +89,14 @@ export class Journal {
     const { sql, sink } = this;
     if (sql === undefined) return;
     const end = this.run.endAfter(changes);
-    const suffix = end === undefined ? "" : RUN_END + end;
+
     for (const digests of chunks(
       changes.flatMap(({ digest }) => digest ?? []),
       DIGESTS_PER_ROW,
     )) {
       this.sequence += digests.length;
-      const values = [sink, `${this.sequence}`, this.writer, changes.at(-1)!.type, digests.join(" ") + suffix];
+      const entry = FORMAT.stringify({ digests, end } satisfies Entry);
+      const values = [sink, `${this.sequence}`, this.writer, changes.at(-1)!.type, entry];
       await transaction.query([
         `INSERT INTO ${sql} VALUES `,
         ...values.flatMap((text, i) => [i === 0 ? "(" : ", ", { text }]),
@@ -117,22 +126,27 @@ export class Journal {
       await database.execute(`CREATE TABLE IF NOT EXISTS ${sql} (${COLUMNS})`, []);
     const from = `FROM ${sql} WHERE sink = '${this.sink}'`;
     const rows = await table.transaction(async ({ query }) => {
-      const entries = await query([`SELECT seq, last_change, digests ${from} ORDER BY seq`]);
-      if (entries.at(-1)?.[1] !== "write") return entries;
+      const stored = await query([`SELECT seq, last_change, digests ${from} ORDER BY seq`]);
+      const store = `the journal of ${name.table} in ${TABLE} of ${database.target}`;
+      const entries = stored.map(([seq, lastChange, text]) => ({
+        seq,
+        lastChange,
+        ...FORMAT.parse<Entry>(store, String(text)),
+      }));
+      if (entries.at(-1)?.lastChange !== "write") return entries;
       this.isReadingTarget = true;
       const hasRows = (await query([`SELECT 1 FROM ${info.sql} LIMIT 1`])).length > 0;
       this.isReadingTarget = false;
       if (hasRows) return entries;
       // The table was emptied by another client, so the events must be applied again.
-      return query([`DELETE ${from}`]);
+      await query([`DELETE ${from}`]);
+      return [];
     }, signal);
-    for (const [, , text] of rows) {
-      const [list = "", end] = String(text).split(RUN_END);
-      const digests = list.split(" ");
+    for (const { digests, end } of rows) {
       for (const digest of digests) this.applied.add(digest);
       this.run.add(digests, end);
     }
-    this.sequence = Number(rows.at(-1)?.[0] ?? 0);
+    this.sequence = Number(rows.at(-1)?.seq ?? 0);
     this.sql = sql;
   }
 }

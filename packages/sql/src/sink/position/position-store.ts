@@ -4,9 +4,9 @@ import {
   kindOf,
   type MessageBatch,
   Mutex,
-  once,
   type OpenContext,
   type Outcome,
+  once,
   type Publisher,
   wrapPublisher,
 } from "@mqb/sdk";
@@ -72,6 +72,7 @@ export class PositionStore {
     const table = routeInput?.changes
       ? new PositionTable(database, { route, sink })
       : await PositionTable.open(database, { route, sink }, signal);
+    await table.checkFormat(signal);
     // A change source copies a missing table again. Any other input can only be rewound.
     const created = readsLog(context) ? undefined : createdTable(config);
     if (created && (await table.clearIfMissing(created, signal)))

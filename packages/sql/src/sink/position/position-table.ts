@@ -1,6 +1,6 @@
 import { hash, randomUUID } from "node:crypto";
 import { codeOf, errors as commonErrors, describeError, kindOf, orAborted, systemClock } from "@mqb/sdk";
-import { within } from "@mqb/sdk/unstable";
+import { Coverage, within } from "@mqb/sdk/unstable";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors, notImplemented } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
@@ -74,19 +74,19 @@ export class PositionTable {
     this.exists = true;
   }
 
+  /** Throws if a newer release has stored one of the writer's positions. It needs no `create`. */
+  async checkFormat(signal: AbortSignal): Promise<void> {
+    for (const [, position] of await this.storedRows(signal)) this.checkPosition(position);
+  }
+
   /**
    * Clears the writer's positions if `table` is missing, because the rows that they describe are gone. They are read
    * first, so a position that another process stores after it has created the table is kept.
    * @returns Whether any position was cleared.
    */
   async clearIfMissing(table: TableName, signal: AbortSignal): Promise<boolean> {
-    const { database, writer } = this;
-    if (!(await database.describe({ table: POSITIONS_TABLE, written: POSITIONS_TABLE }, signal))) return false;
-    const select = `SELECT id, last_position, stream FROM ${POSITIONS_TABLE} WHERE route = ? AND last_position IS NOT NULL`;
-    const rows = await database
-      .execute(select, [writer.route])
-      .catch((error: unknown) => Promise.reject(this.explain(error)));
-    const own = rows.filter(([id, , stream]) => String(id) === this.idOf(String(stream)));
+    const { database } = this;
+    const own = await this.storedRows(signal);
     if (own.length === 0 || (await database.describe(table, signal))) return false;
     const clear = `UPDATE ${POSITIONS_TABLE} SET last_position = NULL WHERE id = ? AND last_position = ?`;
     for (const [id, position] of own) await orAborted(database.execute(clear, [id!, position!]), signal);
@@ -116,6 +116,10 @@ export class PositionTable {
         while (evict && !(await within(systemClock, EVICT_AFTER_MS, settled)))
           await this.evict(evict, signal).catch((error: unknown) => (evictionError = error));
         await claim;
+
+        // A newer replica may have had the partition since this sink opened. The error rolls the claim back.
+        const row = await this.locks.lock(connection, held.id, held.owner);
+        this.checkPosition(row?.[0]);
       }, signal);
     } catch (error) {
       throw codeOf(error) === commonErrors.THROTTLED.code
@@ -153,6 +157,23 @@ export class PositionTable {
   async store(connection: SqlConnection, partition: string, position: string | undefined): Promise<void> {
     const update = `UPDATE ${POSITIONS_TABLE} SET last_position = ? WHERE id = ?`;
     await connection.executeOrAbort(update, [position ?? null, this.heldRow(partition).id]);
+  }
+
+  /** The id and the position of each of the writer's rows that has one. */
+  private async storedRows(signal: AbortSignal) {
+    const { database, writer } = this;
+    if (!(await database.describe({ table: POSITIONS_TABLE, written: POSITIONS_TABLE }, signal))) return [];
+
+    const select = `SELECT id, last_position, stream FROM ${POSITIONS_TABLE} WHERE route = ? AND last_position IS NOT NULL`;
+    const rows = await orAborted(database.execute(select, [writer.route]), signal).catch((error: unknown) =>
+      Promise.reject(this.explain(error)),
+    );
+    return rows.filter(([id, , stream]) => String(id) === this.idOf(String(stream)));
+  }
+
+  private checkPosition(position: unknown): void {
+    const store = `the position of route ${this.writer.route} in ${POSITIONS_TABLE} of ${this.database.target}`;
+    if (position != null) Coverage.checkFormat(store, String(position));
   }
 
   private newClaim(partition: string): { readonly held: Held; readonly values: readonly string[] } {

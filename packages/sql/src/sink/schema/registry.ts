@@ -1,10 +1,13 @@
 import { hash } from "node:crypto";
 import { codeOf } from "@mqb/sdk";
 import type { ColumnType } from "@mqb/sdk/tables";
+import { StoredFormat } from "@mqb/sdk/unstable";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { chunks, placeholders } from "../../state/batches.ts";
 import type { TableName } from "../../table-name.ts";
+
+const FORMAT = new StoredFormat(1);
 
 const TABLE = "mqb_tables";
 /** MySQL's TEXT holds only 64 KiB, which the record of a wide table can exceed. */
@@ -56,7 +59,7 @@ export class TableRegistry<Fields extends TableRecord = TableRecord> {
 
   /** Deletes the table's record, so that it counts as the user's from now on. */
   static async remove(database: SqlDatabase, table: TableName): Promise<void> {
-    if (await new TableRegistry(database).exists())
+    if (await new TableRegistry(database).read(table))
       await database.execute(`DELETE FROM ${TABLE} WHERE id = ?`, [idOf(table)]);
   }
 
@@ -81,9 +84,11 @@ export class TableRegistry<Fields extends TableRecord = TableRecord> {
     const ids = tables.map(idOf);
     const entries = new Map<string, RegistryEntry<Fields>>();
     for (const chunk of chunks(ids)) {
-      const select = `SELECT id, record, stale FROM ${TABLE} WHERE id IN (${placeholders(chunk)})`;
-      for (const [id, record, stale] of await this.database.execute(select, chunk))
-        entries.set(String(id), { record: JSON.parse(String(record)) as Fields, stale: stale?.toString() });
+      const select = `SELECT id, table_name, record, stale FROM ${TABLE} WHERE id IN (${placeholders(chunk)})`;
+      for (const [id, name, record, stale] of await this.database.execute(select, chunk)) {
+        const store = `the record of ${name} in ${TABLE} of ${this.database.target}`;
+        entries.set(String(id), { record: FORMAT.parse<Fields>(store, String(record)), stale: stale?.toString() });
+      }
     }
     return ids.map((id) => entries.get(id));
   }
@@ -101,7 +106,7 @@ export class TableRegistry<Fields extends TableRecord = TableRecord> {
       entry
         ? `UPDATE ${TABLE} SET record = ?, table_name = ?${clearsStale ? ", stale = NULL" : ""} WHERE id = ?`
         : `INSERT INTO ${TABLE} (record, table_name, id) VALUES (?, ?, ?)`,
-      [JSON.stringify(record), table.written, idOf(table)],
+      [FORMAT.stringify(record), table.written, idOf(table)],
     );
     return record;
   }
