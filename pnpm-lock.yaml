@@ -3435,6 +3435,90 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
+  tests/upgrades:
+    dependencies:
+      '@aws-sdk/client-s3':
+        specifier: 'catalog:'
+        version: 3.1169.0
+      '@mqb/aggregate':
+        specifier: workspace:*
+        version: link:../../plugins/aggregate
+      '@mqb/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
+      '@mqb/dedup':
+        specifier: workspace:*
+        version: link:../../plugins/dedup
+      '@mqb/dir-spool':
+        specifier: workspace:*
+        version: link:../../plugins/dir-spool
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../../plugins/expression
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../../plugins/file
+      '@mqb/http-bulk':
+        specifier: workspace:*
+        version: link:../../plugins/http-bulk
+      '@mqb/mongodb':
+        specifier: workspace:*
+        version: link:../../plugins/mongodb
+      '@mqb/mqtt':
+        specifier: workspace:*
+        version: link:../../plugins/mqtt
+      '@mqb/mysql':
+        specifier: workspace:*
+        version: link:../../plugins/mysql
+      '@mqb/object-store':
+        specifier: workspace:*
+        version: link:../../plugins/object-store
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
+      '@mqb/redis':
+        specifier: workspace:*
+        version: link:../../plugins/redis
+      '@mqb/schedule':
+        specifier: workspace:*
+        version: link:../../plugins/schedule
+      '@mqb/sled':
+        specifier: workspace:*
+        version: link:../../plugins/sled
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../../plugins/sqlite
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@mqb/transform':
+        specifier: workspace:*
+        version: link:../../plugins/transform
+      '@mqb/verify':
+        specifier: workspace:*
+        version: link:../../plugins/verify
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      ioredis:
+        specifier: 'catalog:'
+        version: 6.2.0
+      mongodb:
+        specifier: 'catalog:'
+        version: 7.9.0(snappy@7.4.3)(socks@2.8.11)
+      mqtt:
+        specifier: 'catalog:'
+        version: 5.16.0
+      mysql2:
+        specifier: 'catalog:'
+        version: 3.24.6(@types/node@20.19.43)
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
 packages:
 
   '@algolia/abtesting@1.33.0':

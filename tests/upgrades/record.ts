@@ -1,0 +1,30 @@
+// Records the fixtures that a release does not have yet, with the CLI that is built in this checkout. See README.md.
+import { releasesOf, writeFixture } from "./src/fixtures.ts";
+import { Installation } from "./src/installation.ts";
+import { BEFORE_UPGRADE } from "./src/scenario.ts";
+import { SCENARIOS } from "./src/scenarios/index.ts";
+
+const [release = ""] = process.argv.slice(2);
+if (!/^\d+\.\d+\.\d+$/.test(release)) throw new Error("pass the version of the release, such as 0.2.0");
+
+for (const [name, scenario] of Object.entries(SCENARIOS)) {
+  if (releasesOf(name).includes(release)) continue;
+
+  const installation = new Installation(name);
+  try {
+    await installation.connect(scenario.servers);
+    await installation.restore({});
+    if (scenario.route)
+      installation.files.write("mqb.yaml", JSON.stringify({ routes: { [installation.name]: scenario.route } }));
+
+    await scenario.feed(installation, BEFORE_UPGRADE);
+    await (scenario.record?.(installation) ?? installation.succeed(scenario.command));
+    writeFixture(release, name, await installation.snapshot());
+    console.log(`recorded ${name}`);
+  } catch (error) {
+    console.error(`cannot record ${name}: ${String(error)}`);
+    process.exitCode = 1;
+  } finally {
+    await installation.close();
+  }
+}

@@ -1,0 +1,7 @@
+import type { Scenario } from "../scenario.ts";
+import { POSITIONS } from "./positions.ts";
+import { QUEUES } from "./queues.ts";
+import { STEPS } from "./steps.ts";
+import { TARGETS } from "./targets.ts";
+
+export const SCENARIOS: Record<string, Scenario> = { ...TARGETS, ...POSITIONS, ...QUEUES, ...STEPS };

@@ -1,0 +1,81 @@
+import { edit, type Raise, raiseByte, type Scenario, thenRun } from "../scenario.ts";
+import type { Servers } from "../servers.ts";
+import { appendToInput, idsIn, outputIds, RUN } from "./parts.ts";
+
+/** The keys of a fixture must not expire. */
+const CENTURY_SECONDS = 100 * 365 * 86_400;
+const STORES = { postgres: "${PG}", mariadb: "${MYSQL}", mongodb: "${MONGO}", redis: "${REDIS}" };
+
+type Store = keyof typeof STORES & keyof Servers;
+
+/** Standard input has no position, so only the step remembers the earlier run. */
+function withStep(step: object, store: Store | undefined) {
+  return {
+    servers: store ? [store] : [],
+    route: { from: "-", steps: [step], to: "out.jsonl", exit_on_empty: true },
+    command: `${RUN} < in.jsonl`,
+  };
+}
+
+function deduplication(raise: Raise, store?: Store): Scenario {
+  const options = { key: "id", ttl_seconds: CENTURY_SECONDS, store: store && STORES[store] };
+  return {
+    ...withStep({ deduplication: options }, store),
+    feed: appendToInput,
+    delivered: outputIds,
+    formats: { "set of keys": raise },
+  };
+}
+
+/** The running count must continue with 4. */
+function aggregate(raise: Raise, store?: Store): Scenario {
+  const options = {
+    key: "${payload:shop}",
+    into: "totals",
+    fields: { n: "count", sum: "sum(id)" },
+    consistency: "single_writer",
+    store: store && STORES[store],
+  };
+  return {
+    ...withStep({ aggregate: options }, store),
+    feed: ({ files }, ids) => files.write("in.jsonl", ids.map((id) => `{"id":${id},"shop":"a"}\n`).join("")),
+    delivered: ({ files }) => idsIn(files.read("out.jsonl"), "n"),
+    formats: { aggregate: raise },
+  };
+}
+
+const markCollection = edit(/^mongodb/, (text) => text.replace('"documents":[', '$&{"_id":"mqb_format_2"},'));
+
+function markKeys(server: "postgres" | "mariadb"): Raise {
+  const insert = `INSERT INTO mqb_dedup_upgrade_dedup_${server} (dedup_key, expire_at) VALUES ('mqb_format_2', 99999999999)`;
+  return thenRun(/mqb_dedup/, insert);
+}
+
+function markStates(server: "postgres" | "mariadb"): Raise {
+  const insert = `INSERT INTO mqb_aggregate_upgrade_aggregate_${server} (agg_key, state, version) VALUES ('mqb_format_2', '', 1)`;
+  return thenRun(/mqb_aggregate/, insert);
+}
+
+export const STEPS: Record<string, Scenario> = {
+  "dedup-folder": {
+    ...deduplication(raiseByte(/keys-\d+\.log$/, 8)),
+    headers: [/keys-\d+\.log$/],
+    maintenance: ["state repair"],
+  },
+  "dedup-postgres": deduplication(markKeys("postgres"), "postgres"),
+  "dedup-mariadb": deduplication(markKeys("mariadb"), "mariadb"),
+  "dedup-mongodb": deduplication(markCollection, "mongodb"),
+  "dedup-redis": deduplication(() => ({ "redis/mqb:dedup:upgrade_dedup_redis:mqb_format_2": "mqb1:a::" }), "redis"),
+  "aggregate-file": aggregate(
+    edit(/aggregate-\w+\.json$/, (text) =>
+      text.replace("{", '{"mqb_aggregate_upgrade_aggregate_file/mqb_format_2": "",'),
+    ),
+  ),
+  "aggregate-postgres": aggregate(markStates("postgres"), "postgres"),
+  "aggregate-mariadb": aggregate(markStates("mariadb"), "mariadb"),
+  "aggregate-mongodb": aggregate(markCollection, "mongodb"),
+  "aggregate-redis": aggregate(
+    edit(/^redis/, (value) => value.replace("mqb1:", "mqb2:")),
+    "redis",
+  ),
+};
