@@ -1,5 +1,6 @@
 // `pnpm release:rehearse` publishes every package to a temporary registry on loopback, then installs and runs them as
-// a user would. Third-party packages come from the registry that npm is configured to use.
+// a user would. Third-party packages come from the registry that npm is configured to use. `--serve` keeps the registry
+// open for installations by hand instead.
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -25,6 +26,18 @@ try {
   const env = { ...tools, NPM_CONFIG_GLOBALCONFIG: npmrc, NPM_CONFIG_PROVENANCE: "false" };
   run("pnpm", ["--recursive", "publish", "--no-git-checks", "--registry", `http://${address}/`], env);
 
+  if (process.argv.includes("--serve")) {
+    process.stdout.write(`To install from this registry, set NPM_CONFIG_GLOBALCONFIG=${npmrc}\n`);
+    await once(process, "SIGINT");
+  } else {
+    checkInstallations();
+  }
+} finally {
+  if (registry.kill()) await once(registry, "exit");
+  rmSync(scratch, { recursive: true, force: true });
+}
+
+function checkInstallations() {
   check("the CLI and one connector, installed globally", (shell) => {
     shell("npm install --global @mqb/cli @mqb/sqlite");
     shell("mqb copy examples/quick-start/orders.csv 'sqlite://shop.db?table=orders'");
@@ -56,13 +69,13 @@ try {
   });
 
   check("the library example", (shell) => {
-    shell("npm init --yes && npm install @mqb/core @mqb/file @mqb/standard");
+    shell("npm init --yes && npm install @mqb/core @mqb/config @mqb/file @mqb/standard");
     assert.match(shell("node examples/quick-start/service.mjs | cat"), /Thank you, Grace!/);
   });
 
   check("each connector installs only its own client", (shell, directory) => {
     const connectors = workspacePackages().filter(
-      ({ folder, manifest }) => folder.startsWith("plugins/") && manifest.mqbDocs,
+      ({ folder, manifest }) => folder.startsWith("plugins/") && manifest.mqbDocs?.system,
     );
     const clients = ["kafkajs", "pg", "mysql2", "mongodb", "amqplib", "mqtt", "ioredis", "nats", "zeromq", "ibmmq"];
     clients.push("@grpc/grpc-js", "@aws-sdk/client-sqs", "@aws-sdk/client-s3", "@clickhouse/client");
@@ -75,10 +88,6 @@ try {
       assert.deepEqual(unrelated, [], `${name} installs ${unrelated.join(", ")}`);
     }
   });
-} finally {
-  registry.kill();
-  await once(registry, "exit");
-  rmSync(scratch, { recursive: true, force: true });
 }
 
 /**

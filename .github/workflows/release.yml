@@ -42,6 +42,7 @@ jobs:
           title: "chore(release): version packages"
         env:
           GITHUB_TOKEN: ${{ github.token }}
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }} # only for a package that does not exist yet; see RELEASING.md
           NPM_CONFIG_PROVENANCE: "true"
 
   image:

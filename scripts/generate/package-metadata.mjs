@@ -11,7 +11,7 @@ import { read } from "./outputs.mjs";
  * @throws If the published packages have different versions.
  */
 export function generateMetadata(outputs, packages) {
-  const { homepage, repository } = JSON.parse(read("package.json") ?? "");
+  const { homepage } = JSON.parse(read("package.json") ?? "");
   const published = packages.filter(({ manifest }) => manifest.private !== true);
   const versions = new Set(published.map(({ manifest }) => manifest.version));
   if (versions.size > 1)
@@ -20,7 +20,7 @@ export function generateMetadata(outputs, packages) {
     Object.assign(manifest, {
       homepage: `${homepage}/tree/main/${folder}#readme`,
       bugs: `${homepage}/issues`,
-      repository: { ...repository, directory: folder },
+      repository: { type: "git", url: `git+${homepage}.git`, directory: folder },
     });
     if (manifest.name === "@mqb/all") {
       const plugins = published.filter((found) => found.folder.startsWith("plugins/")).map(({ name }) => name);
