@@ -54,7 +54,8 @@ export const mongodb: System = {
       mongodb: { url, database: name, collection, json_mode: "plain", ...options },
     });
     return {
-      create: async (table) => void (await database.createCollection(table)),
+      // The hand-made tables have the key `id`, and apply changes only if it is unique in the source.
+      create: async (table) => void (await database.collection(table).createIndex({ id: 1 }, { unique: true })),
       async insert(table, rows) {
         const documents = rows.map(({ id, column, literal }) => {
           const json = `{"_id":${id},"id":${id},"${column.name}":${literal === "NULL" ? "null" : literal}}`;
