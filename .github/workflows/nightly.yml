@@ -23,6 +23,7 @@ jobs:
           - node24
           - packages
           - release
+          - image
           - fuzz
           - chaos
           - mirror-fuzz
@@ -34,14 +35,23 @@ jobs:
       JOB: ${{ matrix.job }}
     steps:
       - uses: actions/checkout@v5
-      - run: docker compose --file tests/compose.yaml run --name nightly --env CI tests npm run test:nightly "$JOB"
-      - if: always()
-        run: docker cp "nightly:/workspace/docs/nightly-results/$JOB.json" .
+      # The image job needs the runner's Docker engine. The others need Debian, to install their servers.
+      - if: matrix.job == 'image'
+        uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - if: matrix.job == 'image'
+        run: npm run test:nightly image
+      - if: matrix.job != 'image'
+        run: docker compose --file tests/compose.yaml run --name nightly --env CI tests npm run test:nightly "$JOB"
+      - if: always() && matrix.job != 'image'
+        run: docker cp "nightly:/workspace/docs/nightly-results/$JOB.json" docs/nightly-results
       - if: always()
         uses: actions/upload-artifact@v4
         with:
           name: result-${{ matrix.job }}
-          path: ${{ matrix.job }}.json
+          path: docs/nightly-results/${{ matrix.job }}.json
 
   results:
     name: Update the results page

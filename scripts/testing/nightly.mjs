@@ -27,6 +27,7 @@ export const JOBS = {
   },
   packages: (env) => run("pnpm", ["run", "check:packages"], env),
   release: (env) => run("pnpm", ["run", "release:rehearse"], env),
+  image: (env) => run(process.execPath, ["scripts/testing/image.mjs"], env),
   fuzz: (env) => run("pnpm", ["--recursive", "--no-bail", "run", "fuzz"], env),
   chaos: (env) => run("pnpm", ["run", "test:chaos", "--install", `--rounds=${CHAOS_ROUNDS}`, "--minutes=1"], env),
   "mirror-fuzz": (env) => fuzzMirrors(["postgres", "mariadb", "mysql8"], [], env),

@@ -1,6 +1,6 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -237,24 +237,5 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     sh("docker-compose -f deploy/compose/compose.yaml config -q && docker-compose -f tests/compose.yaml config -q");
     sh("./mqb check -c deploy/compose/mqb.yaml");
     sh("actionlint");
-  });
-
-  it("the Dockerfile's build steps produce a command that runs without the sources", async () => {
-    await using directory = await TempDir.create();
-    const source = directory.file("src");
-    mkdirSync(source);
-    sh(`git ls-files -z | tar -c --null -T - | tar -x -C ${source}`);
-    const [build] = readFileSync(`${root}/deploy/Dockerfile`, "utf8").split(/^FROM (?!.* AS )/m);
-    for (const [, step] of build!.matchAll(/^RUN (.*)$/gm)) {
-      sh(`unset MQB_NO_BUILD; ${step!.replaceAll("/opt/mqb", directory.file("opt"))}`, "", source);
-    }
-    sh(`rm -r ${source}`);
-    symlinkSync(directory.file("opt/mqb.js"), directory.file("mqb"));
-
-    expect(execFileSync(directory.file("mqb"), ["plugins", "list"], { cwd: directory.path }).toString()).toContain(
-      "@mqb/kafka",
-    );
-    sh(`./mqb check -c ${root}/deploy/compose/mqb.yaml`, "", directory.path);
-    expect(await scrape(directory.file("mqb"), directory)).toContain('mqb_route_up{route="a"} 1');
   });
 });
