@@ -3,7 +3,6 @@ routes:
     from: examples/quick-start/orders.csv
     steps: # run in this order
       - filter: customer != 'test'
-      - transform: { schema: { type: object, properties: { id: { type: integer }, total: { type: number } } } }
-    to: typed.jsonl
-    dead_letter: rejected.jsonl
+      - edit: { remove: note }
+    to: sqlite://shop.db?table=orders
     exit_on_empty: true # omit it to follow the file

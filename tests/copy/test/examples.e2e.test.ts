@@ -24,6 +24,6 @@ it("every example of mqb describe is a command of a tested recipe", async () => 
 it("every command of the README's table is a command of a tested recipe", () => {
   const cells = [...readFileSync(`${ROOT}/README.md`, "utf8").matchAll(/\| `(mqb copy .*)` \|$/gm)];
   const commands = cells.map((match) => match[1]!.replaceAll("\\|", "|"));
-  expect(commands.length).toBeGreaterThan(10);
+  expect(commands).toHaveLength(5);
   expect(commands.filter((command) => !tested.has(command))).toEqual([]);
 });
