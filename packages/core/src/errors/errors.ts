@@ -151,7 +151,10 @@ export const coreErrors = defineErrors("MQB_CORE", {
   ),
   NO_STORE: config<{ scheme: string; known: readonly string[]; install?: string }>(
     (p) => `no state store for "${p.scheme}:" URLs; available: ${p.known.join(", ") || "none"}`,
-    (p) => (p.install ? `install ${p.install}` : "check the URL's scheme"),
+    (p) =>
+      p.install
+        ? `install ${p.install}`
+        : "check the URL's scheme, or register its plugin, such as @mqb/standard for files",
   ),
   NO_EXPRESSIONS: config<{ path: string }>(
     (p) => `${p.path} needs the expression language, which is not installed`,

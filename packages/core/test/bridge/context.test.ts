@@ -168,7 +168,7 @@ describe("a state store", () => {
     await expect(bridge.openStore("redis://user:pw@h")).rejects.toMatchObject({
       code: "MQB_CORE_NO_STORE",
       message: 'no state store for "redis:" URLs; available: memory',
-      hint: "check the URL's scheme",
+      hint: "check the URL's scheme, or register its plugin, such as @mqb/standard for files",
     });
     const known = await contexts({ sink: {} }, {}, () => "@mqb/redis");
     await expect(known.bridge.openStore("redis://h")).rejects.toMatchObject({ hint: "install @mqb/redis" });
