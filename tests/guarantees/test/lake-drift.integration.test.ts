@@ -19,8 +19,8 @@ it("the lake recipe stores each event once, with kills, while an integer becomes
     ["session.timeout.ms", "6000"],
     ["heartbeat.interval.ms", "500"],
   ];
-  const { url, group_id } = topic.input;
-  const from = { uri: `kafka://${url}/${topic.input.topic}`, group_id, consumer_options };
+  const { url: broker, group_id } = topic.input;
+  const from = { uri: `kafka://${broker}/${topic.input.topic}`, group_id, consumer_options };
   const config = blocks("yaml")[0]!
     .replace(/kafka:.*/, JSON.stringify(from))
     .replace(/( +)uri: s3:.*/, `$1uri: ${lake.location.url}\n$1endpoint: ${lake.location.endpoint}`)

@@ -62,7 +62,8 @@ async function runCase(
   const roles = new Map(sinks.map(([path, role]) => [shownPath(path, expansion), role]));
   const responses = new Map(Object.entries(testCase.responses).map(([path, list]) => [path, list.map(messageOf)]));
   const paths = `the route has ${[...roles.keys()].join(", ")}`;
-  const failures = [...responses.keys()].flatMap((path) => (roles.has(path) ? [] : `responses: no ${path}; ${paths}`));
+  const unknownPaths = [...responses.keys()].filter((path) => !roles.has(path));
+  const failures: string[] = [];
   const written: Record<Role, Written[]> = { output: [], dead_letters: [], request: [] };
   const double: TestDouble = {
     input: testCase.input.map(messageOf),
@@ -100,6 +101,8 @@ async function runCase(
       [`dropped: expected ${testCase.dropped}, got ${dropped}`, ...drops.map(({ cause }) => cause)].join("; "),
     );
   return [
+    // These stay as the test spells them, because a translated path could be one that the route has.
+    ...unknownPaths.map((path) => `responses: no ${path}; ${paths}`),
     ...new Set(failures.map((failure) => withShownPaths(failure, expansion))),
     ...differences("output", testCase.output, written.output, redactor),
     ...differences("dead_letters", testCase.dead_letters, written.dead_letters, redactor),
