@@ -3,6 +3,9 @@ import { join } from "node:path";
 import { Application, Converter, ReflectionKind } from "typedoc";
 import { apiEntries, root } from "./pages.mjs";
 
+/** TypeDoc resolves inheritance at the priority 0, and arranges the members of a page at -100. */
+const BEFORE_GROUPING = -50;
+
 const entries = new Map(apiEntries.map((entry) => [join(root, entry.source), entry]));
 
 const app = await Application.bootstrapWithPlugins({
@@ -45,15 +48,19 @@ app.converter.on(Converter.EVENT_RESOLVE_BEGIN, (context) => {
   }
 });
 
+app.converter.on(Converter.EVENT_RESOLVE_END, removeRepeatedMembers, BEFORE_GROUPING);
+
 const project = await app.convert();
 if (!project) throw new Error("TypeDoc could not read the entry points");
-
-// A type links to its base type, so it need not repeat the members that are described there.
-const inherited = project.getReflectionsByKind(ReflectionKind.SomeMember).filter((member) => {
-  const original = member.inheritedFrom?.reflection;
-  return original && original !== member;
-});
-for (const member of inherited) project.removeReflection(member);
-
 await app.generateOutputs(project);
 if (app.logger.hasErrors()) process.exitCode = 1;
+
+/** A type links to its base type, which describes the inherited members. Endpoint options have their own reference. */
+function removeRepeatedMembers({ project }) {
+  const repeated = project.getReflectionsByKind(ReflectionKind.SomeMember).filter((member) => {
+    const original = member.inheritedFrom?.reflection;
+    const isInherited = original !== undefined && original !== member;
+    return isInherited || member.parent.name === "EndpointConfigs";
+  });
+  for (const member of repeated) project.removeReflection(member);
+}

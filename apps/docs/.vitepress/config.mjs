@@ -2,7 +2,10 @@ import { slug } from "github-slugger";
 import { defineConfig } from "vitepress";
 import { home, homepage, project, sections } from "../pages.mjs";
 
-const pageItem = ({ title, path }) => ({ text: title, link: `/${path}` });
+/** The pages whose tables need the room of the outline. */
+const WIDE_TABLES = /^(types\/(?!index)|connectors\/index|reference\/copy-sources)/;
+
+const pageItem = ({ title, path }) => ({ text: path.endsWith("/index.md") ? "Overview" : title, link: `/${path}` });
 
 const sectionItem = ({ title, pages, groups = [] }) => ({
   text: title,
@@ -31,6 +34,12 @@ export default defineConfig({
       markdown.render = (source, env) => render(source, env).replaceAll("{{", "&#123;&#123;");
     },
   },
+  transformPageData({ relativePath, frontmatter }) {
+    if (WIDE_TABLES.test(relativePath)) Object.assign(frontmatter, { aside: false, pageClass: "wide" });
+    if (relativePath.startsWith("api/")) frontmatter.pageClass = "api";
+  },
+  // The search index and the API pages are large, and are only loaded on demand.
+  vite: { build: { chunkSizeWarningLimit: 4000 } },
   themeConfig: {
     nav: sections.map(({ title, pages }) => ({
       text: title,
@@ -39,7 +48,17 @@ export default defineConfig({
     })),
     sidebar: [...home.map(pageItem), ...[...sections, project].map(sectionItem)],
     outline: [2, 3],
-    search: { provider: "local" },
+    search: {
+      provider: "local",
+      options: {
+        miniSearch: {
+          // An option such as `ca_file` or an error code is one word.
+          options: { tokenize: (text) => text.split(/[^\p{L}\p{N}_]+/u) },
+          // The API has thousands of short sections, which would otherwise rank above every guide.
+          searchOptions: { boostDocument: (id) => (id.includes("/api/") ? 0.25 : 1) },
+        },
+      },
+    },
     socialLinks: [{ icon: "github", link: homepage }],
   },
 });
