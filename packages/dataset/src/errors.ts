@@ -19,6 +19,11 @@ export const datasetErrors = defineErrors("MQB_DATASET", {
     message: (p) => `no files were found for ${p.path}`,
     hint: "check the path; names that start with _ or . are skipped, and only ** matches subfolders in a pattern",
   }),
+  ROTATED: errorRow<{ path: string; unread: string }>({
+    kind: "config",
+    message: (p) => `${p.path} was rotated, and these files have unread records: ${p.unread}`,
+    hint: "read them with mqb copy and move them to another folder; to follow copytruncate and compress, make the log the source of its own route",
+  }),
   UNKNOWN_EXTENSION: errorRow<{ path: string; extension: string; supported: readonly string[] }>({
     kind: "config",
     message: (p) =>

@@ -31,6 +31,11 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `${p.path} cannot be read: ${p.reason}`,
     hint: (p) => hintFor(p.reason, "check the path;"),
   }),
+  ROTATED: errorRow<PathFailure>({
+    kind: "connection",
+    message: (p) => `cannot continue in the rotated files of ${p.path}: ${p.reason}`,
+    hint: "make that file readable and uncompressed, or read it with mqb copy and move it to another folder",
+  }),
   NOT_WRITABLE: errorRow<PathFailure>({
     kind: "config",
     message: (p) => `${p.path} cannot be opened for writing: ${p.reason}`,

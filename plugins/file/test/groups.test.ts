@@ -1,8 +1,6 @@
-import { rename, stat, symlink, truncate, unlink, utimes } from "node:fs/promises";
+import { rename, symlink, truncate, unlink } from "node:fs/promises";
 import { ACK, NACK } from "@mqb/core/plugin";
-import { eventually } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { hasBirthTime } from "../src/source/identity.ts";
 import { lines, Workspace } from "./support.ts";
 
 const group = { path: "a.log", format: "raw", mode: "group_subscribe", group_id: "g" } as const;
@@ -187,26 +185,6 @@ describe("a group whose file changed between runs", () => {
     expect(await run(workspace)).toEqual(["late", ...lines(10, 40).trimEnd().split("\n")]);
     expect(await run(workspace)).toEqual([]);
     expect(Number(await workspace.dir.read("a.log.g.offset"))).toBe(lines(10, 40).length);
-  });
-
-  it("reports the skipped file after two rotations", async () => {
-    await using workspace = await Workspace.create();
-    const path = await workspace.dir.write("a.log", lines(0, 10));
-    await run(workspace);
-    // A birth time is trusted only if it differs from the change time, and file times are coarse.
-    await eventually(async () => {
-      await utimes(path, 1, 1);
-      return hasBirthTime(await stat(path, { bigint: true }));
-    }, "the change time to advance");
-    await rename(path, `${path}.2`);
-    await workspace.append("a.log.2", "late\n");
-    await workspace.dir.write("a.log.1", "middle\n");
-    await workspace.dir.write("a.log.bak", "copy\n");
-    await workspace.dir.write("a.log", "new\n");
-    const context = workspace.context({ draining: true });
-    expect(await run(workspace, group, context)).toEqual(["late", "new"]);
-    const warnings = context.log.entries.filter(({ level }) => level === "warn");
-    expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining("a.log.1 is NOT read")]);
   });
 
   it("reads a recreated file from its start, even with a reused inode", async () => {

@@ -1,4 +1,5 @@
-import { mkdir, rename, rm } from "node:fs/promises";
+import { mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { gzipSync } from "node:zlib";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Workspace } from "./support.ts";
 
@@ -17,14 +18,13 @@ async function setUp(path = "in/*.{log,csv}") {
     newContext,
     open,
     append: (name: string, text: string) => workspace.append(`in/${name}`, text),
+    write: (name: string, content: string | Buffer) => writeFile(pathOf(name), content),
     move: (from: string, to: string) => rename(pathOf(from), pathOf(to)),
     remove: (name: string) => rm(pathOf(name)),
     logged: (level: string) => log.entries.filter((entry) => entry.level === level).map(({ message }) => message),
     async run(context = newContext()) {
       const source = await open(context);
-      const records = await source.drain();
-      await source.close();
-      return records;
+      return await source.drain().finally(() => source.close());
     },
   };
 }
@@ -93,6 +93,24 @@ it("names a file that was created and rotated between two runs", async () => {
   await run();
 
   expect(logged("warn")).toContainEqual(expect.stringContaining("a.log.1 is NOT read"));
+});
+
+it.each([
+  ["copied and emptied", "a.log.1", ""],
+  ["copied and written again", "a.log.1", "3\n"],
+  ["compressed", "a.log.1.gz", undefined],
+])("fails only if a file that was %s has an unread rest", async (_case, copy, contents) => {
+  const { write, remove, run } = await setUp();
+  const pack = (text: string) => (copy.endsWith(".gz") ? gzipSync(text) : text);
+  await write("a.log", "1\n");
+  await run();
+
+  await write(copy, pack("1\n2\n"));
+  await (contents === undefined ? remove("a.log") : write("a.log", contents));
+  await expect(run()).rejects.toThrow(`${copy} (after record 1)`);
+
+  await write(copy, pack("1\n"));
+  expect(await run()).toEqual(contents ? ["3"] : []);
 });
 
 it("stops tracking a file outside the pattern once it is read and idle", async () => {

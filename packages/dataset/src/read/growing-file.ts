@@ -5,7 +5,7 @@ import type { DataFile } from "./listing.ts";
 import type { RecordSettings } from "./options.ts";
 
 /** Bounds the time that each append to a large log costs. */
-const MAX_CHECKED_BYTES = 256 * 1024 * 1024;
+export const MAX_CHECKED_BYTES = 256 * 1024 * 1024;
 const RANGE_BYTES = 1024 * 1024;
 /** After this time without a change, a file is no longer taken to be in the middle of a write. */
 const QUIET_MS = 10_000;
@@ -16,6 +16,8 @@ interface Input {
   readonly settings: RecordSettings;
   readonly context: Pick<OpenContext, "log" | "clock" | "draining">;
   read(start: number, end: number): Promise<Buffer>;
+  /** Called before a bookmark is discarded. */
+  onRewritten(): Promise<void>;
 }
 
 /** One reading of a local file of lines, from `start` to its current size. The decoder advances `reached`. */
@@ -38,7 +40,12 @@ export class GrowingFile {
     const { size, name } = input.file;
     const { log } = input.context;
     const isIntact = stored.size <= size && (await extendChecksum(input, UNREAD, stored.size)) === stored.checksum;
-    if (!isIntact) log.warn(`${name} was rewritten; reading it again from the start`);
+    if (!isIntact) {
+      await input.onRewritten();
+      log.warn(
+        `${name} was rewritten; reading it again from the start; anything that followed its first ${stored.done} record(s) is not read`,
+      );
+    }
 
     const known = isIntact ? stored : UNREAD;
     if (known.size === size) return new GrowingFile(input, known);

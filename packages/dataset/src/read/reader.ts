@@ -289,16 +289,19 @@ export class DatasetReader implements CursorReader {
 
   private async openGrowing(file: DataFile, pass: Pass<DataFile>): Promise<GrowingFile | undefined> {
     const bookmark = pass.bookmarkOf(file);
-    if (file.size === 0 && bookmark && (bookmark.size > 0 || bookmark.hasUnread))
+    const onRewritten = async () => this.rotations?.checkCopies(file.name, bookmark ? [bookmark] : []);
+    if (file.size === 0 && bookmark && (bookmark.size > 0 || bookmark.hasUnread)) {
+      await onRewritten();
       this.context.log.warn(
         `${file.name} was truncated; anything after its first ${bookmark.done} record(s) is not read`,
       );
+    }
 
     const settings = this.followsAppends && file.size > 0 && this.decoder.lineSettings(file);
     if (!settings) return undefined;
 
     const read = (start: number, end: number) => download(this.dataset.bucket, file, start, end, this.signal);
-    return await GrowingFile.open({ file, settings, context: this.context, read }, bookmark);
+    return await GrowingFile.open({ file, settings, context: this.context, read, onRewritten }, bookmark);
   }
 
   /**

@@ -1,18 +1,28 @@
 import { readdir, realpath } from "node:fs/promises";
 import { dirname, join, posix, resolve } from "node:path";
+import { crc32 } from "node:zlib";
 import { type OpenContext, sessionKey } from "@mqb/sdk";
 import { compareKeys, type ObjectInfo } from "../bucket.ts";
+import { datasetErrors } from "../errors.ts";
 import { localKey } from "../local-bucket.ts";
-import { bookmarkId, type FileIdentity, inodeOf, parseEntry, type TrackedFile, UNREAD } from "./bookmark.ts";
+import {
+  type Bookmark,
+  bookmarkId,
+  type FileIdentity,
+  inodeOf,
+  parseEntry,
+  type TrackedFile,
+  UNREAD,
+} from "./bookmark.ts";
+import { MAX_CHECKED_BYTES } from "./growing-file.ts";
 import type { DataFile, Dataset } from "./listing.ts";
 import { bookmarksAt, unreadObjects } from "./pass.ts";
+import { listRotated, ROTATION_SUFFIX, type RotatedFile, readRotated } from "./rotated-file.ts";
 
 /** Bounds the search in a folder and its subfolders, which may be a large archive. */
 const MAX_NEIGHBORS = 10_000;
 /** A writer may keep a renamed file open, so the file is followed until it has been idle this long. */
 const IDLE_MS = 60 * 60 * 1000;
-/** As in `app.log.1` and `app.log-20260131`. */
-const ROTATION_SUFFIX = /^[.-]\d[\d._-]*$/;
 
 /** The files of the last pass by id. Until a first ack, no position has them. */
 const LAST_FILES = sessionKey<ReadonlyMap<string, DataFile>>("followed files");
@@ -40,12 +50,13 @@ export class Rotations {
 
     const neighbors = this.cachedNeighbors();
     const rotated: DataFile[] = [];
+    const gone: TrackedFile[] = [];
     for (const tracked of this.missing([...files.values()], position)) {
       const { identity, bookmark } = tracked;
       const name = this.nameOf(identity);
       const found = await this.find(identity, neighbors);
       if (!found) {
-        this.reportGone(tracked);
+        gone.push(tracked);
         continue;
       }
 
@@ -63,12 +74,55 @@ export class Rotations {
       const folder = identity.path === "" ? "" : posix.dirname(name);
       rotated.push({ ...found, name, folder, identity, isRotated: true });
     }
+
+    for (const tracked of gone) {
+      const bookmarks = gone
+        .filter(({ identity }) => identity.path === tracked.identity.path)
+        .map(({ bookmark }) => bookmark);
+      await this.checkCopies(this.nameOf(tracked.identity), bookmarks, [...rotated, ...files.values()]);
+      this.reportGone(tracked);
+    }
     if (rotated.length === 0) return [...files.values()];
 
     rotated.sort((a, b) => (a.createdMs ?? 0) - (b.createdMs ?? 0));
     const all = [...rotated, ...files.values()].sort((a, b) => compareKeys(a.name, b.name));
     for (const file of rotated) await this.reportRotated(file, all, neighbors);
     return all;
+  }
+
+  /**
+   * A bookmark follows a renamed file, but not a copied or compressed one. Call this before discarding those of a name.
+   * @param listed The files that are read anyway.
+   * @throws A `config` error if such a copy, or a file that was rotated after it, has unread records.
+   */
+  async checkCopies(
+    name: string,
+    bookmarks: readonly Bookmark[],
+    listed = [...this.lastFiles.values()],
+  ): Promise<void> {
+    let unmatched = bookmarks.filter(({ size }) => size > 0);
+    if (unmatched.length === 0) return;
+
+    // From the newest file back. One without a bookmark is unread only if an older one has a bookmark.
+    const unread: string[] = [];
+    const later: string[] = [];
+    for (const file of (await listRotated(resolve(this.context.baseDir, name))).reverse()) {
+      if (listed.some((other) => inodeOf(other) === String(file.ino))) continue;
+
+      // The caller reports a possible loss if the copy is not found, so an unreadable file need not stop the route.
+      const { bookmark, size } = await findBookmark(file, unmatched).catch(() => ({ bookmark: undefined, size: 1 }));
+      if (!bookmark) {
+        if (size > 0) later.push(file.path);
+        continue;
+      }
+
+      unread.push(...later.splice(0));
+      if (size > bookmark.size || bookmark.hasUnread) unread.push(`${file.path} (after record ${bookmark.done})`);
+
+      unmatched = unmatched.filter((other) => other !== bookmark);
+      if (unmatched.length === 0) break;
+    }
+    if (unread.length > 0) throw datasetErrors.ROTATED({ path: name, unread: unread.reverse().join(", ") });
   }
 
   /** Notes the files that a pass is about to read. */
@@ -189,6 +243,26 @@ export class Rotations {
         log.warn(`${name} was rotated more than once between checks: ${nameOf(other)} is NOT read; copy it separately`);
     }
   }
+}
+
+/** Finds the bookmark whose bytes a file starts with. `size` is only counted until it exceeds that of the bookmark. */
+async function findBookmark(
+  file: RotatedFile,
+  bookmarks: readonly Bookmark[],
+): Promise<{ bookmark?: Bookmark; size: number }> {
+  let size = 0;
+  for (const bookmark of bookmarks) {
+    const checked = Math.min(bookmark.size, MAX_CHECKED_BYTES);
+    let checksum = 0;
+    size = 0;
+    for await (const chunk of readRotated(file)) {
+      if (size < checked) checksum = crc32(chunk.subarray(0, checked - size), checksum);
+      size += chunk.length;
+      if (size > bookmark.size) break;
+    }
+    if (checksum === bookmark.checksum) return { bookmark, size };
+  }
+  return { size };
 }
 
 function identityOf(file: DataFile, dataset: Dataset): FileIdentity {

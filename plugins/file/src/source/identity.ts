@@ -6,23 +6,26 @@ import type { PrefixChecksum } from "./prefix-checksum.ts";
 /** Identifies a file when its path is reopened. */
 export interface FileIdentity {
   readonly ino: string;
-  /** Creation time, where the file system keeps one. */
+  /** Creation time. A file system that keeps none may report the change time. */
   readonly birth?: string;
   /** The first bytes. */
   readonly head: { readonly length: number; readonly sha256: string };
+  /** Rotated files that were last modified up to this time, in milliseconds, have older contents. Absent if there were none. */
+  readonly rotatedAfter?: number | undefined;
   /** Only in a `checkpoint_store`. */
   readonly prefix?: PrefixChecksum;
 }
 
 export const HEAD_BYTES = 1024;
 
-export async function identityOf(fd: number): Promise<FileIdentity> {
+export async function identityOf(fd: number, rotatedAfter?: number): Promise<FileIdentity> {
   const stats = await fstat(fd);
   const head = await readAt(fd, 0, Math.min(HEAD_BYTES, Number(stats.size)));
   return {
     ino: String(stats.ino),
-    ...(hasBirthTime(stats) ? { birth: String(stats.birthtimeNs) } : {}),
+    ...(stats.birthtimeNs > 0n ? { birth: String(stats.birthtimeNs) } : {}),
     head: { length: head.length, sha256: digest(head) },
+    rotatedAfter,
   };
 }
 
@@ -36,12 +39,15 @@ export async function compareIdentity(known: FileIdentity, fd: number): Promise<
   // Inode numbers are reused, but the birth time differs.
   if (known.birth !== undefined && hasBirthTime(stats) && String(stats.birthtimeNs) !== known.birth) return "replaced";
   if (stats.size < BigInt(known.head.length)) return "truncated";
-  const head = await readAt(fd, 0, known.head.length);
-  return head.length === known.head.length && digest(head) === known.head.sha256 ? "same" : "truncated";
+  return hasHead(known, await readAt(fd, 0, known.head.length)) ? "same" : "truncated";
+}
+
+export function hasHead({ head }: FileIdentity, bytes: Buffer): boolean {
+  return digest(bytes.subarray(0, head.length)) === head.sha256;
 }
 
 /** File systems without a birth time report the change time instead. */
-export function hasBirthTime(stats: BigIntStats): boolean {
+function hasBirthTime(stats: BigIntStats): boolean {
   return stats.birthtimeNs > 0n && stats.birthtimeNs < stats.ctimeNs;
 }
 

@@ -15,6 +15,8 @@ export interface StoredPosition {
   readonly offset: number;
   /** The file that the offset refers to; undefined if another program stored the offset. */
   readonly identity: FileIdentity | undefined;
+  /** The bytes before the offset are known to have changed. */
+  readonly isRewritten?: boolean;
 }
 
 export interface PendingPosition {

@@ -4,27 +4,15 @@ import type { Logger } from "@mqb/sdk";
 import { MAX_HEADER_BYTES, type RecordSettings } from "../config.ts";
 import { fileErrors, isDirectoryError, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, endOfLast, fstat, open, readAt } from "../fs-calls.ts";
-import { compareIdentity, type FileIdentity, identityOf } from "./identity.ts";
-import { findRenamed } from "./siblings.ts";
+import { compareIdentity, identityOf } from "./identity.ts";
+import type { StoredPosition } from "./offset-file.ts";
+import { type LogPart, lossNotice, RotatedLog } from "./rotated-log.ts";
 
-/** The position of an earlier reader. */
-export interface Resume {
-  readonly offset: number;
-  readonly identity: FileIdentity | undefined;
-}
-
-export type Start = { readonly at: "start" } | { readonly at: "end" } | ({ readonly at: "offset" } & Resume);
-
-export interface OpenedFile {
-  readonly fd: number;
-  readonly identity: FileIdentity;
-  /** The offset at which to resume, in the file or its decompressed contents. */
-  readonly offset: number;
-}
+export type Start = { readonly at: "start" } | { readonly at: "end" } | ({ readonly at: "offset" } & StoredPosition);
 
 /**
- * Opens a regular file at its start position. If the file was truncated or replaced, a stored position is discarded
- * with a warning. A rotated file in the same directory is read to its end first.
+ * Opens a regular file at its start position, or the rotated file to which a stored position now belongs. If there is none, the
+ * position of a truncated or replaced file is discarded with a warning. In a packed file, the offset counts unpacked bytes.
  */
 export async function openRegular(
   path: string,
@@ -32,7 +20,7 @@ export async function openRegular(
   settings: RecordSettings,
   log: Logger,
   draining: boolean,
-): Promise<OpenedFile> {
+): Promise<LogPart> {
   const fd = await openToRead(path);
   let openFd = fd;
   try {
@@ -40,30 +28,39 @@ export async function openRegular(
     if (stats.isDirectory()) throw isDirectoryError(path);
     const size = Number(stats.size);
     await checkUnpacked(fd, path, size, settings);
-    if (start.at === "start") return { fd, identity: await identityOf(fd), offset: 0 };
+
+    const rotated = new RotatedLog(path, log);
+    if (start.at === "start") return { fd, identity: await rotated.identify(fd), offset: 0 };
     if (start.at === "end") {
       // Start after the last delimiter, never within a record.
       const offset = draining ? size : ((await endOfLast(fd, settings.delimiter, 0, size)) ?? 0);
-      return { fd, identity: await identityOf(fd), offset };
+      return { fd, identity: await rotated.identify(fd), offset };
     }
-    const comparison = start.identity ? await compareIdentity(start.identity, fd) : "same";
+
+    const { identity: known, offset } = start;
+    const comparison = known ? await compareIdentity(known, fd) : "same";
     // An offset in unpacked contents cannot be compared with the size.
-    if (comparison === "same" && (settings.isPacked || start.offset <= size))
-      return { fd, identity: await identityOf(fd), offset: start.offset };
-    if (comparison === "replaced") {
-      const renamed = await findRenamed(path, start.identity!);
-      if (renamed !== undefined) {
-        openFd = renamed;
-        await close(fd);
-        return { fd: renamed, identity: await identityOf(renamed), offset: start.offset };
-      }
-      log.warn(`${path} was replaced since its position was stored; reading it from the start`);
-    } else
-      log.warn(`${path} was truncated since its position was stored; reading it again from the start`, {
-        size,
-        offset: start.offset,
-      });
-    return { fd, identity: await identityOf(fd), offset: 0 };
+    if (comparison === "same" && !start.isRewritten && (settings.isPacked || offset <= size)) {
+      if (!known) return { fd, identity: await rotated.identify(fd), offset };
+
+      const identity = await identityOf(fd, known.rotatedAfter);
+      if (!(await rotated.hasStartedOver(known, fd))) return { fd, identity, offset };
+    }
+
+    const part = known && (await rotated.resume(known, offset));
+    if (part) {
+      openFd = part.fd;
+      await close(fd);
+      // Lines that were written between the copy and the truncation may have been read, but are not in the copy.
+      const end = settings.isPacked ? Infinity : Number((await fstat(part.fd)).size);
+      return { ...part, offset: Math.min(part.offset, end) };
+    }
+
+    const change = start.isRewritten ? "rewritten" : comparison === "replaced" ? "replaced" : "truncated";
+    log.warn(
+      `${path} was ${change} since its position was stored; reading it again from the start; ${lossNotice(offset)}`,
+    );
+    return { fd, identity: await rotated.identify(fd), offset: 0 };
   } catch (error) {
     await close(openFd);
     throw error;

@@ -2,7 +2,7 @@ import { realpath } from "node:fs/promises";
 import { requireCodec } from "@mqb/codecs";
 import { createStamp, decoderOptions, Losses } from "@mqb/dataset";
 import { CHUNK_HEADROOM, type CsvStreamHeader, headerEnd, openUnpacker } from "@mqb/formats";
-import { type Consumer, errors, type OpenContext, type Shared, sessionKey, sleep } from "@mqb/sdk";
+import { type Consumer, errors, isMqbError, type OpenContext, type Shared, sessionKey, sleep } from "@mqb/sdk";
 import {
   deletes,
   type FileConfig,
@@ -23,7 +23,7 @@ import { epochOf } from "./epoch.ts";
 import { recover } from "./file-swap.ts";
 import type { ByteInput } from "./input.ts";
 import { OffsetFile } from "./offset-file.ts";
-import { headerOf, openRegular, type Resume, type Start } from "./open-regular.ts";
+import { headerOf, openRegular, type Start } from "./open-regular.ts";
 import { openStream } from "./open-stream.ts";
 import type { Acked } from "./record-queue.ts";
 import { type KernelBuffers, MAX_KERNEL_BUFFERS, RegularInput } from "./regular-input.ts";
@@ -172,6 +172,7 @@ class FileSource {
       file = await openRegular(path, start, settings, context.log, context.draining);
     } catch (error) {
       const code = systemCodeOf((error as { cause?: unknown }).cause);
+      if (isMqbError(error) && error.code === fileErrors.ROTATED.code) throw error;
       if (context.draining || (code !== "ENOENT" && code !== "EACCES" && code !== "ENOTDIR")) throw error;
       if (!this.warned) context.log.warn(`${this.config.path} cannot be opened yet (${code}); waiting for it`);
       this.warned = true;
@@ -218,7 +219,7 @@ class FileSource {
     if (this.offsets) {
       await this.offsets.checkUsable();
       const stored = await this.offsets.load();
-      if (stored) return { at: "offset", ...(stored satisfies Resume) };
+      if (stored) return { at: "offset", ...stored };
       return { at: this.config.read_from_tail === true && !waitedForFile ? "end" : "start" };
     }
     // A file that is created after the subscription is read from its start.
@@ -231,7 +232,9 @@ class FileSource {
     this.state.acked ??= { generation, offset, records: 0 };
     if (this.context.readOnly) return;
     // With `read_from_tail`, a group without a position starts at the end, so even offset 0 must be stored.
-    if (offset > 0 || this.config.read_from_tail) await this.offsets?.store(offset, generation);
+    // A followed log needs it too, because it may be rotated before the first ack.
+    if (offset > 0 || this.config.read_from_tail || !this.context.draining)
+      await this.offsets?.store(offset, generation);
   }
 
   private async headerAt(fd: number, offset: number): Promise<CsvStreamHeader | undefined> {

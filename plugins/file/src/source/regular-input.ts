@@ -1,6 +1,6 @@
 import type { BigIntStats } from "node:fs";
 import { isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } from "@mqb/formats";
-import { type Clock, type Logger, Mutex } from "@mqb/sdk";
+import { type Clock, isMqbError, type Logger, Mutex } from "@mqb/sdk";
 import { poisonRecycled } from "@mqb/sdk/unstable";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, read, readAt, statIfExists } from "../fs-calls.ts";
@@ -8,7 +8,7 @@ import { ChangeWatcher, POLL_MS } from "./change-watcher.ts";
 import { compareIdentity, type FileIdentity, HEAD_BYTES, identityOf } from "./identity.ts";
 import { type ByteInput, CHUNK_BYTES, type Chunk } from "./input.ts";
 import { ReadBytes } from "./read-bytes.ts";
-import { sameInode, warnAboutSkippedFiles } from "./siblings.ts";
+import { lossNotice, type ResumedPart, RotatedLog, sameInode } from "./rotated-log.ts";
 
 /** The contents of a file until it is truncated or replaced. */
 export interface Generation {
@@ -54,6 +54,7 @@ export const MAX_KERNEL_BUFFERS = 5;
 /** A replaced file is read until it has been idle this long, because its writer may still have it open. */
 const IDLE_MS = 1000;
 const MIN_READ_BYTES = 4096;
+const MAX_HEADER_POSITION = 4096;
 const POOL_SIZE = 4;
 /** After a pause this long, the reader checks whether the file was rewritten. */
 const PAUSE_MS = 100;
@@ -85,6 +86,7 @@ export class RegularInput implements ByteInput {
   finishCompaction: (() => Promise<void>) | undefined;
   private readonly options: RegularInputOptions;
   private readonly watcher: ChangeWatcher;
+  private readonly rotated: RotatedLog;
   private fd: number;
   /** Offset of the next byte in the generation. */
   private offset: number;
@@ -116,6 +118,7 @@ export class RegularInput implements ByteInput {
     this.size = 0;
     this.options = options;
     this.kernelBuffers = options.kernelBuffers ?? { left: MAX_KERNEL_BUFFERS };
+    this.rotated = new RotatedLog(options.path, options.log);
     this.watcher = new ChangeWatcher(options.path, options.clock, () => this.onRenamed());
     if (!options.draining) this.watcher.listen();
   }
@@ -169,7 +172,7 @@ export class RegularInput implements ByteInput {
     this.fd = fd;
     this.size = 0;
     this.generation.shift += shift;
-    this.generation.identity = await identityOf(fd);
+    this.generation.identity = await identityOf(fd, this.generation.identity.rotatedAfter);
     this.end = undefined;
     await close(previous);
     await this.rememberPrefix();
@@ -242,6 +245,7 @@ export class RegularInput implements ByteInput {
       this.tail = Buffer.concat([this.tail, last]).subarray(-HEAD_BYTES);
       return { bytes, start: headroom, end: headroom + count };
     } catch (cause) {
+      if (isMqbError(cause)) throw cause;
       throw fileErrors.NOT_READABLE({ path: this.options.path, reason: reasonOf(cause) }, { cause });
     }
   }
@@ -319,7 +323,7 @@ export class RegularInput implements ByteInput {
     const now = this.options.clock.monotonic();
     this.replacedSince ??= now;
     if (!this.options.draining && now - this.replacedSince < IDLE_MS) return "nothing";
-    return this.switchToSuccessor(stats);
+    return this.switchToSuccessor();
   }
 
   /** Whether the bytes already read have changed. In the middle of a large file, a later call may be the first to notice. */
@@ -329,6 +333,9 @@ export class RegularInput implements ByteInput {
     if (end?.settled && end.position === position && end.modified === modified) return false;
     if ((await compareIdentity(this.generation.identity, this.fd)) !== "same") return true;
     if (await this.hasOtherTail()) return true;
+    // So few bytes may be a header, with which the file starts again after each rotation.
+    if (position <= MAX_HEADER_POSITION && (await this.rotated.hasStartedOver(this.generation.identity, this.fd)))
+      return true;
 
     const isOld = BigInt(Date.now()) - modified / 1_000_000n > MTIME_GRANULARITY_MS;
     const comparison = await this.generation.readBytes?.compare(this.fd, this.options.clock.monotonic());
@@ -346,13 +353,46 @@ export class RegularInput implements ByteInput {
 
   private async restart(size: number): Promise<FollowResult> {
     const { log, path } = this.options;
+    const part = await this.rotated.resume(this.generation.identity, this.position);
+    if (part) return this.continueIn(part);
+
     const data = { size, read: this.offset };
-    const text = `${path} was truncated or rewritten; reading it again from the start`;
+    const text = `${path} was truncated or rewritten; reading it again from the start; ${lossNotice(this.position)}`;
     if (this.hasWarned) log.info(text, data);
     else log.warn(text, data);
     this.hasWarned = true;
-    this.startWith(await identityOf(this.fd), size);
+    this.startWith(await this.rotated.identify(this.fd), size);
     return "truncated";
+  }
+
+  /** Leaves a truncated file for a rotated one. At its end, the file at the path is found as its successor. */
+  private async continueIn({ fd, identity, isSame }: ResumedPart): Promise<FollowResult> {
+    const isSameFile = identity.ino === this.ino;
+    await this.replaceDescriptor(fd);
+
+    // Lines that were written between the copy and the truncation have been read, so the copy has nothing new.
+    const isShorter = (await fstat(fd)).size < this.position;
+    if (isSame && isShorter && !isSameFile) {
+      await this.openSuccessor();
+      if (this.successors.length > 0) return this.switchToSuccessor();
+    }
+
+    if (!isSame || isSameFile || (await this.hasOtherTail())) {
+      this.startWith(identity, 0);
+      return "truncated";
+    }
+
+    // The generation continues, so the offsets of unacked records and a partly read record stay valid.
+    this.generation.identity = identity;
+    this.size = 0;
+    this.end = undefined;
+    return "more";
+  }
+
+  private async replaceDescriptor(fd: number): Promise<void> {
+    const previous = this.fd;
+    this.fd = fd;
+    await close(previous);
   }
 
   /** Opens the new file immediately, because the path may be rotated again before the next check. */
@@ -384,16 +424,18 @@ export class RegularInput implements ByteInput {
     return true;
   }
 
-  private async switchToSuccessor(previous: BigIntStats): Promise<FollowResult> {
-    const { fd, stats } = this.successors.shift()!;
+  private async switchToSuccessor(): Promise<FollowResult> {
     const { log, path } = this.options;
-    const old = this.fd;
-    this.fd = fd;
-    this.startWith(await identityOf(fd), 0);
+    const successor = this.successors[0]!.fd;
+    const { fd, identity } = await this.rotated.next({ fd: this.fd, identity: this.generation.identity }, successor);
+    if (fd === successor) {
+      this.successors.shift();
+      log.info(`${path} was replaced; reading the new file from the start`);
+    }
+
+    this.startWith(identity, 0);
     this.replacedSince = undefined;
-    await close(old);
-    await warnAboutSkippedFiles(path, previous, stats, log);
-    log.info(`${path} was replaced; reading the new file from the start`);
+    await this.replaceDescriptor(fd);
     return "replaced";
   }
 
@@ -408,6 +450,7 @@ export class RegularInput implements ByteInput {
 
   /** Extends the identity's head as the file grows. Call only after verifying the existing head. */
   private async extendHead(): Promise<void> {
-    if (this.generation.identity.head.length < HEAD_BYTES) this.generation.identity = await identityOf(this.fd);
+    const { head, rotatedAfter } = this.generation.identity;
+    if (head.length < HEAD_BYTES) this.generation.identity = await identityOf(this.fd, rotatedAfter);
   }
 }

@@ -58,10 +58,7 @@ export class StoredOffset {
   async load(): Promise<StoredPosition | undefined> {
     const { path, group_id: id, read_from_tail: startsAtEnd } = this.config;
     const stored = await readOffset(this.checkpoint);
-    if (stored && (await this.isRewritten(stored))) {
-      this.context.log.warn(`${path} was rewritten since its position was stored; reading it again from the start`);
-      return { offset: 0, identity: undefined };
-    }
+    if (stored && (await this.isRewritten(stored))) return { ...stored, isRewritten: true };
 
     const first = `the ${startsAtEnd ? "end" : "beginning"} of ${path}`;
     logStart(this.context, `checkpoint "${id}"`, stored && `after byte ${stored.offset} of ${path}`, first);

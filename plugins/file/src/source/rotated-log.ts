@@ -1,0 +1,239 @@
+import { randomUUID } from "node:crypto";
+import { type BigIntStats, futimes } from "node:fs";
+import { readdir, realpath, unlink } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { compareRotatedNames, listRotated, type RotatedFile, readRotated } from "@mqb/dataset";
+import { describeError, type Logger } from "@mqb/sdk";
+import { PRIVATE_MODES } from "@mqb/sdk/unstable";
+import { fileErrors } from "../errors.ts";
+import { close, fstat, open, readAt, statIfExists, withFile, writeAll } from "../fs-calls.ts";
+import { compareIdentity, type FileIdentity, hasHead, identityOf } from "./identity.ts";
+
+const MAX_SIBLINGS = 10_000;
+/** A search fails if logrotate renames or compresses a file at that moment. */
+const SEARCH_ATTEMPTS = 3;
+
+/** An open file of a log, and the position at which reading continues. */
+export interface LogPart {
+  readonly fd: number;
+  readonly identity: FileIdentity;
+  readonly offset: number;
+}
+
+export interface ResumedPart extends LogPart {
+  /** Whether the file has the known contents, and not later ones. */
+  readonly isSame: boolean;
+}
+
+interface Location {
+  /** The rotated file that has the known contents. */
+  readonly own: RotatedFile | undefined;
+  /** The files that were rotated after those contents, oldest first. */
+  readonly later: readonly RotatedFile[];
+}
+
+/**
+ * Follows the contents of a log into its rotated files. A renamed file is recognized by its inode, and a copied or compressed
+ * one by its first bytes. Each step lists the folder again, because the log may be rotated while a backlog is read.
+ */
+export class RotatedLog {
+  private readonly path: string;
+  private readonly log: Logger;
+  /** The files that this reader has left behind, which their times alone may not show. */
+  private finished: readonly RotatedFile[] = [];
+
+  constructor(path: string, log: Logger) {
+    this.path = path;
+    this.log = log;
+  }
+
+  /** Identifies the file at the path for a reader that needs none of the existing rotated files. */
+  identify(fd: number): Promise<FileIdentity> {
+    return this.search(async () => identityOf(fd, (await listRotated(this.path)).at(-1)?.modifiedMs));
+  }
+
+  /** Whether a file that still starts with the known bytes was copied and truncated, and has started in the same way again. */
+  hasStartedOver(known: FileIdentity, fd: number): Promise<boolean> {
+    return this.search(async () => {
+      const stats = await fstat(fd);
+      const atPath = await statIfExists(this.path);
+      if (!atPath || !sameInode(stats, atPath)) return false;
+
+      for (const file of await listRotated(this.path)) {
+        // A renamed predecessor can still be written, but a copy is never older than its original.
+        const isPredecessor = known.birth === String(stats.birthtimeNs) && file.createdNs < stats.birthtimeNs;
+        if (isPredecessor || !isRecent(file, known)) continue;
+        if ((await startsAs(file, known)) && !(await isStartOf(file, fd))) return true;
+      }
+      return false;
+    });
+  }
+
+  /**
+   * Opens the rotated file that has the known contents. If that is gone, opens the next one at its start.
+   * @returns `undefined` if there is neither.
+   */
+  resume(known: FileIdentity, offset: number): Promise<ResumedPart | undefined> {
+    return this.search(async () => {
+      const { own, later } = await this.locate(known);
+      const file = own ?? later[0];
+      if (!file) return undefined;
+
+      if (!own) this.log.warn(`${this.path} was rotated; ${lossNotice(offset)}`);
+      const { fd, identity } = await this.open(file);
+      return { fd, identity, offset: own ? offset : 0, isSame: own !== undefined };
+    });
+  }
+
+  /** Returns the file that follows a finished one: a rotated file that was never seen at the path, or else `successor`. */
+  next(finished: Omit<LogPart, "offset">, successor: number): Promise<LogPart> {
+    return this.search(async () => {
+      // Before the listing, so that a later truncation shows as a change of this identity.
+      const identity = await identityOf(successor);
+      const stats = await fstat(successor);
+      const finishedMs = Number((await fstat(finished.fd)).mtimeMs);
+
+      const { own, later } = await this.locate(finished.identity, finishedMs);
+      const [file] = later;
+      // A successor that has left the path may be listed too, also in compressed form.
+      const isAtPath = (await statIfExists(this.path))?.ino === stats.ino;
+      const precedes = file && file.ino !== stats.ino && (isAtPath || file.modifiedMs < stats.mtimeMs);
+      const part = precedes && (await this.open(file));
+      if (own) this.finished = [...this.finished.filter(({ modifiedMs }) => modifiedMs === own.modifiedMs), own];
+      if (part) return part;
+
+      const rotatedAfter = isAtPath ? (own?.modifiedMs ?? finishedMs) : Number(stats.mtimeMs) - 1;
+      return { fd: successor, identity: { ...identity, rotatedAfter }, offset: 0 };
+    });
+  }
+
+  /** @param modifiedMs When the known contents last changed, if their file is still open. */
+  private async locate(known: FileIdentity, modifiedMs = 0): Promise<Location> {
+    const renamed = await this.findRenamed(known);
+    const isFinished = (file: RotatedFile) =>
+      this.finished.some(({ ino, modifiedMs }) => ino === file.ino && modifiedMs === file.modifiedMs);
+    const all = await listRotated(this.path, renamed);
+    const recent = all.filter((file) => isRecent(file, known) && !isFinished(file));
+
+    // Without an equal creation time, a later file may have been given the inode of a deleted one.
+    const byInode = all.find(({ path }) => path === renamed);
+    const isCertain = byInode && String(byInode.createdNs) === known.birth;
+    const own = isCertain ? byInode : ((await this.findCopy(known, all, modifiedMs)) ?? byInode);
+    if (!own) return { own, later: recent.filter((file) => file.modifiedMs > modifiedMs) };
+
+    // A writer that kept its file open can make it newer than its successors.
+    const doubtful = recent.find(
+      (file) => !file.isEmpty && file.modifiedMs < own.modifiedMs && compareRotatedNames(own, file) < 0,
+    );
+    if (doubtful)
+      throw new Error(`${doubtful.path} follows ${own.path} by its name, but has an earlier modification time`);
+
+    return { own, later: all.slice(all.indexOf(own) + 1).filter((file) => !isFinished(file)) };
+  }
+
+  private async findRenamed(known: FileIdentity): Promise<string | undefined> {
+    const target = await realpath(this.path).catch(() => this.path);
+    const folder = dirname(target);
+    for (const name of (await readdir(folder).catch(() => [])).slice(0, MAX_SIBLINGS)) {
+      const path = join(folder, name);
+      const stats = await statIfExists(path).catch(() => undefined);
+      if (path === target || !stats?.isFile() || String(stats.ino) !== known.ino) continue;
+      if ((await withFile(path, (fd) => compareIdentity(known, fd))) === "same") return path;
+    }
+    return undefined;
+  }
+
+  private async findCopy(
+    known: FileIdentity,
+    all: readonly RotatedFile[],
+    modifiedMs: number,
+  ): Promise<RotatedFile | undefined> {
+    for (const file of all.filter((candidate) => isRecent(candidate, known))) {
+      if (file.isCompressed && file.modifiedMs === modifiedMs) return file;
+      if (!(await startsAs(file, known))) continue;
+
+      // If old files have expired and all start alike, this may be a later one, of which nothing must be skipped.
+      const { rotatedAfter } = known;
+      const mayBeLater = file === all[0] && rotatedAfter !== undefined && file.modifiedMs > rotatedAfter + 1;
+      const startsAlike = async (fd: number) => hasHead(known, await readAt(fd, 0, known.head.length));
+      return mayBeLater && (await withFile(this.path, startsAlike)) ? undefined : file;
+    }
+    return undefined;
+  }
+
+  private async open(file: RotatedFile): Promise<LogPart> {
+    const fd = file.isCompressed ? await decompress(file) : await open(file.path, "r");
+    try {
+      const identity = await identityOf(fd, file.modifiedMs - 1);
+      if (!file.isCompressed && identity.ino !== String(file.ino)) throw new Error(`${file.path} is being rotated`);
+
+      this.log.info(`${this.path} was rotated; continuing in ${file.path}`);
+      return { fd, identity, offset: 0 };
+    } catch (error) {
+      await close(fd);
+      throw error;
+    }
+  }
+
+  private async search<T>(attempt: () => Promise<T>): Promise<T> {
+    for (let attempts = 1; ; attempts++) {
+      try {
+        return await attempt();
+      } catch (cause) {
+        if (attempts < SEARCH_ATTEMPTS) continue;
+        throw fileErrors.ROTATED({ path: this.path, reason: describeError(cause) }, { cause });
+      }
+    }
+  }
+}
+
+export function lossNotice(offset: number): string {
+  return `no rotated file has its earlier contents, so anything that followed their byte ${offset} is NOT read`;
+}
+
+export function sameInode(a: BigIntStats, b: BigIntStats): boolean {
+  return a.ino === b.ino && a.dev === b.dev;
+}
+
+function isRecent({ modifiedMs }: RotatedFile, { rotatedAfter = 0 }: FileIdentity): boolean {
+  return modifiedMs > rotatedAfter;
+}
+
+async function startsAs(file: RotatedFile, known: FileIdentity): Promise<boolean> {
+  let head = Buffer.alloc(0);
+  for await (const chunk of readRotated(file)) {
+    head = Buffer.concat([head, chunk]);
+    if (head.length >= known.head.length) break;
+  }
+  return hasHead(known, head);
+}
+
+/** Whether the open file still has all the contents of a copy, which is then only a backup. */
+async function isStartOf(copy: RotatedFile, fd: number): Promise<boolean> {
+  let position = 0;
+  for await (const chunk of readRotated(copy)) {
+    if (!chunk.equals(await readAt(fd, position, chunk.length))) return false;
+    position += chunk.length;
+  }
+  return true;
+}
+
+/** Returns a temporary file without a name, in which offsets mean the same as they did before the compression. */
+async function decompress(file: RotatedFile): Promise<number> {
+  const path = join(tmpdir(), `mqb-${randomUUID()}`);
+  const fd = await open(path, "wx+", PRIVATE_MODES.file);
+  try {
+    await unlink(path);
+    for await (const chunk of readRotated(file)) await writeAll(fd, chunk);
+
+    // The middle of the millisecond, because seconds as a double are not exact.
+    const seconds = (file.modifiedMs + 0.5) / 1000;
+    await promisify(futimes)(fd, seconds, seconds);
+    return fd;
+  } catch (error) {
+    await close(fd);
+    throw error;
+  }
+}

@@ -1,0 +1,198 @@
+import * as fs from "node:fs";
+import { gzipSync } from "node:zlib";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { type Source, Workspace } from "./support.ts";
+
+interface Options {
+  readonly mode?: string;
+  readonly compression?: string;
+  readonly dateext?: boolean;
+  /** The first line of every file. */
+  readonly header?: string;
+  readonly store?: boolean;
+}
+
+/** A log that is rotated as logrotate does it. */
+async function setUp({ mode = "copytruncate", compression, dateext, header, store }: Options = {}) {
+  const workspace = await Workspace.create();
+  onTestFinished(() => workspace[Symbol.asyncDispose]());
+  const path = workspace.dir.file("app.log");
+  const { openStore, log } = workspace.context();
+  const newContext = (draining = true) => workspace.context({ draining, openStore, log });
+  const position = store ? { checkpoint_store: "memory:positions" } : { mode: "group_subscribe" as const };
+  const open = (context = newContext()) =>
+    workspace.source({ path, format: "raw", group_id: "g", ...position }, context);
+
+  const written: string[] = [];
+  let count = 0;
+  function append(line = `line ${count++}`): void {
+    written.push(line);
+    fs.appendFileSync(path, `${line}\n`);
+  }
+
+  let rotations = 0;
+  const nameOf = (age: number) => (dateext ? `${path}-${20260101 + rotations - age}` : `${path}.${age}`);
+  function compress(name: string): void {
+    const { mtime } = fs.statSync(name);
+    fs.writeFileSync(`${name}.gz`, gzipSync(fs.readFileSync(name)));
+    fs.utimesSync(`${name}.gz`, mtime, mtime);
+    fs.rmSync(name);
+  }
+
+  function rotate(): void {
+    if (compression === "delaycompress" && rotations > 0) compress(nameOf(1));
+    for (let age = rotations; age > 0 && !dateext; age--) {
+      const suffix = compression ? ".gz" : "";
+      fs.renameSync(nameOf(age) + suffix, nameOf(age + 1) + suffix);
+    }
+
+    rotations += 1;
+    if (mode === "create") fs.renameSync(path, nameOf(1));
+    else fs.writeFileSync(nameOf(1), fs.readFileSync(path));
+    fs.utimesSync(nameOf(1), rotations, rotations);
+    fs.writeFileSync(path, "");
+    if (compression === "compress") compress(nameOf(1));
+    if (header) append(header);
+  }
+
+  // A file from before the first run is never read.
+  if (header) append(header);
+  append();
+  rotate();
+  written.splice(0, header ? 2 : 1);
+
+  return {
+    path,
+    written,
+    append,
+    rotate,
+    open,
+    newContext,
+    warnings: () => log.entries.filter(({ level }) => level === "warn").map(({ message }) => message),
+    async run(read = (source: Source) => source.drain()) {
+      const source = await open();
+      return await read(source).finally(() => source.close());
+    },
+  };
+}
+
+const CASES = ["copytruncate", "create"].flatMap((mode) =>
+  ["", "compress", "delaycompress"].flatMap((compression) => [
+    { mode, compression, variant: "short files" },
+    { mode, compression, variant: "dateext and a store", dateext: true, store: true, header: "#" },
+    { mode, compression, variant: "equal first lines", header: "#".repeat(1500) },
+  ]),
+);
+
+describe.each(CASES)("$mode $compression with $variant", (options) => {
+  it("reads three rotations in order, with a restart after each line", async () => {
+    const { written, append, rotate, run, warnings } = await setUp(options);
+    append();
+    const received = await run();
+
+    for (const step of [append, rotate, append, rotate, append, rotate, append, append]) step();
+    for (let left = written.length; left > 0; left--) received.push(...(await run((source) => source.take(1))));
+
+    expect(received).toEqual(written);
+    expect(warnings()).toEqual([]);
+  });
+
+  it.each(["waits", "reconnects"])("reads what is rotated while it %s, and while it catches up", async (state) => {
+    const { written, append, rotate, open, newContext } = await setUp(options);
+    append();
+    const context = newContext(false);
+    let source = await open(context);
+    const received = await source.take();
+
+    if (state === "reconnects") await source.close();
+    for (const step of [append, rotate, append, rotate, append]) step();
+    if (state === "reconnects") source = await open(context);
+    received.push(...(await source.take()));
+
+    rotate();
+    append("last");
+    while (!received.includes("last")) received.push(...(await source.take()));
+    expect(received).toEqual(written);
+  });
+});
+
+it("finds the lines of a log that was empty when the route stopped", async () => {
+  const { written, append, rotate, open, newContext, run } = await setUp();
+  await (await open(newContext(false))).close();
+  for (const step of [append, rotate, append]) step();
+
+  expect(await run()).toEqual(written);
+});
+
+it("does not take a backup for a rotation", async () => {
+  const { path, append, run } = await setUp();
+  append();
+  await run();
+
+  append("new");
+  fs.copyFileSync(path, `${path}-20260101`);
+  expect(await run()).toEqual(["new"]);
+});
+
+it.each(["running", "stopped"])("repeats nothing if it has read beyond the copy, when %s", async (state) => {
+  const { path, append, rotate, open, newContext } = await setUp();
+  append("x".repeat(1999));
+  append("written after the copy");
+  let source = await open(newContext(false));
+  await source.take();
+
+  if (state === "stopped") await source.close();
+  rotate();
+  fs.truncateSync(`${path}.1`, 2000);
+  append("new");
+  if (state === "stopped") source = await open();
+  expect(await source.take()).toEqual(["new"]);
+});
+
+it.each(["", "#".repeat(1500)])("reports an expired file, and reads all of the later ones (%#)", async (header) => {
+  const { path, written, append, rotate, run, warnings } = await setUp({ header });
+  append();
+  await run();
+
+  written.length = 0;
+  for (const step of [rotate, append, rotate, append]) step();
+  for (const age of [2, 3]) fs.rmSync(`${path}.${age}`);
+
+  expect(await run()).toEqual(written);
+  expect(warnings()).toEqual([expect.stringContaining("NOT read")]);
+});
+
+it.each([".xz", ".gz"])("fails until an unreadable %s file is decompressed", async (suffix) => {
+  const { path, append, rotate, run } = await setUp();
+  append();
+  await run();
+
+  append("unread");
+  rotate();
+  fs.renameSync(`${path}.1`, `${path}.1${suffix}`);
+  await expect(run()).rejects.toMatchObject({ code: "MQB_FILE_ROTATED", message: expect.stringContaining(suffix) });
+
+  fs.renameSync(`${path}.1${suffix}`, `${path}.1`);
+  expect(await run()).toEqual(["unread"]);
+});
+
+it("fails if the names and the times of unread files disagree", async () => {
+  const { path, append, rotate, run } = await setUp({ mode: "create" });
+  append();
+  await run();
+
+  for (const step of [rotate, append, rotate]) step();
+  fs.appendFileSync(`${path}.2`, "late\n");
+  await expect(run()).rejects.toThrow(/app\.log\.1 follows .*app\.log\.2 by its name/);
+});
+
+it("does not read a symbolic link that is named like a rotated file", async () => {
+  const { path, append, rotate, run } = await setUp();
+  append();
+  await run();
+
+  rotate();
+  fs.writeFileSync(`${path}.secret`, "secret\n");
+  fs.symlinkSync(`${path}.secret`, `${path}.0`);
+  expect(await run()).toEqual([]);
+});
