@@ -19,8 +19,8 @@ const ROLES: readonly RouteRole[] = ["leader", "standby", "paused"];
 
 /** Values of the `outcome` label, with their keys in the accounting. */
 const OUTCOMES = [
-  ["delivered", "delivered"],
-  ["replied", "replied"],
+  // A target that responds, such as an HTTP server, has received the message too.
+  ["delivered", "delivered", "replied"],
   ["filtered", "filtered"],
   ["deduplicated", "deduplicated"],
   ["dead_lettered", "deadLettered"],
@@ -100,7 +100,10 @@ export function familiesOf({ version, routes, sides, retries, deadLetters, now }
     "counter",
     "Received messages by outcome",
     routes.flatMap((one) =>
-      OUTCOMES.map(([outcome, key]) => ({ labels: { route: one.name, outcome }, value: one.accounting[key] })),
+      OUTCOMES.map(([outcome, ...keys]) => ({
+        labels: { route: one.name, outcome },
+        value: keys.reduce((sum, key) => sum + one.accounting[key], 0),
+      })),
     ),
   );
   family(

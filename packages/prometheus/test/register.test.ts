@@ -9,7 +9,7 @@ import { registerMetrics } from "../src/index.ts";
 const DASHBOARD = new URL("../../../deploy/monitoring/dashboard.json", import.meta.url);
 
 /** Registers the metrics, and only then starts a route that delivers two messages and drops one. */
-async function runRoute(registry: Parameters<typeof registerMetrics>[1]) {
+async function runRoute(registry: Parameters<typeof registerMetrics>[1], output: object = { null: null }) {
   const consumer = new ScriptedConsumer().push(Object.assign(messageBatch(3), { sourceTimeMs: Date.now() }));
   const source = {
     description: "",
@@ -22,7 +22,7 @@ async function runRoute(registry: Parameters<typeof registerMetrics>[1]) {
   onTestFinished(async () => void (await bridge.stop()));
   const unregister = registerMetrics(bridge, registry);
 
-  const config: unknown = { input: { source: {} }, output: { null: null }, on_error: "drop" };
+  const config: unknown = { input: { source: {} }, output, on_error: "drop" };
   const route = bridge.route("orders", config, {
     handler(message) {
       if (message.text() === "message 1") throw Object.assign(new Error("invalid"), { retryable: false });
@@ -49,6 +49,12 @@ it("has a series for every selector of the dashboard, next to the application's 
   }
   expect(lines).toContain('mqb_endpoint_pending_messages{route="orders",side="input"} 7');
   expect(lines).toContain('mqb_route_messages_total{route="orders",outcome="delivered"} 2');
+});
+
+it("counts a message as delivered if its target responds", async () => {
+  const registry = new Registry();
+  await runRoute(registry, { static: "ok" });
+  expect(await registry.metrics()).toContain('mqb_route_messages_total{route="orders",outcome="delivered"} 2');
 });
 
 it("keeps its names in OpenMetrics, reads anew at each scrape, and can be removed", async () => {
