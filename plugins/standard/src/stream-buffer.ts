@@ -72,6 +72,8 @@ export const streamBuffer = defineEndpoint({
       replies: false,
       ordered: false,
       idempotent: false,
+      // The route that reads the stream may save a message, but only this one knows which broker delivered it.
+      savesMetadata: true,
     }),
     open: (settings, context) => new StreamBufferPublisher(streamsOf(settings, context), settings, context),
   },

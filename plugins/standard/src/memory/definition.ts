@@ -116,6 +116,8 @@ export const memory = defineEndpoint({
       replies: config.request_reply,
       ordered: false,
       idempotent: false,
+      // The route that reads the topic may save a message, but only this one knows which broker delivered it.
+      savesMetadata: true,
       unsafeBufferReuse: config.ipc !== undefined,
     }),
     hints: ({ topic }) => ({ messaging: { destination: topic } }),

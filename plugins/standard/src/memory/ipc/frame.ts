@@ -1,4 +1,5 @@
 import { acceptMetadata, batchOf, idFromText, Message, type MessageBatch } from "@mqb/sdk";
+import { savedKey } from "@mqb/sdk/unstable";
 import { Packr } from "msgpackr";
 
 /** A frame is a length in 4 bytes, big-endian, and that many bytes of MessagePack. */
@@ -38,7 +39,9 @@ export function encodeFrame(
     const [id, payload, metadata] = [batch.id(i), batch.payload(i), batch.metadata(i)];
     payloadBytes += payload.length;
     if (payloadBytes > limit) return undefined;
-    messages.push(metadata.size === 0 ? [id, payload] : [id, payload, new Map(metadata)]);
+    // The reader discards the marks that tell which addresses a sender chose.
+    const saved = Array.from(metadata, ([key, value]) => [savedKey(metadata, key), value] as const);
+    messages.push(metadata.size === 0 ? [id, payload] : [id, payload, new Map(saved)]);
   }
   const body = packr.pack(messages);
   if (body.length > limit) return undefined;
