@@ -40,9 +40,17 @@ export async function runProcess(argv: readonly string[]): Promise<never> {
     ...(isatty(0) && isatty(2) ? { ask } : {}),
   };
   const output = new Output(current, process.env);
+  maskArguments(argv, output);
   process.on("unhandledRejection", (error) => crash(error, output));
   process.on("uncaughtException", (error) => crash(error, output));
   process.exit(await main(current, output));
+}
+
+/** Every user of the machine can list the arguments of a process. On Linux and macOS, its title replaces them. */
+function maskArguments(argv: readonly string[], { redactor }: Output): void {
+  redactor.learn([...argv]);
+  const masked = argv.map((argument) => redactor.text(argument));
+  if (masked.some((argument, index) => argument !== argv[index])) process.title = ["mqb", ...masked].join(" ");
 }
 
 /** Aborts on the first SIGINT or SIGTERM. The second one exits immediately. */
