@@ -32,12 +32,14 @@ export const copy: CopyDefinition = {
     const { path, mode, delete: deletes } = config;
     if (isStdin(String(path)))
       return { config, starts: "the first record", ends: "the end of input", effect: false, isStored: true };
+
+    const isReadOnce = String(path).includes("*") && config["checkpoint_store"] == null;
     return {
       config,
       starts: mode === "subscribe" ? "the end of the file" : "the first record",
       ends: "the end of the file",
       // A `file:` URI follows the file, as in mq-bridge.
-      endsByDefault: uri.bare === true && mode === undefined,
+      endsByDefault: (uri.bare === true && mode === undefined) || isReadOnce,
       isStored: true,
       honorsLast: mode === "subscribe" ? false : "scan",
       effect: deletes ? "deletes the records that it reads" : "stores its position next to the file",

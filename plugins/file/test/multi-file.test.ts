@@ -88,6 +88,14 @@ describe("a directory or pattern", () => {
     await expect(source.receive()).rejects.toMatchObject({ code: "MQB_FINISHED" });
   });
 
+  it("is rejected as a pattern that a continuous route cannot follow", async () => {
+    await using workspace = await workspaceWith({ "a.log": "1\n" });
+    await expect(workspace.source({ path: "in/*.log" }, workspace.context())).rejects.toMatchObject({
+      kind: "config",
+      hint: expect.stringMatching(/checkpoint_store.*exit_on_empty/),
+    });
+  });
+
   it("is rejected without matches, or with an option for a single file", async () => {
     await using workspace = await workspaceWith({ a: "1\n" });
     await expect(workspace.source({ path: "in/*.csv" })).rejects.toMatchObject({ code: "MQB_DATASET_NO_FILES" });

@@ -107,12 +107,21 @@ async function filesOf(config: FileConfig, context: OpenContext): Promise<DataFi
       { hint: "use the dir_spool endpoint to process and remove files as they arrive" },
     );
   }
+  if (!context.draining && path.includes("*")) {
+    throw fileErrors.WRONG_TYPE(
+      { path, found: "a pattern", reason: "following one requires a stored position" },
+      {
+        hint: "to follow it, write a route with from and to, or set group_id and checkpoint_store without mode; to read it once, set exit_on_empty: true or use --drain",
+      },
+    );
+  }
+
   const outputs = outputPatterns(config, context);
   const inputs = files.filter(({ name }) => !outputs.some((output) => output.test(resolve(context.baseDir, name))));
   const others = files.filter(({ name }) => !OUTPUT_PATHS.of(context).has(resolve(context.baseDir, name)));
   if (others.length > inputs.length)
     context.log.warn(`${path}: skipping ${others.length - inputs.length} file(s) that belong to the target`);
-  if (!context.draining) context.log.info(`${path}: reading ${inputs.length} file(s) once; new files are not followed`);
+  if (!context.draining) context.log.warn(`${path}: reading ${inputs.length} file(s) once; new files are not followed`);
   return inputs;
 }
 
