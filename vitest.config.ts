@@ -1,4 +1,5 @@
-import { availableParallelism, homedir } from "node:os";
+import { realpathSync } from "node:fs";
+import { availableParallelism, homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { defaultServerConditions } from "vite";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
@@ -9,6 +10,9 @@ const conditions = ["@mqb/source", ...defaultServerConditions.filter((condition)
 
 // Set by scripts/test.mjs to a directory that lives as long as one run, so its entries are never stale.
 const moduleCache = process.env["MQB_VITEST_CACHE"];
+
+// Tests compare paths, so the temporary directory must not be a symbolic link. That of macOS is also too long for Unix sockets.
+process.env["TMPDIR"] = realpathSync(process.platform === "darwin" ? "/tmp" : tmpdir());
 
 function files(suffix: string): string[] {
   return [`{packages,plugins,apps,templates,tests}/*/test/**/*${suffix}`, `scripts/test/**/*${suffix}`];

@@ -86,17 +86,15 @@ function buildTypes(env) {
  * @returns {string} the standard output
  */
 export function runQuietly(command, args, env) {
-  const shell = process.platform === "win32" && command !== process.execPath;
-  const { status, signal, error, stdout, stderr } = spawnSync(command, args, {
+  const { status, signal, error, stdout, stderr } = spawnTool(command, args, {
     cwd: root,
     env,
-    shell,
     stdio: ["ignore", "pipe", "pipe"],
     encoding: "utf8",
     maxBuffer: 2 ** 28,
   });
-  if (status === 0) return stdout;
-  process.stderr.write(`${stdout ?? ""}${stderr ?? ""}`);
+  if (status === 0) return String(stdout);
+  process.stderr.write(`${String(stdout ?? "")}${String(stderr ?? "")}`);
   throw new Error(`${[command, ...args].join(" ")} failed (${error?.message ?? signal ?? status})`);
 }
 
@@ -122,9 +120,21 @@ export function run(command, args, env, cwd) {
  * @returns {number | string}
  */
 export function tryRun(command, args, env, cwd = root) {
-  const shell = process.platform === "win32";
-  const { status, signal, error } = spawnSync(command, args, { cwd, env, stdio: "inherit", shell });
+  const { status, signal, error } = spawnTool(command, args, { cwd, env, stdio: "inherit" });
   return error?.message ?? signal ?? status ?? "no exit code";
+}
+
+/**
+ * On Windows, npm and the installed tools are .cmd files. Only a shell can start those, and it splits unquoted paths at spaces.
+ * @param {string} command
+ * @param {string[]} args
+ * @param {import("node:child_process").SpawnSyncOptions} options
+ */
+function spawnTool(command, args, options) {
+  if (process.platform !== "win32" || command === process.execPath) return spawnSync(command, args, options);
+
+  const line = [command, ...args.map((argument) => `"${argument}"`)].join(" ");
+  return spawnSync(line, { ...options, shell: true });
 }
 
 function checkNode() {

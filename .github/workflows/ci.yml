@@ -43,6 +43,31 @@ jobs:
           package-manager-cache: false
       - run: .ci/run ${{ matrix.tier }}
 
+  platforms:
+    name: ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    # These jobs have not run yet. Remove this line once they pass, so that they also hold back a release.
+    continue-on-error: true
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - os: macos-latest
+            tests: npm test
+          # The other tests assume POSIX paths, permissions and signals.
+          - os: windows-latest
+            tests: node node_modules/vitest/vitest.mjs run apps/cli/test/platforms.e2e.test.ts
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "22"
+          package-manager-cache: false
+      - run: node mqb copy examples/quick-start/orders.csv orders.jsonl
+      - run: npm run demo
+      - run: ${{ matrix.tests }}
+
   packages:
     name: List the packages with integration tests
     runs-on: ubuntu-latest

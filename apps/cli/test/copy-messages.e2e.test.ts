@@ -19,7 +19,7 @@ describe("the messages of a copy", () => {
     );
   });
 
-  it("report a failure once", async () => {
+  it.runIf(process.platform === "linux")("report a failure once", async () => {
     writeFileSync(file("in.txt"), "a\n");
     const { code, stderr } = await copy("file:in.txt?format=raw", "file:///dev/full?format=raw", "--drain");
     expect(code).toBe(1);

@@ -42,10 +42,13 @@ describe("in a deleted working directory", () => {
   });
 });
 
-it.each(["--help", "schema"])("%s fails if its output cannot be written", async (args) => {
-  const { code, stderr } = await shell(`$MQB ${args} > /dev/full`, scratch.path);
-  expect([code, stderr]).toEqual([1, expect.stringMatching(/^error\[MQB_HOST_CANNOT_WRITE\]: .*ENOSPC/)]);
-});
+it.runIf(process.platform === "linux").each(["--help", "schema"])(
+  "%s fails if its output cannot be written",
+  async (args) => {
+    const { code, stderr } = await shell(`$MQB ${args} > /dev/full`, scratch.path);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/^error\[MQB_HOST_CANNOT_WRITE\]: .*ENOSPC/)]);
+  },
+);
 
 it("does not open the debugger at SIGUSR1", async () => {
   writeFileSync(join(scratch.path, "in.txt"), "a\n");

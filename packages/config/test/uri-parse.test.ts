@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { parseUri } from "../src/index.ts";
 
 const parse = (uri: string, environment: Record<string, string> = {}) => parseUri(uri, "input", environment);
@@ -70,6 +70,21 @@ describe("parseUri", () => {
 
   it("suggests a path for a bare word, so that the files of a folder keep their formats", () => {
     expect(() => parse("in")).toThrow(expect.objectContaining({ hint: expect.stringContaining("./in for a folder") }));
+  });
+
+  it.each([
+    ["C:\\data\\a.csv", { scheme: "file", body: "C:/data/a.csv", bare: true }],
+    ["c:/shop.db?table=t", { scheme: "sqlite", body: "c:/shop.db" }],
+    ["out\\", { scheme: "file", body: "out/" }],
+    ["file:///C:/a.csv?sep=\\t", { body: "C:/a.csv", params: [["sep", "\\t"]] }],
+    ["mqtt://host/a\\b", { body: "//host/a\\b" }],
+  ])("reads %s on Windows", (uri, expected) => {
+    vi.spyOn(process, "platform", "get").mockReturnValue("win32");
+    try {
+      expect(parse(uri)).toMatchObject(expected);
+    } finally {
+      vi.restoreAllMocks();
+    }
   });
 
   it("treats a drive letter as a missing scheme", () => {

@@ -1,5 +1,5 @@
 import { fakeContext } from "@mqb/testkit";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { batchOf, errors, Message } from "../src/index.ts";
 import { pathProblem, TemplatedPublisher } from "../src/unstable.ts";
 import { never } from "./support.ts";
@@ -71,4 +71,11 @@ it.each([
   ["../out/..\\x/a.csv", false],
 ])("the path %j is safe: %s", (path, isSafe) => {
   expect(pathProblem(path, "../out/${metadata:a/b}/${payload:id}.csv") === undefined).toBe(isSafe);
+});
+
+it("does not let a value choose a drive on Windows", () => {
+  const platform = vi.spyOn(process, "platform", "get").mockReturnValue("win32");
+  const problem = pathProblem("D:a.csv", "${payload:id}.csv");
+  platform.mockRestore();
+  expect(problem).toContain("Windows");
 });

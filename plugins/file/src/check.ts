@@ -27,6 +27,7 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
     const message = `file.${field} contains ${token}, which is not supported here and would become part of the file name`;
     add(TEMPLATE, field, message, "a variable is written ${NAME}, without a colon");
   }
+  if (process.platform === "win32") checkWindows(config, add);
   diagnostics.push(...checkDestination(config.path, "path", context.side));
   if (isTemplate(config.path) && context.side === "output") checkTemplatedSink(config, add);
   if (parseDelimiter(config.delimiter) === undefined)
@@ -46,6 +47,18 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   else if (context.side === "input") checkSource(config, add);
   else checkSink(config, add);
   return diagnostics;
+}
+
+function checkWindows(config: FileConfig, add: AddDiagnostic): void {
+  if (/^\/dev\/(?!std(?:in|out)$)/.test(config.path))
+    add(INVALID, "path", `Windows has no ${config.path}`, "use - for standard input or output, or the null endpoint");
+  if (deletes(config))
+    add(
+      INVALID,
+      "delete",
+      "file.delete replaces a file while it is open, which Windows does not allow",
+      "use mode: group_subscribe, or the dir_spool endpoint",
+    );
 }
 
 /** Fields that apply to only one side, and their no-op values. */

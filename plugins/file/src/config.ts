@@ -154,7 +154,8 @@ export function recordSettings(config: FileConfig, context: Pick<OpenContext, "s
 
 /** Returns the absolute path. Relative paths start at the bridge's base directory. */
 export function pathOf(config: FileConfig, { baseDir }: { readonly baseDir: string }): string {
-  return resolve(baseDir, config.path);
+  // Windows would resolve the name of a standard stream to a file on the current drive.
+  return /^\/dev\/std(?:in|out)$/.test(config.path) ? config.path : resolve(baseDir, config.path);
 }
 
 export function modeOf(config: FileConfig): SourceMode {

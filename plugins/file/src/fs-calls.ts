@@ -17,6 +17,11 @@ export function truncate(fd: number, length: number): Promise<void> {
   return promisify(fs.ftruncate)(fd, length);
 }
 
+/** Windows cannot truncate through a descriptor that was opened for appending. */
+export function truncateAppended(fd: number, path: string, length: number): Promise<void> {
+  return process.platform === "win32" ? fs.promises.truncate(path, length) : truncate(fd, length);
+}
+
 /** Opens a file for reading while `use` runs. */
 export async function withFile<T>(path: string, use: (fd: number) => Promise<T>): Promise<T> {
   const fd = await open(path, "r");
@@ -95,11 +100,6 @@ export function sync(fd: number): Promise<void> {
   return new Promise((resolve, reject) => {
     fs.fsync(fd, (error) => (error ? reject(error) : resolve()));
   });
-}
-
-/** Makes file creations, renames and removals in a directory durable. */
-export function syncDirectory(path: string): Promise<void> {
-  return withFile(path, sync);
 }
 
 /** Sets the mode and owner of a file. Rejects if the user lacks permission. */

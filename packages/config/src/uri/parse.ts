@@ -31,6 +31,9 @@ const DRIVER = /^(?:jdbc:)?(postgres(?:ql)?|mysql|mariadb|sqlite)(?:\+\w+)?:/i;
 const SQLITE_FILE = /^[^?]*\.(?:db|sqlite3?)(?:$|\?(?!(?:.*&)?format=))/;
 /** A bar, except one inside a template, as in `${payload:address | json}`. */
 const STEP_SEPARATOR = /\|(?!\s*(?:json|base64|raw)\s*\})(?<!\$\{\w+:[^{}|]{0,200}\|)/;
+const DRIVE = /^[a-z]:\//i;
+/** The path of a bare or local URI, up to its parameters. */
+const LOCAL_PATH = /^(?:(?:file|sqlite|sled|spool):|(?![a-z][a-z0-9+._-]+:))[^?]*/i;
 const PIPE = /^-(?=$|\?)/;
 /** Looks like a path: a dot or a slash before the parameters. A bare word is more likely a forgotten scheme. */
 const PATH = /^[^?]*[./]/;
@@ -52,7 +55,8 @@ function splitEndpoint(text: string, shown: string, side: "input" | "output"): P
   // In `sep=|`, no middleware follows the `|`, so it is the value.
   const escaped = text.replace(/(?<=(?:sep|separator|delim|delimiter)=)\|(?=$|[&|])/g, "%7C");
   const [first = "", ...chain] = escaped.split(STEP_SEPARATOR);
-  const written = first.replace(DRIVER, "$1:");
+  const portable = process.platform === "win32" ? fromWindowsPath(first) : first;
+  const written = portable.replace(DRIVER, "$1:");
   const endpoint = withScheme(written, side);
   if (endpoint.trim() === "") throw configErrors.URI_EMPTY({});
   const scheme = SCHEME.exec(endpoint)?.[1];
@@ -76,9 +80,16 @@ function splitEndpoint(text: string, shown: string, side: "input" | "output"): P
   };
 }
 
+/** Windows accepts slashes too, so plugins see only those. In `file:///C:/a`, the slashes before the drive are not part of the path. */
+function fromWindowsPath(endpoint: string): string {
+  return endpoint.replace(LOCAL_PATH, (path) => path.replaceAll("\\", "/").replace(/(?<=^\w+:)\/+(?=[a-z]:\/)/i, ""));
+}
+
 function withScheme(endpoint: string, side: "input" | "output"): string {
   if (PIPE.test(endpoint)) return endpoint.replace("-", side === "input" ? "file:///dev/stdin" : "file:///dev/stdout");
-  if (SCHEME.test(endpoint) || !PATH.test(endpoint)) return endpoint;
+
+  const hasDrive = process.platform === "win32" && DRIVE.test(endpoint);
+  if ((SCHEME.test(endpoint) && !hasDrive) || !PATH.test(endpoint)) return endpoint;
   return `${SQLITE_FILE.test(endpoint) ? "sqlite" : "file"}:${endpoint}`;
 }
 

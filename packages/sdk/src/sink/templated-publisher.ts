@@ -67,6 +67,9 @@ export function pathProblem(path: string, template: string): string | undefined 
     if (/^\.{0,2}$/.test(segment) || (segment.startsWith(".") && expected[index]!.startsWith("\0")))
       return "a file name would be empty or start with a dot";
     if (/[\\\p{Cc}]/u.test(segment)) return "a value contains a backslash or a control character";
+    // A colon would select another drive, or a hidden stream of a file.
+    if (process.platform === "win32" && /[:*?"<>|]/.test(segment))
+      return "a value contains a character that Windows does not allow in a file name";
     if (Buffer.byteLength(segment) > 200) return "a file name would be longer than 200 bytes";
   }
   return undefined;

@@ -44,7 +44,7 @@ import {
   statIfExists,
   sync,
   syncDirectory,
-  truncate,
+  truncateAppended,
   writeAll,
 } from "../fs-calls.ts";
 import { lockOutput } from "../paths.ts";
@@ -295,7 +295,7 @@ class JournaledParquet {
       const journalSize = Number((await fstat(fd)).size) - start;
       const hasFile = stats !== undefined && stats.size > 0n;
       const end = hasFile ? ((await endOfLast(fd, NEWLINE, start, start + journalSize)) ?? start) : start;
-      await truncate(fd, end);
+      await truncateAppended(fd, path, end);
       const size = end - start;
       if (size > 0) this.log.info(`recovered ${size} bytes of rows from ${name}`);
       if (!hasFile && journalSize > 0) this.log.warn(`discarded ${name}, because its Parquet file was removed`);

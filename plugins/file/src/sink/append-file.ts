@@ -3,8 +3,9 @@ import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import { errors, type OpenContext, type Shared } from "@mqb/sdk";
 import { type FileModes, fileModes } from "@mqb/sdk/unstable";
+import { syncDirectory } from "@mqb/state";
 import { fileErrors, isDirectoryError, reasonOf, settingsConflictError, systemCodeOf } from "../errors.ts";
-import { close, fstat, open, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
+import { close, fstat, open, sync, truncateAppended, write } from "../fs-calls.ts";
 import { type PathLock, pathLock } from "../paths.ts";
 import { TailMark, truncateTornTail } from "./torn-tail.ts";
 
@@ -112,6 +113,18 @@ export class AppendFile {
     });
   }
 
+  /** Closes the file while `replace` runs, because Windows cannot replace an open file. Only call within `append`. */
+  async whileClosed(replace: () => Promise<void>): Promise<void> {
+    const { fd } = this;
+    this.fd = undefined;
+    try {
+      if (fd !== undefined) await close(fd);
+      await replace();
+    } finally {
+      await this.adopt(await openToAppend(this.path, this.modes));
+    }
+  }
+
   /** Syncs all appended data to disk. */
   sync(): Promise<void> {
     return this.lock.run(async () => {
@@ -213,7 +226,7 @@ export class AppendFile {
       const { size } = await fstat(fd);
       if (Number(size) === this.size) return false;
       if (Number(size) !== this.size + written) return written > 0;
-      await truncate(fd, this.size);
+      await truncateAppended(fd, this.path, this.size);
       return false;
     } catch {
       return written > 0;

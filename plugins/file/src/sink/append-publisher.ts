@@ -187,7 +187,7 @@ class AppendPublisher implements Publisher {
     if (!this.mayWiden || !columns || !this.settings.csv.header) return false;
     if (!rejected.some(({ error }) => codeOf(error) === formatErrors.CSV_NEW_COLUMN.code)) return false;
     const added = rows.newColumns(batch, columns);
-    if (added.length > 0) await widenCsv(this.path, this.settings, rows, columns, added);
+    if (added.length > 0) await this.file.whileClosed(() => widenCsv(this.path, this.settings, rows, columns, added));
     return added.length > 0;
   }
 

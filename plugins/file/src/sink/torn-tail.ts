@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { endOfLast, fstat, truncate, withFile } from "../fs-calls.ts";
+import { endOfLast, fstat, truncateAppended, withFile } from "../fs-calls.ts";
 import { isAbandoned, OWN_STAMP, type ProcessStamp } from "../process-stamp.ts";
 
 /** An append in progress: the process, the inode, the previous size and the length. */
@@ -66,7 +66,7 @@ export async function truncateTornTail(path: string, fd: number, terminator: Uin
   const mark = findTornWrite(readMark(path), stats);
   if (!mark || mark.size !== before.size || Number(stats.size) - before.writtenBytes !== mark.size) return 0;
   const validSize = terminator ? await lastRecordEnd(path, mark.size, Number(stats.size), terminator) : mark.size;
-  await truncate(fd, validSize);
+  await truncateAppended(fd, path, validSize);
   fs.rmSync(markPathOf(path), { force: true });
   return Number(stats.size) - validSize;
 }
