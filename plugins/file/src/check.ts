@@ -27,7 +27,7 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
     const message = `file.${field} contains ${token}, which is not supported here and would become part of the file name`;
     add(TEMPLATE, field, message, "a variable is written ${NAME}, without a colon");
   }
-  if (process.platform === "win32") checkWindows(config, add);
+  checkWindows(config, add);
   diagnostics.push(...checkDestination(config.path, "path", context.side));
   if (isTemplate(config.path) && context.side === "output") checkTemplatedSink(config, add);
   if (parseDelimiter(config.delimiter) === undefined)
@@ -50,6 +50,8 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
 }
 
 function checkWindows(config: FileConfig, add: AddDiagnostic): void {
+  if (process.platform !== "win32") return;
+
   if (/^\/dev\/(?!std(?:in|out)$)/.test(config.path))
     add(INVALID, "path", `Windows has no ${config.path}`, "use - for standard input or output, or the null endpoint");
   if (deletes(config))

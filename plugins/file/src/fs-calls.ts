@@ -102,6 +102,11 @@ export function sync(fd: number): Promise<void> {
   });
 }
 
+/** Makes file creations, renames and removals in a directory durable. Windows cannot sync a directory. */
+export async function syncDirectory(path: string): Promise<void> {
+  if (process.platform !== "win32") await withFile(path, sync);
+}
+
 /** Sets the mode and owner of a file. Rejects if the user lacks permission. */
 export async function copyOwnership(fd: number, stats: Pick<fs.BigIntStats, "mode" | "uid" | "gid">): Promise<void> {
   const current = await fstat(fd);

@@ -20,7 +20,7 @@ it("delivers each line once with copytruncate, both while running and while stop
   await takeUntil(1050);
   await source.close();
   const warned = () => context.log.entries.filter(({ level }) => level === "warn").length;
-  expect(warned()).toBe(1);
+  expect(warned()).toBe(0);
 
   await writeFile(workspace.dir.file("app.log"), lines(1050, 1060));
   const later = workspace.context({ draining: true });

@@ -71,7 +71,11 @@ async function setUp({ mode = "copytruncate", compression, dateext, header, stor
     warnings: () => log.entries.filter(({ level }) => level === "warn").map(({ message }) => message),
     async run(read = (source: Source) => source.drain()) {
       const source = await open();
-      return await read(source).finally(() => source.close());
+      try {
+        return await read(source);
+      } finally {
+        await source.close();
+      }
     },
   };
 }
@@ -122,6 +126,19 @@ it("finds the lines of a log that was empty when the route stopped", async () =>
   for (const step of [append, rotate, append]) step();
 
   expect(await run()).toEqual(written);
+});
+
+it("reads a file that logrotate set aside because the writer had created it first", async () => {
+  const { path, append, rotate, run } = await setUp({ mode: "create" });
+  append();
+  await run();
+
+  rotate();
+  append("early");
+  fs.utimesSync(path, 2, 2);
+  fs.renameSync(path, `${path}-2026010100.backup`);
+  append("new");
+  expect(await run()).toEqual(["early", "new"]);
 });
 
 it("does not take a backup for a rotation", async () => {

@@ -24,7 +24,11 @@ async function setUp(path = "in/*.{log,csv}") {
     logged: (level: string) => log.entries.filter((entry) => entry.level === level).map(({ message }) => message),
     async run(context = newContext()) {
       const source = await open(context);
-      return await source.drain().finally(() => source.close());
+      try {
+        return await source.drain();
+      } finally {
+        await source.close();
+      }
     },
   };
 }

@@ -9,6 +9,8 @@ export const ROTATION_SUFFIX = /^[.-]\d[\d._-]*$/;
 const COMPRESSED = /\.(?:gz|zst|lz4|bz2|xz|lzma|lzo|zip|Z)$/;
 /** A counter is highest for the oldest file, unlike a date. */
 const COUNTER = /\.\d{1,5}$/;
+/** logrotate gives this name to a log that its writer created in the middle of a rotation. */
+const BACKUP = /(?<=-\d{10})\.backup$/;
 const STICKY_BIT = 0o1000;
 
 /** An earlier part of a log, which a rotation has renamed, copied or compressed. */
@@ -30,7 +32,7 @@ export async function listRotated(log: string, example?: string): Promise<Rotate
   const target = await realpath(log).catch(() => log);
   const [folder, logName] = [dirname(target), basename(target)];
   const isRotation = (name: string): boolean =>
-    (name.startsWith(logName) && ROTATION_SUFFIX.test(name.slice(logName.length))) ||
+    (name.startsWith(logName) && ROTATION_SUFFIX.test(name.slice(logName.length).replace(BACKUP, ""))) ||
     (example !== undefined && name !== logName && shapeOf(name) === shapeOf(basename(example)));
 
   const entries = (await readdir(folder).catch(ignoring("ENOENT", "EACCES"))) ?? [];
@@ -59,7 +61,9 @@ export async function listRotated(log: string, example?: string): Promise<Rotate
       isCompressed,
     });
   }
-  return files.sort((a, b) => a.modifiedMs - b.modifiedMs || compareRotatedNames(a, b));
+
+  const rank = ({ path }: RotatedFile): number => Number(BACKUP.test(path));
+  return files.sort((a, b) => a.modifiedMs - b.modifiedMs || rank(a) - rank(b) || compareRotatedNames(a, b));
 }
 
 /** Negative if the name of `a` says that it is the older file. */

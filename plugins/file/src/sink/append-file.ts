@@ -3,9 +3,8 @@ import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import { errors, type OpenContext, type Shared } from "@mqb/sdk";
 import { type FileModes, fileModes } from "@mqb/sdk/unstable";
-import { syncDirectory } from "@mqb/state";
 import { fileErrors, isDirectoryError, reasonOf, settingsConflictError, systemCodeOf } from "../errors.ts";
-import { close, fstat, open, sync, truncateAppended, write } from "../fs-calls.ts";
+import { close, fstat, open, sync, syncDirectory, truncateAppended, write } from "../fs-calls.ts";
 import { type PathLock, pathLock } from "../paths.ts";
 import { TailMark, truncateTornTail } from "./torn-tail.ts";
 

@@ -4,9 +4,19 @@ import { readdir, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Clock, Logger } from "@mqb/sdk";
-import { syncDirectory } from "@mqb/state";
 import { reasonOf } from "../errors.ts";
-import { close, copyOwnership, fstat, open, readAt, statIfExists, sync, withFile, writeAll } from "../fs-calls.ts";
+import {
+  close,
+  copyOwnership,
+  fstat,
+  open,
+  readAt,
+  statIfExists,
+  sync,
+  syncDirectory,
+  withFile,
+  writeAll,
+} from "../fs-calls.ts";
 import { isAbandoned, OWN_STAMP } from "../process-stamp.ts";
 
 /** The bytes `[from, to)` of an open file; to its end if `to` is omitted. */

@@ -56,7 +56,8 @@ export async function openRegular(
       return { ...part, offset: Math.min(part.offset, end) };
     }
 
-    const change = start.isRewritten ? "rewritten" : comparison === "replaced" ? "replaced" : "truncated";
+    let change = comparison === "replaced" ? "replaced" : "truncated";
+    if (start.isRewritten) change = "rewritten";
     log.warn(
       `${path} was ${change} since its position was stored; reading it again from the start; ${lossNotice(offset)}`,
     );

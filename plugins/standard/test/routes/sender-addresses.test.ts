@@ -24,7 +24,10 @@ it.each(["topic", "socket", "stream"] as const)("an address stays the sender's a
     fakePlugin({ sink: { publisher: sink } }),
   ];
   const bridge = createBridge({ registry: createRegistry([standard, ...plugins]) });
-  onTestFinished(async () => void (await bridge.stop().finally(() => dir.remove())));
+  onTestFinished(async () => {
+    await bridge.stop();
+    await dir.remove();
+  });
 
   const routes: Record<string, object> = {
     save: { input: reader, output: { sink: {} } },
