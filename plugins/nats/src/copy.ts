@@ -12,6 +12,7 @@ import { UNLIMITED } from "./config.ts";
 import { ALL_SUBJECTS, covers, hasWildcard, patternOf, withoutPrefix } from "./subjects.ts";
 
 const ENDS = "the last message that existed at the start";
+const NO_LIMITS = { stream_max_messages: UNLIMITED, stream_max_bytes: UNLIMITED };
 
 export function traits(written: RawConfig): EndpointTraits {
   return { replies: written["request_reply"] === true };
@@ -58,6 +59,8 @@ function streamSource(written: RawConfig, { peek, last, resume, filtered }: Copy
     ...(isSubscriber === true && { subscriber_mode: true, peek: true }),
     // The retention is known only at the server. In a work queue, a filter would delete the messages that it omits.
     ...(filtered && !isSubscriber && !peek && { allow_work_queue: false }),
+    // A consumer that starts before the publisher creates the stream, which must not discard unread messages either.
+    ...(written["stream"] != null && !isSubscriber && !peek && NO_LIMITS),
     ...written,
     ...(peek && { peek: true }),
     ...(last !== undefined && { start_from: -last }),
@@ -97,8 +100,7 @@ function newStream({ stream, subject }: RawConfig): RawConfig {
   const isCaptured = hasWildcard(pattern) || covers(`${stream}.>`, pattern);
   return {
     ...(!isCaptured && { stream_subject: subject }),
-    stream_max_messages: UNLIMITED,
-    stream_max_bytes: UNLIMITED,
+    ...NO_LIMITS,
   };
 }
 
