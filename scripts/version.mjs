@@ -4,15 +4,14 @@
 // core, so any release would become 1.0.0. The range is therefore open while the new version is computed.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { bootstrap, run } from "./bootstrap.mjs";
+import { run } from "./bootstrap.mjs";
 import { root, workspacePackages } from "./workspace.mjs";
 
-const env = bootstrap({ build: false });
 const dependents = workspacePackages().filter(({ manifest }) => manifest.peerDependencies?.["@mqb/core"]);
 
 setPeerRange(">=0.0.0");
 try {
-  run("changeset", ["version"], env);
+  run("changeset", ["version"], process.env);
 } finally {
   setPeerRange("workspace:*");
 }

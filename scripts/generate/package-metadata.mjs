@@ -16,6 +16,11 @@ export function generateMetadata(outputs, packages) {
   const versions = new Set(published.map(({ manifest }) => manifest.version));
   if (versions.size > 1)
     throw new Error(`published packages must share one version; found ${[...versions].join(", ")}`);
+
+  // A pattern would also match the private packages, and Changesets fails on their missing versions.
+  const changesets = JSON.parse(read(".changeset/config.json") ?? "");
+  outputs.json(".changeset/config.json", { ...changesets, fixed: [published.map(({ name }) => name).sort()] });
+
   for (const { folder, manifest } of published) {
     Object.assign(manifest, {
       homepage: `${homepage}/tree/main/${folder}#readme`,

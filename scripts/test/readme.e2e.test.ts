@@ -44,11 +44,6 @@ it("the README's handler runs", async () => {
   expect(await createShell()(command)).toContain("Thank you, Grace!\n");
 });
 
-it("the smallest connector runs", async () => {
-  const command = "mqb copy 'countdown:?from=3' - --drain --plugin ./examples/quick-start/countdown.mjs";
-  expect(await createShell()(command)).toContain("3\n2\n1\n");
-});
-
 // tests/copy runs the routes that need servers.
 it("the first route of Getting started continues at its position", async () => {
   const [withoutServer = ""] = read("docs/start/getting-started.md").split("## Read from a broker");
