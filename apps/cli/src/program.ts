@@ -1,6 +1,6 @@
 import { shellQuoted } from "@mqb/config";
 import { Command, CommanderError, Option } from "commander";
-import { type CommandDefinition, CONFIG_FILE_OPTION, PLUGIN_OPTION } from "./command.ts";
+import { CONFIG_FILE_OPTION, type CommandDefinition, PLUGIN_OPTION } from "./command.ts";
 import { cliErrors } from "./errors.ts";
 import { EXIT, EXIT_MEANINGS } from "./exit.ts";
 import { columns, indent } from "./format.ts";

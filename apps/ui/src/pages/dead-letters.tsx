@@ -288,7 +288,7 @@ function Commands({ subject, scope, selection, actions, canReplay = true }: Comm
     );
   return (
     <>
-      <strong role="alert">
+      <strong role="alert" className="wraps">
         {confirming === "replay" ? `Replay ${scope} to the target?` : `Discard ${scope ?? subject} permanently?`}
       </strong>
       <ActionButton
