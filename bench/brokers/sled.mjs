@@ -11,11 +11,17 @@ const directoryOf = (name) => join(tmpdir(), name);
 
 function open(name) {
   const database = new DatabaseSync(join(directoryOf(name), "queue.sqlite"));
-  database.exec(`PRAGMA busy_timeout = 60000; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
-    CREATE TABLE IF NOT EXISTS messages (key INTEGER PRIMARY KEY AUTOINCREMENT, tree TEXT, id TEXT, metadata TEXT, payload BLOB);
-    CREATE INDEX IF NOT EXISTS messages_by_tree ON messages (tree, key)`);
+  database.exec(`PRAGMA busy_timeout = 60000; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL`);
   return database;
 }
+
+/** Version 1 of the queue's format. */
+const SCHEMA = `
+  PRAGMA application_id = 0x6d716271;
+  PRAGMA user_version = 1;
+  CREATE TABLE messages (key INTEGER PRIMARY KEY AUTOINCREMENT, tree TEXT, id TEXT, metadata TEXT, payload BLOB);
+  CREATE INDEX messages_by_tree ON messages (tree, key);
+  CREATE TABLE instance AS SELECT 1 AS id`;
 
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
@@ -23,6 +29,9 @@ export default {
   async create(name) {
     const path = directoryOf(name);
     await mkdir(path);
+    const database = open(name);
+    database.exec(SCHEMA);
+    database.close();
     return { input: { sled: { path, delete_after_read: true } }, output: { sled: { path } } };
   },
   remove: (name) => rm(directoryOf(name), { recursive: true, force: true, maxRetries: 3 }),

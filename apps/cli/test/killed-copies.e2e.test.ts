@@ -69,12 +69,19 @@ describe("after a kill -9 at any moment a copy starts again", () => {
   });
 
   it.each([
-    ["empty", ""],
-    ["all zeros, as after a system crash", "\0".repeat(20)],
+    ["all zeros", "\0".repeat(20)],
     ["invalid", "not a position\n"],
-  ])("although the stored position is %s", async (_, content) => {
+  ])("unless the stored position is %s", async (_, content) => {
     writeFileSync(file("in.txt"), "a\nb\n");
     writeFileSync(file("in.txt.g.offset"), content);
+    const { code, stderr } = await runCli(["copy", GROUP, "file:out.txt?format=raw", "--drain"], { cwd: scratch.path });
+    expect([code, readFileSync(file("in.txt.g.offset"), "utf8")]).toEqual([1, content]);
+    expect(stderr).toContain("in.txt.g.offset has no valid header");
+  });
+
+  it("although mq-bridge has left an empty position", async () => {
+    writeFileSync(file("in.txt"), "a\nb\n");
+    writeFileSync(file("in.txt.g.offset"), "");
     const { code, stderr } = await runCli(["copy", GROUP, "file:out.txt?format=raw", "--drain"], {
       cwd: scratch.path,
     });

@@ -1,6 +1,7 @@
 import { constants } from "node:fs";
 import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import type { Logger } from "@mqb/sdk";
 import { PRIVATE_MODES, StoredFormat, storeErrors } from "@mqb/sdk/unstable";
 import { GroupCommit } from "@mqb/state";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
@@ -32,6 +33,7 @@ export interface PendingPosition {
 export class OffsetFile {
   private readonly path: string;
   private readonly idPath: string;
+  private readonly log: Logger | undefined;
 
   private fd: number | undefined;
   /** The serialized identity on disk. */
@@ -44,7 +46,8 @@ export class OffsetFile {
     }),
   );
 
-  constructor(path: string) {
+  constructor(path: string, log?: Logger) {
+    this.log = log;
     this.path = path;
     this.idPath = `${path}.id`;
   }
@@ -75,8 +78,12 @@ export class OffsetFile {
     this.stored = await readIfExists(this.idPath);
     if (this.stored !== undefined) FORMAT.parse(`the position file ${this.idPath}`, this.stored);
 
+    if (text === undefined) return undefined;
     // mq-bridge leaves an empty file until its first ack, and writes no identity.
-    if (text === undefined || (text === "" && this.stored === undefined)) return undefined;
+    if (text === "" && this.stored === undefined) {
+      this.log?.warn(`${this.path} is empty, so the group starts without a position`);
+      return undefined;
+    }
     // Fewer than 20 digits with leading zeros are the rest of a truncated file.
     if (!/^(?:\d{20}|0|[1-9]\d{0,18})$/.test(text.trim()))
       throw storeErrors.HEADER_LOST({ store: `the position file ${this.path}` });

@@ -58,7 +58,7 @@ export async function openConsumer(config: FileConfig, context: OpenContext): Pr
   if (context.readOnly) return new FileSource({ ...config, delete: false }, path, context).open();
   if (deletes(config)) context.assertWritable?.(path);
   if (modeOf(config) === "group_subscribe" && config.checkpoint_store == null)
-    context.assertWritable?.(`${path}.${config.group_id}.offset`);
+    context.assertWritable?.(`${path}.${config.group_id}.offset`, context.log);
   return new FileSource(config, path, context).open();
 }
 

@@ -44,9 +44,15 @@ export const spoolToSpool: Pair = {
 const SLED_CLIENT = `
 import sqlite3, sys, uuid
 db = sqlite3.connect(sys.argv[1] + "/queue.sqlite", timeout=60)
-db.execute("PRAGMA journal_mode = WAL")
-db.execute("CREATE TABLE IF NOT EXISTS messages (key INTEGER PRIMARY KEY AUTOINCREMENT, tree TEXT, id TEXT, metadata TEXT, payload BLOB)")
-if sys.argv[2] == "append":
+if sys.argv[2] == "create":
+    db.executescript("""
+        PRAGMA journal_mode = WAL;
+        PRAGMA application_id = 0x6d716271;
+        PRAGMA user_version = 1;
+        CREATE TABLE messages (key INTEGER PRIMARY KEY AUTOINCREMENT, tree TEXT, id TEXT, metadata TEXT, payload BLOB);
+        CREATE INDEX messages_by_tree ON messages (tree, key);
+        CREATE TABLE instance AS SELECT 1 AS id""")
+elif sys.argv[2] == "append":
     rows = [(str(uuid.uuid4()), line) for line in sys.stdin.buffer.read().splitlines()]
     db.executemany("INSERT INTO messages VALUES (NULL, 'default', ?, '[]', ?)", rows)
 elif sys.argv[2] == "count":
@@ -56,7 +62,7 @@ else:
 db.commit()
 `;
 
-function sled(path: string, command: "append" | "count" | "read", input = ""): string {
+function sled(path: string, command: "create" | "append" | "count" | "read", input = ""): string {
   return execFileSync("python3", ["-c", SLED_CLIENT, path, command], { input, encoding: "utf8", maxBuffer: 2 ** 30 });
 }
 
@@ -65,7 +71,10 @@ export const sledToSled: Pair = {
   services: [],
   async open(context) {
     const [from, to] = [join(context.directory, "from"), join(context.directory, "to")];
-    for (const path of [from, to]) mkdirSync(path);
+    for (const path of [from, to]) {
+      mkdirSync(path);
+      sled(path, "create");
+    }
     return {
       plugins: [pluginDirectory("sled")],
       input: { sled: { path: from, delete_after_read: true } },
