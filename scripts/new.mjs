@@ -2,6 +2,8 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { bootstrap, run } from "./bootstrap.mjs";
+import { Outputs } from "./generate/outputs.mjs";
+import { generateMetadata } from "./generate/package-metadata.mjs";
 import { OPTIONS_BLOCK } from "./generate/plugin-readme.mjs";
 import { root, workspacePackages } from "./workspace.mjs";
 
@@ -46,10 +48,16 @@ function scaffold() {
     else write(`${folder}/${file}`, file === "package.json" ? published(text, page) : text);
   }
   write(`.changeset/new-${name}.md`, `---\n"@mqb/${name}": minor\n---\n\nThe ${kind} \`${keyOf(name)}\`.\n`);
+  if (kind === "connector") addCopySource();
+
+  // This makes `@mqb/all` depend on the plugin, which the installation must already see.
+  const outputs = new Outputs();
+  generateMetadata(outputs, workspacePackages());
+  outputs.write();
 
   run("pnpm", ["install", "--no-frozen-lockfile", "--prefer-offline"], env);
   run(process.execPath, ["scripts/generate.mjs"], env);
-  run("biome", ["check", "--write", "--log-level=error", folder], env);
+  run("biome", ["check", "--write", "--log-level=error", folder, "apps/all/package.json"], env);
   const steps = [
     "src/config.ts: the options",
     kind === "connector"
@@ -61,6 +69,13 @@ function scaffold() {
   process.stdout.write(`\nCreated ${folder}. Edit, in this order:\n`);
   for (const [i, step] of steps.entries()) process.stdout.write(`  ${i + 1}. ${step}\n`);
   process.stdout.write(`The guide: docs/extend/${kind}.md\n`);
+}
+
+/** The reference describes what a copy does to every source, and needs a sample URI for that. */
+function addCopySource() {
+  const file = "scripts/generate/copy-sources.mjs";
+  const row = `  ["${name}", "${keyOf(name)}:inbox"],`;
+  write(file, readFileSync(join(root, file), "utf8").replace(/^\];$/m, `${row}\n];`));
 }
 
 /**
