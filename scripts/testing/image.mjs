@@ -6,7 +6,7 @@ import { appendFileSync, chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { root, workspacePackages } from "../workspace.mjs";
+import { workspacePackages } from "../workspace.mjs";
 import { buildImage } from "./image-engines.mjs";
 
 const ROWS_PER_RUN = 1000;
@@ -23,7 +23,7 @@ chmodSync(scratch, 0o755);
 /** @type {import("./image-engines.mjs").Image | undefined} */
 let image;
 try {
-  image = buildImage(scratch, [`${config}:/etc/mqb:ro`, `${join(root, "deploy/compose")}:/mnt:ro`]);
+  image = buildImage(scratch, [`${config}:/etc/mqb:ro`]);
   await check(image);
 } finally {
   image?.remove();
@@ -43,7 +43,6 @@ async function check({ description, command }) {
   }
   // This loads every plugin.
   mqb("schema");
-  mqb("check", "-c", "/mnt/mqb.yaml");
 
   // The second run must continue at the position that the first one stored in /data.
   const written = [];

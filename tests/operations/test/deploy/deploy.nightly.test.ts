@@ -238,4 +238,8 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     sh("./mqb check -c deploy/compose/mqb.yaml");
     sh("actionlint");
   });
+
+  it("the Compose example has a valid route", () => {
+    sh(`DATABASE_URL=postgres://localhost/shop ${root}/mqb check -c ${root}/deploy/compose/mqb.yaml`);
+  });
 });
