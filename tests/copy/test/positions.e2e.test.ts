@@ -161,3 +161,12 @@ it("reads a table without a cursor once, and warns that a restart repeats it", a
   expect(lines).toEqual(['{"id":1}']);
   expect(stderr).toMatch(/WARN.*each start reads all rows again; set cursor_column/);
 });
+
+it("warns until the sources of a sequence have positions", () => {
+  const warningsWith = (options: string) => {
+    const endpoints = [`kafka://a/old${options}`, `kafka://a/new${options}`];
+    return expandRoute("r", { from: { sequence: { endpoints } }, to: "out.jsonl" }, registry).problems;
+  };
+  expect(warningsWith("")).toMatchObject([{ message: expect.stringContaining("give each one a position") }]);
+  expect(warningsWith("?group_id=g")).toEqual([]);
+});

@@ -123,7 +123,7 @@ export function restartWarnings(
 
   const { definition, path } = written.source;
   const declared = definition?.commands?.restartWarning?.(optionsOf(written.source));
-  const message = declared ?? defaultWarning(input);
+  const message = declared ?? defaultWarning(tree.source, input);
   if (message === undefined) return [];
 
   // A step that removes duplicates is the remedy for a source that is read again.
@@ -143,12 +143,16 @@ export function replayNotices(tree: RouteTree, { route, overwrite }: Flags, scop
   });
 }
 
-function defaultWarning({ advances, redelivery, listener, isPipe }: InputCapabilities): string | undefined {
+function defaultWarning(source: Endpoint, input: InputCapabilities): string | undefined {
+  const { advances, redelivery, listener, isPipe } = input;
   // The caller of a listener and the writer of a pipe notice that the route has stopped.
   if (listener || isPipe) return undefined;
+  if (redelivery === "durable" && advances) return undefined;
+
+  if (source.children.length > 0)
+    return "nested sources store only the positions that you name, so a restart can repeat or miss their messages; give each one a position, such as group_id or cursor_id";
   if (redelivery !== "durable")
     return "the source retains no messages, so the route misses those that are sent while it is stopped; to keep them, send them through a broker";
-  if (advances) return undefined;
   return "the source stores no position, so each start reads everything again; add a deduplication step, or write to a target with a key";
 }
 
