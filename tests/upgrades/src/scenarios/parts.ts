@@ -27,11 +27,14 @@ export function outputIds({ files }: Installation): number[] {
   return idsIn(files.read("out.jsonl"));
 }
 
-export function insertOrders(server: Sql): Scenario["feed"] {
+/** By default the table has no key, with which a target would hide a repeated row. */
+export function insertOrders(server: Sql, constraint = "NOT NULL"): Scenario["feed"] {
   return (installation, ids) =>
     installation
       .server(server)
-      .query(`CREATE TABLE IF NOT EXISTS orders (id int PRIMARY KEY); INSERT INTO orders VALUES (${ids.join("), (")})`);
+      .query(
+        `CREATE TABLE IF NOT EXISTS orders (id int ${constraint}); INSERT INTO orders VALUES (${ids.join("), (")})`,
+      );
 }
 
 export function tableIds(server: Sql, table: string): Scenario["delivered"] {

@@ -9,8 +9,10 @@ function exactlyOnce(to: unknown) {
     servers: ["postgres"],
     route: { from: { uri: ORDERS, checkpoint_store: "file:position.json" }, to, exit_on_empty: true },
     command: RUN,
-    feed: insertOrders("postgres"),
+    feed: insertOrders("postgres", "PRIMARY KEY"),
     async record(installation) {
+      await installation.server("postgres").query("CREATE TABLE copied (id int)");
+
       // After an orderly stop, the target would take the missing position for a deliberate reset.
       const { files } = installation;
       files.write("follow.yaml", files.read("mqb.yaml").replace('"exit_on_empty":true', '"exit_on_empty":false'));
@@ -81,7 +83,7 @@ function mirror(source: "postgres" | "mariadb", command: string, serverValues: r
   return {
     servers: [source, "target"],
     command,
-    feed: insertOrders(source),
+    feed: insertOrders(source, "PRIMARY KEY"),
     async afterRestore(installation) {
       const target = installation.server("target");
       const tables = ["mqb_state", "mqb_tables", "mqb_positions"];
@@ -139,6 +141,9 @@ export const TARGETS: Record<string, Scenario> = {
   },
   "changes-postgres": {
     ...keyChanges("${PG}?table=orders", "postgres", "orders"),
+    async resume(installation) {
+      assert.match((await installation.succeed(RUN)).stderr, /skipping redelivered change events/);
+    },
     formats: { journal: raiseField(/mqb_applied_changes/) },
   },
   "changes-mongodb": {
@@ -156,7 +161,8 @@ export const TARGETS: Record<string, Scenario> = {
   switchover: {
     servers: ["postgres", "target"],
     command: `copy ${MIRROR} --drain`,
-    feed: (installation, ids) => insertOrders(ids.includes(1) ? "postgres" : "target")(installation, ids),
+    feed: (installation, ids) =>
+      insertOrders(ids.includes(1) ? "postgres" : "target", "PRIMARY KEY")(installation, ids),
     async record(installation) {
       await installation.succeed(this.command);
       await installation.succeed(`switchover ${MIRROR}`);
