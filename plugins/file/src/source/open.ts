@@ -58,7 +58,7 @@ export async function openConsumer(config: FileConfig, context: OpenContext): Pr
   if (context.readOnly) return new FileSource({ ...config, delete: false }, path, context).open();
   if (deletes(config)) context.assertWritable?.(path);
   if (modeOf(config) === "group_subscribe" && config.checkpoint_store == null)
-    context.assertWritable?.(`${path}.${config.group_id}.offset`, context.log);
+    context.assertWritable?.(`${path}.${config.group_id}.offset`);
   return new FileSource(config, path, context).open();
 }
 
@@ -96,7 +96,8 @@ class FileSource {
     }));
     const checkpoint = checkpointInStore(config, context);
     if (checkpoint) this.offsets = new StoredOffset(checkpoint, config, context);
-    else if (this.mode === "group_subscribe") this.offsets = new OffsetFile(`${path}.${config.group_id}.offset`);
+    else if (this.mode === "group_subscribe")
+      this.offsets = new OffsetFile(`${path}.${config.group_id}.offset`, context.log);
     else if (!deletes(config)) context.session.keepAsPosition(STATE);
   }
 
