@@ -64,7 +64,7 @@ jobs:
         with:
           node-version: "22"
           package-manager-cache: false
-      - run: node mqb copy examples/quick-start/orders.csv orders.jsonl
+      - run: node mqb run examples/quick-start/mqb.yaml
       - run: npm run demo
       - run: ${{ matrix.tests }}
 

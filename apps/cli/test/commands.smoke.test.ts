@@ -118,14 +118,14 @@ const TESTS: Record<string, () => Promise<void>> = {
   doctor: async () => expect(await mqb("doctor")).toContain("in.jsonl"),
   explain: async () => expect(await mqb("explain")).toMatch(/at.least.once/),
   list: async () => expect(await mqb("list")).toContain("deduplication"),
-  describe: async () => expect(await mqb("describe file")).toContain("group_id"),
+  describe: async () => expect(await mqb("describe file --all")).toContain("group_id"),
   config: async () => expect(await mqb("config show")).toContain("dead.jsonl"),
   plugins: async () => expect(await mqb("plugins list", ALL_PLUGINS)).toContain("@mqb/kafka"),
   schema: async () => expect(JSON.parse(await mqb("schema"))).toHaveProperty("$schema"),
   "to-cli": async () => expect(await mqb("to-cli")).toMatch(/^mqb .*in\.jsonl/s),
   completion: async () => expect(await mqb("completion bash")).toMatch(/^complete .*mqb$/m),
   async help() {
-    const [, commands = ""] = /^Commands:\n(.*?)\n\n/ms.exec(await mqb("help")) ?? [];
+    const [, commands = ""] = /^Options:\n.*?\n\n(.*?)^Environment/ms.exec(await mqb("help")) ?? [];
     const names = commands.match(/(?<=^ {2})[\w-]+/gm);
     expect(names?.sort(), "every command needs a test in this file").toEqual(Object.keys(TESTS).sort());
   },
