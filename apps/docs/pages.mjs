@@ -96,6 +96,7 @@ export const project = {
     doc("private-apis.md"),
     page("CONTRIBUTING.md", "contributing.md"),
     page("SECURITY.md", "security.md"),
+    page("CHANGELOG.md", "changelog.md"),
   ],
 };
 

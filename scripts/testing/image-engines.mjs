@@ -51,7 +51,7 @@ function buildWithDocker(options) {
  * @returns {Image}
  */
 function buildWithBuildah(scratch, options) {
-  installPackages(["buildah", "crun", "debootstrap"], (line) => process.stdout.write(`${line}\n`));
+  installPackages(["buildah", "crun", "debootstrap", "procps"], (line) => process.stdout.write(`${line}\n`));
   const storage = ["--storage-driver=vfs", `--root=${scratch}/storage`, `--runroot=${scratch}/run`];
   const buildah = (/** @type {string[]} */ ...args) =>
     execFileSync("buildah", [...storage, ...args], { encoding: "utf8" }).trim();

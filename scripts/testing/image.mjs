@@ -1,6 +1,6 @@
 // The nightly job `image`: builds deploy/Dockerfile and runs a route in the image, with its own entry point, command and user.
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -78,10 +78,20 @@ async function runRoute(command) {
     }
     assert.equal((await fetch("http://127.0.0.1:9090/health")).status, 200);
   } finally {
-    container.kill("SIGTERM");
+    if (container.exitCode === null) process.kill(innermostProcess(Number(container.pid)), "SIGTERM");
     await exited;
   }
   assert.equal(container.exitCode, 0);
+}
+
+/**
+ * buildah turns a signal into SIGKILL, so it has to go to mqb directly. Docker's client has no children, and forwards it.
+ * @param {number} pid
+ * @returns {number}
+ */
+function innermostProcess(pid) {
+  const child = Number.parseInt(spawnSync("pgrep", ["-P", String(pid)], { encoding: "utf8" }).stdout, 10);
+  return Number.isNaN(child) ? pid : innermostProcess(child);
 }
 
 /** The number of messages that the route has delivered, or 0 if it does not serve its metrics yet. */
