@@ -19,10 +19,10 @@ export const datasetErrors = defineErrors("MQB_DATASET", {
     message: (p) => `no files were found for ${p.path}`,
     hint: "check the path; names that start with _ or . are skipped, and only ** matches subfolders in a pattern",
   }),
-  ROTATED: errorRow<{ path: string; unread: string }>({
-    kind: "config",
-    message: (p) => `${p.path} was rotated, and these files have unread records: ${p.unread}`,
-    hint: "read them with mqb copy and move them to another folder; to follow copytruncate and compress, make the log the source of its own route",
+  ROTATED: errorRow<{ path: string; reason: string }>({
+    kind: "connection",
+    message: (p) => `cannot continue in the rotated files of ${p.path}: ${p.reason}`,
+    hint: "if this persists, make that file readable and uncompressed, or read it with mqb copy and move it to another folder",
   }),
   UNKNOWN_EXTENSION: errorRow<{ path: string; extension: string; supported: readonly string[] }>({
     kind: "config",

@@ -75,7 +75,7 @@ export function localKey(baseDir: string, path: string): string {
     .replace(/^\/+|\/+$/g, "");
 }
 
-function pathOf(key: string): string {
+export function pathOf(key: string): string {
   return process.platform === "win32" ? key : `/${key}`;
 }
 

@@ -36,6 +36,12 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `cannot continue in the rotated files of ${p.path}: ${p.reason}`,
     hint: "make that file readable and uncompressed, or read it with mqb copy and move it to another folder",
   }),
+  UNREAD_GONE: errorRow<{ path: string; offset: number }>({
+    kind: "config",
+    message: (p) =>
+      `${p.path} was rotated or rewritten, and no file in its folder has the undelivered records after byte ${p.offset}`,
+    hint: "move the rotated files back into that folder; or stop the route and run mqb checkpoint reset, which skips all rotated files and reads the current one from its start",
+  }),
   NOT_WRITABLE: errorRow<PathFailure>({
     kind: "config",
     message: (p) => `${p.path} cannot be opened for writing: ${p.reason}`,

@@ -1,6 +1,8 @@
 import * as fs from "node:fs";
 import { gzipSync } from "node:zlib";
+import { fakeContext } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { RotatedLog } from "../src/source/rotated-log.ts";
 import { type Source, Workspace } from "./support.ts";
 
 interface Options {
@@ -10,18 +12,20 @@ interface Options {
   /** The first line of every file. */
   readonly header?: string;
   readonly store?: boolean;
+  /** A pattern or folder to follow instead of the log. */
+  readonly from?: string;
 }
 
 /** A log that is rotated as logrotate does it. */
-async function setUp({ mode = "copytruncate", compression, dateext, header, store }: Options = {}) {
+async function setUp({ mode = "copytruncate", compression, dateext, header, store, from }: Options = {}) {
   const workspace = await Workspace.create();
   onTestFinished(() => workspace[Symbol.asyncDispose]());
   const path = workspace.dir.file("app.log");
   const { openStore, log } = workspace.context();
   const newContext = (draining = true) => workspace.context({ draining, openStore, log });
-  const position = store ? { checkpoint_store: "memory:positions" } : { mode: "group_subscribe" as const };
+  const position = store || from ? { checkpoint_store: "memory:positions" } : { mode: "group_subscribe" as const };
   const open = (context = newContext()) =>
-    workspace.source({ path, format: "raw", group_id: "g", ...position }, context);
+    workspace.source({ path: from ?? path, format: "raw", group_id: "g", ...position }, context);
 
   const written: string[] = [];
   let count = 0;
@@ -55,11 +59,15 @@ async function setUp({ mode = "copytruncate", compression, dateext, header, stor
     if (header) append(header);
   }
 
-  // A file from before the first run is never read.
+  // A file from before the first run is never read, except in a folder.
   if (header) append(header);
   append();
   rotate();
   written.splice(0, header ? 2 : 1);
+  if (from === "./") {
+    fs.rmSync(nameOf(1) + (compression === "compress" ? ".gz" : ""));
+    rotations = 0;
+  }
 
   return {
     path,
@@ -69,8 +77,8 @@ async function setUp({ mode = "copytruncate", compression, dateext, header, stor
     open,
     newContext,
     warnings: () => log.entries.filter(({ level }) => level === "warn").map(({ message }) => message),
-    async run(read = (source: Source) => source.drain()) {
-      const source = await open();
+    async run(read = (source: Source) => source.drain(), context = newContext()) {
+      const source = await open(context);
       try {
         return await read(source);
       } finally {
@@ -85,6 +93,9 @@ const CASES = ["copytruncate", "create"].flatMap((mode) =>
     { mode, compression, variant: "short files" },
     { mode, compression, variant: "dateext and a store", dateext: true, store: true, header: "#" },
     { mode, compression, variant: "equal first lines", header: "#".repeat(1500) },
+    { mode, compression, variant: "a pattern", from: "*.log" },
+    { mode, compression, variant: "a pattern, dateext and a header", from: "*.log", dateext: true, header: "#" },
+    { mode, compression, variant: "a folder", from: "./" },
   ]),
 );
 
@@ -99,6 +110,17 @@ describe.each(CASES)("$mode $compression with $variant", (options) => {
 
     expect(received).toEqual(written);
     expect(warnings()).toEqual([]);
+  });
+
+  it("reads a log that was last seen without lines, and repeats nothing at later rotations", async () => {
+    const { written, append, rotate, run } = await setUp(options);
+    const received = await run();
+
+    for (const steps of [[append, rotate], [append, rotate, append, rotate], [append], [rotate], [append, rotate]]) {
+      for (const step of steps) step();
+      received.push(...(await run()));
+      expect(received).toEqual(written);
+    }
   });
 
   it.each(["waits", "reconnects"])("reads what is rotated while it %s, and while it catches up", async (state) => {
@@ -212,4 +234,84 @@ it("does not read a symbolic link that is named like a rotated file", async () =
   fs.writeFileSync(`${path}.secret`, "secret\n");
   fs.symlinkSync(`${path}.secret`, `${path}.0`);
   expect(await run()).toEqual([]);
+});
+
+it.each([
+  { mode: "create", store: false },
+  { mode: "copytruncate", store: true },
+])("fails until a file with unacked lines is moved back after $mode", async (options) => {
+  const { newContext, path, written, append, rotate, run } = await setUp(options);
+  append();
+  const received = await run();
+
+  append();
+  await run((source) => source.receive().then(() => []), newContext(false));
+  for (const step of [rotate, append]) step();
+  fs.mkdirSync(`${path}.old`);
+  fs.renameSync(`${path}.1`, `${path}.old/1`);
+  for (let runs = 0; runs < 2; runs++) await expect(run()).rejects.toMatchObject({ code: "MQB_FILE_UNREAD_GONE" });
+
+  fs.renameSync(`${path}.old/1`, `${path}.1`);
+  expect([...received, ...(await run())]).toEqual(written);
+});
+
+it("fails, also after a restart, if a backlog is truncated without a copy", async () => {
+  const { newContext, path, append, run } = await setUp();
+  for (let count = 0; count < 80; count++) append("x".repeat(100_000));
+
+  const truncating = run(async (source) => {
+    await source.take(1);
+    fs.truncateSync(path);
+    return await source.drain();
+  }, newContext(false));
+  await expect(truncating).rejects.toMatchObject({ code: "MQB_FILE_UNREAD_GONE" });
+  await expect(run()).rejects.toMatchObject({ code: "MQB_FILE_UNREAD_GONE" });
+});
+
+it("continues in the copy if the log of a pattern is truncated and outgrows its size during a read", async () => {
+  const { written, append, rotate, run } = await setUp({ from: "*.log" });
+  const fill = (letter: string, lines: number) => {
+    for (let count = 0; count < lines; count++) append(`${count} `.padEnd(100_000, letter));
+  };
+  const received: string[] = [];
+  fill("a", 80);
+
+  const interrupted = run(async (source) => {
+    received.push(...(await source.take(1)));
+    rotate();
+    fill("b", 81);
+    while (received.length < 80) received.push(...(await source.take(1)));
+    return [];
+  });
+  await expect(interrupted).rejects.toMatchObject({ kind: "connection" });
+
+  const heads = (lines: string[]) => lines.map((line) => line.slice(0, 5));
+  expect(heads([...received, ...(await run())])).toEqual(heads(written));
+});
+
+it("keeps the order of a pattern's rotations across a reconnect without an ack", async () => {
+  const { written, append, rotate, open, newContext, run } = await setUp({ mode: "create", from: "*.log" });
+  append();
+  const received = await run();
+
+  const context = newContext();
+  for (const step of [append, rotate, append, rotate, append]) step();
+  await (await open(context)).close();
+  expect([...received, ...(await (await open(context)).drain())]).toEqual(written);
+});
+
+it("reads an open successor once although its compressed form has an earlier time", async () => {
+  const { path, append, rotate } = await setUp({ mode: "create", compression: "compress" });
+  const log = new RotatedLog(path, fakeContext().log);
+  append();
+  const fd = fs.openSync(path, "r");
+  const identity = await log.identify(fd);
+
+  for (const step of [rotate, append]) step();
+  const successor = fs.openSync(path, "r");
+  onTestFinished(() => [fd, successor].forEach(fs.closeSync));
+  rotate();
+  fs.futimesSync(successor, 10, 10);
+
+  expect((await log.next({ fd, identity }, successor)).fd).toBe(successor);
 });

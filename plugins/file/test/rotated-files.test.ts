@@ -1,4 +1,4 @@
-import { mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { gzipSync } from "node:zlib";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Workspace } from "./support.ts";
@@ -20,6 +20,7 @@ async function setUp(path = "in/*.{log,csv}") {
     append: (name: string, text: string) => workspace.append(`in/${name}`, text),
     write: (name: string, content: string | Buffer) => writeFile(pathOf(name), content),
     move: (from: string, to: string) => rename(pathOf(from), pathOf(to)),
+    touch: (name: string, ms: number) => utimes(pathOf(name), new Date(ms), new Date(ms)),
     remove: (name: string) => rm(pathOf(name)),
     logged: (level: string) => log.entries.filter((entry) => entry.level === level).map(({ message }) => message),
     async run(context = newContext()) {
@@ -87,23 +88,24 @@ it.each(["restart", "reconnect"])("finds unread files after a %s, and reports a 
   expect(logged("error")).toEqual([expect.stringMatching(/^in\/c\.log .* NOT read/)]);
 });
 
-it("names a file that was created and rotated between two runs", async () => {
+it("reads a file that was created and rotated between two runs", async () => {
   const { append, move, run, logged } = await setUp();
   await append("a.log", "1\n");
   await run();
 
   await move("a.log", "a.log.2");
   await append("a.log.1", "2\n");
-  await run();
 
-  expect(logged("warn")).toContainEqual(expect.stringContaining("a.log.1 is NOT read"));
+  expect(await run()).toEqual(["2"]);
+  expect(await run()).toEqual([]);
+  expect(logged("warn")).toEqual([]);
 });
 
 it.each([
   ["copied and emptied", "a.log.1", ""],
   ["copied and written again", "a.log.1", "3\n"],
   ["compressed", "a.log.1.gz", undefined],
-])("fails only if a file that was %s has an unread rest", async (_case, copy, contents) => {
+])("reads the rest of a file that was %s", async (_case, copy, contents) => {
   const { write, remove, run } = await setUp();
   const pack = (text: string) => (copy.endsWith(".gz") ? gzipSync(text) : text);
   await write("a.log", "1\n");
@@ -111,10 +113,72 @@ it.each([
 
   await write(copy, pack("1\n2\n"));
   await (contents === undefined ? remove("a.log") : write("a.log", contents));
-  await expect(run()).rejects.toThrow(`${copy} (after record 1)`);
+  expect(await run()).toEqual(contents ? ["2", "3"] : ["2"]);
+  expect(await run()).toEqual([]);
+});
 
-  await write(copy, pack("1\n"));
-  expect(await run()).toEqual(contents ? ["3"] : []);
+it("reads the rotations of a log that has appeared since the last run", async () => {
+  const { write, touch, run } = await setUp();
+  await write("a.log", "a\n");
+  await run();
+
+  await write("b.csv.1.gz", gzipSync("n\n1\n"));
+  await touch("b.csv.1.gz", Date.now() + 1000);
+  await write("b.csv", "n\n2\n");
+  expect(await run()).toEqual(['{"n":"1"}', '{"n":"2"}']);
+});
+
+it("reads two files that were renamed into a subfolder", async () => {
+  const { append, move, run } = await setUp();
+  await append("a.log", "1\n");
+  await run();
+
+  await append("a.log", "2\n");
+  await move("a.log", "old/a.log.2");
+  await append("old/a.log.1", "3\n");
+  await append("a.log", "4\n");
+  expect(await run()).toEqual(["2", "3", "4"]);
+});
+
+it("reads the copy of a log that is truncated while it awaits its turn", async () => {
+  const { write, open } = await setUp();
+  await write("a.log", "1\n");
+  const source = await open();
+
+  await write("a.log.1", "1\n2\n");
+  await write("a.log", "new\n");
+  expect(await source.drain()).toEqual(["1", "2", "new"]);
+});
+
+it("does not read a log between its copy and its truncation", async () => {
+  const { write, touch, run, open, newContext } = await setUp("in/");
+  await write("a.log", "1\n");
+  await run();
+
+  const context = newContext(false);
+  vi.spyOn(context.clock, "now").mockReturnValue(5000);
+  await write("a.log", "1\n2\nnot in the copy\n");
+  await write("a.log.1", "1\n2\n");
+  await touch("a.log.1", 5000);
+  await write("b.log", "b\n");
+  const source = await open(context);
+  expect(await source.take()).toEqual(["b"]);
+
+  await write("a.log", "3\n");
+  expect(await source.take()).toEqual(["2", "3"]);
+});
+
+it("fails until a rotation with an unsupported compression is decompressed", async () => {
+  const { write, move, run } = await setUp();
+  await write("a.log", "1\n");
+  await run();
+
+  await write("a.log.1.xz", "1\n2\n");
+  await write("a.log", "3\n");
+  await expect(run()).rejects.toMatchObject({ code: "MQB_DATASET_ROTATED" });
+
+  await move("a.log.1.xz", "a.log.1");
+  expect(await run()).toEqual(["2", "3"]);
 });
 
 it("stops tracking a file outside the pattern once it is read and idle", async () => {

@@ -34,11 +34,15 @@ export interface FileIdentity {
   readonly path: string;
   readonly inode: string;
   readonly createdMs: number;
+  /** Rotated files that were last modified up to this time, in milliseconds, have older contents. */
+  readonly rotatedAfter: number;
 }
 
 /** An object that has an identity if its source follows appends. */
 export interface FollowedObject extends ObjectInfo {
   readonly identity?: FileIdentity;
+  /** Replaces the bookmark in the position, because a rotation has moved contents from one file to another. */
+  readonly bookmark?: Bookmark | undefined;
 }
 
 export interface TrackedFile {
@@ -62,15 +66,17 @@ export function bookmarkId(identity: FileIdentity | undefined): string {
 export function formatEntry({ identity, bookmark }: TrackedFile): string {
   const { size, checksum, offset, first, done, isUnterminated, hasGrown, hasUnread } = bookmark;
   const flags = [isUnterminated, hasGrown, hasUnread].map(Number);
-  return `${[bookmarkId(identity), identity.createdMs, size, checksum, offset, first, done, ...flags].join("x")},`;
+  const fields = [identity.createdMs, size, checksum, offset, first, done, ...flags, identity.rotatedAfter];
+  return `${bookmarkId(identity)}x${fields.join("x")},`;
 }
 
 export function parseEntry(entry: string): TrackedFile {
   const [path = "", inode = "", ...fields] = entry.slice(1, -1).split("x");
-  const [createdMs = 0, size = 0, checksum = 0, offset = 0, first = 0, done = 0, ...flags] = fields.map(Number);
-  const [isUnterminated = false, hasGrown = false, hasUnread = false] = flags.map(Boolean);
+  const [createdMs = 0, size = 0, checksum = 0, offset = 0, first = 0, done = 0, ...rest] = fields.map(Number);
+  const [isUnterminated = false, hasGrown = false, hasUnread = false] = rest.map(Boolean);
+  const rotatedAfter = rest[3] ?? 0;
   return {
-    identity: { path: Buffer.from(path, "hex").toString(), inode, createdMs },
+    identity: { path: Buffer.from(path, "hex").toString(), inode, createdMs, rotatedAfter },
     bookmark: { size, checksum, offset, first, done, isUnterminated, hasGrown, hasUnread },
   };
 }

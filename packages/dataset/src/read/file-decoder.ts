@@ -208,6 +208,7 @@ export class FileDecoder {
       (part) => (this.fraction = part),
       start,
     )) {
+      await growing?.assertUnchanged();
       if (!decoder) {
         const head =
           start === 0 ? chunk : await download(this.bucket, file, 0, Math.min(ENVELOPE_BYTES, start), signal);

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import type { OpenContext } from "@mqb/sdk";
+import { errors, type OpenContext } from "@mqb/sdk";
 import { type Bookmark, UNREAD } from "./bookmark.ts";
 import type { DataFile } from "./listing.ts";
 import type { RecordSettings } from "./options.ts";
@@ -8,7 +8,8 @@ import type { RecordSettings } from "./options.ts";
 export const MAX_CHECKED_BYTES = 256 * 1024 * 1024;
 const RANGE_BYTES = 1024 * 1024;
 /** After this time without a change, a file is no longer taken to be in the middle of a write. */
-const QUIET_MS = 10_000;
+export const QUIET_MS = 10_000;
+const TAIL_BYTES = 1024;
 const CARRIAGE_RETURN = 13;
 
 interface Input {
@@ -16,8 +17,6 @@ interface Input {
   readonly settings: RecordSettings;
   readonly context: Pick<OpenContext, "log" | "clock" | "draining">;
   read(start: number, end: number): Promise<Buffer>;
-  /** Called before a bookmark is discarded. */
-  onRewritten(): Promise<void>;
 }
 
 /** One reading of a local file of lines, from `start` to its current size. The decoder advances `reached`. */
@@ -29,8 +28,10 @@ export class GrowingFile {
   private isAtLastLine = false;
   private withholdsLine = false;
   private readonly input: Input;
+  private readonly tail: Buffer;
 
-  private constructor(input: Input, start: Bookmark) {
+  private constructor(input: Input, tail: Buffer, start: Bookmark) {
+    this.tail = tail;
     this.input = input;
     this.start = this.reached = start;
   }
@@ -39,16 +40,16 @@ export class GrowingFile {
   static async open(input: Input, stored = UNREAD): Promise<GrowingFile> {
     const { size, name } = input.file;
     const { log } = input.context;
+    const tail = await readTail(input);
     const isIntact = stored.size <= size && (await extendChecksum(input, UNREAD, stored.size)) === stored.checksum;
     if (!isIntact) {
-      await input.onRewritten();
       log.warn(
         `${name} was rewritten; reading it again from the start; anything that followed its first ${stored.done} record(s) is not read`,
       );
     }
 
     const known = isIntact ? stored : UNREAD;
-    if (known.size === size) return new GrowingFile(input, known);
+    if (known.size === size) return new GrowingFile(input, tail, known);
 
     const repeatsLine = known.isUnterminated && !(await endsLineAt(input, known.size));
     if (repeatsLine)
@@ -56,7 +57,23 @@ export class GrowingFile {
 
     const done = repeatsLine ? known.first : known.done;
     const checksum = await extendChecksum(input, known, size);
-    return new GrowingFile(input, { ...known, size, checksum, done, isUnterminated: false, hasGrown: known.size > 0 });
+    return new GrowingFile(input, tail, {
+      ...known,
+      size,
+      checksum,
+      done,
+      isUnterminated: false,
+      hasGrown: known.size > 0,
+    });
+  }
+
+  /**
+   * Call after each read. While the target is slow, a log can be truncated and outgrow its former size.
+   * @throws A `connection` error, after which the route looks for the copy.
+   */
+  async assertUnchanged(): Promise<void> {
+    if (this.tail.equals(await readTail(this.input))) return;
+    throw errors.UNAVAILABLE({ target: this.input.file.name, reason: "it was rewritten while it was read" });
   }
 
   /** Notes that `count` records end with a delimiter before `offset`. */
@@ -93,6 +110,10 @@ export class GrowingFile {
     if (isQuiet) context.log.warn(`${file.name}: the last line is withheld until its delimiter arrives`);
     return false;
   }
+}
+
+function readTail({ file, read }: Input): Promise<Buffer> {
+  return read(Math.max(0, file.size - TAIL_BYTES), file.size);
 }
 
 async function extendChecksum({ read }: Input, known: Bookmark, size: number): Promise<number> {

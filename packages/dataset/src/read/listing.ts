@@ -24,8 +24,10 @@ export interface DataFile extends FollowedObject {
   readonly name: string;
   /** The folders of its path, starting with the configured ones. Empty for a file that was named exactly. */
   readonly folder: string;
-  /** The file was renamed, and `name` is its former path. */
+  /** The file was rotated, and `name` is its former path. */
   readonly isRotated?: boolean;
+  /** The log is being copied and may be truncated next, so it is left to a later pass. */
+  readonly isBeingCopied?: boolean;
   /** Yields the bytes of a file that cannot be read in ranges. Its `size` is unknown. Not for Parquet. */
   readonly stream?: () => AsyncIterable<Buffer>;
 }

@@ -8,12 +8,13 @@ import {
   type FollowedObject,
   formatEntry,
   parseEntry,
+  type TrackedFile,
   UNREAD,
 } from "./bookmark.ts";
 
 const DIGEST_LENGTH = 16;
-/** `since:older:cutoff:after:partial:records:digests[:bookmarks]`. `cutoff` is empty between passes, and `after` is in hex. */
-const DETAIL = /^(\d+):(\d+):(\d*):([\da-f]*):([\da-f]*):(\d+):([\da-f]*)(?::([\da-fpx,]+))?$/;
+/** `since:older:cutoff:after:partial:records:digests[:bookmarks[:newest]]`. `cutoff` is empty between passes, and `after` is in hex. */
+const DETAIL = /^(\d+):(\d+):(\d*):([\da-f]*):([\da-f]*):(\d+):([\da-f]*)(?::([\da-fpx,]*)(?::(\d+))?)?$/;
 
 interface Position {
   /** The greatest key that was read. It is all that mq-bridge stores. */
@@ -32,6 +33,15 @@ interface Position {
   readonly digests: string;
   /** The concatenated bookmarks of the followed files that may grow or are not read yet. */
   readonly bookmarks: string;
+  /** The latest change of a followed file that was listed, or 0. */
+  readonly newest: number;
+}
+
+/** The bookmarks of a followed file before and after it is read. */
+export interface Progress {
+  readonly start: Bookmark;
+  readonly reached: Bookmark;
+  readonly isWaiting: boolean;
 }
 
 const START: Position = {
@@ -44,19 +54,18 @@ const START: Position = {
   records: 0,
   digests: "",
   bookmarks: "",
+  newest: 0,
 };
 
 function formatPosition(position: Position): string {
-  const { lastKey, since, older, cutoff = NaN, after, partial, records, digests, bookmarks } = position;
+  const { lastKey, since, older, cutoff = NaN, after, partial, records, digests, bookmarks, newest } = position;
+  const followed = bookmarks !== "" || newest > 0 ? `:${bookmarks}:${newest}` : "";
   const pass = Number.isNaN(cutoff) ? ":" : `${cutoff}:${Buffer.from(after).toString("hex")}`;
-  return joinPosition(
-    lastKey,
-    `${since}:${older}:${pass}:${partial}:${records}:${digests}${bookmarks && `:${bookmarks}`}`,
-  );
+  return joinPosition(lastKey, `${since}:${older}:${pass}:${partial}:${records}:${digests}${followed}`);
 }
 
 function parsePosition(lastKey: string, detail: string): Position {
-  const [, since, older, cutoff, after = "", partial = "", records, digests, bookmarks = ""] =
+  const [, since, older, cutoff, after = "", partial = "", records, digests, bookmarks = "", newest = 0] =
     DETAIL.exec(detail) ?? [];
   if (digests === undefined) throw checkpointErrors.INVALID({ id: "object_store", reason: "its detail is damaged" });
   return {
@@ -69,6 +78,7 @@ function parsePosition(lastKey: string, detail: string): Position {
     records: Number(records),
     digests,
     bookmarks,
+    newest: Number(newest),
   };
 }
 
@@ -143,11 +153,16 @@ export class Pass<Item extends FollowedObject> {
     const stored = entriesOf(from.bookmarks);
     const ids = new Set(objects.map(({ identity }) => bookmarkId(identity)));
     this.bookmarks = new Map([...stored].filter(([id]) => ids.has(id)));
-    const hasDropped = this.bookmarks.size < stored.size;
+    for (const { identity, bookmark } of objects)
+      if (identity && bookmark) this.bookmarks.set(bookmarkId(identity), formatEntry({ identity, bookmark }));
+    const hasChanged = [...stored].some(([id, entry]) => this.bookmarks.get(id) !== entry);
     for (const object of this.pending) this.markUnread(object);
-    this.state = { ...from, older, cutoff, digests, bookmarks: [...this.bookmarks.values()].join("") };
+
+    const followed = objects.filter(({ identity }) => identity);
+    const newest = followed.reduce((time, { modifiedMs }) => Math.max(time, modifiedMs), from.newest);
+    this.state = { ...from, older, cutoff, digests, newest, bookmarks: [...this.bookmarks.values()].join("") };
     this.isDirty =
-      hasDropped || from.cutoff !== undefined || older !== from.older || (detail === undefined && value !== "");
+      hasChanged || from.cutoff !== undefined || older !== from.older || (detail === undefined && value !== "");
   }
 
   /** The number of objects that the position lists. */
@@ -166,6 +181,7 @@ export class Pass<Item extends FollowedObject> {
       older: olderAtEnd,
       digests: recent,
       bookmarks: state.bookmarks,
+      newest: state.newest,
     });
   }
 
@@ -191,7 +207,7 @@ export class Pass<Item extends FollowedObject> {
   }
 
   /** A growing file that is waiting is pending in the next pass too. */
-  complete(object: FollowedObject, growing?: { readonly reached: Bookmark; readonly isWaiting: boolean }): void {
+  complete(object: FollowedObject, growing?: Progress): void {
     const { state } = this;
     const digest = object.modifiedMs >= state.cutoff && !growing?.isWaiting ? digestOf(object) : "";
     this.recent += digest;
@@ -202,7 +218,7 @@ export class Pass<Item extends FollowedObject> {
       after: laterKey(state.after, object.key),
       digests: state.digests + digest,
       // An empty log may be written and rotated before the next pass.
-      bookmarks: this.withBookmark(state, object, object.size === 0 ? UNREAD : growing?.reached),
+      bookmarks: this.withBookmark(state, object, growing?.reached ?? (object.size === 0 ? UNREAD : undefined)),
     };
   }
 
@@ -210,8 +226,10 @@ export class Pass<Item extends FollowedObject> {
   private markUnread(object: FollowedObject): void {
     const { identity, size } = object;
     const bookmark = this.bookmarkOf(object) ?? UNREAD;
-    if (identity && size > bookmark.size)
-      this.bookmarks.set(bookmarkId(identity), formatEntry({ identity, bookmark: { ...bookmark, hasUnread: true } }));
+    if (!identity) return;
+
+    const hasUnread = bookmark.hasUnread || size > bookmark.size;
+    this.bookmarks.set(bookmarkId(identity), formatEntry({ identity, bookmark: { ...bookmark, hasUnread } }));
   }
 
   private withBookmark({ bookmarks }: Position, { identity }: FollowedObject, bookmark: Bookmark | undefined): string {
@@ -223,10 +241,11 @@ export class Pass<Item extends FollowedObject> {
   }
 }
 
-/** The bookmark entries of a position, by id. */
-export function bookmarksAt(position: string | undefined): Map<string, string> {
+/** The followed files of a position by id, and the latest change that it has seen. */
+export function trackedAt(position: string | undefined): { files: Map<string, TrackedFile>; newest: number } {
   const { value, detail } = splitPosition(position ?? "");
-  return entriesOf(detail === undefined ? "" : parsePosition(value, detail).bookmarks);
+  const { bookmarks, newest } = detail === undefined ? START : parsePosition(value, detail);
+  return { files: new Map([...entriesOf(bookmarks)].map(([id, entry]) => [id, parseEntry(entry)])), newest };
 }
 
 export function unreadObjects<Item extends ObjectInfo>(objects: readonly Item[], position: string | undefined): Item[] {

@@ -14,6 +14,7 @@ import type { TableDescription } from "@mqb/sdk/tables";
 import { datasetErrors } from "../errors.ts";
 import { Losses } from "../losses.ts";
 import { ignoring } from "../status.ts";
+import { UNREAD } from "./bookmark.ts";
 import { download } from "./download.ts";
 import { describeCsv, FileDecoder, type Records } from "./file-decoder.ts";
 import { GrowingFile } from "./growing-file.ts";
@@ -21,7 +22,7 @@ import { type DataFile, type Dataset, listFiles } from "./listing.ts";
 import { MergedDescription } from "./merge-descriptions.ts";
 import type { ReadOptions } from "./options.ts";
 import { type PartitionFields, Partitions } from "./partitions.ts";
-import { Pass, windowStart } from "./pass.ts";
+import { Pass, type Progress, windowStart } from "./pass.ts";
 import { Rotations } from "./rotations.ts";
 
 /** The limits for joining files into one batch. */
@@ -84,6 +85,8 @@ export class DatasetReader implements CursorReader {
   private signal: AbortSignal | undefined;
   private listedAt = 0;
   private nextListingAt = 0;
+  /** A rotation has ended the pass early. */
+  private isListingStale = false;
   /** Whether the options have decoded a file, so that a failure can be blamed on the file. */
   private isProven = false;
   private warnedAboutSize = false;
@@ -96,7 +99,8 @@ export class DatasetReader implements CursorReader {
     this.selection = selection;
     this.context = context;
     this.followsAppends = !("files" in selection) && selection.followsAppends === true;
-    this.rotations = this.followsAppends ? new Rotations(dataset, context) : undefined;
+    const hasLines = (file: DataFile) => file.size === 0 || this.decoder.lineSettings(file) !== undefined;
+    this.rotations = this.followsAppends ? new Rotations(dataset, context, hasLines) : undefined;
     this.target = dataset.root + dataset.path;
     this.decoder = new FileDecoder(dataset.bucket, options, context);
     this.losses = new Losses(this.target, context);
@@ -137,9 +141,10 @@ export class DatasetReader implements CursorReader {
     this.max = max;
     this.signal = signal;
     let first = await this.nextPage();
-    if (!first && this.context.clock.monotonic() >= this.nextListingAt) {
+    while (!first && (this.isListingStale || this.context.clock.monotonic() >= this.nextListingAt)) {
       this.pages = this.readPass(this.plan(after, await this.list(after, signal)));
       first = await this.nextPage();
+      if (!this.isListingStale) break;
     }
     const page = first && (await this.fill(first, max));
     this.position = page?.position ?? after;
@@ -184,6 +189,7 @@ export class DatasetReader implements CursorReader {
 
   private async list(position: string | undefined, signal: AbortSignal): Promise<readonly DataFile[]> {
     const { selection, context } = this;
+    this.isListingStale = false;
     this.listedAt = context.clock.now();
     const { files, listed } =
       "files" in selection ? { ...selection, listed: 0 } : await listFiles(this.dataset, signal);
@@ -234,7 +240,8 @@ export class DatasetReader implements CursorReader {
 
   private async describeFile(file: DataFile): Promise<TableDescription | undefined> {
     try {
-      return await this.decoder.describe(await this.refresh(file), this.partitions.columns, this.signal);
+      const current = await this.refresh(file);
+      return current && (await this.decoder.describe(current, this.partitions.columns, this.signal));
     } catch (error) {
       // The error is reported when the file is read, after the records that precede it.
       if (isMqbError(error) && error.kind === "permanent") return undefined;
@@ -242,8 +249,8 @@ export class DatasetReader implements CursorReader {
     }
   }
 
-  /** A local file may have been written in place since it was listed. */
-  private async refresh(file: DataFile): Promise<DataFile> {
+  /** A local file may have been written in place since it was listed. Returns `undefined` if it must be listed again. */
+  private async refresh(file: DataFile): Promise<DataFile | undefined> {
     if (this.rotations) return await this.rotations.refresh(file);
     return this.dataset.baseDir === undefined ? file : { ...file, ...(await this.dataset.bucket.stat(file.key)) };
   }
@@ -275,10 +282,15 @@ export class DatasetReader implements CursorReader {
     let hasUnreported = pass.isDirty;
     for (const listed of pass.pending) {
       const file = await this.refresh(listed);
+      if (!file) {
+        this.isListingStale = true;
+        return;
+      }
+
       counts.current = listed.size;
-      const growing = await this.openGrowing(file, pass);
-      hasUnreported = file.size === 0 || !(yield* this.readFile(file, pass, growing));
-      if (hasUnreported) pass.complete(file, growing);
+      const { progress, isSkipped } = await this.openFile(file, pass);
+      hasUnreported = isSkipped || !(yield* this.readFile(file, pass, progress));
+      if (hasUnreported) pass.complete(file, progress);
       counts.current = 0;
       counts.filesLeft -= 1;
       counts.bytesLeft -= listed.size;
@@ -287,11 +299,25 @@ export class DatasetReader implements CursorReader {
       yield { batch: batchOf([]), position: pass.position, endsFile: true };
   }
 
+  private async openFile(
+    file: DataFile,
+    pass: Pass<DataFile>,
+  ): Promise<{ progress: Progress | undefined; isSkipped: boolean }> {
+    const start = pass.bookmarkOf(file) ?? UNREAD;
+    if (file.isBeingCopied) return { progress: { start, reached: start, isWaiting: true }, isSkipped: true };
+
+    // A compressed rotation does not grow, so it is not decoded again when it gets its next name.
+    if (file.isRotated && file.stream) {
+      const reached = { ...start, hasUnread: false };
+      return { progress: { start, reached, isWaiting: false }, isSkipped: !start.hasUnread };
+    }
+
+    return { progress: await this.openGrowing(file, pass), isSkipped: file.size === 0 };
+  }
+
   private async openGrowing(file: DataFile, pass: Pass<DataFile>): Promise<GrowingFile | undefined> {
     const bookmark = pass.bookmarkOf(file);
-    const onRewritten = async () => this.rotations?.checkCopies(file.name, bookmark ? [bookmark] : []);
     if (file.size === 0 && bookmark && (bookmark.size > 0 || bookmark.hasUnread)) {
-      await onRewritten();
       this.context.log.warn(
         `${file.name} was truncated; anything after its first ${bookmark.done} record(s) is not read`,
       );
@@ -301,7 +327,7 @@ export class DatasetReader implements CursorReader {
     if (!settings) return undefined;
 
     const read = (start: number, end: number) => download(this.dataset.bucket, file, start, end, this.signal);
-    return await GrowingFile.open({ file, settings, context: this.context, read, onRewritten }, bookmark);
+    return await GrowingFile.open({ file, settings, context: this.context, read }, bookmark);
   }
 
   /**
@@ -311,12 +337,13 @@ export class DatasetReader implements CursorReader {
   private async *readFile(
     file: DataFile,
     pass: Pass<DataFile>,
-    growing?: GrowingFile,
+    progress?: Progress,
   ): AsyncGenerator<FilePage, boolean> {
-    const done = growing?.start.done ?? pass.recordsDone(file);
+    const growing = progress instanceof GrowingFile ? progress : undefined;
+    const done = progress?.start.done ?? pass.recordsDone(file);
     const decoding = this.decoder.decode(file, done, () => this.max, this.signal!, growing);
     const fields = this.partitions.fieldsOf(file.folder);
-    const within = pass.within(file, growing?.start);
+    const within = pass.within(file, progress?.start);
     let failure: { readonly error: unknown } | undefined;
     const next = async (): Promise<Records | undefined> => {
       try {
@@ -337,7 +364,7 @@ export class DatasetReader implements CursorReader {
         else held = await next();
         const { batch, first, release } = records;
         endsFile = !held && !failure;
-        if (endsFile) pass.complete(file, growing);
+        if (endsFile) pass.complete(file, progress);
         const position = endsFile ? pass.position : within(first + batch.length);
         const positionBefore = (index: number): string => within(first + index);
         yield { batch, position, positionBefore, endsFile, ...(release && { unsafeRecycle: release }) };

@@ -5,12 +5,13 @@ import { ignoring } from "../status.ts";
 import { unpack } from "./unpack.ts";
 
 /** As in `app.log.1` and `app.log-20260131`. */
-export const ROTATION_SUFFIX = /^[.-]\d[\d._-]*$/;
+const ROTATION_SUFFIX = /^[.-]\d[\d._-]*$/;
 const COMPRESSED = /\.(?:gz|zst|lz4|bz2|xz|lzma|lzo|zip|Z)$/;
 /** A counter is highest for the oldest file, unlike a date. */
 const COUNTER = /\.\d{1,5}$/;
 /** logrotate gives this name to a log that its writer created in the middle of a rotation. */
 const BACKUP = /(?<=-\d{10})\.backup$/;
+const MAX_LISTINGS = 6;
 const STICKY_BIT = 0o1000;
 
 /** An earlier part of a log, which a rotation has renamed, copied or compressed. */
@@ -19,20 +20,36 @@ export interface RotatedFile {
   readonly ino: bigint;
   readonly modifiedMs: number;
   readonly createdNs: bigint;
-  readonly isEmpty: boolean;
+  readonly size: number;
   readonly isCompressed: boolean;
 }
 
 /**
- * Lists the rotated files in the folder of a log, oldest first. logrotate keeps the modification time when it compresses.
+ * Lists the rotated files in the folder of a log, oldest first. A compressed file has about the modification time of its original.
  * @param example The path of a rotated file with another kind of name. Names that differ from it only in digits count too.
  */
 export async function listRotated(log: string, example?: string): Promise<RotatedFile[]> {
+  // While logrotate renumbers the files, one listing can miss a file or have it twice.
+  let previous: RotatedFile[] | undefined;
+  for (let listings = 0; listings < MAX_LISTINGS; listings++) {
+    const files = await listOnce(log, example).catch(ignoring("ENOENT"));
+    if (files && previous && isSameListing(files, previous)) return files;
+    previous = files;
+  }
+  throw new Error(`${log} is being rotated`);
+}
+
+export function isSameListing(a: readonly RotatedFile[], b: readonly RotatedFile[]): boolean {
+  const describe = ({ path, ino, createdNs }: RotatedFile): string => `${path} ${ino} ${createdNs}`;
+  return a.map(describe).join() === b.map(describe).join();
+}
+
+async function listOnce(log: string, example: string | undefined): Promise<RotatedFile[]> {
   // The target of a symbolic link is rotated within its own folder.
   const target = await realpath(log).catch(() => log);
   const [folder, logName] = [dirname(target), basename(target)];
   const isRotation = (name: string): boolean =>
-    (name.startsWith(logName) && ROTATION_SUFFIX.test(name.slice(logName.length).replace(BACKUP, ""))) ||
+    isRotationOf(logName, name) ||
     (example !== undefined && name !== logName && shapeOf(name) === shapeOf(basename(example)));
 
   const entries = (await readdir(folder).catch(ignoring("ENOENT", "EACCES"))) ?? [];
@@ -43,22 +60,21 @@ export async function listRotated(log: string, example?: string): Promise<Rotate
   const isShared = ((await stat(folder)).mode & STICKY_BIT) !== 0;
   const owners = [0, (await stat(target).catch(ignoring("ENOENT")))?.uid];
 
-  const files: RotatedFile[] = [];
-  for (const name of names) {
-    const isCompressed = COMPRESSED.test(name);
-    // While both exist, the compressed file is incomplete.
-    if (isCompressed && names.has(plainName(name))) continue;
+  // While both exist, the compressed file is incomplete.
+  const complete = [...names].filter((name) => !COMPRESSED.test(name) || !names.has(plainName(name)));
+  const paths = complete.map((name) => join(folder, name));
+  const found = await Promise.all(paths.map(async (path) => ({ path, stats: await lstat(path, { bigint: true }) })));
 
-    const path = join(folder, name);
-    const stats = await lstat(path, { bigint: true });
+  const files: RotatedFile[] = [];
+  for (const { path, stats } of found) {
     if (!stats.isFile() || (isShared && !owners.includes(Number(stats.uid)))) continue;
     files.push({
       path,
       ino: stats.ino,
       modifiedMs: Number(stats.mtimeMs),
       createdNs: stats.birthtimeNs,
-      isEmpty: stats.size === 0n,
-      isCompressed,
+      size: Number(stats.size),
+      isCompressed: COMPRESSED.test(path),
     });
   }
 
@@ -67,7 +83,7 @@ export async function listRotated(log: string, example?: string): Promise<Rotate
 }
 
 /** Negative if the name of `a` says that it is the older file. */
-export function compareRotatedNames(a: RotatedFile, b: RotatedFile): number {
+export function compareRotatedNames(a: Pick<RotatedFile, "path">, b: Pick<RotatedFile, "path">): number {
   const [first, second] = [plainName(a.path), plainName(b.path)];
   const order = first.localeCompare(second, "en", { numeric: true });
   return COUNTER.test(first) && COUNTER.test(second) ? -order : order;
@@ -77,7 +93,11 @@ export function compareRotatedNames(a: RotatedFile, b: RotatedFile): number {
  * Yields the decompressed contents.
  * @throws If the file is damaged, has an unsupported compression or was rotated again since it was listed.
  */
-export async function* readRotated({ path, ino, isCompressed }: RotatedFile): AsyncGenerator<Buffer> {
+export async function* readRotated({
+  path,
+  ino,
+  isCompressed,
+}: Pick<RotatedFile, "path" | "ino" | "isCompressed">): AsyncGenerator<Buffer> {
   const compression = codecOfPath(path);
   if (isCompressed && !compression) throw new Error(`the compression of ${path} is not supported`);
 
@@ -90,7 +110,37 @@ export async function* readRotated({ path, ino, isCompressed }: RotatedFile): As
   }
 }
 
-function plainName(name: string): string {
+/** Whether a log still has all the contents of a copy, which is then only a backup. */
+export async function isStartOf(
+  copy: RotatedFile,
+  readLog: (position: number, length: number) => Promise<Buffer>,
+): Promise<boolean> {
+  let position = 0;
+  for await (const chunk of readRotated(copy)) {
+    if (!chunk.equals(await readLog(position, chunk.length))) return false;
+    position += chunk.length;
+  }
+  return true;
+}
+
+export function isRotationOf(log: string, path: string): boolean {
+  return originalNames(basename(path)).includes(basename(log));
+}
+
+/** The names in a folder for which `listRotated` may find something. This spares a large folder one listing per file. */
+export async function rotatedLogsIn(folder: string): Promise<Set<string>> {
+  const entries = (await readdir(folder, { withFileTypes: true }).catch(ignoring("ENOENT", "ENOTDIR", "EACCES"))) ?? [];
+  return new Set(entries.flatMap((entry) => (entry.isSymbolicLink() ? entry.name : originalNames(entry.name))));
+}
+
+/** `app.1.2.gz` can be a rotation of `app` or of `app.1`. */
+function originalNames(rotated: string): string[] {
+  const name = plainName(rotated).replace(BACKUP, "");
+  const suffixes = [...name.matchAll(/[.-]\d/g)].filter(({ index }) => ROTATION_SUFFIX.test(name.slice(index)));
+  return suffixes.map(({ index }) => name.slice(0, index));
+}
+
+export function plainName(name: string): string {
   return name.replace(COMPRESSED, "");
 }
 

@@ -1,23 +1,24 @@
 import { readdir, realpath } from "node:fs/promises";
-import { dirname, join, posix, resolve } from "node:path";
-import { crc32 } from "node:zlib";
-import { type OpenContext, sessionKey } from "@mqb/sdk";
+import { basename, dirname, join, posix, resolve } from "node:path";
+import { describeError, isMqbError, type OpenContext, sessionKey } from "@mqb/sdk";
 import { compareKeys, type ObjectInfo } from "../bucket.ts";
 import { datasetErrors } from "../errors.ts";
-import { localKey } from "../local-bucket.ts";
-import {
-  type Bookmark,
-  bookmarkId,
-  type FileIdentity,
-  inodeOf,
-  parseEntry,
-  type TrackedFile,
-  UNREAD,
-} from "./bookmark.ts";
-import { MAX_CHECKED_BYTES } from "./growing-file.ts";
+import { localKey, pathOf } from "../local-bucket.ts";
+import { bookmarkId, type FileIdentity, inodeOf, type TrackedFile, UNREAD } from "./bookmark.ts";
+import { QUIET_MS } from "./growing-file.ts";
 import type { DataFile, Dataset } from "./listing.ts";
-import { bookmarksAt, unreadObjects } from "./pass.ts";
-import { listRotated, ROTATION_SUFFIX, type RotatedFile, readRotated } from "./rotated-file.ts";
+import { traceLog } from "./log-history.ts";
+import { trackedAt, unreadObjects } from "./pass.ts";
+import {
+  compareRotatedNames,
+  isRotationOf,
+  isSameListing,
+  listRotated,
+  plainName,
+  type RotatedFile,
+  readRotated,
+  rotatedLogsIn,
+} from "./rotated-file.ts";
 
 /** Bounds the search in a folder and its subfolders, which may be a large archive. */
 const MAX_NEIGHBORS = 10_000;
@@ -29,100 +30,53 @@ const LAST_FILES = sessionKey<ReadonlyMap<string, DataFile>>("followed files");
 
 type Neighbors = (folder: string) => Promise<readonly ObjectInfo[]>;
 
+/** The state of one listing. */
+interface Scan {
+  /** The listed files by key, without those that turned out to be rotations. */
+  readonly files: Map<string, DataFile>;
+  readonly neighbors: Neighbors;
+  readonly rotatedLogs: (folder: string) => Promise<ReadonlySet<string>>;
+  /** The latest change that the position has seen, or 0 in a first run. */
+  readonly newest: number;
+}
+
+/** A rotated file with its entry. */
+type Part = ObjectInfo & TrackedFile;
+
 /**
- * Finds the files of a followed local folder or pattern after they were renamed. Such a file has a new `key`, but keeps its
- * `name`, which determines its format and partition fields, and its bookmark.
+ * Finds the files of a followed local folder or pattern after they were renamed, copied or compressed. Such a file has a new
+ * `key`, but keeps its `name`, which determines its format and partition fields, and its bookmark.
  */
 export class Rotations {
   private readonly dataset: Dataset;
   private readonly context: OpenContext;
+  private readonly hasLines: (file: DataFile) => boolean;
+  /** By log, the rotated files that the last listing saw. */
+  private readonly seen = new Map<string, readonly RotatedFile[]>();
 
-  constructor(dataset: Dataset, context: OpenContext) {
+  constructor(dataset: Dataset, context: OpenContext, hasLines: (file: DataFile) => boolean) {
     this.dataset = dataset;
     this.context = context;
-  }
-
-  /** Adds the rotated files to a listing, each before its successor, and reports those that are gone. */
-  async complete(listing: readonly DataFile[], position: string | undefined): Promise<DataFile[]> {
-    const { dataset, context } = this;
-    const files = new Map<string, DataFile>();
-    for (const file of listing) files.set(file.key, { ...file, identity: identityOf(file, dataset) });
-
-    const neighbors = this.cachedNeighbors();
-    const rotated: DataFile[] = [];
-    const gone: TrackedFile[] = [];
-    for (const tracked of this.missing([...files.values()], position)) {
-      const { identity, bookmark } = tracked;
-      const name = this.nameOf(identity);
-      const found = await this.find(identity, neighbors);
-      if (!found) {
-        gone.push(tracked);
-        continue;
-      }
-
-      // Any other new name may stand for another format or partition.
-      const listed = files.get(found.key);
-      if (listed && !isRotationOf(name, found)) {
-        if (bookmark.done > 0) context.log.warn(`${name} was renamed to ${listed.name}, which is read from its start`);
-        continue;
-      }
-
-      const isRead = !bookmark.hasUnread && found.size === bookmark.size;
-      if (!listed && isRead && context.clock.now() - found.modifiedMs >= IDLE_MS) continue;
-
-      files.delete(found.key);
-      const folder = identity.path === "" ? "" : posix.dirname(name);
-      rotated.push({ ...found, name, folder, identity, isRotated: true });
-    }
-
-    for (const tracked of gone) {
-      const bookmarks = gone
-        .filter(({ identity }) => identity.path === tracked.identity.path)
-        .map(({ bookmark }) => bookmark);
-      await this.checkCopies(this.nameOf(tracked.identity), bookmarks, [...rotated, ...files.values()]);
-      this.reportGone(tracked);
-    }
-    if (rotated.length === 0) return [...files.values()];
-
-    rotated.sort((a, b) => (a.createdMs ?? 0) - (b.createdMs ?? 0));
-    const all = [...rotated, ...files.values()].sort((a, b) => compareKeys(a.name, b.name));
-    for (const file of rotated) await this.reportRotated(file, all, neighbors);
-    return all;
+    this.hasLines = hasLines;
   }
 
   /**
-   * A bookmark follows a renamed file, but not a copied or compressed one. Call this before discarding those of a name.
-   * @param listed The files that are read anyway.
-   * @throws A `config` error if such a copy, or a file that was rotated after it, has unread records.
+   * Adds the rotated files to a listing, each before its successor, and reports those that are gone.
+   * @throws A `connection` error if a rotated file is unreadable, or is rotated again at this moment.
    */
-  async checkCopies(
-    name: string,
-    bookmarks: readonly Bookmark[],
-    listed = [...this.lastFiles.values()],
-  ): Promise<void> {
-    let unmatched = bookmarks.filter(({ size }) => size > 0);
-    if (unmatched.length === 0) return;
+  async complete(listing: readonly DataFile[], position: string | undefined): Promise<DataFile[]> {
+    const { files: stored, newest } = trackedAt(position);
+    const files = new Map(listing.map((file) => [file.key, file]));
+    const scan = { files, newest, neighbors: this.cachedNeighbors(), rotatedLogs: cached(rotatedLogsIn) };
+    const logs = this.entriesByLog(stored, position);
+    const names = new Set([...logs.keys(), ...listing.map(({ name }) => posix.normalize(name))]);
+    this.seen.clear();
 
-    // From the newest file back. One without a bookmark is unread only if an older one has a bookmark.
-    const unread: string[] = [];
-    const later: string[] = [];
-    for (const file of (await listRotated(resolve(this.context.baseDir, name))).reverse()) {
-      if (listed.some((other) => inodeOf(other) === String(file.ino))) continue;
-
-      // The caller reports a possible loss if the copy is not found, so an unreadable file need not stop the route.
-      const { bookmark, size } = await findBookmark(file, unmatched).catch(() => ({ bookmark: undefined, size: 1 }));
-      if (!bookmark) {
-        if (size > 0) later.push(file.path);
-        continue;
-      }
-
-      unread.push(...later.splice(0));
-      if (size > bookmark.size || bookmark.hasUnread) unread.push(`${file.path} (after record ${bookmark.done})`);
-
-      unmatched = unmatched.filter((other) => other !== bookmark);
-      if (unmatched.length === 0) break;
-    }
-    if (unread.length > 0) throw datasetErrors.ROTATED({ path: name, unread: unread.reverse().join(", ") });
+    // In this order, a log claims its rotations before they are taken for logs themselves.
+    const all: DataFile[] = [];
+    for (const name of [...names].sort(compareKeys))
+      all.push(...(await this.follow(name, logs.get(name) ?? [], scan).catch(failRotation(name))));
+    return all;
   }
 
   /** Notes the files that a pass is about to read. */
@@ -130,49 +84,206 @@ export class Rotations {
     this.context.session.set(LAST_FILES, new Map(files.map((file) => [bookmarkId(file.identity), file])));
   }
 
-  /** Returns the current state of a file that may have been rotated or replaced since it was listed. */
-  async refresh(file: DataFile): Promise<DataFile> {
+  /**
+   * Returns the current state of a file that may have been rotated or replaced since it was listed, or `undefined` if only
+   * a new listing can tell where its contents are.
+   */
+  async refresh(file: DataFile): Promise<DataFile | undefined> {
+    const { identity, name } = file;
     const current = await this.dataset.bucket.stat(file.key);
-    if (!file.identity || (current && inodeOf(current) === file.identity.inode)) return { ...file, ...current };
+    if (!identity || current?.version === file.version) return { ...file, ...current };
+    if (file.isRotated) return current && isSameFile(identity, current) ? { ...file, ...current } : undefined;
 
-    const found = await this.find(file.identity, this.cachedNeighbors());
-    if (found) return { ...file, ...found, isRotated: true };
+    const isInPlace = current && inodeOf(current) === identity.inode;
+    const renamed = !isInPlace && (await this.find(identity, this.cachedNeighbors()));
+    if (renamed) return { ...file, ...renamed, isRotated: true };
+    if (await this.hasRotatedAgain(this.nameOf(identity)).catch(failRotation(name))) return undefined;
 
-    // Reading it fails, and the next listing reports it.
-    if (!current || file.isRotated) return file;
-
-    const replacement = { ...file, ...current };
-    return { ...replacement, identity: identityOf(replacement, this.dataset) };
+    // Without a file, reading fails, and the next listing reports it.
+    return current ? { ...file, ...current, identity: this.identityOf(name, current, identity.rotatedAfter) } : file;
   }
 
   private get lastFiles(): ReadonlyMap<string, DataFile> {
     return this.context.session.get(LAST_FILES) ?? new Map();
   }
 
-  /** The files of the position and of the last pass that are no longer listed under their names. */
-  private missing(files: readonly DataFile[], position: string | undefined): TrackedFile[] {
-    const listed = new Set(files.map(({ identity }) => bookmarkId(identity)));
-    const missing = new Map<string, TrackedFile>();
-    for (const [id, entry] of bookmarksAt(position)) if (!listed.has(id)) missing.set(id, parseEntry(entry));
-
-    const unlisted = [...this.lastFiles].filter(([id]) => !listed.has(id)).map(([, file]) => file);
-    if (unlisted.length === 0) return [...missing.values()];
-
-    for (const { identity, size } of unreadObjects(unlisted, position)) {
-      const id = bookmarkId(identity);
-      const bookmark = missing.get(id)?.bookmark ?? UNREAD;
-      const hasUnread = bookmark.hasUnread || size > bookmark.size;
-      if (identity) missing.set(id, { identity, bookmark: { ...bookmark, hasUnread } });
+  /** The files of the position, and those of the last pass that no ack has put there yet. */
+  private entriesByLog(
+    stored: ReadonlyMap<string, TrackedFile>,
+    position: string | undefined,
+  ): Map<string, TrackedFile[]> {
+    const logs = new Map<string, TrackedFile[]>();
+    for (const entry of stored.values()) {
+      const name = this.nameOf(entry.identity);
+      logs.set(name, [...(logs.get(name) ?? []), entry]);
     }
-    return [...missing.values()];
+
+    const storedLogs = new Set(logs.keys());
+    for (const file of unreadObjects([...this.lastFiles.values()], position)) {
+      if (!file.identity) continue;
+
+      const name = this.nameOf(file.identity);
+      const known = stored.get(bookmarkId(file.identity));
+      // The later files of a log are found again from the position, which also tells how much of them was read.
+      if (!known && storedLogs.has(name)) continue;
+
+      const identity = known?.identity ?? file.identity;
+      const bookmark = known?.bookmark ?? UNREAD;
+      const hasUnread = bookmark.hasUnread || file.size > bookmark.size;
+      const others = (logs.get(name) ?? []).filter((entry) => entry !== known);
+      logs.set(name, [...others, { identity, bookmark: { ...bookmark, hasUnread } }]);
+    }
+    return logs;
+  }
+
+  /** Returns the files that have or had a name, oldest first. */
+  private async follow(name: string, entries: readonly TrackedFile[], scan: Scan): Promise<DataFile[]> {
+    const { baseDir } = this.context;
+    const current = scan.files.get(localKey(baseDir, name));
+    if (!current && entries.length === 0) return [];
+
+    const rotated = await this.rotatedFiles(name, scan);
+    const tracked = current && entries.find(({ identity }) => isSameFile(identity, current));
+    const { parts, gone } = await this.findRenamed(
+      name,
+      entries.filter((entry) => entry !== tracked),
+      scan,
+    );
+    for (const part of parts) rotated.push(...(await rotatedElsewhere(name, part, rotated)));
+
+    const rotatedAfter = entries.length > 0 ? latestRotation(entries) : this.startOf(current, rotated, scan);
+    const inodes = new Set([...parts, ...(current ? [current] : [])].map(inodeOf));
+    const untracked = rotated.filter(({ ino }) => !inodes.has(String(ino)));
+    const history = await traceLog({ current, tracked, gone, rotatedAfter }, untracked);
+    for (const [file, bookmark] of history.parts) {
+      // logrotate can give a compressed file an earlier time than its original had, so that time is no safe bound.
+      const previousMs = rotated[rotated.indexOf(file) - 1]?.modifiedMs ?? rotatedAfter;
+      const object = await this.objectOf(name, file);
+      const identity = this.identityOf(name, object, Math.min(previousMs, file.modifiedMs - 1));
+      parts.push({ ...object, identity, bookmark });
+    }
+
+    const hasMoved = history.parts.size > 0 || history.lost.length > 0 || (!tracked && parts.length > 0);
+    if (hasMoved && rotated.length > 0) await this.assertSettled(name, current);
+
+    // Some file systems change the creation time. If nothing else has the contents, the checksum decides when the file is read.
+    const inPlace = tracked ?? history.lost.find(({ identity }) => current && identity.inode === inodeOf(current));
+    const continued = history.isTruncated ? undefined : inPlace;
+    for (const entry of history.lost) if (entry !== continued) this.reportGone(entry);
+
+    const files = this.claim(name, parts, scan);
+    if (!current) return files;
+
+    // A bookmark beyond the end of the copy would not match it.
+    const unfinished = history.backups.filter((copy) => this.isFresh(copy));
+    for (const { path } of unfinished) scan.files.delete(localKey(baseDir, path));
+
+    const claimed = rotated.filter(({ ino }) => parts.some((part) => inodeOf(part) === String(ino)));
+    const latest = Math.max(rotatedAfter, ...claimed.map(({ modifiedMs }) => modifiedMs));
+    const identity = this.identityOf(name, current, latest);
+    const bookmark = continued?.bookmark ?? (entries.length > 0 ? UNREAD : undefined);
+    return [...files, { ...current, identity, bookmark, isBeingCopied: unfinished.length > 0 }];
+  }
+
+  /** Takes the parts of a log out of the listing, and returns those that must stay in the position, oldest first. */
+  private claim(name: string, parts: readonly Part[], scan: Scan): DataFile[] {
+    const files: DataFile[] = [];
+    for (const part of parts.toSorted(compareParts)) {
+      const isListed = scan.files.delete(part.key);
+      if (isListed || !this.isFinished(part)) files.push(this.fileOf(name, part));
+
+      // While both exist, the compressed file is incomplete.
+      for (const extension of [".gz", ".zst", ".lz4"]) scan.files.delete(part.key + extension);
+    }
+    return files;
+  }
+
+  /** Returns `rotatedAfter` for a log without an entry. Its rotations are new only if it has appeared since an earlier listing. */
+  private startOf(log: DataFile | undefined, rotated: readonly RotatedFile[], scan: Scan): number {
+    if (!log || rotated.length === 0) return 0;
+
+    const latest = Math.max(0, ...rotated.map(({ modifiedMs }) => modifiedMs));
+    const isListed = rotated.some(({ path }) => scan.files.has(localKey(this.context.baseDir, path)));
+    return scan.newest > 0 && !isListed && this.hasLines(log) ? Math.min(scan.newest, latest) : latest;
+  }
+
+  private async rotatedFiles(name: string, scan: Scan): Promise<RotatedFile[]> {
+    const path = resolve(this.context.baseDir, name);
+    if (!(await scan.rotatedLogs(dirname(path))).has(basename(path))) return [];
+
+    const files = await listRotated(path);
+    this.seen.set(name, files);
+    return [...files];
+  }
+
+  private async hasRotatedAgain(name: string): Promise<boolean> {
+    return !isSameListing(await listRotated(resolve(this.context.baseDir, name)), this.seen.get(name) ?? []);
+  }
+
+  /** Conclusions about a log only hold if its files have kept their names meanwhile. */
+  private async assertSettled(name: string, listed: DataFile | undefined): Promise<void> {
+    const current = listed && (await this.dataset.bucket.stat(listed.key));
+    const isReplaced = listed && (!current || inodeOf(current) !== inodeOf(listed));
+    if (isReplaced || (await this.hasRotatedAgain(name))) throw new Error("it is being rotated");
+  }
+
+  private async findRenamed(name: string, entries: readonly TrackedFile[], scan: Scan) {
+    const parts: Part[] = [];
+    const gone: TrackedFile[] = [];
+    for (const entry of entries) {
+      const found = await this.find(entry.identity, scan.neighbors);
+      const listed = found && scan.files.get(found.key);
+      if (!found) gone.push(entry);
+      // Any other new name may stand for another format or partition.
+      else if (!listed || isRotationOf(name, found.key)) parts.push({ ...found, ...entry });
+      else if (entry.bookmark.done > 0)
+        this.context.log.warn(`${name} was renamed to ${listed.name}, which is read from its start`);
+    }
+    return { parts, gone };
+  }
+
+  private async objectOf(name: string, file: RotatedFile): Promise<ObjectInfo> {
+    const { baseDir } = this.context;
+    // The key must equal that of a listing, which does not resolve symbolic links.
+    for (const path of [join(dirname(name), basename(file.path)), file.path]) {
+      const object = await this.dataset.bucket.stat(localKey(baseDir, path));
+      if (object && inodeOf(object) === String(file.ino)) return object;
+    }
+    throw new Error(`${file.path} is being rotated`);
+  }
+
+  private fileOf(name: string, part: Part): DataFile {
+    const path = pathOf(part.key);
+    if (!this.lastFiles.get(bookmarkId(part.identity))?.isRotated)
+      this.context.log.info(`${name} was rotated; continuing in ${path}`);
+
+    const file = { ...part, name, folder: part.identity.path === "" ? "" : posix.dirname(name), isRotated: true };
+    const wasCompressed = plainName(path) !== path && plainName(name) === name;
+    if (!wasCompressed) return file;
+
+    async function* stream(): AsyncGenerator<Buffer> {
+      try {
+        yield* readRotated({ path, ino: BigInt(part.identity.inode), isCompressed: true });
+      } catch (error) {
+        failRotation(name)(error);
+      }
+    }
+    return { ...file, stream };
+  }
+
+  private isFinished({ bookmark, size, modifiedMs }: Part): boolean {
+    return !bookmark.hasUnread && size === bookmark.size && this.context.clock.now() - modifiedMs >= IDLE_MS;
+  }
+
+  private isFresh({ modifiedMs }: RotatedFile): boolean {
+    return !this.context.draining && Math.abs(this.context.clock.now() - modifiedMs) < QUIET_MS;
   }
 
   private async find(identity: FileIdentity, neighbors: Neighbors): Promise<ObjectInfo | undefined> {
     const name = this.nameOf(identity);
     // An unrelated file can get the inode of a deleted one. Without creation times, only the name rules that out.
     const isSame = (file: ObjectInfo): boolean =>
-      inodeOf(file) === identity.inode &&
-      ((identity.createdMs > 0 && file.createdMs === identity.createdMs) || isRotationOf(name, file));
+      isSameFile(identity, file) && (identity.createdMs > 0 || isRotationOf(name, file.key));
 
     const last = this.lastFiles.get(bookmarkId(identity));
     const unmoved = last && (await this.dataset.bucket.stat(last.key));
@@ -185,12 +296,7 @@ export class Rotations {
   }
 
   private cachedNeighbors(): Neighbors {
-    const cache = new Map<string, readonly ObjectInfo[]>();
-    return async (folder) => {
-      const files = cache.get(folder) ?? (await this.listNeighbors(folder));
-      cache.set(folder, files);
-      return files;
-    };
+    return cached((folder) => this.listNeighbors(folder));
   }
 
   /** Lists a folder and its direct subfolders. They are not the source, so whatever is unreadable in them is skipped. */
@@ -217,7 +323,7 @@ export class Rotations {
   private reportGone({ identity, bookmark }: TrackedFile): void {
     const { log } = this.context;
     const event = `${this.nameOf(identity)} was deleted, replaced or moved away`;
-    const remedy = "keep a rotated file uncompressed in its folder until it is read";
+    const remedy = "keep a rotated file in its folder until it is read";
 
     if (bookmark.hasUnread) {
       log.error(`${event} after ${bookmark.done} record(s), and the rest of it is NOT read; ${remedy}`);
@@ -227,50 +333,48 @@ export class Rotations {
     }
   }
 
-  /** Reports a rotation once, with the later files that passed through the same name without being listed. */
-  private async reportRotated(file: DataFile, all: readonly DataFile[], neighbors: Neighbors): Promise<void> {
-    if (this.lastFiles.get(bookmarkId(file.identity))?.isRotated) return;
-
-    const { log, baseDir } = this.context;
-    const { name, createdMs } = file;
-    const nameOf = ({ key }: ObjectInfo): string => posix.join(name, posix.relative(localKey(baseDir, name), key));
-    log.info(`${name} was renamed to ${nameOf(file)}; reading it to its end`);
-    if (!createdMs) return;
-
-    for (const other of await neighbors(dirname(resolve(baseDir, name)))) {
-      const isLater = isRotationOf(name, other) && other.size > 0 && (other.createdMs ?? 0) >= createdMs;
-      if (isLater && !all.some(({ key }) => key === other.key))
-        log.warn(`${name} was rotated more than once between checks: ${nameOf(other)} is NOT read; copy it separately`);
-    }
+  private identityOf(name: string, file: ObjectInfo, rotatedAfter: number): FileIdentity {
+    const path = posix.relative(this.dataset.path, name);
+    return { path, inode: inodeOf(file), createdMs: file.createdMs ?? 0, rotatedAfter };
   }
 }
 
-/** Finds the bookmark whose bytes a file starts with. `size` is only counted until it exceeds that of the bookmark. */
-async function findBookmark(
-  file: RotatedFile,
-  bookmarks: readonly Bookmark[],
-): Promise<{ bookmark?: Bookmark; size: number }> {
-  let size = 0;
-  for (const bookmark of bookmarks) {
-    const checked = Math.min(bookmark.size, MAX_CHECKED_BYTES);
-    let checksum = 0;
-    size = 0;
-    for await (const chunk of readRotated(file)) {
-      if (size < checked) checksum = crc32(chunk.subarray(0, checked - size), checksum);
-      size += chunk.length;
-      if (size > bookmark.size) break;
-    }
-    if (checksum === bookmark.checksum) return { bookmark, size };
-  }
-  return { size };
+/** A rotation often gives the inode of an expired file to a new one. */
+function isSameFile({ inode, createdMs }: FileIdentity, file: ObjectInfo): boolean {
+  return inodeOf(file) === inode && (file.createdMs ?? 0) === createdMs;
 }
 
-function identityOf(file: DataFile, dataset: Dataset): FileIdentity {
-  return { path: posix.relative(dataset.path, file.name), inode: inodeOf(file), createdMs: file.createdMs ?? 0 };
+function latestRotation(entries: readonly TrackedFile[]): number {
+  return Math.max(0, ...entries.map(({ identity }) => identity.rotatedAfter));
 }
 
-function isRotationOf(name: string, { key }: ObjectInfo): boolean {
-  const original = posix.basename(name);
-  const renamed = posix.basename(key);
-  return renamed.startsWith(original) && ROTATION_SUFFIX.test(renamed.slice(original.length));
+function compareParts(a: Part, b: Part): number {
+  return a.identity.rotatedAfter - b.identity.rotatedAfter || compareRotatedNames({ path: a.key }, { path: b.key });
+}
+
+/** If a log was renamed into another folder, its later rotations are there too. */
+async function rotatedElsewhere(name: string, part: Part, known: readonly RotatedFile[]): Promise<RotatedFile[]> {
+  const isPart = ({ ino }: RotatedFile): boolean => String(ino) === inodeOf(part);
+  if (known.some(isPart)) return [];
+
+  const path = pathOf(part.key);
+  const files = await listRotated(join(dirname(path), basename(name)));
+  const index = files.findIndex(isPart);
+  return index < 0 ? [] : files.slice(index).filter((file) => !known.some(({ ino }) => ino === file.ino));
+}
+
+function failRotation(path: string): (cause: unknown) => never {
+  return (cause) => {
+    if (isMqbError(cause) && cause.kind === "config") throw cause;
+    throw datasetErrors.ROTATED({ path, reason: describeError(cause) }, { cause });
+  };
+}
+
+function cached<T>(load: (folder: string) => Promise<T>): (folder: string) => Promise<T> {
+  const cache = new Map<string, Promise<T>>();
+  return (folder) => {
+    const value = cache.get(folder) ?? load(folder);
+    cache.set(folder, value);
+    return value;
+  };
 }

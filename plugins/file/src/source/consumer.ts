@@ -255,6 +255,7 @@ export class FileConsumer implements Consumer {
     this.isHeaderChecked = true;
     this.addLocations(decoded);
     this.records += decoded.batch.length;
+    if (this.generation && decoded.batch.length > 0) this.generation.seenUntil = decoded.offset;
     this.queue.add(decoded, this.generation, this.records);
   }
 

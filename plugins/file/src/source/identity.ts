@@ -12,6 +12,8 @@ export interface FileIdentity {
   readonly head: { readonly length: number; readonly sha256: string };
   /** Rotated files that were last modified up to this time, in milliseconds, have older contents. Absent if there were none. */
   readonly rotatedAfter?: number | undefined;
+  /** Records were seen up to this offset. Stored when a source closes before they are acked. */
+  readonly seenUntil?: number;
   /** Only in a `checkpoint_store`. */
   readonly prefix?: PrefixChecksum;
 }

@@ -12,7 +12,8 @@ export type Start = { readonly at: "start" } | { readonly at: "end" } | ({ reado
 
 /**
  * Opens a regular file at its start position, or the rotated file to which a stored position now belongs. If there is none, the
- * position of a truncated or replaced file is discarded with a warning. In a packed file, the offset counts unpacked bytes.
+ * position of a truncated or replaced file is discarded with a warning, unless unread records were seen.
+ * In a packed file, the offset counts unpacked bytes.
  */
 export async function openRegular(
   path: string,
@@ -38,16 +39,17 @@ export async function openRegular(
     }
 
     const { identity: known, offset } = start;
+    // Before the comparison, so that a later truncation shows as a change of this identity.
+    const identity = await identityOf(fd, known?.rotatedAfter);
     const comparison = known ? await compareIdentity(known, fd) : "same";
     // An offset in unpacked contents cannot be compared with the size.
     if (comparison === "same" && !start.isRewritten && (settings.isPacked || offset <= size)) {
       if (!known) return { fd, identity: await rotated.identify(fd), offset };
 
-      const identity = await identityOf(fd, known.rotatedAfter);
       if (!(await rotated.hasStartedOver(known, fd))) return { fd, identity, offset };
     }
 
-    const part = known && (await rotated.resume(known, offset));
+    const part = known && (await rotated.resume(known, offset, (known.seenUntil ?? 0) > offset));
     if (part) {
       openFd = part.fd;
       await close(fd);

@@ -187,6 +187,7 @@ class FileSource {
       draining: context.draining,
       clock: context.clock,
       log: context.log,
+      requiresUnread: this.requiresUnread,
       headroom: CHUNK_HEADROOM,
       kernelBuffers: this.state.kernelBuffers,
     });
@@ -233,8 +234,9 @@ class FileSource {
     this.state.acked ??= { generation, offset, records: 0 };
     if (this.context.readOnly) return;
     // With `read_from_tail`, a group without a position starts at the end, so even offset 0 must be stored.
-    // A followed log needs it too, because it may be rotated before the first ack.
-    if (offset > 0 || this.config.read_from_tail || !this.context.draining)
+    // A followed or empty log needs it too, because it may be rotated before the first ack.
+    const isEmpty = generation.identity.head.length === 0;
+    if (offset > 0 || this.config.read_from_tail || !this.context.draining || isEmpty)
       await this.offsets?.store(offset, generation);
   }
 
@@ -295,10 +297,27 @@ class FileSource {
     await this.compactor!.value.advanced();
   }
 
+  /** Not in a drain, whose file is often rewritten on purpose, to repair the record at which it has stopped. */
+  private get requiresUnread(): boolean {
+    return this.offsets !== undefined && !this.context.draining && !this.context.readOnly;
+  }
+
+  /** Notes records that were seen but not acked, so that the next start fails if they are gone. */
+  private async storeUnread(): Promise<void> {
+    const { generation, offset = 0 } = this.state.acked ?? {};
+    const seenUntil = generation?.seenUntil ?? 0;
+    if (!this.requiresUnread || !generation || seenUntil <= offset) return;
+
+    generation.identity = { ...generation.identity, seenUntil };
+    // The source may be closing because the store has failed. The position itself is unchanged.
+    await this.offsets?.store(offset, generation).catch(() => {});
+  }
+
   private async close(): Promise<void> {
     if (this.compactingReader) await this.compactor!.value.leave(this.compactingReader);
     await this.compactor?.release();
     try {
+      await this.storeUnread();
       await this.offsets?.close();
     } finally {
       this.releaseGroup();

@@ -15,6 +15,8 @@ export interface Generation {
   identity: FileIdentity;
   /** Bytes removed from the front; file position = offset - shift. */
   shift: number;
+  /** The offset up to which the contents are known to have records. */
+  seenUntil?: number;
   /** Absent in a drain, which does not wait for the file to change. */
   readBytes?: ReadBytes | undefined;
 }
@@ -33,6 +35,8 @@ export type FollowResult =
 export interface RegularInputOptions {
   readonly path: string;
   readonly draining: boolean;
+  /** Whether the source fails if unread records are gone. */
+  readonly requiresUnread: boolean;
   readonly clock: Clock;
   readonly log: Logger;
   /** Space reserved before each chunk for a partial record from the previous one. */
@@ -305,13 +309,15 @@ export class RegularInput implements ByteInput {
 
   private async inspect(): Promise<FollowResult> {
     if (this.closed) return "nothing";
+    // Before the check for a rewrite, so that the head cannot come from the contents after a truncation.
+    const extended = await this.extendedIdentity();
     const stats = await fstat(this.fd);
     const size = Number(stats.size);
     const { position } = this;
     if (size > 0) this.sizeless = false;
     if (!this.sizeless) {
       if (size < position || (await this.isRewritten(stats))) return this.restart(size);
-      await this.extendHead();
+      this.generation.identity = extended;
     }
     if (size > position) {
       this.size = size;
@@ -353,7 +359,10 @@ export class RegularInput implements ByteInput {
 
   private async restart(size: number): Promise<FollowResult> {
     const { log, path } = this.options;
-    const part = await this.rotated.resume(this.generation.identity, this.position);
+    const hasUnread = this.options.requiresUnread && this.pending > 0;
+    if (hasUnread) this.generation.seenUntil = this.offset + this.pending;
+
+    const part = await this.rotated.resume(this.generation.identity, this.position, hasUnread);
     if (part) return this.continueIn(part);
 
     const data = { size, read: this.offset };
@@ -448,9 +457,9 @@ export class RegularInput implements ByteInput {
     this.sizeless = false;
   }
 
-  /** Extends the identity's head as the file grows. Call only after verifying the existing head. */
-  private async extendHead(): Promise<void> {
-    const { head, rotatedAfter } = this.generation.identity;
-    if (head.length < HEAD_BYTES) this.generation.identity = await identityOf(this.fd, rotatedAfter);
+  /** The head of the identity grows with the file. */
+  private async extendedIdentity(): Promise<FileIdentity> {
+    const { identity } = this.generation;
+    return identity.head.length < HEAD_BYTES ? await identityOf(this.fd, identity.rotatedAfter) : identity;
   }
 }

@@ -4,8 +4,8 @@ import { readdir, realpath, unlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { compareRotatedNames, listRotated, type RotatedFile, readRotated } from "@mqb/dataset";
-import { describeError, type Logger } from "@mqb/sdk";
+import { compareRotatedNames, isStartOf, listRotated, type RotatedFile, readRotated } from "@mqb/dataset";
+import { describeError, isMqbError, type Logger } from "@mqb/sdk";
 import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { fileErrors } from "../errors.ts";
 import { close, fstat, open, readAt, statIfExists, withFile, writeAll } from "../fs-calls.ts";
@@ -61,11 +61,12 @@ export class RotatedLog {
       const atPath = await statIfExists(this.path);
       if (!atPath || !sameInode(stats, atPath)) return false;
 
+      const read = (position: number, length: number) => readAt(fd, position, length);
       for (const file of await listRotated(this.path)) {
         // A renamed predecessor can still be written, but a copy is never older than its original.
         const isPredecessor = known.birth === String(stats.birthtimeNs) && file.createdNs < stats.birthtimeNs;
         if (isPredecessor || !isRecent(file, known)) continue;
-        if ((await startsAs(file, known)) && !(await isStartOf(file, fd))) return true;
+        if ((await startsAs(file, known)) && !(await isStartOf(file, read))) return true;
       }
       return false;
     });
@@ -74,10 +75,13 @@ export class RotatedLog {
   /**
    * Opens the rotated file that has the known contents. If that is gone, opens the next one at its start.
    * @returns `undefined` if there is neither.
+   * @throws A `config` error if it is gone although it is known to have unread records.
    */
-  resume(known: FileIdentity, offset: number): Promise<ResumedPart | undefined> {
+  resume(known: FileIdentity, offset: number, hasUnread: boolean): Promise<ResumedPart | undefined> {
     return this.search(async () => {
       const { own, later } = await this.locate(known);
+      if (!own && hasUnread) throw fileErrors.UNREAD_GONE({ path: this.path, offset });
+
       const file = own ?? later[0];
       if (!file) return undefined;
 
@@ -99,12 +103,15 @@ export class RotatedLog {
       const [file] = later;
       // A successor that has left the path may be listed too, also in compressed form.
       const isAtPath = (await statIfExists(this.path))?.ino === stats.ino;
-      const precedes = file && file.ino !== stats.ino && (isAtPath || file.modifiedMs < stats.mtimeMs);
+      // logrotate gives that form the time from before the rename, so only the contents identify it.
+      const isSuccessor = !isAtPath && file?.isCompressed && (await isCopyOf(file, successor, Number(stats.size)));
+      const precedes = file && !isSuccessor && file.ino !== stats.ino && (isAtPath || file.modifiedMs < stats.mtimeMs);
       const part = precedes && (await this.open(file));
       if (own) this.finished = [...this.finished.filter(({ modifiedMs }) => modifiedMs === own.modifiedMs), own];
       if (part) return part;
 
-      const rotatedAfter = isAtPath ? (own?.modifiedMs ?? finishedMs) : Number(stats.mtimeMs) - 1;
+      const successorMs = isSuccessor ? file.modifiedMs : Number(stats.mtimeMs);
+      const rotatedAfter = isAtPath ? (own?.modifiedMs ?? finishedMs) : successorMs - 1;
       return { fd: successor, identity: { ...identity, rotatedAfter }, offset: 0 };
     });
   }
@@ -125,7 +132,7 @@ export class RotatedLog {
 
     // A writer that kept its file open can make it newer than its successors.
     const doubtful = recent.find(
-      (file) => !file.isEmpty && file.modifiedMs < own.modifiedMs && compareRotatedNames(own, file) < 0,
+      (file) => file.size > 0 && file.modifiedMs < own.modifiedMs && compareRotatedNames(own, file) < 0,
     );
     if (doubtful)
       throw new Error(`${doubtful.path} follows ${own.path} by its name, but has an earlier modification time`);
@@ -183,6 +190,7 @@ export class RotatedLog {
         return await attempt();
       } catch (cause) {
         if (attempts < SEARCH_ATTEMPTS) continue;
+        if (isMqbError(cause) && cause.code === fileErrors.UNREAD_GONE.code) throw cause;
         throw fileErrors.ROTATED({ path: this.path, reason: describeError(cause) }, { cause });
       }
     }
@@ -210,14 +218,13 @@ async function startsAs(file: RotatedFile, known: FileIdentity): Promise<boolean
   return hasHead(known, head);
 }
 
-/** Whether the open file still has all the contents of a copy, which is then only a backup. */
-async function isStartOf(copy: RotatedFile, fd: number): Promise<boolean> {
-  let position = 0;
-  for await (const chunk of readRotated(copy)) {
-    if (!chunk.equals(await readAt(fd, position, chunk.length))) return false;
-    position += chunk.length;
-  }
-  return true;
+async function isCopyOf(copy: RotatedFile, fd: number, size: number): Promise<boolean> {
+  let compared = 0;
+  const isStart = await isStartOf(copy, (position, length) => {
+    compared += length;
+    return readAt(fd, position, length);
+  });
+  return isStart && compared === size;
 }
 
 /** Returns a temporary file without a name, in which offsets mean the same as they did before the compression. */

@@ -1,0 +1,126 @@
+import { open } from "node:fs/promises";
+import { crc32 } from "node:zlib";
+import { pathOf } from "../local-bucket.ts";
+import { type Bookmark, inodeOf, type TrackedFile, UNREAD } from "./bookmark.ts";
+import { MAX_CHECKED_BYTES } from "./growing-file.ts";
+import type { DataFile } from "./listing.ts";
+import { isStartOf, type RotatedFile, readRotated } from "./rotated-file.ts";
+
+/** What is known about one name of a followed folder or pattern. */
+interface KnownLog {
+  /** The file that has the name now. */
+  readonly current: DataFile | undefined;
+  /** Its entry in the position, unless it is new. */
+  readonly tracked: TrackedFile | undefined;
+  /** The entries whose inodes no longer exist. */
+  readonly gone: readonly TrackedFile[];
+  /** Rotated files that were modified up to this time are either read or have an entry. */
+  readonly rotatedAfter: number;
+}
+
+interface LogHistory {
+  /** The rotated files to add to the position, and where each continues. */
+  readonly parts: ReadonlyMap<RotatedFile, Bookmark>;
+  /** The entries whose contents are in none of the files. */
+  readonly lost: readonly TrackedFile[];
+  /** Whether the bookmark of the current file belongs to contents that it no longer has. */
+  readonly isTruncated: boolean;
+  readonly backups: readonly RotatedFile[];
+}
+
+/**
+ * Moves bookmarks to the copied or compressed files that have their contents, and finds the files that were rotated unseen.
+ * @param untracked The log's rotated files that have no entry, oldest first.
+ */
+export async function traceLog(log: KnownLog, untracked: readonly RotatedFile[]): Promise<LogHistory> {
+  const { current, tracked, rotatedAfter } = log;
+  const isRecent = (file: RotatedFile): boolean => file.modifiedMs > rotatedAfter;
+
+  // A renamed predecessor can still be written, but a copy is never older than its original.
+  const createdNs = BigInt(tracked?.identity.createdMs ?? 0) * 1_000_000n;
+  const recent = untracked.filter((file) => isRecent(file) && file.createdNs >= createdNs);
+
+  const mayBeCopied = current && tracked && recent.length > 0;
+  const isIntact = !mayBeCopied || (await hasContents(current, tracked.bookmark));
+  const backups = mayBeCopied ? await backupsOf(pathOf(current.key), recent) : [];
+  const copies = recent.filter((file) => !backups.includes(file));
+
+  // A short bookmark, such as that of a header, matches many files, so the longer ones choose first.
+  const entries = [...log.gone, ...(mayBeCopied ? [tracked] : [])].sort(
+    (a, b) => b.bookmark.size - a.bookmark.size || b.identity.rotatedAfter - a.identity.rotatedAfter,
+  );
+
+  const parts = new Map<RotatedFile, Bookmark>();
+  const lost: TrackedFile[] = [];
+  let isTruncated = !isIntact;
+  for (const entry of entries) {
+    const candidates = (entry === tracked ? copies : untracked).filter((file) => !parts.has(file));
+    const copy = await findCopy(entry, candidates);
+    if (copy) parts.set(copy.file, copy.bookmark);
+    else if (entry !== tracked || !isIntact) lost.push(entry);
+
+    if (copy && entry === tracked) isTruncated = true;
+  }
+
+  if (isTruncated || !tracked) {
+    for (const file of copies) if (!parts.has(file)) parts.set(file, (await transferBookmark(UNREAD, file)) ?? UNREAD);
+  }
+  return { parts, lost, isTruncated, backups: backups.filter((file) => !parts.has(file)) };
+}
+
+async function findCopy({ identity, bookmark: known }: TrackedFile, candidates: readonly RotatedFile[]) {
+  for (const file of candidates) {
+    const bookmark = file.modifiedMs > identity.rotatedAfter && (await transferBookmark(known, file));
+    if (bookmark) return { file, bookmark };
+  }
+  return undefined;
+}
+
+async function hasContents(log: DataFile, bookmark: Bookmark): Promise<boolean> {
+  const file = { path: pathOf(log.key), ino: BigInt(inodeOf(log)), size: log.size, isCompressed: false };
+  return (await transferBookmark(bookmark, file)) !== undefined;
+}
+
+/** Returns the bookmark at which a file continues, or `undefined` if it does not start with the bytes of `bookmark`. */
+async function transferBookmark(
+  bookmark: Bookmark,
+  file: Pick<RotatedFile, "path" | "ino" | "isCompressed" | "size">,
+): Promise<Bookmark | undefined> {
+  const checked = Math.min(bookmark.size, MAX_CHECKED_BYTES);
+  let checksum = 0;
+  let size = 0;
+  for await (const chunk of readRotated(file)) {
+    if (size < checked) checksum = crc32(chunk.subarray(0, checked - size), checksum);
+    size += chunk.length;
+    if (size > bookmark.size) break;
+  }
+  if (size < bookmark.size || checksum !== bookmark.checksum) return undefined;
+
+  const hasGrown = size > bookmark.size;
+  const hasUnread = bookmark.hasUnread || hasGrown;
+  if (!file.isCompressed) return { ...bookmark, hasUnread };
+
+  // A compressed file is decoded from its start, so only the number of records still applies.
+  const done = bookmark.isUnterminated && hasGrown ? bookmark.first : bookmark.done;
+  return { ...UNREAD, size: file.size, done, hasUnread };
+}
+
+/** Selects the copies whose contents the log still has: backups, and those of a rotation that is about to truncate it. */
+async function backupsOf(log: string, copies: readonly RotatedFile[]): Promise<RotatedFile[]> {
+  const handle = await open(log);
+  const read = async (position: number, length: number): Promise<Buffer> => {
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, position);
+    return buffer.subarray(0, bytesRead);
+  };
+
+  try {
+    const backups: RotatedFile[] = [];
+    for (const copy of copies.toReversed()) {
+      if (!(await isStartOf(copy, read))) break;
+      backups.push(copy);
+    }
+    return backups;
+  } finally {
+    await handle.close();
+  }
+}
