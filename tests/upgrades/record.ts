@@ -1,6 +1,6 @@
 // Records the fixtures that a release does not have yet, with the CLI that is built in this checkout. See README.md.
 import { releasesOf, writeFixture } from "./src/fixtures.ts";
-import { Installation } from "./src/installation.ts";
+import { Installation, STARTUP_TIMEOUT_SECS } from "./src/installation.ts";
 import { BEFORE_UPGRADE } from "./src/scenario.ts";
 import { SCENARIOS } from "./src/scenarios/index.ts";
 
@@ -14,8 +14,10 @@ for (const [name, scenario] of Object.entries(SCENARIOS)) {
   try {
     await installation.connect(scenario.servers);
     await installation.restore({});
-    if (scenario.route)
-      installation.files.write("mqb.yaml", JSON.stringify({ routes: { [installation.name]: scenario.route } }));
+    if (scenario.route) {
+      const route = { startup_timeout_ms: STARTUP_TIMEOUT_SECS * 1000, ...scenario.route };
+      installation.files.write("mqb.yaml", JSON.stringify({ routes: { [installation.name]: route } }));
+    }
 
     await scenario.feed(installation, BEFORE_UPGRADE);
     await (scenario.record?.(installation) ?? installation.succeed(scenario.command));

@@ -46,3 +46,11 @@ describe("part files of a recreated topic", () => {
     expect(contents.sort()).toEqual(["new", "old"]);
   });
 });
+
+it("rejects the topic markers of a newer release", async () => {
+  const store = new MemoryStore();
+  await store.view().write("lake/_mqb/topic-mqb_format_2", Buffer.alloc(0), null, new AbortController().signal);
+
+  await expect(archive(store, "first", "old")).rejects.toThrow("written by a newer mqb");
+  expect(store.objects.size).toBe(1);
+});

@@ -10,8 +10,8 @@ export const storeErrors = defineErrors("MQB_STORE", {
   }),
   HEADER_LOST: errorRow<{ store: string }>({
     kind: "config",
-    message: (p) => `${p.store} has no valid header: it was emptied, truncated or overwritten`,
-    hint: "it was not changed; restore it from a backup, or move it away to start without it, which can repeat or lose messages",
+    message: (p) => `${p.store} has no valid header: it is empty, damaged or in an unknown format`,
+    hint: "it was not changed; restore it from a backup, or start without it, which can repeat or lose messages: move the file away, or delete the row or key",
   }),
 });
 
@@ -65,13 +65,17 @@ export class StoredFormat {
     return JSON.stringify({ mqb_format: this.version, ...record });
   }
 
-  /** Reverses `stringify`. It checks the version, but not the other members. */
-  parse<T extends object>(store: string, text: string): T {
+  /**
+   * Reverses `stringify`.
+   * @param required The members that tell the record from other JSON. Their values are not checked.
+   */
+  parse<T extends object>(store: string, text: string, required: readonly string[] = ["mqb_format"]): T {
     const parsed = tryParseJson(text);
-    if (!isMap(parsed) || parsed["mqb_format"] === undefined) throw storeErrors.HEADER_LOST({ store });
+    if (!isMap(parsed)) throw storeErrors.HEADER_LOST({ store });
 
     const { mqb_format: version, ...record } = parsed;
     this.check(store, version);
+    if (!required.every((member) => member in parsed)) throw storeErrors.HEADER_LOST({ store });
     return record as T;
   }
 }

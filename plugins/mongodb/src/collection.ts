@@ -1,6 +1,11 @@
 import { type ConnectorContext, provision } from "@mqb/sdk";
+import { StoredFormat } from "@mqb/sdk/unstable";
 import type { AnyBulkWriteOperation, Collection, MongoBulkWriteError, MongoClient } from "mongodb";
 import type { Config } from "./config.ts";
+import { ignore, NAMESPACE_NOT_FOUND, NOT_SUPPORTED_ON_VIEW, UNAUTHORIZED } from "./errors.ts";
+
+/** Its marker is an index, because a sender chooses the fields of a document. */
+const QUEUE_FORMAT = new StoredFormat(1);
 
 type Context = ConnectorContext<Config, MongoClient>;
 
@@ -26,6 +31,14 @@ export async function provisionCollection(context: Context, name: string): Promi
     find: () => collectionType(context, name),
     create: async () => undefined,
   });
+}
+
+/** Throws if a newer release has changed the layout of a queue. */
+export async function checkQueueFormat(collection: Collection): Promise<void> {
+  const isNewer = await collection
+    .indexExists(QUEUE_FORMAT.nextMarker)
+    .catch(ignore(UNAUTHORIZED, NAMESPACE_NOT_FOUND, NOT_SUPPORTED_ON_VIEW));
+  QUEUE_FORMAT.checkMarker(`the queue ${collection.namespace}`, isNewer === true);
 }
 
 export type Operation = AnyBulkWriteOperation;

@@ -1,17 +1,14 @@
 import { type ConnectorContext, freshId, type Message, type PendingMessages, type Poller, sessionKey } from "@mqb/sdk";
-import { MAX_COUNTED, StoredFormat } from "@mqb/sdk/unstable";
+import { MAX_COUNTED } from "@mqb/sdk/unstable";
 import type { Collection, Document, MongoClient } from "mongodb";
-import { provisionCollection } from "./collection.ts";
+import { checkQueueFormat, provisionCollection } from "./collection.ts";
 import { type Config, collectionOf, unwrapOf } from "./config.ts";
 import { toMessage, uuidOf, withoutCounter, wrap } from "./convert.ts";
-import { ignore, NAMESPACE_NOT_FOUND, NOT_SUPPORTED_ON_VIEW, UNAUTHORIZED } from "./errors.ts";
+import { ignore, UNAUTHORIZED } from "./errors.ts";
 import { parseFilter } from "./query.ts";
 import { copyValue, toFields } from "./to-bson.ts";
 import { BsonValue } from "./to-json.ts";
 import { destinationProblem } from "./url.ts";
-
-/** Its marker is an index, because a sender chooses the fields of a document. */
-const FORMAT = new StoredFormat(1);
 
 export interface Claimed {
   readonly id: unknown;
@@ -65,10 +62,7 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
   const locate = ({ label }: Claimed): string => `the document with _id ${label} of ${collection.namespace}`;
 
   await provisionCollection(context, collection.collectionName);
-  const isNewer = await collection
-    .indexExists(FORMAT.nextMarker)
-    .catch(ignore(UNAUTHORIZED, NAMESPACE_NOT_FOUND, NOT_SUPPORTED_ON_VIEW));
-  FORMAT.checkMarker(`the queue ${collection.namespace}`, isNewer === true);
+  await checkQueueFormat(collection);
 
   if (context.readOnly) {
     let skip = 0;

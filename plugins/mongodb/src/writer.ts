@@ -28,7 +28,7 @@ import {
   InputTables,
 } from "@mqb/sdk/tables";
 import { BSON, type Collection, type Db, type Document, type MongoClient } from "mongodb";
-import { type Operation, provisionCollection, writeOrdered, writeUnordered } from "./collection.ts";
+import { checkQueueFormat, type Operation, provisionCollection, writeOrdered, writeUnordered } from "./collection.ts";
 import { type Config, changeModeOf, formatOf } from "./config.ts";
 import { toMessage, uuidOf } from "./convert.ts";
 import { classify, codeOf, DUPLICATE_KEY, ignore, UNAUTHORIZED } from "./errors.ts";
@@ -169,6 +169,7 @@ export class CollectionWriter implements Writer<Entry> {
     const collection = db.collection(name);
     await provisionCollection(this.context, name);
     if (this.prepared.has(name)) return;
+    if (formatOf(config, this.context) !== "raw") await checkQueueFormat(collection);
 
     const hasRows = async () =>
       Boolean(await collection.findOne({}, { projection: { _id: 1 } }).catch(ignore(UNAUTHORIZED)));

@@ -135,5 +135,5 @@ function holdClaim(lease: Lease, runs: Runs, clock: Clock, onExpired: () => void
 }
 
 function decode(text: string | undefined, id: string): Runs {
-  return text === undefined ? {} : FORMAT.parse<Runs>(`the record "${id}"`, text);
+  return text === undefined ? {} : FORMAT.parse<Runs>(`the record "${id}"`, text, []);
 }

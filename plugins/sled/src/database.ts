@@ -158,8 +158,11 @@ async function createFile(path: string, Sqlite: Driver): Promise<void> {
 /** @throws One of `storeErrors` unless the file is a queue that this release can use. */
 export function checkFormat(path: string, Sqlite: Driver): void {
   const store = `the queue ${path}`;
+  // The log next to the file may hold messages, and a new database would replace it.
+  const hint = `it was not changed; restore it from a backup, or move the whole folder ${dirname(path)} away to start without its messages`;
+
   // SQLite takes an empty file for a new database, and deletes its log.
-  if (statSync(path).size < SQLITE_HEADER_BYTES) throw storeErrors.HEADER_LOST({ store });
+  if (statSync(path).size < SQLITE_HEADER_BYTES) throw storeErrors.HEADER_LOST({ store }, { hint });
 
   // A connection that may write moves the log into the file when it closes.
   const connection = new Sqlite(path, { readOnly: true });
@@ -167,11 +170,13 @@ export function checkFormat(path: string, Sqlite: Driver): void {
     connection.exec("PRAGMA busy_timeout = 1000");
     const select = connection.prepare("SELECT * FROM pragma_application_id, pragma_user_version");
     const header = select.get() as { application_id: number; user_version: number };
-    if (header.application_id !== APPLICATION_ID) throw storeErrors.HEADER_LOST({ store });
-    FORMAT.check(store, header.user_version);
+    // A restored SQL dump has the schema, but 0 in both fields.
+    const index = connection.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'messages_by_tree'").get();
+    if (header.application_id !== APPLICATION_ID && !index) throw storeErrors.HEADER_LOST({ store }, { hint });
+    FORMAT.check(store, header.user_version || undefined);
   } catch (cause) {
     const isDamaged = /file is not a database|disk image is malformed/.test(describeError(cause));
-    throw isDamaged ? storeErrors.HEADER_LOST({ store }, { cause }) : cause;
+    throw isDamaged ? storeErrors.HEADER_LOST({ store }, { cause, hint }) : cause;
   } finally {
     connection.close();
   }

@@ -3,6 +3,7 @@ import { batchOf, type Clock, type Consumer, Message, Session, systemClock } fro
 import { FakeScope, fakeContext, TempDir, texts } from "@mqb/testkit";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { schema } from "../src/config.ts";
+import { loadSqlite } from "../src/database.ts";
 import plugin from "../src/index.ts";
 
 const endpoint = plugin.endpoints!["sled"]!;
@@ -54,6 +55,27 @@ it("creates the database again after a crash during its creation", async () => {
   await dir.write("queue.sqlite.tmp", "SQLite for");
   await write(["a"]);
   expect(await next(await reader({ delete_after_read: true }))).toEqual(["a"]);
+});
+
+async function runSql(sql: string): Promise<void> {
+  const Sqlite = await loadSqlite("the queue");
+  const connection = new Sqlite(dir.file("queue.sqlite"));
+  connection.exec(sql);
+  connection.close();
+}
+
+it("reads a queue that was restored from a SQL dump, which omits the header's fields", async () => {
+  await write(["a"]);
+  await runSql("PRAGMA application_id = 0; PRAGMA user_version = 0");
+  expect(await next(await reader({ delete_after_read: true }))).toEqual(["a"]);
+});
+
+it("rejects the database of another program", async () => {
+  await runSql("CREATE TABLE messages (text); PRAGMA user_version = 7");
+  await expect(write(["a"])).rejects.toMatchObject({
+    code: "MQB_STORE_HEADER_LOST",
+    hint: expect.stringContaining("whole folder"),
+  });
 });
 
 it("keeps the log of an emptied database, which may hold its messages", async () => {

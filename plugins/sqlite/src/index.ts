@@ -2,6 +2,7 @@ import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { SQL_CONTROL_KEYS, sqlScheme, sqlStateStore, sqlx } from "@mqb/sql/unstable";
 import { URL_PARAMETERS } from "./client/url.ts";
 import { connect, sqliteDriver, target } from "./driver.ts";
+import { checkStoreFile } from "./store-file.ts";
 
 export type { SqlxOptions } from "@mqb/sql";
 export { sqliteErrors } from "./errors.ts";
@@ -26,8 +27,16 @@ export default definePlugin({
       bytesType: "BLOB",
       target,
       isMissing: (url, baseDir) => sqliteDriver.wouldCreate!({ url, create: true }, baseDir),
-      connect: (url, context) =>
-        connect(url, { ...context, create: true, isPrivate: true, lockTimeoutMs: 30_000, writeAhead: true }),
+      async connect(url, context) {
+        checkStoreFile(url, context.baseDir, context.log);
+        return await connect(url, {
+          ...context,
+          create: true,
+          isPrivate: true,
+          lockTimeoutMs: 30_000,
+          writeAhead: true,
+        });
+      },
     }),
   },
   schemes: { sqlite: sqlScheme("sqlite", URL_PARAMETERS) },

@@ -8,6 +8,9 @@ import { type Entries, mqttUrl, type System } from "./system.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
+/** Other packages load the servers, and a new replication slot waits for their open transactions. */
+export const STARTUP_TIMEOUT_SECS = 120;
+
 /** The entries of all systems, with keys such as `files/mqb.yaml` or `postgres/mqb_state`. */
 export type Snapshot = Entries;
 
@@ -64,7 +67,8 @@ export class Installation {
     const env = { NAME: this.name, MQTT: mqttUrl(), MQB_PLUGIN_DIR: `${ROOT}/plugins` };
     for (const system of this.systems.values()) Object.assign(env, system.env);
 
-    const command = `exec "${process.execPath}" "${ROOT}/apps/cli/dist/mqb.cjs" ${args}`;
+    const timeout = args.startsWith("copy ") ? `--startup-timeout ${STARTUP_TIMEOUT_SECS}` : "";
+    const command = `exec "${process.execPath}" "${ROOT}/apps/cli/dist/mqb.cjs" ${args} ${timeout}`;
     const started = runProcess({ command: "bash", args: ["-c", command], cwd: this.files.path, env });
     this.processes.push(started);
     return started;

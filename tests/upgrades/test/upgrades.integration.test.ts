@@ -71,3 +71,22 @@ describe.concurrent.each(Object.entries(SCENARIOS))("%s", (name, scenario) => {
     );
   }
 });
+
+describe("an emptied SQLite store", () => {
+  const installation = new Installation("emptied-sqlite");
+  const command =
+    'copy "file:in.jsonl?mode=group_subscribe&group_id=g&checkpoint_store=sqlite://state.db" out.jsonl --drain';
+  const files = { "files/in.jsonl": '{"id":1}\n', "files/state.db": "" };
+  afterAll(() => installation.close());
+
+  it("counts as new, with a warning", async () => {
+    await installation.restore(files);
+    expect((await installation.succeed(command)).stderr).toContain("state.db is empty");
+  });
+
+  it("is rejected if it has a log, which SQLite would delete", async () => {
+    await installation.restore({ ...files, "files/state.db-wal": "commits" });
+    expect((await installation.run(command)).stderr).toContain("state.db has no valid header");
+    expect(installation.files.read("state.db-wal")).toBe("commits");
+  });
+});

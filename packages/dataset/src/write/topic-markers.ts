@@ -1,7 +1,10 @@
 import { nameHash, type PartRange } from "@mqb/formats";
 import { errors, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { StoredFormat } from "@mqb/sdk/unstable";
 import { STATE_FOLDER } from "../bucket.ts";
 import type { Storage } from "./storage.ts";
+
+const FORMAT = new StoredFormat(1);
 
 const TOPIC = "mqb.src.kafka_topic";
 const TOPIC_ID = "mqb.src.kafka_topic_id";
@@ -43,6 +46,8 @@ export class TopicMarkers {
 
   private async claimTopic(topic: string, id: string, signal: AbortSignal): Promise<void> {
     const { bucket, root, prefix, extension, target } = this.storage;
+    FORMAT.checkMarker(`the list of topics in ${target}`, this.keys.has(this.prefix + FORMAT.nextMarker));
+
     // Other outputs may archive a topic with this name below the same root.
     const stem = `${this.prefix}${nameHash(`${prefix.slice(root.length)} ${extension} ${topic}`)}-`;
     const key = stem + encodeURIComponent(id);

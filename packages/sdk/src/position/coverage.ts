@@ -3,6 +3,7 @@ import { StoredFormat } from "../stored-format.ts";
 import { OffsetSet } from "./offset-set.ts";
 
 const FORMAT = new StoredFormat(1);
+const REQUIRED = ["settled", "written", "last"];
 
 /** The stored form of a `Coverage`. */
 interface Stored {
@@ -48,7 +49,7 @@ export class Coverage {
   /** @param text The result of `serialize`. It is ignored if it belongs to another incarnation. */
   constructor(partition: SourcePartition, text: string | undefined) {
     const parsed =
-      text === undefined ? undefined : FORMAT.parse<Stored>(`the target's position of ${partition.id}`, text);
+      text === undefined ? undefined : FORMAT.parse<Stored>(`the target's position of ${partition.id}`, text, REQUIRED);
     const { streamId, incarnation } = partition;
     this.isReplaced = streamId !== undefined && parsed?.streamId !== undefined && parsed.streamId !== streamId;
     const stored = parsed?.incarnation === incarnation && !this.isReplaced ? parsed : undefined;
@@ -64,7 +65,7 @@ export class Coverage {
 
   /** @throws One of `storeErrors` unless this release can read `text`. */
   static checkFormat(store: string, text: string): void {
-    FORMAT.parse(store, text);
+    FORMAT.parse(store, text, REQUIRED);
   }
 
   /** What was stored, unless that is nothing. */

@@ -13,6 +13,7 @@ import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, Rejections, TableInfo } from "../contract.ts";
 import { changeMetadata } from "../copy-pipe.ts";
 import { errors, invalidConfig } from "../errors.ts";
+import { checkQueueFormat } from "../queue-format.ts";
 import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
 import { writingVerb } from "../statement/lookup.ts";
 import { parseStatement } from "../statement/parse.ts";
@@ -180,8 +181,10 @@ async function loadWriter(sink: Sink, signal: AbortSignal): Promise<Loaded<Batch
   const info = await database.describe(table, signal);
   if (!info) throw errors.NO_TABLE({ target });
   checkEngine(sink, info);
-  if (!writesColumns(config) || sink.schemaState.writes === "payload")
+  if (!writesColumns(config) || sink.schemaState.writes === "payload") {
+    checkQueueFormat(info, target);
     return { value: await payloadWriter(sink, info, signal), signature: JSON.stringify(info) };
+  }
   sink.addedColumns.update(info.columns);
   refreshInferred(sink.schemaState.inferred, info);
   const types = sink.schema.fieldTypes;

@@ -1,13 +1,11 @@
 import { type ConnectorContext, Message, type PendingMessages, type Poller, pollSource, sessionKey } from "@mqb/sdk";
-import { groupBy, StoredFormat } from "@mqb/sdk/unstable";
+import { groupBy } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
 import { driverFor } from "../database.ts";
+import { checkQueueFormat } from "../queue-format.ts";
 import { parseTableName, type TableName } from "../table-name.ts";
 import { type OutboxEntry, openOutbox } from "./outbox.ts";
-
-/** Its marker is a column. */
-const FORMAT = new StoredFormat(1);
 
 const LEASE_MS = 60_000;
 const RENEW_EVERY_MS = 20_000;
@@ -44,8 +42,9 @@ export const outboxSource = pollSource<SqlxConfig, SqlDatabase, OutboxEntry>({
 async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Promise<Poller<Row>> {
   const { config, client, session } = context;
   const table = parseTableName(config.table, "table");
-  const columns = (await client.describe(table, context.signal))?.columns.map(({ name }) => name) ?? [];
-  FORMAT.checkMarker(`the queue ${context.target}`, columns.includes(FORMAT.nextMarker));
+  const info = await client.describe(table, context.signal);
+  const columns = info?.columns.map(({ name }) => name) ?? [];
+  checkQueueFormat(info, context.target);
 
   let queue = await client.queue(table, config.select_query ?? undefined);
   if (config.delete_after_read && !config.peek && config.select_query == null) reportLostColumns(context, columns);

@@ -29,11 +29,11 @@ export async function findSwitchover(
 ): Promise<SwitchoverMarker | undefined> {
   if (!(await hasMarkerTable(database))) return undefined;
   const rows = await database.execute(`SELECT mirror, switched_at, table_names FROM ${MARKER_TABLE}`, []);
-  const store = `a row in ${MARKER_TABLE} of ${database.target}`;
+  const store = `${MARKER_TABLE} of ${database.target}`;
   const markers = rows.map(([owner, time, names]) => ({
     mirror: String(owner),
     time: String(time),
-    tables: FORMAT.parse<{ tables: TableName[] }>(store, String(names)).tables,
+    tables: FORMAT.parse<{ tables: TableName[] }>(`the row of ${owner} in ${store}`, String(names)).tables,
   }));
   return (
     markers.find((marker) => marker.mirror === mirror) ??

@@ -382,9 +382,12 @@ async function checkJournal(path: string): Promise<boolean> {
 
   const store = `the journal ${path}`;
   const head = await text(createReadStream(path, { end: READ_BYTES }));
-  JOURNAL_FORMAT.parse(store, head.split("\n", 1)[0] ?? "");
-  if (!head.startsWith(JOURNAL_HEADER)) throw storeErrors.HEADER_LOST({ store });
-  return true;
+  if (head.startsWith(JOURNAL_HEADER)) return true;
+
+  JOURNAL_FORMAT.check(store, /^\{"mqb_format":(\d+)/.exec(head)?.[1]);
+  const hint =
+    "it was not changed; restore it from a backup, or rename it to rows.jsonl and add the rows that it still has with mqb copy --append";
+  throw storeErrors.HEADER_LOST({ store }, { hint });
 }
 
 function columnsOf({ description }: ParquetReader): Fields {

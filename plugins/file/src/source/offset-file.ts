@@ -76,7 +76,7 @@ export class OffsetFile {
   async load(): Promise<StoredPosition | undefined> {
     const text = await readIfExists(this.path);
     this.stored = await readIfExists(this.idPath);
-    if (this.stored !== undefined) FORMAT.parse(`the position file ${this.idPath}`, this.stored);
+    if (this.stored !== undefined) FORMAT.parse(`the position file ${this.idPath}`, this.stored, ["ino", "head"]);
 
     if (text === undefined) return undefined;
     // mq-bridge leaves an empty file until its first ack, and writes no identity.

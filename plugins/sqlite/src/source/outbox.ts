@@ -1,10 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
+import { StoredFormat } from "@mqb/sdk/unstable";
 import { type OutboxRow, type OutboxSource, quoteIdentifier, type SqlOutbox, sqlErrors } from "@mqb/sql/unstable";
 import type { Access } from "../client/session.ts";
 import { bytesOf } from "./queue.ts";
 import { quotingBytes, RowJson, textAsBytes } from "./row-json.ts";
 
 const GENERATIONS = "mqb_outbox_generations";
+/** Its marker is a column. */
+const GENERATIONS_FORMAT = new StoredFormat(1);
 const MIN_ROWID = -(2n ** 63n);
 
 interface Row extends OutboxRow {
@@ -116,7 +119,8 @@ async function openGenerations(session: Access, { name, table, key, readOnly }: 
   const [rowid, ...otherParts] = key;
   if (rowid?.type.toUpperCase() !== "INTEGER" || otherParts.length > 0) return undefined;
 
-  const found = await session.use(() => session.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?").all(GENERATIONS));
+  const found = await session.use(() => session.prepare("SELECT name FROM pragma_table_info(?)").all(GENERATIONS));
+  GENERATIONS_FORMAT.checkMarker(`the table ${GENERATIONS}`, found.flat().includes(GENERATIONS_FORMAT.nextMarker));
   if (found.length === 0) {
     if (readOnly) return undefined;
     const columns = "outbox TEXT COLLATE NOCASE, above INTEGER, generation TEXT, PRIMARY KEY (outbox, above)";

@@ -8,6 +8,7 @@ function queue(target: string, source: string) {
   const take = `copy "${source}" out.jsonl --drain --append`;
   return {
     command: take,
+    maintenance: [add],
     feed: replaceInput,
     async record(installation) {
       await installation.succeed(add);
@@ -27,12 +28,10 @@ export const QUEUES: Record<string, Scenario> = {
     // The last byte of SQLite's user_version.
     formats: { queue: raiseByte(/queue\.sqlite$/, 63) },
     headers: [/queue\.sqlite$/],
-    maintenance: ["copy in.jsonl sled:queue"],
   },
   spool: {
     ...queue("dir-spool:spool", "dir-spool:spool"),
     formats: { spool: () => ({ "files/spool/mqb_format_2": "" }) },
-    maintenance: ["copy in.jsonl dir-spool:spool"],
   },
   "sql-queue": {
     ...queue("$MYSQL?table=jobs&auto_create_table=true", "$MYSQL?table=jobs&delete_after_read=true"),
@@ -55,6 +54,18 @@ export const QUEUES: Record<string, Scenario> = {
         INSERT INTO outbox SELECT id, json_build_object('id', id) FROM unnest(ARRAY[${ids.join()}]) id`),
     delivered: outputIds,
     formats: { "outbox record": raiseField(/mqb_cursors/, "mqb_checkpoint") },
+  },
+  "sqlite-outbox": {
+    command: 'copy "sqlite://shop.db?table=outbox&outbox_order=id" out.jsonl --drain --append',
+    async feed(installation, ids) {
+      installation.files.write("in.jsonl", ids.map((id) => `{"id":${id},"payload":{"id":${id}}}\n`).join(""));
+      await installation.succeed('copy in.jsonl "sqlite://shop.db?table=outbox&key=id"');
+    },
+    delivered: outputIds,
+    // The file stays valid if the text of the schema keeps its length.
+    formats: {
+      "table of generations": edit(/shop\.db$/, (text) => text.replace("generation TEXT", "mqb_format_2   ")),
+    },
   },
   "parquet-journal": {
     command: "copy in.jsonl out.parquet --append",

@@ -21,7 +21,7 @@ import {
   type RetainedLog,
   toLetterRecord,
 } from "@mqb/sdk/commands";
-import { StoredFormat } from "@mqb/sdk/unstable";
+import { StoredFormat, storeErrors } from "@mqb/sdk/unstable";
 import { acquireFileLock } from "@mqb/state";
 import { fingerprint } from "../../configuration/fingerprint.ts";
 import { hostErrors } from "../../errors.ts";
@@ -32,6 +32,7 @@ const FORMAT_KEY = "mqb.dlq.format";
 
 /** Names the log, next to the dead letters, that records which of them were replayed or discarded. */
 const JOURNAL_SUFFIX = ".replayed";
+const LETTER_ID = /^[\da-f]{16}(?:-\d+)?$/;
 const BATCH_SIZE = 256;
 /** A reader of a queue hides its messages from the next one, which therefore waits. */
 const QUEUE_LOCK_WAIT_MS = 30_000;
@@ -217,13 +218,19 @@ export class LetterLog extends DeadLetterQueue {
 
   /** The ids of the letters that were replayed or discarded. */
   async readJournal(): Promise<Set<string>> {
+    const store = `the replay journal of route ${this.route} (named like its dead letters, plus "replayed")`;
     const ids = new Set<string>();
+    let isEmpty = true;
     for await (const messages of this.batches(this.journal))
       for (const stored of messages) {
+        isEmpty = false;
         const entry = this.journal.payloadOnly ? fromLetterRecord(stored) : stored;
-        FORMAT.check(`the replay journal of route ${this.route}`, entry?.metadata.get(FORMAT_KEY));
-        for (const id of entry?.text().split(" ") ?? []) this.assertFits(ids.add(id));
+        FORMAT.check(store, entry?.metadata.get(FORMAT_KEY));
+        for (const id of entry?.text().split(" ") ?? []) if (LETTER_ID.test(id)) this.assertFits(ids.add(id));
       }
+
+    // A crash can tear one entry. Without any valid one, every letter would be replayed again.
+    if (!isEmpty && ids.size === 0) throw storeErrors.HEADER_LOST({ store });
     return ids;
   }
 

@@ -127,7 +127,7 @@ export class Journal {
     const from = `FROM ${sql} WHERE sink = '${this.sink}'`;
     const rows = await table.transaction(async ({ query }) => {
       const stored = await query([`SELECT seq, last_change, digests ${from} ORDER BY seq`]);
-      const store = `the journal of ${name.table} in ${TABLE} of ${database.target}`;
+      const store = `the journal of ${name.table} in ${TABLE} of ${database.target} (the rows with sink = '${this.sink}')`;
       const entries = stored.map(([seq, lastChange, text]) => ({
         seq,
         lastChange,

@@ -87,7 +87,7 @@ export class TableRegistry<Fields extends TableRecord = TableRecord> {
       const select = `SELECT id, table_name, record, stale FROM ${TABLE} WHERE id IN (${placeholders(chunk)})`;
       for (const [id, name, record, stale] of await this.database.execute(select, chunk)) {
         const store = `the record of ${name} in ${TABLE} of ${this.database.target}`;
-        entries.set(String(id), { record: FORMAT.parse<Fields>(store, String(record)), stale: stale?.toString() });
+        entries.set(String(id), { record: FORMAT.parse<Fields>(store, String(record), []), stale: stale?.toString() });
       }
     }
     return ids.map((id) => entries.get(id));
