@@ -1,6 +1,6 @@
 import { realpath } from "node:fs/promises";
 import { requireCodec } from "@mqb/codecs";
-import { createStamp, decoderOptions, Losses } from "@mqb/dataset";
+import { createStamp, decoderOptions, isPattern, Losses } from "@mqb/dataset";
 import { CHUNK_HEADROOM, type CsvStreamHeader, headerEnd, openUnpacker } from "@mqb/formats";
 import { type Consumer, errors, isMqbError, type OpenContext, type Shared, sessionKey, sleep } from "@mqb/sdk";
 import {
@@ -175,7 +175,10 @@ class FileSource {
       const code = systemCodeOf((error as { cause?: unknown }).cause);
       if (isMqbError(error) && error.code === fileErrors.ROTATED.code) throw error;
       if (context.draining || (code !== "ENOENT" && code !== "EACCES" && code !== "ENOTDIR")) throw error;
-      if (!this.warned) context.log.warn(`${this.config.path} cannot be opened yet (${code}); waiting for it`);
+      if (!this.warned) {
+        const hint = isPattern(this.config.path) ? ". If it is a pattern, add a * to it or use --drain" : "";
+        context.log.warn(`${this.config.path} cannot be opened yet (${code}); waiting for it${hint}`);
+      }
       this.warned = true;
       // All records of a file that appears later are new, also after a reconnect or a restart.
       this.state.waitedForFile = true;
