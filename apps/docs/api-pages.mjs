@@ -1,6 +1,6 @@
 // Writes the API reference to .cache/pages/api, one page per public entry point, from the TSDoc in the sources.
 import { join } from "node:path";
-import { Application, Converter, ReflectionKind } from "typedoc";
+import { Application, Converter, PageEvent, ReflectionKind } from "typedoc";
 import { apiEntries, root } from "./pages.mjs";
 
 /** TypeDoc resolves inheritance at the priority 0, and arranges the members of a page at -100. */
@@ -49,6 +49,11 @@ app.converter.on(Converter.EVENT_RESOLVE_BEGIN, (context) => {
 });
 
 app.converter.on(Converter.EVENT_RESOLVE_END, removeRepeatedMembers, BEFORE_GROUPING);
+
+// The site does not render HTML, so the anchors in the tables of type parameters would be visible.
+app.renderer.on(PageEvent.END, (page) => {
+  page.contents = page.contents.replace(/<a id="[^"]*"><\/a> ?/g, "");
+});
 
 const project = await app.convert();
 if (!project) throw new Error("TypeDoc could not read the entry points");
