@@ -71,6 +71,28 @@ describe("plugins built outside the repository from the code blocks of the guide
     expect(await connector.sh(/^npx mqb .*/m.exec(page)![0])).toContain("3\n2\n1\n");
   });
 
+  it("the cursor source continues at its position, and rejects the position of another feed", async () => {
+    const events = [{ id: 1 }, { id: 2 }];
+    const server = createServer((request, response) => {
+      const after = Number(new URL(request.url ?? "", "http://localhost").searchParams.get("after"));
+      response.end(JSON.stringify(events.filter(({ id }) => id > after)));
+    }).listen(0, "127.0.0.1");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+
+    const page = readFileSync(join(root, "docs/extend/cursor-source.md"), "utf8");
+    const [code = "", commands = ""] = Array.from(page.matchAll(/^```.*?\n(.*?)\n```/gms), ([, block]) => block);
+    const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const run = `${commands.replace("localhost:8080", address)} --no-metrics`;
+    connector.write("feed.mjs", code);
+
+    await connector.sh(run);
+    events.push({ id: 3 });
+    await connector.sh(run);
+    expect(await connector.sh("cat events.jsonl")).toBe('{"id":1}\n{"id":2}\n{"id":3}\n');
+    await expect(connector.sh(run.replace("/events", "/others"))).rejects.toThrow("feed:/events");
+  });
+
   it("the CLI discovers both without --plugin", async () => {
     await app.sh("mkdir inbox; echo hello | npx mqb copy - pigeonhole:inbox");
     const output = await app.sh("npx mqb copy pigeonhole:inbox '-?format=text|postmark?mark=berlin' --drain --consume");

@@ -5,8 +5,8 @@ import {
   type Delivery,
   type Disposition,
   EMPTY_DELIVERY,
-  endOfInput,
   type EndpointStatus,
+  endOfInput,
   fencePredecessor,
   type InputCapabilities,
   type Message,
@@ -17,9 +17,9 @@ import {
   type TableDescription,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
+import { bestEffort, Notifier, once } from "../async.ts";
 import type { Checkpoint } from "../commands/checkpoint.ts";
 import type { RawConfig } from "../commands/copy.ts";
-import { bestEffort, Notifier, once } from "../async.ts";
 import { CLOSE_STEP_MS, openWith } from "../connector/connection.ts";
 import { StatusReporter } from "../connector/status.ts";
 import type { Connection, ConnectorContext, RoleOptions, Source, StatusHandlers } from "../connector/types.ts";
@@ -105,7 +105,13 @@ export interface CursorSourceOptions<Config, Client>
  * @example
  * cursorSource<Config, Client>({
  *   capabilities: () => ({}),
- *   checkpoint: (config, context) => storedCheckpoint({ key, source, open }, () => context.clock.now()),
+ *   resume: resumeCursor,
+ *   checkpoint({ log, cursor_id, checkpoint_store }, context) {
+ *     if (cursor_id === undefined) return undefined;
+ *     const key = checkpointKey(log, cursor_id);
+ *     const open = () => context.openStore(checkpoint_store, { purpose: "checkpoint", namespace: log }).then(stateStorage);
+ *     return storedCheckpoint({ key, source: `acme:${log}`, open }, () => context.clock.now());
+ *   },
  *   open: async ({ client }) => ({
  *     async read(after, max) {
  *       const events = await client.list({ after, limit: max });
