@@ -180,7 +180,7 @@ export const sqlxSchema = z
       ...input,
       ...commaSeparated,
       description:
-        "SQLite: read these tables once, as insert events. Names are separated by commas; `*` matches any characters, and a leading `!` excludes. In a PostgreSQL or MySQL URI, it selects a snapshot of the CDC endpoint.",
+        "Read these tables once, as insert events. Names are separated by commas; `*` matches any characters, and a leading `!` excludes. In a PostgreSQL or MySQL URI, it selects a snapshot of the CDC endpoint.",
       examples: ["*,!logs"],
     }),
     where: text.meta({
