@@ -315,3 +315,15 @@ it("reads an open successor once although its compressed form has an earlier tim
 
   expect((await log.next({ fd, identity }, successor)).fd).toBe(successor);
 });
+
+it.each<Options>([{}, { store: true }, { from: "*.log" }, { from: "*.log", mode: "create", compression: "compress" }])(
+  "reads the rotations after a first run that acked nothing: %j",
+  async (options) => {
+    const { written, append, rotate, open, run } = await setUp(options);
+    append();
+    await (await open()).close();
+
+    for (const step of [append, rotate, append, rotate, append]) step();
+    expect(await run()).toEqual(written);
+  },
+);

@@ -41,11 +41,11 @@ describe("a group whose position cannot be stored", () => {
     });
   });
 
-  it("creates no file before the first ack", async () => {
+  it("creates only the files of its start position before the first ack", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\n");
     const source = await workspace.source(group);
     await source.close();
-    expect(await readdir(workspace.dir.file("."))).toEqual(["a.log"]);
+    expect(await readdir(workspace.dir.file("."))).toEqual(["a.log", "a.log.g.offset", "a.log.g.offset.id"]);
   });
 });

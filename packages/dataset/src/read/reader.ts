@@ -22,7 +22,7 @@ import { type DataFile, type Dataset, listFiles } from "./listing.ts";
 import { MergedDescription } from "./merge-descriptions.ts";
 import type { ReadOptions } from "./options.ts";
 import { type PartitionFields, Partitions } from "./partitions.ts";
-import { Pass, type Progress, windowStart } from "./pass.ts";
+import { hasProgress, Pass, type Progress, windowStart } from "./pass.ts";
 import { Rotations } from "./rotations.ts";
 
 /** The limits for joining files into one batch. */
@@ -62,6 +62,7 @@ interface FilePage extends Page {
  * `description` and `undescribed` together cover the files that the last passes had to read.
  */
 export class DatasetReader implements CursorReader {
+  initialPosition: string | undefined;
   readonly intervalMs: number;
   private readonly dataset: Dataset;
   private readonly options: ReadOptions;
@@ -128,9 +129,12 @@ export class DatasetReader implements CursorReader {
     if (!files || (needsFiles && files.length === 0)) throw datasetErrors.NO_FILES({ path: reader.target });
     if (files.length === 0 && position === undefined)
       context.log.warn(`${reader.target} has no files yet; waiting for them`);
-    reader.isProven = position !== undefined;
-    reader.position = position;
-    reader.pages = reader.readPass(reader.plan(position, files));
+    reader.isProven = hasProgress(position);
+    const pass = reader.plan(position, files);
+    // A log can be rotated before the first ack. A restart finds it only if the position lists it.
+    if (position === undefined && reader.followsAppends && files.length > 0) reader.initialPosition = pass.position;
+    reader.position = position ?? reader.initialPosition;
+    reader.pages = reader.readPass(pass);
     // A run that has nothing new still describes its data.
     if (reader.undescribed.length === 0) reader.undescribed = files.filter(({ size }) => size > 0).slice(-1);
     return reader;

@@ -25,7 +25,7 @@ const MAX_NEIGHBORS = 10_000;
 /** A writer may keep a renamed file open, so the file is followed until it has been idle this long. */
 const IDLE_MS = 60 * 60 * 1000;
 
-/** The files of the last pass by id. Until a first ack, no position has them. */
+/** The files of the last pass by id. The position has a new file only after the next ack. */
 const LAST_FILES = sessionKey<ReadonlyMap<string, DataFile>>("followed files");
 
 type Neighbors = (folder: string) => Promise<readonly ObjectInfo[]>;

@@ -236,11 +236,8 @@ class FileSource {
     const { generation } = regular;
     this.state.acked ??= { generation, offset, records: 0 };
     if (this.context.readOnly) return;
-    // With `read_from_tail`, a group without a position starts at the end, so even offset 0 must be stored.
-    // A followed or empty log needs it too, because it may be rotated before the first ack.
-    const isEmpty = generation.identity.head.length === 0;
-    if (offset > 0 || this.config.read_from_tail || !this.context.draining || isEmpty)
-      await this.offsets?.store(offset, generation);
+    // Even offset 0: a log may be rotated meanwhile, and with `read_from_tail` a group without a position starts at the end.
+    await this.offsets?.store(offset, generation);
   }
 
   private async headerAt(fd: number, offset: number): Promise<CsvStreamHeader | undefined> {
