@@ -78,7 +78,7 @@ export function fromFrames(
 }
 
 const stringMap = z.custom<Record<string, string>>(isStringMap);
-const common = { message_id: z.guid(), metadata: stringMap.optional() };
+const common = { message_id: z.string(), metadata: stringMap.optional() };
 /** Strict, so that an application's JSON that resembles a message does not lose its other fields. */
 const envelopes = z.array(
   z.union([
@@ -86,11 +86,18 @@ const envelopes = z.array(
     z.strictObject({ ...common, payload_base64: z.base64() }),
   ]),
 );
+const uuid = z.guid();
 
-/** Parses one message or an array of messages. Returns `undefined` for anything else. */
-export function fromJson(frame: Buffer): Message[] | undefined {
+/**
+ * Parses one message or an array of messages. Returns `undefined` for anything else.
+ * @param isReply A reply is always an envelope. Elsewhere, an id that is not a UUID may be an application's field, which must not be hashed.
+ */
+export function fromJson(frame: Buffer, isReply = false): Message[] | undefined {
   const json = parseJson(frame);
-  return envelopes.safeParse(Array.isArray(json) ? json : [json]).data?.map((envelope) => {
+  const parsed = envelopes.safeParse(Array.isArray(json) ? json : [json]).data;
+  if (!isReply && parsed?.some(({ message_id }) => !uuid.safeParse(message_id).success)) return undefined;
+
+  return parsed?.map((envelope) => {
     const payload =
       "payload" in envelope ? Buffer.from(envelope.payload) : Buffer.from(envelope.payload_base64, "base64");
     return new Message(payload, toMetadata(envelope.metadata ?? {}), idFromText(envelope.message_id));

@@ -257,7 +257,7 @@ class SocketWriter implements Writer<Outgoing> {
       if (!socket.closed) await destroy(socket);
       throw error;
     }
-    const replies = response.length === 1 ? fromJson(response[0]!) : undefined;
+    const replies = response.length === 1 ? fromJson(response[0]!, true) : undefined;
     if (!replies || replies.length > 1)
       throw errors.UNAVAILABLE({ target, reason: "the reply is not a JSON array of at most one message" });
     return replies[0] ? replied(replies[0]) : ACCEPTED;
