@@ -248,13 +248,6 @@ export function trackedAt(position: string | undefined): { files: Map<string, Tr
   return { files: new Map([...entriesOf(bookmarks)].map(([id, entry]) => [id, parseEntry(entry)])), newest };
 }
 
-/** Whether anything was read. The first position of a followed folder only lists its files. */
-export function hasProgress(position: string | undefined): boolean {
-  const { value, detail } = splitPosition(position ?? "");
-  if (value !== "" || (detail !== undefined && parsePosition(value, detail).records > 0)) return true;
-  return [...trackedAt(position).files.values()].some(({ bookmark }) => bookmark.done > 0);
-}
-
 export function unreadObjects<Item extends ObjectInfo>(objects: readonly Item[], position: string | undefined): Item[] {
   return new Pass(position, objects, Number.MAX_SAFE_INTEGER).pending;
 }

@@ -22,7 +22,7 @@ import { type DataFile, type Dataset, listFiles } from "./listing.ts";
 import { MergedDescription } from "./merge-descriptions.ts";
 import type { ReadOptions } from "./options.ts";
 import { type PartitionFields, Partitions } from "./partitions.ts";
-import { hasProgress, Pass, type Progress, windowStart } from "./pass.ts";
+import { Pass, type Progress, windowStart } from "./pass.ts";
 import { Rotations } from "./rotations.ts";
 
 /** The limits for joining files into one batch. */
@@ -129,7 +129,7 @@ export class DatasetReader implements CursorReader {
     if (!files || (needsFiles && files.length === 0)) throw datasetErrors.NO_FILES({ path: reader.target });
     if (files.length === 0 && position === undefined)
       context.log.warn(`${reader.target} has no files yet; waiting for them`);
-    reader.isProven = hasProgress(position);
+    reader.isProven = position !== undefined;
     const pass = reader.plan(position, files);
     // A log can be rotated before the first ack. A restart finds it only if the position lists it.
     if (position === undefined && reader.followsAppends && files.length > 0) reader.initialPosition = pass.position;
