@@ -1,9 +1,9 @@
 import { isMap, type StateStore, tryParseJson } from "@mqb/core/plugin";
 import type { Checkpoint } from "./commands/checkpoint.ts";
-import { checkpointErrors } from "./errors.ts";
+import { checkpointErrors, storeErrors } from "./errors.ts";
 import { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
 import { isCopyPosition, isRouteKey, isRoutePosition, parseCopyKey } from "./position/names.ts";
-import { StoredFormat, storeErrors } from "./stored-format.ts";
+import { StoredFormat } from "./stored-format.ts";
 
 /** Covers the position, its detail and its lease. */
 const FORMAT = new StoredFormat(1);

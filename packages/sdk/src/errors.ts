@@ -196,3 +196,18 @@ export function failedProbe(check: string, error: unknown): ProbeResult {
   const hint = isMqbError(error) ? error.hint : undefined;
   return { check, ok: false, detail: describeError(error), ...(hint && { hint }) };
 }
+
+/** The errors for stored state that this release must neither read nor change. */
+export const storeErrors = defineErrors("MQB_STORE", {
+  NEWER: errorRow<{ store: string; found: number; supported: number }>({
+    kind: "config",
+    message: (p) =>
+      `${p.store} was written by a newer mqb: it has format version ${p.found}, and this release reads version ${p.supported}`,
+    hint: "it was not changed; run the newer release again, or restore a backup from before the upgrade",
+  }),
+  HEADER_LOST: errorRow<{ store: string }>({
+    kind: "config",
+    message: (p) => `${p.store} has no valid header: it is empty, damaged or in an unknown format`,
+    hint: "it was not changed; restore it from a backup, or start without it, which can repeat or lose messages: move the file away, or delete the row or key",
+  }),
+});
