@@ -60,7 +60,7 @@ function streamSource(written: RawConfig, { peek, last, resume, filtered }: Copy
     // The retention is known only at the server. In a work queue, a filter would delete the messages that it omits.
     ...(filtered && !isSubscriber && !peek && { allow_work_queue: false }),
     // A consumer that starts before the publisher creates the stream, which must not discard unread messages either.
-    ...(written["stream"] != null && !isSubscriber && !peek && NO_LIMITS),
+    ...(written["stream"] != null && NO_LIMITS),
     ...written,
     ...(peek && { peek: true }),
     ...(last !== undefined && { start_from: -last }),
