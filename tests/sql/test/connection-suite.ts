@@ -117,11 +117,12 @@ export function connectionSuite(server: Server, urlOf = (db: Database): string =
         await table.store(connection, partition, position);
         return stored;
       }, signal);
+    const special = JSON.stringify({ mqb_format: 1, text: "1 ? é" });
     for (const partition of ["a", "A"]) await first.acquire(partition, signal);
-    expect([await advance(first, "a", "1 ? é"), await advance(first, "A", "7")]).toEqual([undefined, undefined]);
+    expect([await advance(first, "a", special), await advance(first, "A", "7")]).toEqual([undefined, undefined]);
     await second.acquire("a", signal);
     expect(await advance(first, "a", "2").catch(codeOf)).toBe("MQB_SQL_FENCED");
-    expect([await advance(second, "a", "3"), await advance(first, "A", "8")]).toEqual(["1 ? é", "7"]);
+    expect([await advance(second, "a", "3"), await advance(first, "A", "8")]).toEqual([special, "7"]);
   });
 
   if (server === "sqlite") {
