@@ -117,7 +117,7 @@ export function connectionSuite(server: Server, urlOf = (db: Database): string =
         await table.store(connection, partition, position);
         return stored;
       }, signal);
-    const special = JSON.stringify({ mqb_format: 1, text: "1 ? é" });
+    const special = JSON.stringify({ mqb_format: 1, settled: [], written: [], last: "1 ? é" });
     for (const partition of ["a", "A"]) await first.acquire(partition, signal);
     expect([await advance(first, "a", special), await advance(first, "A", "7")]).toEqual([undefined, undefined]);
     await second.acquire("a", signal);
