@@ -109,7 +109,9 @@ describe("a group", () => {
     await expect(run(workspace, group)).rejects.toMatchObject({ code: "MQB_STORE_HEADER_LOST" });
 
     await workspace.dir.write("a.log.g.offset", "");
-    expect(await run(workspace, group)).toEqual(["a"]);
+    const context = workspace.context({ draining: true });
+    expect(await run(workspace, group, context)).toEqual(["a"]);
+    expect(context.log.entries.some(({ message }) => message.includes("a.log.g.offset"))).toBe(true);
   });
 
   it("resumes a CSV file with its header", async () => {
