@@ -1,4 +1,5 @@
 import * as fs from "node:fs";
+import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { fakeContext } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -9,6 +10,8 @@ interface Options {
   readonly mode?: string;
   readonly compression?: string;
   readonly dateext?: boolean;
+  /** The subfolder for rotated files. */
+  readonly olddir?: string;
   /** The first line of every file. */
   readonly header?: string;
   readonly store?: boolean;
@@ -17,7 +20,7 @@ interface Options {
 }
 
 /** A log that is rotated as logrotate does it. */
-async function setUp({ mode = "copytruncate", compression, dateext, header, store, from }: Options = {}) {
+async function setUp({ mode = "copytruncate", compression, dateext, olddir = ".", header, store, from }: Options = {}) {
   const workspace = await Workspace.create();
   onTestFinished(() => workspace[Symbol.asyncDispose]());
   const path = workspace.dir.file("app.log");
@@ -35,7 +38,9 @@ async function setUp({ mode = "copytruncate", compression, dateext, header, stor
   }
 
   let rotations = 0;
-  const nameOf = (age: number) => (dateext ? `${path}-${20260101 + rotations - age}` : `${path}.${age}`);
+  fs.mkdirSync(workspace.dir.file(olddir), { recursive: true });
+  const stem = workspace.dir.file(`${olddir}/app.log`);
+  const nameOf = (age: number) => (dateext ? `${stem}-${20260101 + rotations - age}` : `${stem}.${age}`);
   function compress(name: string): void {
     const { mtime } = fs.statSync(name);
     fs.writeFileSync(`${name}.gz`, gzipSync(fs.readFileSync(name)));
@@ -96,6 +101,9 @@ const CASES = ["copytruncate", "create"].flatMap((mode) =>
     { mode, compression, variant: "a pattern", from: "*.log" },
     { mode, compression, variant: "a pattern, dateext and a header", from: "*.log", dateext: true, header: "#" },
     { mode, compression, variant: "a folder", from: "./" },
+    { mode, compression, variant: "olddir", olddir: "old" },
+    { mode, compression, variant: "olddir and a pattern", olddir: "archive", from: "*.log", dateext: true },
+    { mode, compression, variant: "a folder whose olddir sorts first", olddir: "app-rotated", from: "./" },
   ]),
 );
 
@@ -161,6 +169,30 @@ it("reads a file that logrotate set aside because the writer had created it firs
   fs.renameSync(path, `${path}-2026010100.backup`);
   append("new");
   expect(await run()).toEqual(["early", "new"]);
+});
+
+it.each([
+  { subfolder: "host-b", files: ["app.log.1"] },
+  { subfolder: "old-host", files: ["app.log", "app.log.1"] },
+])("does not read the rotations of another log in $subfolder", async ({ subfolder, files }) => {
+  const { path, written, append, rotate, run } = await setUp({ olddir: "old" });
+  await run();
+
+  for (const step of [append, rotate]) step();
+  const folder = join(dirname(path), subfolder);
+  fs.mkdirSync(folder);
+  for (const name of files) fs.writeFileSync(join(folder, name), "foreign\n");
+  expect(await run()).toEqual(written);
+});
+
+it("reports that the empty log of a pattern was rotated into an unknown folder", async () => {
+  const options = { mode: "create", compression: "compress", olddir: "far/away", from: "*.log" };
+  const { append, rotate, run, warnings } = await setUp(options);
+  await run();
+
+  for (const step of [append, rotate]) step();
+  await run();
+  expect(warnings()).toEqual([expect.stringContaining("it is not read")]);
 });
 
 it("does not take a backup for a rotation", async () => {

@@ -1,3 +1,4 @@
+import type { Dirent } from "node:fs";
 import { lstat, open, readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { codecOfPath } from "@mqb/formats";
@@ -11,6 +12,8 @@ const COMPRESSED = /\.(?:gz|zst|lz4|bz2|xz|lzma|lzo|zip|Z)$/;
 const COUNTER = /\.\d{1,5}$/;
 /** logrotate gives this name to a log that its writer created in the middle of a rotation. */
 const BACKUP = /(?<=-\d{10})\.backup$/;
+/** The usual names of logrotate's `olddir`. Any other subfolder may have the logs of another host or application. */
+const ARCHIVE_NAME = /(?<![a-z])(?:old|archive|rotate)/i;
 const MAX_LISTINGS = 6;
 const STICKY_BIT = 0o1000;
 
@@ -25,7 +28,8 @@ export interface RotatedFile {
 }
 
 /**
- * Lists the rotated files in the folder of a log, oldest first. A compressed file has about the modification time of its original.
+ * Lists the rotated files in the folder of a log or, if it has none, in its archive subfolders, oldest first.
+ * A compressed file has about the modification time of its original.
  * @param example The path of a rotated file with another kind of name. Names that differ from it only in digits count too.
  */
 export async function listRotated(log: string, example?: string): Promise<RotatedFile[]> {
@@ -52,13 +56,43 @@ async function listOnce(log: string, example: string | undefined): Promise<Rotat
     isRotationOf(logName, name) ||
     (example !== undefined && name !== logName && shapeOf(name) === shapeOf(basename(example)));
 
-  const entries = (await readdir(folder).catch(ignoring("ENOENT", "EACCES"))) ?? [];
-  const names = new Set(entries.filter((name) => isRotation(plainName(name))));
+  const rotationsAmong = (entries: readonly Dirent[]): Set<string> =>
+    new Set(entries.map(({ name }) => name).filter((name) => isRotation(plainName(name))));
+
+  const entries = await entriesOf(folder);
+  const files = await describeFiles(target, folder, rotationsAmong(entries));
+
+  // If the log is rotated within its own folder, an archive can only have copies of those files.
+  if (files.every(({ path }) => BACKUP.test(path))) {
+    for (const archive of archivesAmong(folder, entries)) {
+      const archived = await entriesOf(archive);
+      const hasOwnLog = archived.some(({ name }) => name === logName);
+      if (!hasOwnLog) files.push(...(await describeFiles(target, archive, rotationsAmong(archived))));
+    }
+  }
+
+  const rank = ({ path }: RotatedFile): number => Number(BACKUP.test(path));
+  return files.sort((a, b) => a.modifiedMs - b.modifiedMs || rank(a) - rank(b) || compareRotatedNames(a, b));
+}
+
+async function entriesOf(folder: string): Promise<Dirent[]> {
+  return (await readdir(folder, { withFileTypes: true }).catch(ignoring("ENOENT", "ENOTDIR", "EACCES"))) ?? [];
+}
+
+function archivesAmong(folder: string, entries: readonly Dirent[]): string[] {
+  return entries
+    .filter((entry) => entry.isDirectory() && ARCHIVE_NAME.test(entry.name))
+    .map(({ name }) => join(folder, name));
+}
+
+/** Omits incomplete files, and those that a user without access to the log could have created. */
+async function describeFiles(log: string, folder: string, names: ReadonlySet<string>): Promise<RotatedFile[]> {
   if (names.size === 0) return [];
 
-  // In a folder such as /tmp, a user who cannot write the log could still create a file next to it.
-  const isShared = ((await stat(folder)).mode & STICKY_BIT) !== 0;
-  const owners = [0, (await stat(target).catch(ignoring("ENOENT")))?.uid];
+  // A user who can create a file next to the log can also replace the log, except in a folder such as /tmp.
+  const logFolder = await stat(dirname(log));
+  const isShared = folder !== dirname(log) || (logFolder.mode & STICKY_BIT) !== 0;
+  const owners = [0, logFolder.uid, (await stat(log).catch(ignoring("ENOENT")))?.uid];
 
   // While both exist, the compressed file is incomplete.
   const complete = [...names].filter((name) => !COMPRESSED.test(name) || !names.has(plainName(name)));
@@ -77,9 +111,7 @@ async function listOnce(log: string, example: string | undefined): Promise<Rotat
       isCompressed: COMPRESSED.test(path),
     });
   }
-
-  const rank = ({ path }: RotatedFile): number => Number(BACKUP.test(path));
-  return files.sort((a, b) => a.modifiedMs - b.modifiedMs || rank(a) - rank(b) || compareRotatedNames(a, b));
+  return files;
 }
 
 /** Negative if the name of `a` says that it is the older file. */
@@ -129,7 +161,8 @@ export function isRotationOf(log: string, path: string): boolean {
 
 /** The names in a folder for which `listRotated` may find something. This spares a large folder one listing per file. */
 export async function rotatedLogsIn(folder: string): Promise<Set<string>> {
-  const entries = (await readdir(folder, { withFileTypes: true }).catch(ignoring("ENOENT", "ENOTDIR", "EACCES"))) ?? [];
+  const own = await entriesOf(folder);
+  const entries = own.concat(...(await Promise.all(archivesAmong(folder, own).map(entriesOf))));
   return new Set(entries.flatMap((entry) => (entry.isSymbolicLink() ? entry.name : originalNames(entry.name))));
 }
 

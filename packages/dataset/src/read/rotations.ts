@@ -72,11 +72,13 @@ export class Rotations {
     const names = new Set([...logs.keys(), ...listing.map(({ name }) => posix.normalize(name))]);
     this.seen.clear();
 
-    // In this order, a log claims its rotations before they are taken for logs themselves.
-    const all: DataFile[] = [];
-    for (const name of [...names].sort(compareKeys))
-      all.push(...(await this.follow(name, logs.get(name) ?? [], scan).catch(failRotation(name))));
-    return all;
+    // In this order, a log claims its rotations, also those in a subfolder, before they are taken for logs themselves.
+    const sorted = [...names].sort(compareKeys);
+    const filesByLog = new Map<string, DataFile[]>();
+    for (const name of sorted.toSorted((a, b) => depthOf(a) - depthOf(b)))
+      filesByLog.set(name, await this.follow(name, logs.get(name) ?? [], scan).catch(failRotation(name)));
+
+    return sorted.flatMap((name) => filesByLog.get(name) ?? []);
   }
 
   /** Notes the files that a pass is about to read. */
@@ -169,7 +171,7 @@ export class Rotations {
     // Some file systems change the creation time. If nothing else has the contents, the checksum decides when the file is read.
     const inPlace = tracked ?? history.lost.find(({ identity }) => current && identity.inode === inodeOf(current));
     const continued = history.isTruncated ? undefined : inPlace;
-    for (const entry of history.lost) if (entry !== continued) this.reportGone(entry);
+    for (const entry of history.lost) if (entry !== continued) this.reportGone(entry, current !== undefined);
 
     const files = this.claim(name, parts, scan);
     if (!current) return files;
@@ -245,7 +247,9 @@ export class Rotations {
   private async objectOf(name: string, file: RotatedFile): Promise<ObjectInfo> {
     const { baseDir } = this.context;
     // The key must equal that of a listing, which does not resolve symbolic links.
-    for (const path of [join(dirname(name), basename(file.path)), file.path]) {
+    const folders = [dirname(name), join(dirname(name), basename(dirname(file.path))), dirname(file.path)];
+    for (const folder of folders) {
+      const path = join(folder, basename(file.path));
       const object = await this.dataset.bucket.stat(localKey(baseDir, path));
       if (object && inodeOf(object) === String(file.ino)) return object;
     }
@@ -320,7 +324,7 @@ export class Rotations {
     return posix.join(this.dataset.path, path);
   }
 
-  private reportGone({ identity, bookmark }: TrackedFile): void {
+  private reportGone({ identity, bookmark }: TrackedFile, isReplaced: boolean): void {
     const { log } = this.context;
     const event = `${this.nameOf(identity)} was deleted, replaced or moved away`;
     const remedy = "keep a rotated file in its folder until it is read";
@@ -328,7 +332,8 @@ export class Rotations {
     if (bookmark.hasUnread) {
       log.error(`${event} after ${bookmark.done} record(s), and the rest of it is NOT read; ${remedy}`);
     } else if (!this.lastFiles.get(bookmarkId(identity))?.isRotated) {
-      const level = bookmark.hasGrown ? "warn" : "info";
+      // Removing a finished export is routine. These are the signs of a log.
+      const level = bookmark.hasGrown || bookmark.size === 0 || isReplaced ? "warn" : "info";
       log[level](`${event}; if anything was appended after byte ${bookmark.size}, it is not read`);
     }
   }
@@ -342,6 +347,10 @@ export class Rotations {
 /** A rotation often gives the inode of an expired file to a new one. */
 function isSameFile({ inode, createdMs }: FileIdentity, file: ObjectInfo): boolean {
   return inodeOf(file) === inode && (file.createdMs ?? 0) === createdMs;
+}
+
+function depthOf(name: string): number {
+  return name.split("/").length;
 }
 
 function latestRotation(entries: readonly TrackedFile[]): number {

@@ -143,8 +143,10 @@ export class RotatedLog {
   private async findRenamed(known: FileIdentity): Promise<string | undefined> {
     const target = await realpath(this.path).catch(() => this.path);
     const folder = dirname(target);
-    for (const name of (await readdir(folder).catch(() => [])).slice(0, MAX_SIBLINGS)) {
-      const path = join(folder, name);
+    const siblings = (await readdir(folder).catch(() => [])).slice(0, MAX_SIBLINGS).map((name) => join(folder, name));
+    const rotated = (await listRotated(this.path)).map(({ path }) => path);
+
+    for (const path of new Set([...rotated, ...siblings])) {
       const stats = await statIfExists(path).catch(() => undefined);
       if (path === target || !stats?.isFile() || String(stats.ino) !== known.ino) continue;
       if ((await withFile(path, (fd) => compareIdentity(known, fd))) === "same") return path;
