@@ -158,6 +158,7 @@ export function meilisearch(config: z.output<typeof meilisearchSchema>, route: s
     merges,
     protectsFields: config.protect_fields,
     primaryKey,
+    total: "/total",
     target: `Meilisearch index "${index}"`,
     probePath: `/indexes/${index}`,
     createsIndex: true,

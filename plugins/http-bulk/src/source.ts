@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonValue, jsonEquals, writeJson } from "@mqb/json";
+import { isJsonObject, JsonNumber, type JsonValue, jsonEquals, writeJson } from "@mqb/json";
 import { followsUrls, type HttpClient, nextCursor } from "@mqb/net/http-client";
 import {
   batchOf,
@@ -14,7 +14,7 @@ import {
   storedCheckpoint,
 } from "@mqb/sdk";
 import { addressOf, isCopyPosition, isRoutePosition } from "@mqb/sdk/commands";
-import { checkpointErrors } from "@mqb/sdk/unstable";
+import { checkpointErrors, joinPosition, splitPosition } from "@mqb/sdk/unstable";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
 import { advance, cursorOf, END, formatPosition, invalidResponse, isCounting, readRequest } from "./cursor.ts";
@@ -67,6 +67,12 @@ export const source: Source<Api, HttpClient> = cursorSource<Api, HttpClient>({
   },
   async open(context) {
     const read = context.config.read!;
+    if (context.config.product?.total && !context.draining) {
+      context.log.warn(
+        `${context.target} has no change feed: the route misses updates, and new documents that take the place of deleted ones; to get those, copy the whole index on a schedule`,
+      );
+    }
+
     const reader = read.stream ? new StreamReader(read, context) : new PageReader(read, context);
     return Object.assign(reader, {
       intervalMs: read.polling_interval_ms,
@@ -79,11 +85,16 @@ interface FetchedPage {
   readonly cursor: JsonValue;
   readonly items: readonly JsonValue[];
   readonly next: string;
+  /** The number of documents in an index that is read by offset. */
+  readonly total: number | undefined;
 }
 
 /**
  * Reads one page per request. The position is the only state that matters: `page` is a cache, which is used while the position
  * points into it, and is fetched again otherwise.
+ *
+ * A delete moves the later documents of an index to lower offsets. So the detail of such a position is the size that the
+ * index had, and the reader steps back by as much as the index has shrunk.
  */
 class PageReader implements CursorReader {
   private readonly rules: Read;
@@ -105,7 +116,8 @@ class PageReader implements CursorReader {
     );
   }
 
-  async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
+  async read(previous: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
+    const { value: after, detail: previousTotal } = previous === undefined ? {} : splitPosition(previous);
     this.finished = after === END;
     if (this.finished) return undefined;
     if (this.emptyPages >= (this.context.draining ? MAX_EMPTY_PAGES : 1)) {
@@ -115,18 +127,28 @@ class PageReader implements CursorReader {
     const cursor = cursorOf(after, this.rules);
     const cached = this.page && jsonEquals(this.page.cursor, cursor) ? this.page : undefined;
     const start = (cached && numberOf(at(tryParse(after ?? ""), "/offset"))) || 0;
-    const { items, next } = (this.page = cached && start > 0 ? cached : await this.fetch(cursor, max, signal));
+    const { items, next, total } = (this.page = cached && start > 0 ? cached : await this.fetch(cursor, max, signal));
+    const withTotal = (position: string): string => joinPosition(position, total?.toString());
+
+    const deleted = total === undefined ? 0 : Number(previousTotal ?? total) - total;
+    if (deleted > 0) {
+      const { log, target } = this.context;
+      log.warn(`${deleted} document(s) were deleted from ${target}; as many are read again, so that none is skipped`);
+      const offset = Math.max(0, (numberOf(cursor) ?? 0) - deleted);
+      return { batch: batchOf([]), position: withTotal(formatPosition(JsonNumber.of(offset))) };
+    }
+
     if (next === formatPosition(cursor)) {
       if (items.length === 0) return undefined;
       throw this.invalid("the cursor did not advance");
     }
     this.emptyPages = items.length === 0 ? this.emptyPages + 1 : 0;
     const batch = batchOf(items.slice(start, start + max).map((item) => new Message(this.payloadOf(item))));
-    const position = start + max < items.length ? formatPosition(cursor, start + max) : next;
+    const position = withTotal(start + max < items.length ? formatPosition(cursor, start + max) : next);
     // Any other cursor may not distinguish the items of a page.
     if (!isCounting(this.rules)) return { batch, position };
     const positionBefore = (index: number): string =>
-      formatPosition(advance(cursor, start + index, undefined, this.rules, this.context.target));
+      withTotal(formatPosition(advance(cursor, start + index, undefined, this.rules, this.context.target)));
     return { batch, position, positionBefore };
   }
 
@@ -148,7 +170,9 @@ class PageReader implements CursorReader {
     const url = client.url.origin + (link ? link.path : client.url.pathname.replace(/\/+$/, "") + request.path);
     const page = { url, cursor, headers: response.headers, json, count: items.length, last: items.at(-1) };
     const next = nextCursor(rules.cursor ?? {}, page, (reason) => this.invalid(reason));
-    return { cursor, items, next: next === undefined ? END : formatPosition(next) };
+    const pointer = this.context.config.product?.total;
+    const total = pointer === undefined ? undefined : numberOf(at(json, pointer));
+    return { cursor, items, total, next: next === undefined ? END : formatPosition(next) };
   }
 
   private payloadOf(item: JsonValue): Uint8Array {

@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
-import { testConnector } from "@mqb/testkit";
+import { fakeContext, testConnector, texts } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { call, connectorOn, KEY, task, URL_MAIN } from "./meilisearch.ts";
-import { CHANGES, output, probe, rejection, SWAP } from "./support.ts";
+import { CHANGES, input, never, output, probe, readAll, rejection, SWAP } from "./support.ts";
 
 testConnector({ describe, it }, connectorOn(URL_MAIN));
 
@@ -16,6 +16,27 @@ function freshIndex() {
 }
 
 describe("Meilisearch", () => {
+  it.each(["running", "stopped"])("skips no document if earlier ones are deleted while it is %s", async (state) => {
+    const { config } = freshIndex();
+    const url = `${URL_MAIN}/indexes/${config.index}/documents`;
+    const documents = Array.from({ length: 10 }, (_, id) => ({ id }));
+    await task("POST", url, documents);
+
+    const { openStore } = fakeContext();
+    const open = () => input("meilisearch", { ...config, cursor_id: "c", checkpoint_store: "memory:c" }, { openStore });
+    let source = await open();
+    const first = await source.receive(3, never);
+    const received = texts(first.batch);
+    await first.commit();
+
+    if (state === "stopped") await source.close();
+    await task("POST", `${url}/delete-batch`, [0, 2]);
+    if (state === "stopped") source = await open();
+
+    received.push(...(await readAll(source)));
+    expect(received.map((text) => JSON.parse(text))).toEqual(documents);
+  });
+
   it("never blames the index for a field name", async () => {
     const { config, documents } = freshIndex();
     const send = await output("meilisearch", config);
