@@ -378,17 +378,20 @@ describe("dlq_replay", () => {
     expect(await listed()).toEqual(["a"]);
   });
 
-  it.each(['{"message_id":"01', "other text\n"])("repeats nothing if its journal was replaced by %j", async (text) => {
-    const { setRules, drain, replay, read, path } = setUp(["a"]);
-    setRules({ a: "permanent" });
-    await drain();
-    setRules({});
-    await replay();
+  it.each(['{"message_id":"01', "other text\n", ""])(
+    "repeats nothing if its journal was replaced by %j",
+    async (text) => {
+      const { setRules, drain, replay, read, path } = setUp(["a"]);
+      setRules({ a: "permanent" });
+      await drain();
+      setRules({});
+      await replay();
 
-    writeFileSync(path("dead.jsonl.replayed"), text);
-    await expect(replay()).rejects.toThrow("has no valid header");
-    expect([read("out.txt"), read("dead.jsonl.replayed")]).toEqual(["a\n", text]);
-  });
+      writeFileSync(path("dead.jsonl.replayed"), text);
+      await expect(replay()).rejects.toThrow("has no valid header");
+      expect([read("out.txt"), read("dead.jsonl.replayed")]).toEqual(["a\n", text]);
+    },
+  );
 
   it("sends nothing if it cannot record its progress", async () => {
     const { setRules, drain, listed, replay, read, path } = setUp(["a"]);

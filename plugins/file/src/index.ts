@@ -110,6 +110,7 @@ function deadLetterStore(config: FileConfig, suffix: string): RetainedLog | stri
     input: { ...options, max_message_bytes: MAX_RECORD_BYTES },
     output: { ...options, fsync: "batch" },
     payloadOnly: format === "raw",
+    isPermanent: true,
     isMissing: (error) =>
       findMqbError(error, ({ cause }) => (cause as NodeJS.ErrnoException | undefined)?.code === "ENOENT") !== undefined,
   };

@@ -25,6 +25,8 @@ export interface RetainedLog {
   readonly isMissing?: (error: unknown) => boolean;
   /** It stores neither ids nor metadata, so it can hold only the results of `toLetterRecord`. */
   readonly payloadOnly?: boolean;
+  /** Only its sink creates it, and its messages never expire. An empty log has then lost its contents. Default: false. */
+  readonly isPermanent?: boolean;
 }
 
 /**

@@ -32,6 +32,8 @@ const FORMAT_KEY = "mqb.dlq.format";
 
 /** Names the log, next to the dead letters, that records which of them were replayed or discarded. */
 const JOURNAL_SUFFIX = ".replayed";
+/** The first entry of a permanent journal, which would otherwise be empty after a replay in which every letter failed. */
+const JOURNAL_HEADER = "mqb-replay-journal";
 const LETTER_ID = /^[\da-f]{16}(?:-\d+)?$/;
 const BATCH_SIZE = 256;
 /** A reader of a queue hides its messages from the next one, which therefore waits. */
@@ -193,20 +195,21 @@ export class LetterLog extends DeadLetterQueue {
     let removed = 0;
     const remove = async (letters: readonly Letter[]): Promise<void> => {
       if (letters.length === 0) return;
-      const entry = new Message(letters.map(({ id }) => id).join(" "));
-      const batch = batchOf([this.journal.payloadOnly ? toLetterRecord(entry) : entry]);
-      // Not abortable: these letters may have been delivered.
-      const sent = await journal!.send(batch, new AbortController().signal);
-      if (sent?.[0]?.type === "failed") throw sent[0].error;
+      await this.append(journal!, letters.map(({ id }) => id).join(" "));
       removed += letters.length;
     };
     try {
-      for await (const pending of this.pending()) {
+      const journaled = await this.readJournal();
+      for await (const pending of this.scan(journaled)) {
         const selected = pending.filter(isSelected);
         if (selected.length === 0) continue;
+
         // Opened first, so that nothing is sent that could not be recorded.
-        const output = { [this.type]: this.journal.output };
-        journal ??= await this.access.writer!.openPublisher(output, { storesDeadLetters: true });
+        if (!journal) {
+          const output = { [this.type]: this.journal.output };
+          journal = await this.access.writer!.openPublisher(output, { storesDeadLetters: true });
+          if (this.journal.isPermanent && journaled.size === 0) await this.append(journal, JOURNAL_HEADER);
+        }
         await settler(selected, remove);
       }
       this.tally = { pending: this.tally!.pending - removed, journaled: this.tally!.journaled + removed };
@@ -221,17 +224,34 @@ export class LetterLog extends DeadLetterQueue {
     const store = `the replay journal of route ${this.route} (named like its dead letters, plus "replayed")`;
     const ids = new Set<string>();
     let isEmpty = true;
-    for await (const messages of this.batches(this.journal))
+    let hasHeader = false;
+    let exists = true;
+    const isMissing = (error: unknown): boolean => {
+      exists = !this.journal.isMissing?.(error);
+      return !exists;
+    };
+
+    for await (const messages of this.batches({ ...this.journal, isMissing }))
       for (const stored of messages) {
         isEmpty = false;
         const entry = this.journal.payloadOnly ? fromLetterRecord(stored) : stored;
         FORMAT.check(store, entry?.metadata.get(FORMAT_KEY));
+        hasHeader ||= entry?.text() === JOURNAL_HEADER;
         for (const id of entry?.text().split(" ") ?? []) if (LETTER_ID.test(id)) this.assertFits(ids.add(id));
       }
 
     // A crash can tear one entry. Without any valid one, every letter would be replayed again.
-    if (!isEmpty && ids.size === 0) throw storeErrors.HEADER_LOST({ store });
+    const wasWritten = this.journal.isPermanent ? exists : !isEmpty;
+    if (wasWritten && !hasHeader && ids.size === 0) throw storeErrors.HEADER_LOST({ store });
     return ids;
+  }
+
+  private async append(journal: Publisher, text: string): Promise<void> {
+    const entry = new Message(text);
+    const batch = batchOf([this.journal.payloadOnly ? toLetterRecord(entry) : entry]);
+    // Not abortable: the letters of this entry may have been delivered.
+    const sent = await journal.send(batch, new AbortController().signal);
+    if (sent?.[0]?.type === "failed") throw sent[0].error;
   }
 
   private async *scan(removed: ReadonlySet<string>, isIndexed?: (hash: string) => boolean): AsyncGenerator<Letter[]> {
