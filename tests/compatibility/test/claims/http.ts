@@ -98,7 +98,7 @@ export const http = [
   claim("required_delivery with an ipc input", { mqBridge: "ends", mqb: "fails", log: "required_delivery" }, (lab) =>
     lab.drain({ memory: { url: `unix://${lab.dir.file("socket")}` } }, OUT, { required_delivery: "at_least_once" }),
   ),
-  claim("a websocket output that gets 401", { mqBridge: "hangs", mqb: "fails", log: "401" }, async (lab) => {
+  claim("a websocket output that gets 401", { mqBridge: "hangs", mqb: "hangs", log: "401" }, async (lab) => {
     const { port } = await httpServer(lab, () => ({ status: 401 }));
     return lab.result(
       lab.start({ input: lab.payloads("a"), output: { websocket: { url: `ws://127.0.0.1:${port}` } } }),

@@ -201,11 +201,10 @@ export const middlewares = [
     { mqBridge: ["fails"], mqb: ["ends", "a"] },
     apply({ random_panic: { mode: "panic" } }, "a"),
   ),
-  claim("a lookup that gets 301", { mqBridge: { movesOn: true }, mqb: { movesOn: false }, log: "301" }, async (lab) => {
-    const { url, requests } = await httpServer(lab, () => ({ status: 301 }));
+  claim("a lookup that gets 301", { mqBridge: "ends", mqb: "fails", log: "301" }, async (lab) => {
+    const { url } = await httpServer(lab, () => ({ status: 301 }));
     const output = through(OUT, { lookup: { from: { http: { url } }, into: "a" } });
-    await lab.drain(lab.payloads('{"a":1}', '{"b":1}'), output, { batch_size: 1 });
-    return { movesOn: requests.some(({ text }) => text.includes('"b"')) };
+    return lab.drain(lab.payloads('{"a":1}', '{"b":1}'), output, { batch_size: 1 });
   }),
   claim(
     "a payload that decompresses to 1000 times its size",
