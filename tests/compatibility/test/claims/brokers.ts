@@ -209,7 +209,7 @@ export const brokers = [
   ),
   claim(
     "kafka: group.protocol=consumer",
-    { mqBridge: ["ends", "a"], mqb: ["ends", "a"], log: "group.protocol" },
+    { mqBridge: ["ends", "a"], mqb: ["ends", "a"] },
     withConsumerOption("group.protocol", "consumer"),
   ),
   claim("kafka: a service on a missing topic", { mqBridge: "hangs", mqb: "fails", log: "has no topic" }, (lab) =>

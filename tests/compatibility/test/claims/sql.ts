@@ -80,11 +80,12 @@ export const sql = [
   ),
   claim(
     "create_publication for a table without a key",
-    { mqBridge: "ends", mqb: "fails", log: "replica identity" },
+    { mqBridge: ["t"], mqb: [], log: "replica identity" },
     async (lab) => {
       const { db, input } = await published(lab, "id int");
       await db.query("DROP PUBLICATION p");
-      return lab.drain(input({ create_publication: true, publication_tables: ["t"] }));
+      await lab.drain(input({ create_publication: true, publication_tables: ["t"] }));
+      return db.query("SELECT tablename FROM pg_publication_tables");
     },
   ),
   claim(
