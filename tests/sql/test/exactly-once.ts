@@ -103,7 +103,8 @@ export async function copyThroughFaults({ middlewares, faults, sessionTimeoutMs 
       const records = Array.from({ length: PARTITIONS }, (_, i) => recordOf(produced + i));
       await topic.send(records.map((record, partition) => ({ value: JSON.stringify(record), partition })));
       produced += records.length;
-      await delay(80);
+      // The triggers take 10 ms per row, and a split yields more rows. One process alone must be able to catch up.
+      await delay(middlewares === "none" ? 80 : 160);
     }
   })();
   const stopProducing = (): Promise<void> => {
