@@ -19,6 +19,8 @@ jobs:
         job:
           - library-tests
           - plugin-tests
+          - mirror-tests
+          - sql-tests
           - system-tests
           - node24
           - packages

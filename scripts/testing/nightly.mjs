@@ -18,7 +18,9 @@ const CHAOS_ROUNDS = 20;
 export const JOBS = {
   "library-tests": (env, results) => runFiles((file) => !/^(plugins|tests)\//.test(file), env, results),
   "plugin-tests": (env, results) => runFiles((file) => file.startsWith("plugins/"), env, results),
-  "system-tests": (env, results) => runFiles((file) => file.startsWith("tests/"), env, results),
+  "mirror-tests": (env, results) => runFiles((file) => file.startsWith("tests/mirror/"), env, results),
+  "sql-tests": (env, results) => runFiles((file) => /^tests\/(sql|types)\//.test(file), env, results),
+  "system-tests": (env, results) => runFiles((file) => /^tests\/(?!(mirror|sql|types)\/)/.test(file), env, results),
   node24(env, results) {
     const prefix = join(root, ".cache", "node-24");
     run("npm", ["install", "--no-save", "--no-audit", "--no-fund", "--prefix", prefix, "node@24"], env);
