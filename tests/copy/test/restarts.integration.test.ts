@@ -41,6 +41,8 @@ const SOURCES: Record<string, readonly [from: string, feed?: string]> = {
 /** These retain nothing before the route has subscribed once. */
 const SUBSCRIPTIONS = ["mqtt", "exchange"];
 const QUEUES = ["queue", "exchange", "sqs", "spool"];
+/** On a busy machine, loading all client libraries in one process takes longer than the default timeout. */
+const STARTUP_MS = 120_000;
 
 it("continues each source after a restart with another target", { timeout: 600_000 }, async () => {
   const s3 = new S3({ ...aws, endpoint: minio.origin, forcePathStyle: true });
@@ -57,7 +59,7 @@ it("continues each source after a restart with another target", { timeout: 600_0
     const to = sources.map((source) => SOURCES[source]!.at(-1));
     const routes = to.map((uri, index) => [
       `add-${id}-${sources[index]}`,
-      { from: `${id}.jsonl`, to: uri, exit_on_empty: true },
+      { from: `${id}.jsonl`, to: uri, exit_on_empty: true, startup_timeout_ms: STARTUP_MS },
     ]);
     await shell.dir.write(`${id}.jsonl`, `{"id":${id}}\n`);
     await shell.dir.write("add.json", JSON.stringify({ routes: Object.fromEntries(routes) }));
@@ -67,7 +69,7 @@ it("continues each source after a restart with another target", { timeout: 600_0
   async function start(run: number) {
     const routes = all.map((source) => [
       `${name}_${source}`,
-      { from: SOURCES[source]![0], to: `${source}-${run}.jsonl`, startup_timeout_ms: 120_000 },
+      { from: SOURCES[source]![0], to: `${source}-${run}.jsonl`, startup_timeout_ms: STARTUP_MS },
     ]);
     await shell.dir.write("routes.json", JSON.stringify({ routes: Object.fromEntries(routes) }));
     // Another process may hold the default metrics port, and the warning about that names flags.
