@@ -63,6 +63,9 @@ export function invalidDocuments(): SecretDocument[] {
     "an endpoint that is not installed": (secret) => ({
       routes: { a: { ...running, output: { nosuch: { key: secret, keys: { old: secret }, pasword: secret } } } },
     }),
+    "an option that only a missing plugin marks as secret": (secret) => ({
+      routes: { a: { ...running, output: { mqtt: { broker_id: secret } } } },
+    }),
     "a middleware that is not installed": (secret) => ({
       routes: { a: { ...running, output: { memory: { topic: "u" }, middlewares: [{ nosuch: { key: secret } }] } } },
     }),

@@ -40,9 +40,12 @@ const COMMON_SECRET_NAMES = [
   "cookie",
 ];
 
+/** Secret options of our plugins that only their schema marks, which is unknown while the plugin is not installed. */
+const UNUSUAL_SECRET_NAMES = ["broker_id"];
+
 /** Like `isSecretName`, but also matches misspellings. Used for fields that no schema describes. */
 export function mayBeSecretName(name: string): boolean {
-  return isSecretName(name) || nearest(name, COMMON_SECRET_NAMES) !== undefined;
+  return isSecretName(name) || UNUSUAL_SECRET_NAMES.includes(name) || nearest(name, COMMON_SECRET_NAMES) !== undefined;
 }
 
 /** Whether a value is a `[name, value]` setting whose value is a secret, such as `[sasl.password, …]`. */
