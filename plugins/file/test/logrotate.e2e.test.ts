@@ -2,9 +2,20 @@ import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { fakeContext } from "@mqb/testkit";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { RotatedLog } from "../src/source/rotated-log.ts";
 import { type Source, Workspace } from "./support.ts";
+
+const fileSystem = vi.hoisted(() => ({ hasCreationTimes: true }));
+
+vi.mock("node:fs/promises", async (importOriginal) => {
+  const original = await importOriginal<typeof import("node:fs/promises")>();
+  const simulate = (stat: typeof original.stat) => async (path: string, options?: fs.StatOptions) => {
+    const stats = await stat(path, options);
+    return fileSystem.hasCreationTimes ? stats : Object.assign(stats, { birthtimeMs: 0n, birthtimeNs: 0n });
+  };
+  return { ...original, stat: simulate(original.stat), lstat: simulate(original.lstat) };
+});
 
 interface Options {
   readonly mode?: string;
@@ -17,10 +28,14 @@ interface Options {
   readonly store?: boolean;
   /** A pattern or folder to follow instead of the log. */
   readonly from?: string;
+  /** A new file gets the inode of a deleted one, and there are no creation times to tell them apart. Needs `from`. */
+  readonly reusesInodes?: boolean;
 }
 
 /** A log that is rotated as logrotate does it. */
-async function setUp({ mode = "copytruncate", compression, dateext, olddir = ".", header, store, from }: Options = {}) {
+async function setUp(options: Options = {}) {
+  const { mode = "copytruncate", compression, dateext, olddir = ".", header, store, from, reusesInodes } = options;
+  fileSystem.hasCreationTimes = !reusesInodes;
   const workspace = await Workspace.create();
   onTestFinished(() => workspace[Symbol.asyncDispose]());
   const path = workspace.dir.file("app.log");
@@ -37,15 +52,27 @@ async function setUp({ mode = "copytruncate", compression, dateext, olddir = "."
     fs.appendFileSync(path, `${line}\n`);
   }
 
+  const freeInode = workspace.dir.file(".free/inodes/next");
+  function remove(name: string): void {
+    fs.mkdirSync(dirname(freeInode), { recursive: true });
+    if (reusesInodes) fs.renameSync(name, freeInode);
+    else fs.rmSync(name);
+  }
+
+  function write(name: string, contents: Buffer | string): void {
+    if (fs.existsSync(freeInode) && !fs.existsSync(name)) fs.renameSync(freeInode, name);
+    fs.writeFileSync(name, contents);
+  }
+
   let rotations = 0;
   fs.mkdirSync(workspace.dir.file(olddir), { recursive: true });
   const stem = workspace.dir.file(`${olddir}/app.log`);
   const nameOf = (age: number) => (dateext ? `${stem}-${20260101 + rotations - age}` : `${stem}.${age}`);
   function compress(name: string): void {
     const { mtime } = fs.statSync(name);
-    fs.writeFileSync(`${name}.gz`, gzipSync(fs.readFileSync(name)));
+    write(`${name}.gz`, gzipSync(fs.readFileSync(name)));
     fs.utimesSync(`${name}.gz`, mtime, mtime);
-    fs.rmSync(name);
+    remove(name);
   }
 
   function rotate(): void {
@@ -57,9 +84,9 @@ async function setUp({ mode = "copytruncate", compression, dateext, olddir = "."
 
     rotations += 1;
     if (mode === "create") fs.renameSync(path, nameOf(1));
-    else fs.writeFileSync(nameOf(1), fs.readFileSync(path));
+    else write(nameOf(1), fs.readFileSync(path));
     fs.utimesSync(nameOf(1), rotations, rotations);
-    fs.writeFileSync(path, "");
+    write(path, "");
     if (compression === "compress") compress(nameOf(1));
     if (header) append(header);
   }
@@ -79,6 +106,7 @@ async function setUp({ mode = "copytruncate", compression, dateext, olddir = "."
     written,
     append,
     rotate,
+    remove,
     open,
     newContext,
     warnings: () => log.entries.filter(({ level }) => level === "warn").map(({ message }) => message),
@@ -107,7 +135,13 @@ const CASES = ["copytruncate", "create"].flatMap((mode) =>
   ]),
 );
 
-describe.each(CASES)("$mode $compression with $variant", (options) => {
+const REUSED_INODES = CASES.filter(({ from, compression }) => from && compression).map((options) => ({
+  ...options,
+  variant: `${options.variant}, reused inodes`,
+  reusesInodes: true,
+}));
+
+describe.each([...CASES, ...REUSED_INODES])("$mode $compression with $variant", (options) => {
   it("reads three rotations in order, with a restart after each line", async () => {
     const { written, append, rotate, run, warnings } = await setUp(options);
     append();
@@ -148,6 +182,19 @@ describe.each(CASES)("$mode $compression with $variant", (options) => {
     while (!received.includes("last")) received.push(...(await source.take()));
     expect(received).toEqual(written);
   });
+});
+
+it("reads a compressed file that has the inode of an expired one", async () => {
+  const options = { compression: "delaycompress", dateext: true, from: "*.log", reusesInodes: true };
+  const { path, append, rotate, remove, run } = await setUp(options);
+  await run();
+  for (const step of [append, rotate, append, rotate]) step();
+  await run();
+
+  for (const step of [append, rotate]) step();
+  remove(`${path}-20260102.gz`);
+  for (const step of [append, rotate]) step();
+  expect(await run()).toEqual(["line 3", "line 4"]);
 });
 
 it("finds the lines of a log that was empty when the route stopped", async () => {

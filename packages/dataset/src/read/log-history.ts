@@ -4,7 +4,7 @@ import { pathOf } from "../local-bucket.ts";
 import { type Bookmark, inodeOf, type TrackedFile, UNREAD } from "./bookmark.ts";
 import { MAX_CHECKED_BYTES } from "./growing-file.ts";
 import type { DataFile } from "./listing.ts";
-import { isStartOf, type RotatedFile, readRotated } from "./rotated-file.ts";
+import { compareRotatedNames, isStartOf, type RotatedFile, readRotated } from "./rotated-file.ts";
 
 /** What is known about one name of a followed folder or pattern. */
 interface KnownLog {
@@ -12,7 +12,7 @@ interface KnownLog {
   readonly current: DataFile | undefined;
   /** Its entry in the position, unless it is new. */
   readonly tracked: TrackedFile | undefined;
-  /** The entries whose inodes no longer exist. */
+  /** The entries whose files no longer exist. */
   readonly gone: readonly TrackedFile[];
   /** Rotated files that were modified up to this time are either read or have an entry. */
   readonly rotatedAfter: number;
@@ -66,6 +66,55 @@ export async function traceLog(log: KnownLog, untracked: readonly RotatedFile[])
     for (const file of copies) if (!parts.has(file)) parts.set(file, (await transferBookmark(UNREAD, file)) ?? UNREAD);
   }
   return { parts, lost, isTruncated, backups: backups.filter((file) => !parts.has(file)) };
+}
+
+export function latestRotation(entries: readonly TrackedFile[]): number {
+  return Math.max(0, ...entries.map(({ identity }) => identity.rotatedAfter));
+}
+
+/**
+ * Selects the entries whose inode now belongs to a later file of the log. Compressing or expiring a file frees its inode.
+ * The creation time usually tells the two files apart, but NFS, for example, may report none.
+ * @param rotated All rotated files of the log, oldest first.
+ */
+export async function findReusedInodes(
+  entries: readonly TrackedFile[],
+  current: DataFile | undefined,
+  rotated: readonly RotatedFile[],
+): Promise<TrackedFile[]> {
+  const latest = latestRotation(entries);
+
+  async function isReused(entry: TrackedFile): Promise<boolean> {
+    const { identity, bookmark } = entry;
+    const isUndated = identity.createdMs === 0;
+    const hasSuccessor = identity.rotatedAfter < latest;
+
+    // `traceLog` checks the newest entry of the current file, because a truncation has the same effect.
+    if (current && inodeOf(current) === identity.inode)
+      return hasSuccessor && (isUndated || !(await hasContents(current, bookmark)));
+
+    const file = rotated.find(({ ino }) => String(ino) === identity.inode);
+    if (!file) return false;
+
+    // A compressed file never changes, and its bookmark has no checksum.
+    const hasChanged = file.modifiedMs > latest;
+    if (file.isCompressed)
+      return bookmark.size !== file.size || bookmark.checksum !== 0 || (isUndated && hasSuccessor && hasChanged);
+
+    const older = rotated.filter(
+      (other) => other.isCompressed && other.modifiedMs > identity.rotatedAfter && compareRotatedNames(other, file) < 0,
+    );
+    // Without a current file, `latest` does not advance, so every listing would compute the checksum.
+    if (!hasChanged || (!current && older.length === 0)) return false;
+    if (!(await transferBookmark(bookmark, file))) return true;
+
+    // A short bookmark, such as that of a header, also matches the later file.
+    return isUndated && (await findCopy(entry, older)) !== undefined;
+  }
+
+  const reused: TrackedFile[] = [];
+  for (const entry of entries) if (await isReused(entry)) reused.push(entry);
+  return reused;
 }
 
 async function findCopy({ identity, bookmark: known }: TrackedFile, candidates: readonly RotatedFile[]) {

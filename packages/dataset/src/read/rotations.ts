@@ -7,7 +7,7 @@ import { localKey, pathOf } from "../local-bucket.ts";
 import { bookmarkId, type FileIdentity, inodeOf, type TrackedFile, UNREAD } from "./bookmark.ts";
 import { QUIET_MS } from "./growing-file.ts";
 import type { DataFile, Dataset } from "./listing.ts";
-import { traceLog } from "./log-history.ts";
+import { findReusedInodes, latestRotation, traceLog } from "./log-history.ts";
 import { trackedAt, unreadObjects } from "./pass.ts";
 import {
   compareRotatedNames,
@@ -94,12 +94,16 @@ export class Rotations {
     const { identity, name } = file;
     const current = await this.dataset.bucket.stat(file.key);
     if (!identity || current?.version === file.version) return { ...file, ...current };
+
+    // After another rotation, a later file may have the same inode.
+    const hasRotated = await this.hasRotatedAgain(this.nameOf(identity)).catch(failRotation(name));
+    if (hasRotated && (file.isRotated || identity.createdMs === 0)) return undefined;
     if (file.isRotated) return current && isSameFile(identity, current) ? { ...file, ...current } : undefined;
 
     const isInPlace = current && inodeOf(current) === identity.inode;
     const renamed = !isInPlace && (await this.find(identity, this.cachedNeighbors()));
     if (renamed) return { ...file, ...renamed, isRotated: true };
-    if (await this.hasRotatedAgain(this.nameOf(identity)).catch(failRotation(name))) return undefined;
+    if (hasRotated) return undefined;
 
     // Without a file, reading fails, and the next listing reports it.
     return current ? { ...file, ...current, identity: this.identityOf(name, current, identity.rotatedAfter) } : file;
@@ -145,10 +149,12 @@ export class Rotations {
     if (!current && entries.length === 0) return [];
 
     const rotated = await this.rotatedFiles(name, scan);
-    const tracked = current && entries.find(({ identity }) => isSameFile(identity, current));
+    const reused = await findReusedInodes(entries, current, rotated);
+    const remaining = entries.filter((entry) => !reused.includes(entry));
+    const tracked = current && remaining.find(({ identity }) => isSameFile(identity, current));
     const { parts, gone } = await this.findRenamed(
       name,
-      entries.filter((entry) => entry !== tracked),
+      remaining.filter((entry) => entry !== tracked),
       scan,
     );
     for (const part of parts) rotated.push(...(await rotatedElsewhere(name, part, rotated)));
@@ -156,7 +162,7 @@ export class Rotations {
     const rotatedAfter = entries.length > 0 ? latestRotation(entries) : this.startOf(current, rotated, scan);
     const inodes = new Set([...parts, ...(current ? [current] : [])].map(inodeOf));
     const untracked = rotated.filter(({ ino }) => !inodes.has(String(ino)));
-    const history = await traceLog({ current, tracked, gone, rotatedAfter }, untracked);
+    const history = await traceLog({ current, tracked, gone: [...gone, ...reused], rotatedAfter }, untracked);
     for (const [file, bookmark] of history.parts) {
       // logrotate can give a compressed file an earlier time than its original had, so that time is no safe bound.
       const previousMs = rotated[rotated.indexOf(file) - 1]?.modifiedMs ?? rotatedAfter;
@@ -169,7 +175,8 @@ export class Rotations {
     if (hasMoved && rotated.length > 0) await this.assertSettled(name, current);
 
     // Some file systems change the creation time. If nothing else has the contents, the checksum decides when the file is read.
-    const inPlace = tracked ?? history.lost.find(({ identity }) => current && identity.inode === inodeOf(current));
+    const unmatched = history.lost.filter((entry) => !reused.includes(entry));
+    const inPlace = tracked ?? unmatched.find(({ identity }) => current && identity.inode === inodeOf(current));
     const continued = history.isTruncated ? undefined : inPlace;
     for (const entry of history.lost) if (entry !== continued) this.reportGone(entry, current !== undefined);
 
@@ -351,10 +358,6 @@ function isSameFile({ inode, createdMs }: FileIdentity, file: ObjectInfo): boole
 
 function depthOf(name: string): number {
   return name.split("/").length;
-}
-
-function latestRotation(entries: readonly TrackedFile[]): number {
-  return Math.max(0, ...entries.map(({ identity }) => identity.rotatedAfter));
 }
 
 function compareParts(a: Part, b: Part): number {
