@@ -1,4 +1,5 @@
 import * as fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { fakeContext } from "@mqb/testkit";
@@ -6,16 +7,22 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { RotatedLog } from "../src/source/rotated-log.ts";
 import { type Source, Workspace } from "./support.ts";
 
-const fileSystem = vi.hoisted(() => ({ hasCreationTimes: true }));
-
-vi.mock("node:fs/promises", async (importOriginal) => {
-  const original = await importOriginal<typeof import("node:fs/promises")>();
-  const simulate = (stat: typeof original.stat) => async (path: string, options?: fs.StatOptions) => {
-    const stats = await stat(path, options);
-    return fileSystem.hasCreationTimes ? stats : Object.assign(stats, { birthtimeMs: 0n, birthtimeNs: 0n });
-  };
-  return { ...original, stat: simulate(original.stat), lstat: simulate(original.lstat) };
-});
+/** Until the end of the test, folders and patterns see a file system such as NFS. */
+function hideCreationTimes(): void {
+  for (const method of ["stat", "lstat"] as const) {
+    const original = fs.promises[method];
+    const spy = vi
+      .spyOn(fs.promises, method)
+      .mockImplementation(async (...args) =>
+        Object.assign(await original(...args), { birthtimeMs: 0n, birthtimeNs: 0n }),
+      );
+    onTestFinished(() => {
+      spy.mockRestore();
+      syncBuiltinESMExports();
+    });
+  }
+  syncBuiltinESMExports();
+}
 
 interface Options {
   readonly mode?: string;
@@ -35,7 +42,7 @@ interface Options {
 /** A log that is rotated as logrotate does it. */
 async function setUp(options: Options = {}) {
   const { mode = "copytruncate", compression, dateext, olddir = ".", header, store, from, reusesInodes } = options;
-  fileSystem.hasCreationTimes = !reusesInodes;
+  if (reusesInodes) hideCreationTimes();
   const workspace = await Workspace.create();
   onTestFinished(() => workspace[Symbol.asyncDispose]());
   const path = workspace.dir.file("app.log");
@@ -195,6 +202,63 @@ it("reads a compressed file that has the inode of an expired one", async () => {
   remove(`${path}-20260102.gz`);
   for (const step of [append, rotate]) step();
   expect(await run()).toEqual(["line 3", "line 4"]);
+});
+
+it.each(CASES.filter(({ from }) => from === "./"))(
+  "reads the existing rotations once and in order: $mode $compression with $variant",
+  async (options) => {
+    const { written, append, rotate, run, warnings } = await setUp(options);
+    for (const step of [append, rotate, append, rotate, append]) step();
+    const received = await run((source) => source.take(1));
+    received.push(...(await run()));
+
+    for (const step of [append, rotate, append]) step();
+    expect([...received, ...(await run())]).toEqual(written);
+    expect(warnings()).toEqual([]);
+  },
+);
+
+it.each(["compress", "delaycompress"])("reads rotations with equal times once: %s", async (compression) => {
+  const { path, written, append, rotate, run } = await setUp({ mode: "create", compression });
+  append();
+  const received = await run();
+
+  for (const step of [append, rotate, append, append, rotate, append, rotate, append]) step();
+  for (const name of fs.readdirSync(dirname(path)))
+    if (/\.log\.[1-3]/.test(name)) fs.utimesSync(join(dirname(path), name), 5, 5);
+
+  received.push(...(await run(async (source) => [...(await source.take(1)), ...(await source.take(1))])));
+  await run(async (source) => {
+    for (let left = written.length; left > 0; left--) received.push(...(await source.take(1)));
+    return [];
+  });
+  expect(received).toEqual(written);
+});
+
+it.each([
+  { mode: "create", header: "" },
+  { mode: "copytruncate", header: "" },
+  { mode: "copytruncate", header: "#" },
+])("reports that a pattern's log may have expired since it was seen without lines: %j", async (options) => {
+  const { path, append, rotate, run, warnings } = await setUp({ ...options, from: "*.log" });
+  await run();
+
+  for (const step of [append, rotate, append, rotate]) step();
+  for (const age of [2, 3]) fs.rmSync(`${path}.${age}`);
+  expect(await run()).toContain("line 2");
+  expect(warnings()).toEqual([expect.stringContaining("NOT read")]);
+});
+
+it("does not report the expiry of a compressed file that an earlier run has read", async () => {
+  const { path, append, rotate, run, warnings } = await setUp({ compression: "compress", from: "./" });
+  for (const step of [append, rotate]) step();
+  await run();
+  for (const step of [append, rotate]) step();
+  await run();
+
+  fs.rmSync(`${path}.1.gz`);
+  await run();
+  expect(warnings()).toEqual([]);
 });
 
 it("finds the lines of a log that was empty when the route stopped", async () => {

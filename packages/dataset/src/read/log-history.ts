@@ -68,6 +68,23 @@ export async function traceLog(log: KnownLog, untracked: readonly RotatedFile[])
   return { parts, lost, isTruncated, backups: backups.filter((file) => !parts.has(file)) };
 }
 
+/**
+ * Whether files may have expired unseen. The bookmark of an empty log, or of its header, fits any later file too, so only a
+ * remaining predecessor proves that it has moved to the right one.
+ */
+export async function mayHaveGap(
+  log: KnownLog,
+  history: LogHistory,
+  rotated: readonly RotatedFile[],
+): Promise<boolean> {
+  const { current, tracked, gone, rotatedAfter } = log;
+  if (rotatedAfter === 0 || rotated.some(({ modifiedMs }) => modifiedMs <= rotatedAfter)) return false;
+
+  const moved = history.isTruncated ? tracked : gone.find(({ identity }) => identity.rotatedAfter === rotatedAfter);
+  if (!moved || history.lost.includes(moved)) return false;
+  return current ? await hasContents(current, moved.bookmark) : moved.bookmark.size === 0;
+}
+
 export function latestRotation(entries: readonly TrackedFile[]): number {
   return Math.max(0, ...entries.map(({ identity }) => identity.rotatedAfter));
 }
@@ -96,10 +113,10 @@ export async function findReusedInodes(
     const file = rotated.find(({ ino }) => String(ino) === identity.inode);
     if (!file) return false;
 
-    // A compressed file never changes, and its bookmark has no checksum.
+    // A compressed file never changes.
     const hasChanged = file.modifiedMs > latest;
     if (file.isCompressed)
-      return bookmark.size !== file.size || bookmark.checksum !== 0 || (isUndated && hasSuccessor && hasChanged);
+      return !isOfCompressed(bookmark) || bookmark.size !== file.size || (isUndated && hasSuccessor && hasChanged);
 
     const older = rotated.filter(
       (other) => other.isCompressed && other.modifiedMs > identity.rotatedAfter && compareRotatedNames(other, file) < 0,
@@ -152,6 +169,11 @@ async function transferBookmark(
   // A compressed file is decoded from its start, so only the number of records still applies.
   const done = bookmark.isUnterminated && hasGrown ? bookmark.first : bookmark.done;
   return { ...UNREAD, size: file.size, done, hasUnread };
+}
+
+/** Whether a bookmark is that of a compressed rotation, which has a size but no checksum. */
+export function isOfCompressed({ size, checksum }: Bookmark): boolean {
+  return size > 0 && checksum === 0;
 }
 
 /** Selects the copies whose contents the log still has: backups, and those of a rotation that is about to truncate it. */

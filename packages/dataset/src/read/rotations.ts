@@ -7,7 +7,7 @@ import { localKey, pathOf } from "../local-bucket.ts";
 import { bookmarkId, type FileIdentity, inodeOf, type TrackedFile, UNREAD } from "./bookmark.ts";
 import { QUIET_MS } from "./growing-file.ts";
 import type { DataFile, Dataset } from "./listing.ts";
-import { findReusedInodes, latestRotation, traceLog } from "./log-history.ts";
+import { findReusedInodes, isOfCompressed, latestRotation, mayHaveGap, traceLog } from "./log-history.ts";
 import { trackedAt, unreadObjects } from "./pass.ts";
 import {
   compareRotatedNames,
@@ -34,6 +34,7 @@ type Neighbors = (folder: string) => Promise<readonly ObjectInfo[]>;
 interface Scan {
   /** The listed files by key, without those that turned out to be rotations. */
   readonly files: Map<string, DataFile>;
+  readonly logs: ReadonlyMap<string, readonly TrackedFile[]>;
   readonly neighbors: Neighbors;
   readonly rotatedLogs: (folder: string) => Promise<ReadonlySet<string>>;
   /** The latest change that the position has seen, or 0 in a first run. */
@@ -67,8 +68,8 @@ export class Rotations {
   async complete(listing: readonly DataFile[], position: string | undefined): Promise<DataFile[]> {
     const { files: stored, newest } = trackedAt(position);
     const files = new Map(listing.map((file) => [file.key, file]));
-    const scan = { files, newest, neighbors: this.cachedNeighbors(), rotatedLogs: cached(rotatedLogsIn) };
     const logs = this.entriesByLog(stored, position);
+    const scan = { files, logs, newest, neighbors: this.cachedNeighbors(), rotatedLogs: cached(rotatedLogsIn) };
     const names = new Set([...logs.keys(), ...listing.map(({ name }) => posix.normalize(name))]);
     this.seen.clear();
 
@@ -76,7 +77,7 @@ export class Rotations {
     const sorted = [...names].sort(compareKeys);
     const filesByLog = new Map<string, DataFile[]>();
     for (const name of sorted.toSorted((a, b) => depthOf(a) - depthOf(b)))
-      filesByLog.set(name, await this.follow(name, logs.get(name) ?? [], scan).catch(failRotation(name)));
+      filesByLog.set(name, await this.follow(name, scan).catch(failRotation(name)));
 
     return sorted.flatMap((name) => filesByLog.get(name) ?? []);
   }
@@ -143,8 +144,9 @@ export class Rotations {
   }
 
   /** Returns the files that have or had a name, oldest first. */
-  private async follow(name: string, entries: readonly TrackedFile[], scan: Scan): Promise<DataFile[]> {
+  private async follow(name: string, scan: Scan): Promise<DataFile[]> {
     const { baseDir } = this.context;
+    const entries = scan.logs.get(name) ?? [];
     const current = scan.files.get(localKey(baseDir, name));
     if (!current && entries.length === 0) return [];
 
@@ -162,7 +164,8 @@ export class Rotations {
     const rotatedAfter = entries.length > 0 ? latestRotation(entries) : this.startOf(current, rotated, scan);
     const inodes = new Set([...parts, ...(current ? [current] : [])].map(inodeOf));
     const untracked = rotated.filter(({ ino }) => !inodes.has(String(ino)));
-    const history = await traceLog({ current, tracked, gone: [...gone, ...reused], rotatedAfter }, untracked);
+    const known = { current, tracked, gone: [...gone, ...reused], rotatedAfter };
+    const history = await traceLog(known, untracked);
     for (const [file, bookmark] of history.parts) {
       // logrotate can give a compressed file an earlier time than its original had, so that time is no safe bound.
       const previousMs = rotated[rotated.indexOf(file) - 1]?.modifiedMs ?? rotatedAfter;
@@ -179,6 +182,11 @@ export class Rotations {
     const inPlace = tracked ?? unmatched.find(({ identity }) => current && identity.inode === inodeOf(current));
     const continued = history.isTruncated ? undefined : inPlace;
     for (const entry of history.lost) if (entry !== continued) this.reportGone(entry, current !== undefined);
+    if (await mayHaveGap(known, history, rotated)) {
+      this.context.log.warn(
+        `${name} was rotated, and all files that were read have expired; if later ones have too, they are NOT read; keep more rotated files`,
+      );
+    }
 
     const files = this.claim(name, parts, scan);
     if (!current) return files;
@@ -207,13 +215,23 @@ export class Rotations {
     return files;
   }
 
-  /** Returns `rotatedAfter` for a log without an entry. Its rotations are new only if it has appeared since an earlier listing. */
+  /**
+   * Returns `rotatedAfter` for a log without an entry. Its rotations are read if the folder or pattern includes them, or if
+   * the log has appeared since an earlier listing.
+   */
   private startOf(log: DataFile | undefined, rotated: readonly RotatedFile[], scan: Scan): number {
     if (!log || rotated.length === 0) return 0;
 
     const latest = Math.max(0, ...rotated.map(({ modifiedMs }) => modifiedMs));
-    const isListed = rotated.some(({ path }) => scan.files.has(localKey(this.context.baseDir, path)));
-    return scan.newest > 0 && !isListed && this.hasLines(log) ? Math.min(scan.newest, latest) : latest;
+    if (!this.hasLines(log)) return latest;
+
+    const listed = rotated.map(({ path }) => scan.files.get(localKey(this.context.baseDir, path)));
+    if (!listed.some(Boolean)) return scan.newest > 0 ? Math.min(scan.newest, latest) : latest;
+
+    // A rotation that an earlier listing saw without its log has been read as a file of its own.
+    const isNew = (file: DataFile | undefined) =>
+      file !== undefined && file.modifiedMs > scan.newest && !scan.logs.has(posix.normalize(file.name));
+    return rotated.findLast((_, index) => !isNew(listed[index]))?.modifiedMs ?? 0;
   }
 
   private async rotatedFiles(name: string, scan: Scan): Promise<RotatedFile[]> {
@@ -338,7 +356,7 @@ export class Rotations {
 
     if (bookmark.hasUnread) {
       log.error(`${event} after ${bookmark.done} record(s), and the rest of it is NOT read; ${remedy}`);
-    } else if (!this.lastFiles.get(bookmarkId(identity))?.isRotated) {
+    } else if (!isOfCompressed(bookmark) && !this.lastFiles.get(bookmarkId(identity))?.isRotated) {
       // Removing a finished export is routine. These are the signs of a log.
       const level = bookmark.hasGrown || bookmark.size === 0 || isReplaced ? "warn" : "info";
       log[level](`${event}; if anything was appended after byte ${bookmark.size}, it is not read`);

@@ -119,15 +119,14 @@ export class RotatedLog {
   /** @param modifiedMs When the known contents last changed, if their file is still open. */
   private async locate(known: FileIdentity, modifiedMs = 0): Promise<Location> {
     const renamed = await this.findRenamed(known);
-    const isFinished = (file: RotatedFile) =>
-      this.finished.some(({ ino, modifiedMs }) => ino === file.ino && modifiedMs === file.modifiedMs);
     const all = await listRotated(this.path, renamed);
-    const recent = all.filter((file) => isRecent(file, known) && !isFinished(file));
+    const recent = all.filter((file) => isRecent(file, known) && !this.isFinished(file));
 
-    // Without an equal creation time, a later file may have been given the inode of a deleted one.
+    // Unless the file is open or has an equal creation time, it may have been deleted and its inode given to a later one.
     const byInode = all.find(({ path }) => path === renamed);
-    const isCertain = byInode && String(byInode.createdNs) === known.birth;
-    const own = isCertain ? byInode : ((await this.findCopy(known, all, modifiedMs)) ?? byInode);
+    const isCertain = byInode && (modifiedMs > 0 || String(byInode.createdNs) === known.birth);
+    const candidates = byInode ? all.slice(0, all.indexOf(byInode)) : all;
+    const own = isCertain ? byInode : ((await this.findCopy(known, candidates, modifiedMs)) ?? byInode);
     if (!own) return { own, later: recent.filter((file) => file.modifiedMs > modifiedMs) };
 
     // A writer that kept its file open can make it newer than its successors.
@@ -137,7 +136,11 @@ export class RotatedLog {
     if (doubtful)
       throw new Error(`${doubtful.path} follows ${own.path} by its name, but has an earlier modification time`);
 
-    return { own, later: all.slice(all.indexOf(own) + 1).filter((file) => !isFinished(file)) };
+    return { own, later: all.slice(all.indexOf(own) + 1).filter((file) => !this.isFinished(file)) };
+  }
+
+  private isFinished(file: RotatedFile): boolean {
+    return this.finished.some(({ ino, modifiedMs }) => ino === file.ino && modifiedMs === file.modifiedMs);
   }
 
   private async findRenamed(known: FileIdentity): Promise<string | undefined> {
@@ -159,8 +162,10 @@ export class RotatedLog {
     all: readonly RotatedFile[],
     modifiedMs: number,
   ): Promise<RotatedFile | undefined> {
-    for (const file of all.filter((candidate) => isRecent(candidate, known))) {
-      if (file.isCompressed && file.modifiedMs === modifiedMs) return file;
+    const recent = all.filter((file) => isRecent(file, known) && !this.isFinished(file));
+    const isTimeUnique = recent.filter((file) => file.modifiedMs === modifiedMs).length === 1;
+    for (const file of recent) {
+      if (file.isCompressed && file.modifiedMs === modifiedMs && isTimeUnique) return file;
       if (!(await startsAs(file, known))) continue;
 
       // If old files have expired and all start alike, this may be a later one, of which nothing must be skipped.
