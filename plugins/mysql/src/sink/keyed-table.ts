@@ -44,8 +44,9 @@ export function keyedTable(
 function identical(column: ColumnInfo, value: Bound): Sql {
   const name = quoteName(column.name);
   const operand = { column, value };
-  // CAST(… AS JSON) does not exist in MariaDB.
-  if (column.base === "json") return [`JSON_EXTRACT(${name}, '$') = JSON_EXTRACT(`, operand, ", '$')"];
+  // MariaDB has no CAST(… AS JSON), and unquotes one side of a comparison, so that "12" equals 12 but not itself.
+  // With two paths, the result is an array, which it compares as it is.
+  if (column.base === "json") return [`JSON_EXTRACT(${name}, '$', '$') = JSON_EXTRACT(`, operand, ", '$', '$')"];
   if (column.base === "float") return [`${name} = CAST(`, operand, " AS FLOAT)"];
   if (column.base === "char")
     return [`CAST(CONVERT(${name} USING utf8mb4) AS BINARY) = CAST(RTRIM(`, operand, ") AS BINARY)"];

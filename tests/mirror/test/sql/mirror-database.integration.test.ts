@@ -46,6 +46,33 @@ describe.each([
   });
 });
 
+it.each(["postgres", "mariadb", "sqlite"] as const)(
+  "finds a row without a key by its JSON value in %s",
+  TIMEOUT,
+  async (to) => {
+    const kept = ['"12"', '"false"', '"{}"', '"A"'];
+    const deleted = ["12", "false", "{}"];
+    const mirror = await createMirror(
+      "postgres",
+      to,
+      "CREATE TABLE t (v json)",
+      "ALTER TABLE t REPLICA IDENTITY FULL",
+      `INSERT INTO t VALUES ${[...kept, ...deleted, '"a"'].map((json) => `('${json}')`).join()}`,
+    );
+    const copy = () =>
+      runCli(mirror.dir.path, "copy", mirrorUri(mirror.source), mirror.target.url, "--drain", WAIT_FOR_SLOT);
+    await copy();
+
+    for (const values of [deleted, ['"a"']]) {
+      await mirror.write(...values.map((json) => `DELETE FROM t WHERE v::text = '${json}'`));
+      expect(await copy()).toMatchObject({ code: 0, stderr: expect.not.stringContaining("matched no row") });
+      expect(await runCli(mirror.dir.path, "verify", mirrorUri(mirror.source), mirror.target.url)).toMatchObject({
+        code: 0,
+      });
+    }
+  },
+);
+
 describe.each(["postgres", "mariadb"] as const)("a mirror from %s", TIMEOUT, (from) => {
   const TABLE = ["CREATE TABLE t (id int PRIMARY KEY, v text)", "INSERT INTO t VALUES (1, 'a'), (2, 'b'), (3, 'c')"];
 
