@@ -106,6 +106,7 @@ class FuzzRun implements AsyncDisposable {
     this.workload = new Workload(source, {
       random: randomFrom(options.seed),
       caseSensitiveColumns: target.server === "postgres",
+      hasType: target.hasType,
       valueFor: this.hasDocuments ? documentValues(target.canStore) : undefined,
       onUnloggedChange: (table) => {
         this.tableNames.add(table);

@@ -48,6 +48,8 @@ export interface Database extends AsyncDisposable {
   drop(schema: string, table: string): Promise<void>;
   /** For a document target: whether the system has a place for a value. The workload writes no others. */
   readonly canStore?: (type: ColumnType, text: string) => boolean;
+  /** Whether the source may have a column of this type. Default: true. */
+  readonly hasType?: (type: ColumnType) => boolean;
 }
 
 export interface SourceDatabase extends Database {

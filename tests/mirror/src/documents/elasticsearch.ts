@@ -14,6 +14,8 @@ export async function createIndex(server: "elasticsearch" | "opensearch"): Promi
     server,
     name,
     url: `elasticsearch://${base.host}/${name}`,
+    // The test server of Elasticsearch lacks the optional module for `unsigned_long`, which OpenSearch has built in.
+    hasType: ({ mysql }) => server === "opensearch" || mysql !== "bigint unsigned",
     // An index has one type per field, so a JSON column cannot hold both objects and scalars.
     canStore: ({ kind, postgres }, text) =>
       kind !== "json" || postgres === "text[]" || text.startsWith('{"color"') || text === "{}",

@@ -28,6 +28,8 @@ export interface SessionOptions {
   readonly random: Random;
   /** Whether a PostgreSQL table may have columns whose names differ only in case. */
   readonly caseSensitiveColumns?: boolean;
+  /** Restricts the types of new columns. */
+  readonly hasType?: ((type: ColumnType) => boolean) | undefined;
   /** Returns the text of a random value. Default: `type.value`. */
   readonly valueFor?: ((type: ColumnType, random: Random) => string) | undefined;
   /** Called after each statement, also within transactions. */
@@ -156,9 +158,9 @@ export class Session {
     return column.nullable && this.chance(0.15) ? "NULL" : this.literal(typeOf(column));
   }
 
-  /** The types that this server has. */
+  /** The types that this server and the target have. */
   get types(): ColumnType[] {
-    return COLUMN_TYPES.filter((type) => this.typeName(type));
+    return COLUMN_TYPES.filter((type) => this.typeName(type) && this.options.hasType?.(type) !== false);
   }
 
   typeName(type: ColumnType): string {

@@ -51,6 +51,10 @@ export async function createTable(s: Session, name: string, shape: Shape = s.pic
 
 /** Renames tables, in MySQL usually in one statement. */
 async function rename(s: Session, ...pairs: (readonly [from: string, to: string])[]): Promise<void> {
+  // Until mqb reads MySQL's catalog again, a foreign key also applies to the table that takes its parent's name.
+  const renamed = s.isPostgres ? [] : (await s.tables()).filter(({ name }) => pairs.flat().includes(name));
+  for (const table of renamed) s.markUnlogged((await descendants(s, table)).map(({ name }) => name));
+
   if (s.isPostgres || s.chance(0.3)) {
     for (const [from, to] of pairs) await s.ddl([from, to], `ALTER TABLE ${s.table(from)} RENAME TO ${s.id(to)}`);
     return;
