@@ -1,3 +1,4 @@
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Router } from "zeromq";
 import { fileSource, positionedInput } from "../clients/file.ts";
@@ -23,10 +24,16 @@ export const fileToZeromq: Pair = {
     const sink = await proxyTo({ host: "127.0.0.1", port: Number(new URL(peer.lastEndpoint!).port) }, context);
     const url = `tcp://${sink.address.host}:${sink.address.port}`;
     const input = join(context.directory, "in.jsonl");
+
+    // Without a key, later messages would pass a request that has timed out.
+    const handler = { file: join(context.directory, "forward.mjs"), key: "${payload:key}" };
+    await writeFile(handler.file, "export default (message) => message;");
+
     return {
-      plugins: [pluginDirectory("zeromq")],
+      plugins: [pluginDirectory("zeromq"), pluginDirectory("transform")],
       input: positionedInput(input),
       output: { zeromq: { url, socket_type: "req", format: "raw", request_timeout_ms: 2000 } },
+      outputMiddlewares: [{ handler }],
       concurrency: 1,
       rowScale: BROKER_ROW_SCALE,
       source: fileSource(input),
