@@ -41,6 +41,11 @@ function parserOf(oid: number): (text: string) => Value {
   return oid === TEXT_ARRAY ? (text) => JSON.stringify(pg.types.getTypeParser(oid as number)(text)) : String;
 }
 
+/** PostgreSQL uses the same code for a well-formed change of an identity column's default or nullability. */
+function isSyntaxError({ code, message }: pg.DatabaseError): boolean {
+  return code === SYNTAX_ERROR && !message.endsWith("is an identity column");
+}
+
 async function connect(database?: string): Promise<pg.Client & AsyncDisposable> {
   const client = new pg.Client({
     connectionString: serverUrl("postgres", database),
@@ -62,7 +67,7 @@ export async function createPostgres(): Promise<SourceDatabase> {
     try {
       return (await client.query({ text, rowMode: "array" })).rows;
     } catch (error) {
-      throw error instanceof pg.DatabaseError ? new StatementError(error, error.code === SYNTAX_ERROR) : error;
+      throw error instanceof pg.DatabaseError ? new StatementError(error, isSyntaxError(error)) : error;
     }
   };
   const qualified = (...names: string[]): string => names.map((part) => quote("postgres", part)).join(".");
