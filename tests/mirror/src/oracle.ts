@@ -14,6 +14,14 @@ export const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
 
 const withoutTrailingZeros = (text: string): string => text.replace(/(\.\d*?)0*$/, "$1").replace(/\.$/, "");
 
+/** Meilisearch prints 0.000001 as 1e-6. This moves the point in the text, because a double could hide lost digits. */
+function withoutNegativeExponent(text: string): string {
+  return text.replace(
+    /^(-?)(\d)(?:\.(\d+))?e-([1-9]\d*)$/,
+    (_, sign, first, rest = "", exponent) => `${sign}0.${"0".repeat(Number(exponent) - 1)}${first}${rest}`,
+  );
+}
+
 /** Sorts keys, and keeps all digits of numbers. */
 function canonicalJson(text: string): string {
   const tagged = text.replace(JSON_TOKEN, (token) =>
@@ -38,7 +46,7 @@ function canonical(kind: Kind, value: Value): string | null {
     case "bytes":
       return `text: ${value}`;
     case "decimal":
-      return withoutTrailingZeros(value);
+      return withoutTrailingZeros(withoutNegativeExponent(value));
     case "float":
       return value === "" ? value : `${Number(value)}`;
     case "boolean":
