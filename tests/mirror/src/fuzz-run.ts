@@ -202,6 +202,8 @@ class FuzzRun implements AsyncDisposable {
     const args = [`${url.replace(":", "-cdc:")}?${query}`, this.target.url, ...flags];
     this.record(`> mqb copy ${args.join(" ")}`);
     args.push("--verbose", `--batch-size=${this.batchSize}`, `--startup-timeout=${HANG_MS / 1000}`);
+    // Meilisearch runs the tasks of all indexes in turn, so concurrent runs can delay a batch beyond the default.
+    if (this.target.server === "meilisearch") args.push("--shutdown-timeout=30s");
     const mirror = new MirrorProcess(this.home, args, (line) => {
       this.record(`  | ${line}`);
       if (!this.audit.read(line) || !this.killsNextCopy) return;
