@@ -112,8 +112,9 @@ function summary(comparisons) {
   const rows = [...new Set(results.map(({ tool }) => tool))].map((rival) => {
     const sorted = results.filter(({ tool }) => tool === rival).sort((a, b) => a.ratio - b.ratio);
     const wins = sorted.filter(({ ratio }) => ratio > 1).length;
-    const median = sorted[Math.floor((sorted.length - 1) / 2)];
-    return [rival, `${wins} of ${sorted.length}`, fixed(median.ratio), describe(sorted.at(-1)), describe(sorted[0])];
+    const middle = (sorted.length - 1) / 2;
+    const median = (sorted[Math.floor(middle)].ratio + sorted[Math.ceil(middle)].ratio) / 2;
+    return [rival, `${wins} of ${sorted.length}`, fixed(median), describe(sorted.at(-1)), describe(sorted[0])];
   });
   const peaks = timed.map(({ tools: [mqb] }) => mqb.rss);
 
