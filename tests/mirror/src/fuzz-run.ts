@@ -21,6 +21,8 @@ const REFRESH_INTERVAL_MS = 100;
 /** How long the workload waits for the mirror to catch up. It continues afterwards in any case. */
 const CATCH_UP_MS = 4000;
 const HANG_MS = 120_000;
+/** Meilisearch indexes about ten batches a second, and a drain of large transactions can have thousands of small ones. */
+const MEILISEARCH_HANG_MS = 360_000;
 /** The share of runs that write a value which the target may be unable to store. */
 const UNSTORABLE_SHARE = 0.02;
 const MAX_LINE_LENGTH = 600;
@@ -247,7 +249,8 @@ class FuzzRun implements AsyncDisposable {
   }
 
   private async until(condition: () => boolean, description: string): Promise<void> {
-    await eventually(() => this.options.signal?.throwIfAborted() ?? condition(), description, HANG_MS);
+    const timeoutMs = this.target.server === "meilisearch" ? MEILISEARCH_HANG_MS : HANG_MS;
+    await eventually(() => this.options.signal?.throwIfAborted() ?? condition(), description, timeoutMs);
   }
 
   private recordStop(lines: readonly string[], end: number | string): void {
