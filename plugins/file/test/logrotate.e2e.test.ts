@@ -37,6 +37,8 @@ interface Options {
   readonly from?: string;
   /** A new file gets the inode of a deleted one, and there are no creation times to tell them apart. Needs `from`. */
   readonly reusesInodes?: boolean;
+  /** All files have the same modification time, as within one tick of a coarse clock. */
+  readonly hasEqualTimes?: boolean;
 }
 
 /** A log that is rotated as logrotate does it. */
@@ -57,6 +59,7 @@ async function setUp(options: Options = {}) {
   function append(line = `line ${count++}`): void {
     written.push(line);
     fs.appendFileSync(path, `${line}\n`);
+    if (options.hasEqualTimes) fs.utimesSync(path, 1, 1);
   }
 
   const freeInode = workspace.dir.file(".free/inodes/next");
@@ -92,7 +95,8 @@ async function setUp(options: Options = {}) {
     rotations += 1;
     if (mode === "create") fs.renameSync(path, nameOf(1));
     else write(nameOf(1), fs.readFileSync(path));
-    fs.utimesSync(nameOf(1), rotations, rotations);
+    const seconds = options.hasEqualTimes ? 1 : rotations;
+    fs.utimesSync(nameOf(1), seconds, seconds);
     write(path, "");
     if (compression === "compress") compress(nameOf(1));
     if (header) append(header);
@@ -148,7 +152,13 @@ const REUSED_INODES = CASES.filter(({ from, compression }) => from && compressio
   reusesInodes: true,
 }));
 
-describe.each([...CASES, ...REUSED_INODES])("$mode $compression with $variant", (options) => {
+const EQUAL_TIMES = CASES.map((options) => ({
+  ...options,
+  variant: `${options.variant}, equal times`,
+  hasEqualTimes: true,
+}));
+
+describe.each([...CASES, ...REUSED_INODES, ...EQUAL_TIMES])("$mode $compression with $variant", (options) => {
   it("reads three rotations in order, with a restart after each line", async () => {
     const { written, append, rotate, run, warnings } = await setUp(options);
     append();
@@ -247,6 +257,29 @@ it.each([
   for (const age of [2, 3]) fs.rmSync(`${path}.${age}`);
   expect(await run()).toContain("line 2");
   expect(warnings()).toEqual([expect.stringContaining("NOT read")]);
+});
+
+it("fails if expired files leave it open whether a rotation with the same time was read", async () => {
+  const { path, append, rotate, run } = await setUp({ mode: "create", from: "*.log", hasEqualTimes: true });
+  for (const step of [append, rotate, append]) step();
+  await run();
+
+  for (const step of [rotate, append, rotate]) step();
+  for (const age of [3, 4]) fs.rmSync(`${path}.${age}`);
+  await expect(run()).rejects.toThrow("app.log.1 may be unread");
+});
+
+it("keeps its place among rotations with the same time when earlier ones expire", async () => {
+  const { path, written, append, rotate, run } = await setUp({ compression: "compress", hasEqualTimes: true });
+  append();
+  const received = await run();
+
+  for (const step of [append, rotate, append, rotate, append]) step();
+  const rest = await run((source) => {
+    fs.rmSync(`${path}.3.gz`);
+    return source.drain();
+  });
+  expect([...received, ...rest]).toEqual(written);
 });
 
 it("does not report the expiry of a compressed file that an earlier run has read", async () => {

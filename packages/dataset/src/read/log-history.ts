@@ -34,7 +34,7 @@ interface LogHistory {
  */
 export async function traceLog(log: KnownLog, untracked: readonly RotatedFile[]): Promise<LogHistory> {
   const { current, tracked, rotatedAfter } = log;
-  const isRecent = (file: RotatedFile): boolean => file.modifiedMs > rotatedAfter;
+  const isRecent = (file: RotatedFile): boolean => file.orderMs > rotatedAfter;
 
   // A renamed predecessor can still be written, but a copy is never older than its original.
   const createdNs = BigInt(tracked?.identity.createdMs ?? 0) * 1_000_000n;
@@ -78,7 +78,7 @@ export async function mayHaveGap(
   rotated: readonly RotatedFile[],
 ): Promise<boolean> {
   const { current, tracked, gone, rotatedAfter } = log;
-  if (rotatedAfter === 0 || rotated.some(({ modifiedMs }) => modifiedMs <= rotatedAfter)) return false;
+  if (rotatedAfter === 0 || rotated.some(({ orderMs }) => orderMs <= rotatedAfter)) return false;
 
   const moved = history.isTruncated ? tracked : gone.find(({ identity }) => identity.rotatedAfter === rotatedAfter);
   if (!moved || history.lost.includes(moved)) return false;
@@ -114,12 +114,12 @@ export async function findReusedInodes(
     if (!file) return false;
 
     // A compressed file never changes.
-    const hasChanged = file.modifiedMs > latest;
+    const hasChanged = file.orderMs > latest;
     if (file.isCompressed)
       return !isOfCompressed(bookmark) || bookmark.size !== file.size || (isUndated && hasSuccessor && hasChanged);
 
     const older = rotated.filter(
-      (other) => other.isCompressed && other.modifiedMs > identity.rotatedAfter && compareRotatedNames(other, file) < 0,
+      (other) => other.isCompressed && other.orderMs > identity.rotatedAfter && compareRotatedNames(other, file) < 0,
     );
     // Without a current file, `latest` does not advance, so every listing would compute the checksum.
     if (!hasChanged || (!current && older.length === 0)) return false;
@@ -136,7 +136,7 @@ export async function findReusedInodes(
 
 async function findCopy({ identity, bookmark: known }: TrackedFile, candidates: readonly RotatedFile[]) {
   for (const file of candidates) {
-    const bookmark = file.modifiedMs > identity.rotatedAfter && (await transferBookmark(known, file));
+    const bookmark = file.orderMs > identity.rotatedAfter && (await transferBookmark(known, file));
     if (bookmark) return { file, bookmark };
   }
   return undefined;

@@ -86,6 +86,19 @@ function digestOf({ key, version }: ObjectInfo): string {
   return hash("sha256", `${key}\0${version}`).slice(0, DIGEST_LENGTH);
 }
 
+function splitDigests(text: string): Set<string> {
+  const digests = new Set<string>();
+  for (let at = 0; at < text.length; at += DIGEST_LENGTH) digests.add(text.slice(at, at + DIGEST_LENGTH));
+  return digests;
+}
+
+/** With coarse timestamps, a log that was rotated and has reached the same size again can have the same version. */
+function hasRotated({ identity }: FollowedObject, stored: ReadonlyMap<string, string>): boolean {
+  const entry = stored.get(bookmarkId(identity));
+  if (!entry || !identity?.rotatedAfter) return false;
+  return identity.rotatedAfter > parseEntry(entry).identity.rotatedAfter;
+}
+
 function laterKey(a: string, b: string): string {
   return compareKeys(a, b) > 0 ? a : b;
 }
@@ -130,9 +143,8 @@ export class Pass<Item extends FollowedObject> {
     const { value, detail } = splitPosition(position ?? "");
     const from = detail === undefined ? { ...START, lastKey: value, after: value } : parsePosition(value, detail);
     const cutoff = from.cutoff ?? Math.max(from.since, start);
-    const done = new Set<string>();
-    for (let at = 0; at < from.digests.length; at += DIGEST_LENGTH)
-      done.add(from.digests.slice(at, at + DIGEST_LENGTH));
+    const done = splitDigests(from.digests);
+    const stored = entriesOf(from.bookmarks);
     let digests = "";
     for (const object of objects) {
       const isRecent = object.modifiedMs >= cutoff;
@@ -140,7 +152,7 @@ export class Pass<Item extends FollowedObject> {
       const isPassed = compareKeys(object.key, from.after) <= 0;
       if (isPassed && !isRecent) continue;
       const digest = digestOf(object);
-      if (done.has(digest) || (isPassed && detail === undefined)) {
+      if ((done.has(digest) && !hasRotated(object, stored)) || (isPassed && detail === undefined)) {
         digests += digest;
         if (isRecent) this.recent += digest;
       } else this.pending.push(object);
@@ -150,7 +162,6 @@ export class Pass<Item extends FollowedObject> {
     this.missed = Math.max(0, older - from.older);
     this.olderAtEnd = countBefore(cutoff);
     this.origin = position;
-    const stored = entriesOf(from.bookmarks);
     const ids = new Set(objects.map(({ identity }) => bookmarkId(identity)));
     this.bookmarks = new Map([...stored].filter(([id]) => ids.has(id)));
     for (const { identity, bookmark } of objects)

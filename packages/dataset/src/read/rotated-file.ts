@@ -22,10 +22,17 @@ export interface RotatedFile {
   readonly path: string;
   readonly ino: bigint;
   readonly modifiedMs: number;
+  /**
+   * The modification time, raised to one millisecond after that of the predecessor if necessary. Positions store this time,
+   * because some file systems give all rotations of one second the same `modifiedMs`.
+   */
+  readonly orderMs: number;
   readonly createdNs: bigint;
   readonly size: number;
   readonly isCompressed: boolean;
 }
+
+type UnorderedFile = Omit<RotatedFile, "orderMs">;
 
 /**
  * Lists the rotated files in the folder of a log or, if it has none, in its archive subfolders, oldest first.
@@ -71,8 +78,14 @@ async function listOnce(log: string, example: string | undefined): Promise<Rotat
     }
   }
 
-  const rank = ({ path }: RotatedFile): number => Number(BACKUP.test(path));
-  return files.sort((a, b) => a.modifiedMs - b.modifiedMs || rank(a) - rank(b) || compareRotatedNames(a, b));
+  const rank = ({ path }: UnorderedFile): number => Number(BACKUP.test(path));
+  files.sort((a, b) => a.modifiedMs - b.modifiedMs || rank(a) - rank(b) || compareRotatedNames(a, b));
+
+  let orderMs = -Infinity;
+  return files.map((file) => {
+    orderMs = Math.max(file.modifiedMs, orderMs + 1);
+    return { ...file, orderMs };
+  });
 }
 
 async function entriesOf(folder: string): Promise<Dirent[]> {
@@ -86,7 +99,7 @@ function archivesAmong(folder: string, entries: readonly Dirent[]): string[] {
 }
 
 /** Omits incomplete files, and those that a user without access to the log could have created. */
-async function describeFiles(log: string, folder: string, names: ReadonlySet<string>): Promise<RotatedFile[]> {
+async function describeFiles(log: string, folder: string, names: ReadonlySet<string>): Promise<UnorderedFile[]> {
   if (names.size === 0) return [];
 
   // A user who can create a file next to the log can also replace the log, except in a folder such as /tmp.
@@ -99,7 +112,7 @@ async function describeFiles(log: string, folder: string, names: ReadonlySet<str
   const paths = complete.map((name) => join(folder, name));
   const found = await Promise.all(paths.map(async (path) => ({ path, stats: await lstat(path, { bigint: true }) })));
 
-  const files: RotatedFile[] = [];
+  const files: UnorderedFile[] = [];
   for (const { path, stats } of found) {
     if (!stats.isFile() || (isShared && !owners.includes(Number(stats.uid)))) continue;
     files.push({

@@ -164,13 +164,15 @@ export class Rotations {
     const rotatedAfter = entries.length > 0 ? latestRotation(entries) : this.startOf(current, rotated, scan);
     const inodes = new Set([...parts, ...(current ? [current] : [])].map(inodeOf));
     const untracked = rotated.filter(({ ino }) => !inodes.has(String(ino)));
+    if (!tracked) assertNoneHidden(parts, rotated, rotatedAfter);
+
     const known = { current, tracked, gone: [...gone, ...reused], rotatedAfter };
     const history = await traceLog(known, untracked);
     for (const [file, bookmark] of history.parts) {
       // logrotate can give a compressed file an earlier time than its original had, so that time is no safe bound.
-      const previousMs = rotated[rotated.indexOf(file) - 1]?.modifiedMs ?? rotatedAfter;
+      const previousMs = rotated[rotated.indexOf(file) - 1]?.orderMs ?? rotatedAfter;
       const object = await this.objectOf(name, file);
-      const identity = this.identityOf(name, object, Math.min(previousMs, file.modifiedMs - 1));
+      const identity = this.identityOf(name, object, Math.min(previousMs, file.orderMs - 1));
       parts.push({ ...object, identity, bookmark });
     }
 
@@ -196,7 +198,7 @@ export class Rotations {
     for (const { path } of unfinished) scan.files.delete(localKey(baseDir, path));
 
     const claimed = rotated.filter(({ ino }) => parts.some((part) => inodeOf(part) === String(ino)));
-    const latest = Math.max(rotatedAfter, ...claimed.map(({ modifiedMs }) => modifiedMs));
+    const latest = Math.max(rotatedAfter, ...claimed.map(({ orderMs }) => orderMs));
     const identity = this.identityOf(name, current, latest);
     const bookmark = continued?.bookmark ?? (entries.length > 0 ? UNREAD : undefined);
     return [...files, { ...current, identity, bookmark, isBeingCopied: unfinished.length > 0 }];
@@ -222,7 +224,7 @@ export class Rotations {
   private startOf(log: DataFile | undefined, rotated: readonly RotatedFile[], scan: Scan): number {
     if (!log || rotated.length === 0) return 0;
 
-    const latest = Math.max(0, ...rotated.map(({ modifiedMs }) => modifiedMs));
+    const latest = Math.max(0, ...rotated.map(({ orderMs }) => orderMs));
     if (!this.hasLines(log)) return latest;
 
     const listed = rotated.map(({ path }) => scan.files.get(localKey(this.context.baseDir, path)));
@@ -231,7 +233,7 @@ export class Rotations {
     // A rotation that an earlier listing saw without its log has been read as a file of its own.
     const isNew = (file: DataFile | undefined) =>
       file !== undefined && file.modifiedMs > scan.newest && !scan.logs.has(posix.normalize(file.name));
-    return rotated.findLast((_, index) => !isNew(listed[index]))?.modifiedMs ?? 0;
+    return rotated.findLast((_, index) => !isNew(listed[index]))?.orderMs ?? 0;
   }
 
   private async rotatedFiles(name: string, scan: Scan): Promise<RotatedFile[]> {
@@ -380,6 +382,18 @@ function depthOf(name: string): number {
 
 function compareParts(a: Part, b: Part): number {
   return a.identity.rotatedAfter - b.identity.rotatedAfter || compareRotatedNames({ path: a.key }, { path: b.key });
+}
+
+/** When files expire, the `orderMs` of later ones with the same modification time falls, so unread ones can look read. */
+function assertNoneHidden(parts: readonly Part[], rotated: readonly RotatedFile[], rotatedAfter: number): void {
+  const last = parts.toSorted(compareParts).at(-1);
+  if (last?.identity.rotatedAfter !== rotatedAfter) return;
+
+  const own = rotated.find(({ ino }) => String(ino) === inodeOf(last));
+  const hidden = rotated
+    .filter((file) => file.modifiedMs === own?.modifiedMs && file.orderMs > own.orderMs)
+    .find((file) => file.size > 0 && file.orderMs <= rotatedAfter);
+  if (hidden) throw new Error(`${hidden.path} may be unread, but has the modification time of files that were read`);
 }
 
 /** If a log was renamed into another folder, its later rotations are there too. */

@@ -51,7 +51,7 @@ export class RotatedLog {
 
   /** Identifies the file at the path for a reader that needs none of the existing rotated files. */
   identify(fd: number): Promise<FileIdentity> {
-    return this.search(async () => identityOf(fd, (await listRotated(this.path)).at(-1)?.modifiedMs));
+    return this.search(async () => identityOf(fd, (await listRotated(this.path)).at(-1)?.orderMs));
   }
 
   /** Whether a file that still starts with the known bytes was copied and truncated, and has started in the same way again. */
@@ -99,25 +99,26 @@ export class RotatedLog {
       const stats = await fstat(successor);
       const finishedMs = Number((await fstat(finished.fd)).mtimeMs);
 
-      const { own, later } = await this.locate(finished.identity, finishedMs);
+      const { own, later } = await this.locate(finished.identity, finished.fd);
       const [file] = later;
       // A successor that has left the path may be listed too, also in compressed form.
       const isAtPath = (await statIfExists(this.path))?.ino === stats.ino;
       // logrotate gives that form the time from before the rename, so only the contents identify it.
       const isSuccessor = !isAtPath && file?.isCompressed && (await isCopyOf(file, successor, Number(stats.size)));
-      const precedes = file && !isSuccessor && file.ino !== stats.ino && (isAtPath || file.modifiedMs < stats.mtimeMs);
+      const precedes = file && !isSuccessor && file.ino !== stats.ino && (isAtPath || file.modifiedMs <= stats.mtimeMs);
       const part = precedes && (await this.open(file));
       if (own) this.finished = [...this.finished.filter(({ modifiedMs }) => modifiedMs === own.modifiedMs), own];
       if (part) return part;
 
-      const successorMs = isSuccessor ? file.modifiedMs : Number(stats.mtimeMs);
-      const rotatedAfter = isAtPath ? (own?.modifiedMs ?? finishedMs) : successorMs - 1;
+      const successorMs = file && (isSuccessor || file.ino === stats.ino) ? file.orderMs : Number(stats.mtimeMs);
+      const rotatedAfter = isAtPath ? (own?.orderMs ?? finishedMs) : successorMs - 1;
       return { fd: successor, identity: { ...identity, rotatedAfter }, offset: 0 };
     });
   }
 
-  /** @param modifiedMs When the known contents last changed, if their file is still open. */
-  private async locate(known: FileIdentity, modifiedMs = 0): Promise<Location> {
+  /** @param fd The file with the known contents, if it is still open. */
+  private async locate(known: FileIdentity, fd?: number): Promise<Location> {
+    const modifiedMs = fd === undefined ? 0 : Number((await fstat(fd)).mtimeMs);
     const renamed = await this.findRenamed(known);
     const all = await listRotated(this.path, renamed);
     const recent = all.filter((file) => isRecent(file, known) && !this.isFinished(file));
@@ -126,7 +127,9 @@ export class RotatedLog {
     const byInode = all.find(({ path }) => path === renamed);
     const isCertain = byInode && (modifiedMs > 0 || String(byInode.createdNs) === known.birth);
     const candidates = byInode ? all.slice(0, all.indexOf(byInode)) : all;
-    const own = isCertain ? byInode : ((await this.findCopy(known, candidates, modifiedMs)) ?? byInode);
+    let own = isCertain ? byInode : undefined;
+    if (fd !== undefined) own ??= await this.findAmongEqualTimes(known, fd, candidates);
+    own ??= (await this.findCopy(known, candidates, modifiedMs)) ?? byInode;
     if (!own) return { own, later: recent.filter((file) => file.modifiedMs > modifiedMs) };
 
     // A writer that kept its file open can make it newer than its successors.
@@ -157,6 +160,23 @@ export class RotatedLog {
     return undefined;
   }
 
+  /** Compares whole files, because the `orderMs` of these files falls when an earlier one of them expires. */
+  private async findAmongEqualTimes(
+    known: FileIdentity,
+    fd: number,
+    all: readonly RotatedFile[],
+  ): Promise<RotatedFile | undefined> {
+    const { mtimeMs, size } = await fstat(fd);
+    const equal = all.filter((file) => file.modifiedMs === Number(mtimeMs) && !this.isFinished(file));
+    if (equal.length < 2) return undefined;
+
+    const recent = equal.filter((file) => isRecent(file, known));
+    for (const file of new Set([...recent, ...equal.toReversed()])) {
+      if (await isCopyOf(file, fd, Number(size))) return file;
+    }
+    return undefined;
+  }
+
   private async findCopy(
     known: FileIdentity,
     all: readonly RotatedFile[],
@@ -180,7 +200,7 @@ export class RotatedLog {
   private async open(file: RotatedFile): Promise<LogPart> {
     const fd = file.isCompressed ? await decompress(file) : await open(file.path, "r");
     try {
-      const identity = await identityOf(fd, file.modifiedMs - 1);
+      const identity = await identityOf(fd, file.orderMs - 1);
       if (!file.isCompressed && identity.ino !== String(file.ino)) throw new Error(`${file.path} is being rotated`);
 
       this.log.info(`${this.path} was rotated; continuing in ${file.path}`);
@@ -212,8 +232,8 @@ export function sameInode(a: BigIntStats, b: BigIntStats): boolean {
   return a.ino === b.ino && a.dev === b.dev;
 }
 
-function isRecent({ modifiedMs }: RotatedFile, { rotatedAfter = 0 }: FileIdentity): boolean {
-  return modifiedMs > rotatedAfter;
+function isRecent({ orderMs }: RotatedFile, { rotatedAfter = 0 }: FileIdentity): boolean {
+  return orderMs > rotatedAfter;
 }
 
 async function startsAs(file: RotatedFile, known: FileIdentity): Promise<boolean> {
