@@ -163,6 +163,11 @@ describe("schemes", () => {
     expect(failure(() => input("kafak://x")).hint).toMatch(/^did you mean "kafka:"\? \(install @mqb\/kafka\) known/);
   });
 
+  it("name the plugin that a registry in code lacks", () => {
+    const error = failure(() => endpointFromUri("dead.jsonl", "output", createRegistry([])));
+    expect(error.hint).toBe("pass the plugin of @mqb/file to createRegistry");
+  });
+
   it("do not suggest installing an installed package", () => {
     const standard = definePlugin({ name: "@mqb/standard", apiVersion: 1 });
     const installed = createRegistry([standard], { packageFor });

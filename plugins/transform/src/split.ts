@@ -49,7 +49,7 @@ const OPEN_ARRAY = 0x5b;
 const CLOSE_ARRAY = 0x5d;
 
 export const split = defineMiddleware<Settings>({
-  description: "Creates one message per item of a JSON array. The source is acknowledged when all parts are",
+  description: "Creates one message per item of a JSON array. The source is acknowledged after the last part",
   commands: {
     role: "split",
     examples: [

@@ -4,7 +4,7 @@ import type { PigeonholeConfig } from "./config.ts";
 import { toBytes } from "./convert.ts";
 
 export const sink = batchSink<PigeonholeConfig, PigeonholeClient, Entry>({
-  capabilities: () => ({ confirms: true, ordered: false }),
+  capabilities: () => ({ confirms: true }),
   open: ({ client }) => ({
     limits: { messages: 128 },
     // New ids are ordered by time, so sorting the file names restores the order of the messages.

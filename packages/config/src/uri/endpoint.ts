@@ -154,6 +154,14 @@ function unknownScheme(scheme: string, side: Side, registry: Registry): Error {
     return configErrors.URI_SCHEME({ scheme, known: true, installed: false, hint });
   }
   if (provider !== undefined) return configErrors.URI_SCHEME({ scheme, ...missing(provider, registry) });
+
+  // A registry that was made in code does not know which packages exist.
+  const unregistered = packageFor("scheme", scheme);
+  if (unregistered !== undefined) {
+    const hint = `pass the plugin of ${unregistered} to createRegistry`;
+    return configErrors.URI_SCHEME({ scheme, known: false, installed: false, hint });
+  }
+
   const installed = registry.names("scheme");
   const near = properName(scheme) ?? nearest(scheme, [...installed, ...knownNames("scheme")]);
   const hint = `${nearHint(near, installed)}known schemes: ${installed.join(", ") || "none"}`;
