@@ -282,6 +282,30 @@ it("keeps its place among rotations with the same time when earlier ones expire"
   expect([...received, ...rest]).toEqual(written);
 });
 
+describe.each(CASES.filter(({ variant }) => variant === "short files"))("$mode $compression", (options) => {
+  const listings = Array.from({ length: 16 }, (_, index) => index + 1);
+
+  it.each(listings)("reads a backlog that is renumbered before listing %i", async (listing) => {
+    const { written, append, rotate, run } = await setUp(options);
+    append();
+    const received = await run();
+    for (const step of [append, rotate, append, rotate, append, rotate, append]) step();
+
+    const { readdir } = fs.promises;
+    const spy = vi.spyOn(fs.promises, "readdir").mockImplementation((...args) => {
+      if (spy.mock.calls.length === listing) rotate();
+      return readdir(...args);
+    });
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      spy.mockRestore();
+      syncBuiltinESMExports();
+    });
+
+    expect([...received, ...(await run())]).toEqual(written);
+  });
+});
+
 it("does not report the expiry of a compressed file that an earlier run has read", async () => {
   const { path, append, rotate, run, warnings } = await setUp({ compression: "compress", from: "./" });
   for (const step of [append, rotate]) step();

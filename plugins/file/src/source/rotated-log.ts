@@ -123,8 +123,10 @@ export class RotatedLog {
     const all = await listRotated(this.path, renamed);
     const recent = all.filter((file) => isRecent(file, known) && !this.isFinished(file));
 
-    // Unless the file is open or has an equal creation time, it may have been deleted and its inode given to a later one.
     const byInode = all.find(({ path }) => path === renamed);
+    if (byInode && String(byInode.ino) !== known.ino) throw new Error(`${byInode.path} is being rotated`);
+
+    // Unless the file is open or has an equal creation time, it may have been deleted and its inode given to a later one.
     const isCertain = byInode && (modifiedMs > 0 || String(byInode.createdNs) === known.birth);
     const candidates = byInode ? all.slice(0, all.indexOf(byInode)) : all;
     let own = isCertain ? byInode : undefined;
