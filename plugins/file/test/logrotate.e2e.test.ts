@@ -306,6 +306,18 @@ describe.each(CASES.filter(({ variant }) => variant === "short files"))("$mode $
   });
 });
 
+it("reads the copy of a log that has the same time and size again when its turn comes", async () => {
+  const { written, append, rotate, run } = await setUp({ from: "*.log", hasEqualTimes: true });
+  await run();
+  append();
+
+  const received = await run((source) => {
+    for (const step of [rotate, append]) step();
+    return source.drain();
+  });
+  expect(received).toEqual(written);
+});
+
 it("does not report the expiry of a compressed file that an earlier run has read", async () => {
   const { path, append, rotate, run, warnings } = await setUp({ compression: "compress", from: "./" });
   for (const step of [append, rotate]) step();

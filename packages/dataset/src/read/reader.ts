@@ -291,8 +291,14 @@ export class DatasetReader implements CursorReader {
         return;
       }
 
-      counts.current = listed.size;
       const { progress, isSkipped } = await this.openFile(file, pass);
+      // From here on, a growing file notices other contents itself.
+      if (progress instanceof GrowingFile && (await this.rotations?.mayBeReplaced(file))) {
+        this.isListingStale = true;
+        return;
+      }
+
+      counts.current = listed.size;
       hasUnreported = isSkipped || !(yield* this.readFile(file, pass, progress));
       if (hasUnreported) pass.complete(file, progress);
       counts.current = 0;

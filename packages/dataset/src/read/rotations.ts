@@ -110,6 +110,16 @@ export class Rotations {
     return current ? { ...file, ...current, identity: this.identityOf(name, current, identity.rotatedAfter) } : file;
   }
 
+  /**
+   * Whether a file that looks unchanged may have other contents. With coarse timestamps, a later file of its log can have
+   * the same inode, time and size.
+   */
+  async mayBeReplaced({ identity }: DataFile): Promise<boolean> {
+    const name = identity && this.nameOf(identity);
+    if (!name || !this.seen.has(name)) return false;
+    return await this.hasRotatedAgain(name).catch(failRotation(name));
+  }
+
   private get lastFiles(): ReadonlyMap<string, DataFile> {
     return this.context.session.get(LAST_FILES) ?? new Map();
   }

@@ -145,7 +145,7 @@ export class RotatedLog {
   }
 
   private isFinished(file: RotatedFile): boolean {
-    return this.finished.some(({ ino, modifiedMs }) => ino === file.ino && modifiedMs === file.modifiedMs);
+    return this.finished.some(({ ino, orderMs }) => ino === file.ino && orderMs === file.orderMs);
   }
 
   private async findRenamed(known: FileIdentity): Promise<string | undefined> {
