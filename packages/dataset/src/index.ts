@@ -44,7 +44,16 @@ export {
 export { createStamp, withOrigin } from "./read/origin.ts";
 export { unreadBytes } from "./read/pass.ts";
 export { DatasetReader } from "./read/reader.ts";
-export { compareRotatedNames, isStartOf, listRotated, type RotatedFile, readRotated } from "./read/rotated-file.ts";
+export {
+  assertNotReversed,
+  compareRotatedNames,
+  isStartOf,
+  type Landmark,
+  landmarkOf,
+  listRotated,
+  type RotatedFile,
+  readRotated,
+} from "./read/rotated-file.ts";
 export { StreamedFile, type StreamedRecords } from "./read/streamed-file.ts";
 export { checkRecordsAt, recordsOfCopy } from "./read/unwrap.ts";
 export { ignoring, statusOf } from "./status.ts";

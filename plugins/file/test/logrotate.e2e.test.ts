@@ -259,14 +259,71 @@ it.each([
   expect(warnings()).toEqual([expect.stringContaining("NOT read")]);
 });
 
-it("fails if expired files leave it open whether a rotation with the same time was read", async () => {
-  const { path, append, rotate, run } = await setUp({ mode: "create", from: "*.log", hasEqualTimes: true });
-  for (const step of [append, rotate, append]) step();
-  await run();
+describe.each(EQUAL_TIMES.filter(({ dateext, olddir }) => !dateext && !olddir))(
+  "$mode $compression with $variant",
+  (options) => {
+    it.each([1, 2])("reads the new rotations after %i with the same time have expired", async (expired) => {
+      const { path, written, append, rotate, run } = await setUp(options);
+      const received = await run();
+      for (const step of [append, rotate, append, rotate]) step();
+      received.push(...(await run()));
 
-  for (const step of [rotate, append, rotate]) step();
-  for (const age of [3, 4]) fs.rmSync(`${path}.${age}`);
-  await expect(run()).rejects.toThrow("app.log.1 may be unread");
+      for (const step of [append, rotate, append, rotate, append]) step();
+      for (const age of [5, 4, 3].slice(0, expired + 1))
+        fs.rmSync(`${path}.${age}${options.compression ? ".gz" : ""}`, { force: true });
+      for (let left = written.length; left > 0; left--) received.push(...(await run((source) => source.take(1))));
+      expect(received).toEqual(written);
+    });
+  },
+);
+
+describe("a counter that runs upward", () => {
+  async function rotateUpward(options: Options, seconds: number[]) {
+    const { path, written, append, run } = await setUp(options);
+    fs.rmSync(`${path}.1`, { force: true });
+    append();
+    await run();
+
+    written.length = 0;
+    for (const [index, time] of seconds.entries()) {
+      append();
+      fs.utimesSync(path, time, time);
+      fs.renameSync(path, `${path}.${index + 1}`);
+    }
+    append();
+    return { written, run };
+  }
+
+  describe.each<Options>([{}, { from: "*.log" }, { from: "./" }])("%j", (options) => {
+    it.each([
+      [1, 1, 2],
+      [1, 2, 2],
+      [1, 2, 3],
+    ])("is read in order with the times %i, %i and %i", async (...seconds) => {
+      const { written, run } = await rotateUpward(options, seconds);
+      expect(await run()).toEqual(written);
+    });
+
+    it("is an error if all times are equal", async () => {
+      const { run } = await rotateUpward(options, [1, 1]);
+      await expect(run()).rejects.toThrow("app.log.2 may be unread");
+    });
+  });
+});
+
+it("reads the first copy of a log that has the same time and size again when its turn comes", async () => {
+  const { path, written, append, run } = await setUp({ from: "*.log", hasEqualTimes: true });
+  fs.rmSync(`${path}.1`);
+  await run();
+  append();
+
+  const received = await run((source) => {
+    fs.cpSync(path, `${path}.1`, { preserveTimestamps: true });
+    fs.truncateSync(path);
+    append();
+    return source.drain();
+  });
+  expect(received).toEqual(written);
 });
 
 it("keeps its place among rotations with the same time when earlier ones expire", async () => {

@@ -201,22 +201,29 @@ describe("a source that follows its file", () => {
     expect(await next).toEqual(["b"]);
   });
 
-  it.runIf(process.platform === "linux")("reads every rotated file, even without a pending receive", async () => {
-    await using workspace = await Workspace.create();
-    const path = await workspace.dir.write("in.txt", "0\n");
-    const context = workspace.context();
-    const source = await workspace.source(raw, context);
-    const delivery = await source.receive();
-    for (let n = 1; n < 5; n++) {
-      await rename(path, `${path}.${n}`);
-      await workspace.dir.write("in.txt", `${n}\n`);
-      await eventually(async () => isOpen(path) || (await context.clock.advance(100)), "the new file is held");
-    }
-    await delivery.commit();
-    for (let n = 1; n < 5; n++) expect(await source.take()).toEqual([String(n)]);
-    await source.close();
-    for (let n = 1; n < 5; n++) expect(isOpen(`${path}.${n}`)).toBe(false);
-  });
+  // Each rotation may or may not fall into the same tick of the file system's clock as the previous one.
+  const times = ["1234", "1123", "1223", "1233", "1112", "1122", "1222", "1111"];
+  it.runIf(process.platform === "linux").each(times)(
+    "reads every rotated file, even without a pending receive (times %s)",
+    async (seconds) => {
+      await using workspace = await Workspace.create();
+      const path = await workspace.dir.write("in.txt", "0\n");
+      const context = workspace.context();
+      const source = await workspace.source(raw, context);
+      const delivery = await source.receive();
+      for (let n = 1; n < 5; n++) {
+        const time = Number(seconds[n - 1]);
+        await utimes(path, time, time);
+        await rename(path, `${path}.${n}`);
+        await workspace.dir.write("in.txt", `${n}\n`);
+        await eventually(async () => isOpen(path) || (await context.clock.advance(100)), "the new file is held");
+      }
+      await delivery.commit();
+      for (let n = 1; n < 5; n++) expect(await source.take()).toEqual([String(n)]);
+      await source.close();
+      for (let n = 1; n < 5; n++) expect(isOpen(`${path}.${n}`)).toBe(false);
+    },
+  );
 
   it.runIf(process.platform === "linux")("ends at the end of a file that has contents and no size", async () => {
     await using workspace = await Workspace.create();

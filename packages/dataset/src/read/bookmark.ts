@@ -1,4 +1,5 @@
 import type { ObjectInfo } from "../bucket.ts";
+import type { Landmark } from "./rotated-file.ts";
 
 /** How far a local file of lines has been read. */
 export interface Bookmark {
@@ -36,6 +37,7 @@ export interface FileIdentity {
   readonly createdMs: number;
   /** Rotated files that were last modified up to this time, in milliseconds, have older contents. */
   readonly rotatedAfter: number;
+  readonly landmark?: Landmark | undefined;
 }
 
 /** An object that has an identity if its source follows appends. */
@@ -67,6 +69,8 @@ export function formatEntry({ identity, bookmark }: TrackedFile): string {
   const { size, checksum, offset, first, done, isUnterminated, hasGrown, hasUnread } = bookmark;
   const flags = [isUnterminated, hasGrown, hasUnread].map(Number);
   const fields = [identity.createdMs, size, checksum, offset, first, done, ...flags, identity.rotatedAfter];
+  const { landmark } = identity;
+  if (landmark) fields.push(landmark.modifiedMs, landmark.orderMs, landmark.checksum);
   return `${bookmarkId(identity)}x${fields.join("x")},`;
 }
 
@@ -74,9 +78,10 @@ export function parseEntry(entry: string): TrackedFile {
   const [path = "", inode = "", ...fields] = entry.slice(1, -1).split("x");
   const [createdMs = 0, size = 0, checksum = 0, offset = 0, first = 0, done = 0, ...rest] = fields.map(Number);
   const [isUnterminated = false, hasGrown = false, hasUnread = false] = rest.map(Boolean);
-  const rotatedAfter = rest[3] ?? 0;
+  const [rotatedAfter = 0, modifiedMs = 0, orderMs = 0, landmarkChecksum] = rest.slice(3);
+  const landmark = landmarkChecksum === undefined ? undefined : { modifiedMs, orderMs, checksum: landmarkChecksum };
   return {
-    identity: { path: Buffer.from(path, "hex").toString(), inode, createdMs, rotatedAfter },
+    identity: { path: Buffer.from(path, "hex").toString(), inode, createdMs, rotatedAfter, landmark },
     bookmark: { size, checksum, offset, first, done, isUnterminated, hasGrown, hasUnread },
   };
 }

@@ -4,7 +4,14 @@ import { pathOf } from "../local-bucket.ts";
 import { type Bookmark, inodeOf, type TrackedFile, UNREAD } from "./bookmark.ts";
 import { MAX_CHECKED_BYTES } from "./growing-file.ts";
 import type { DataFile } from "./listing.ts";
-import { compareRotatedNames, isStartOf, type RotatedFile, readRotated } from "./rotated-file.ts";
+import {
+  compareRotatedNames,
+  isStartOf,
+  type Landmark,
+  landmarkOf,
+  type RotatedFile,
+  readRotated,
+} from "./rotated-file.ts";
 
 /** What is known about one name of a followed folder or pattern. */
 interface KnownLog {
@@ -87,6 +94,20 @@ export async function mayHaveGap(
 
 export function latestRotation(entries: readonly TrackedFile[]): number {
   return Math.max(0, ...entries.map(({ identity }) => identity.rotatedAfter));
+}
+
+export function latestLandmark(entries: readonly TrackedFile[]): Landmark | undefined {
+  return entries.flatMap(({ identity }) => identity.landmark ?? []).sort((a, b) => b.orderMs - a.orderMs)[0];
+}
+
+/** Returns the landmark of the file that has this `orderMs`, or else the known one. */
+export async function landmarkAt(
+  orderMs: number,
+  rotated: readonly RotatedFile[],
+  known: Landmark | undefined,
+): Promise<Landmark | undefined> {
+  const file = rotated.find((candidate) => candidate.orderMs === orderMs);
+  return file && known?.orderMs !== orderMs ? await landmarkOf(file) : known;
 }
 
 /**

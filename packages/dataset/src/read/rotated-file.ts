@@ -1,6 +1,7 @@
 import type { Dirent } from "node:fs";
 import { lstat, open, readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { crc32 } from "node:zlib";
 import { codecOfPath } from "@mqb/formats";
 import { ignoring } from "../status.ts";
 import { unpack } from "./unpack.ts";
@@ -8,13 +9,14 @@ import { unpack } from "./unpack.ts";
 /** As in `app.log.1` and `app.log-20260131`. */
 const ROTATION_SUFFIX = /^[.-]\d[\d._-]*$/;
 const COMPRESSED = /\.(?:gz|zst|lz4|bz2|xz|lzma|lzo|zip|Z)$/;
-/** A counter is highest for the oldest file, unlike a date. */
+/** logrotate's counter is highest for the oldest file, unlike a date. */
 const COUNTER = /\.\d{1,5}$/;
 /** logrotate gives this name to a log that its writer created in the middle of a rotation. */
 const BACKUP = /(?<=-\d{10})\.backup$/;
 /** The usual names of logrotate's `olddir`. Any other subfolder may have the logs of another host or application. */
 const ARCHIVE_NAME = /(?<![a-z])(?:old|archive|rotate)/i;
 const MAX_LISTINGS = 6;
+const LANDMARK_BYTES = 64 * 1024;
 const STICKY_BIT = 0o1000;
 
 /** An earlier part of a log, which a rotation has renamed, copied or compressed. */
@@ -32,22 +34,69 @@ export interface RotatedFile {
   readonly isCompressed: boolean;
 }
 
+/** A rotated file as a position remembers it, to keep the `orderMs` of files with the same time when some of them expire. */
+export interface Landmark extends Pick<RotatedFile, "modifiedMs" | "orderMs"> {
+  /** CRC-32 of the first 64 KiB, decompressed. */
+  readonly checksum: number;
+}
+
 type UnorderedFile = Omit<RotatedFile, "orderMs">;
 
 /**
  * Lists the rotated files in the folder of a log or, if it has none, in its archive subfolders, oldest first.
  * A compressed file has about the modification time of its original.
+ * @param landmark From the position whose times are compared with `orderMs`.
  * @param example The path of a rotated file with another kind of name. Names that differ from it only in digits count too.
  */
-export async function listRotated(log: string, example?: string): Promise<RotatedFile[]> {
+export async function listRotated(log: string, landmark?: Landmark, example?: string): Promise<RotatedFile[]> {
   // While logrotate renumbers the files, one listing can miss a file or have it twice.
   let previous: RotatedFile[] | undefined;
   for (let listings = 0; listings < MAX_LISTINGS; listings++) {
     const files = await listOnce(log, example).catch(ignoring("ENOENT"));
-    if (files && previous && isSameListing(files, previous)) return files;
+    if (files && previous && isSameListing(files, previous)) return landmark ? await alignTo(landmark, files) : files;
     previous = files;
   }
   throw new Error(`${log} is being rotated`);
+}
+
+/**
+ * @returns `undefined` if the file is unreadable. That is no error here, because it may never have to be read.
+ * @throws If the file was rotated again since it was listed.
+ */
+export async function landmarkOf(file: RotatedFile): Promise<Landmark | undefined> {
+  let checksum = 0;
+  let size = 0;
+  try {
+    for await (const chunk of readRotated(file)) {
+      checksum = crc32(chunk.subarray(0, LANDMARK_BYTES - size), checksum);
+      size += chunk.length;
+      if (size >= LANDMARK_BYTES) break;
+    }
+  } catch (error) {
+    if ((await lstat(file.path, { bigint: true })).ino !== file.ino) throw error;
+    return undefined;
+  }
+  return { modifiedMs: file.modifiedMs, orderMs: file.orderMs, checksum };
+}
+
+/** Gives the landmark its former `orderMs`. Files expire oldest first, so if it is gone, all that remain are later ones. */
+async function alignTo(landmark: Landmark, files: RotatedFile[]): Promise<RotatedFile[]> {
+  if (files[0]?.modifiedMs !== landmark.modifiedMs) return files;
+
+  const candidates = files.filter(({ orderMs }) => orderMs <= landmark.orderMs);
+  for (const file of candidates.toReversed()) {
+    const found = await landmarkOf(file);
+    if (!found || found.checksum === landmark.checksum) return withOrder(files, landmark.orderMs - files.indexOf(file));
+  }
+  return withOrder(files, landmark.orderMs + 1);
+}
+
+function withOrder(files: readonly UnorderedFile[], earliestMs = -Infinity): RotatedFile[] {
+  let orderMs = earliestMs - 1;
+  return files.map((file) => {
+    orderMs = Math.max(file.modifiedMs, orderMs + 1);
+    return { ...file, orderMs };
+  });
 }
 
 export function isSameListing(a: readonly RotatedFile[], b: readonly RotatedFile[]): boolean {
@@ -79,13 +128,25 @@ async function listOnce(log: string, example: string | undefined): Promise<Rotat
   }
 
   const rank = ({ path }: UnorderedFile): number => Number(BACKUP.test(path));
-  files.sort((a, b) => a.modifiedMs - b.modifiedMs || rank(a) - rank(b) || compareRotatedNames(a, b));
+  const direction = countsUpward(files) ? -1 : 1;
+  files.sort((a, b) => a.modifiedMs - b.modifiedMs || rank(a) - rank(b) || direction * compareRotatedNames(a, b));
+  return withOrder(files);
+}
 
-  let orderMs = -Infinity;
-  return files.map((file) => {
-    orderMs = Math.max(file.modifiedMs, orderMs + 1);
-    return { ...file, orderMs };
-  });
+/** Whether the times show that the newest file has the highest counter, as with Log4j 2. */
+function countsUpward(files: readonly UnorderedFile[]): boolean {
+  const counted = files.filter(({ path }) => COUNTER.test(plainName(path))).sort(compareRotatedNames);
+  const steps = counted.slice(1).map((file, index) => file.modifiedMs - counted[index]!.modifiedMs);
+  return steps.some((step) => step < 0) && steps.every((step) => step <= 0);
+}
+
+/** Without different times, nothing tells whether a counter runs upward, in which case the order is reversed. */
+export function assertNotReversed(own: RotatedFile, unread: readonly RotatedFile[], all: readonly RotatedFile[]): void {
+  const skipped = unread.find((file) => file.size > 0 && file.orderMs < own.orderMs);
+  if (skipped && all.every((file) => file.modifiedMs === own.modifiedMs))
+    throw new Error(
+      `${skipped.path} may be unread, but precedes ${own.path} by its name and has the same modification time`,
+    );
 }
 
 async function entriesOf(folder: string): Promise<Dirent[]> {

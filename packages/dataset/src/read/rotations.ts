@@ -4,15 +4,25 @@ import { describeError, isMqbError, type OpenContext, sessionKey } from "@mqb/sd
 import { compareKeys, type ObjectInfo } from "../bucket.ts";
 import { datasetErrors } from "../errors.ts";
 import { localKey, pathOf } from "../local-bucket.ts";
-import { bookmarkId, type FileIdentity, inodeOf, type TrackedFile, UNREAD } from "./bookmark.ts";
+import { type Bookmark, bookmarkId, type FileIdentity, inodeOf, type TrackedFile, UNREAD } from "./bookmark.ts";
 import { QUIET_MS } from "./growing-file.ts";
 import type { DataFile, Dataset } from "./listing.ts";
-import { findReusedInodes, isOfCompressed, latestRotation, mayHaveGap, traceLog } from "./log-history.ts";
+import {
+  findReusedInodes,
+  isOfCompressed,
+  landmarkAt,
+  latestLandmark,
+  latestRotation,
+  mayHaveGap,
+  traceLog,
+} from "./log-history.ts";
 import { trackedAt, unreadObjects } from "./pass.ts";
 import {
+  assertNotReversed,
   compareRotatedNames,
   isRotationOf,
   isSameListing,
+  type Landmark,
   listRotated,
   plainName,
   type RotatedFile,
@@ -24,6 +34,8 @@ import {
 const MAX_NEIGHBORS = 10_000;
 /** A writer may keep a renamed file open, so the file is followed until it has been idle this long. */
 const IDLE_MS = 60 * 60 * 1000;
+/** The longest period in which changes get the same time, with and without fractions of a second. */
+const TICK_MS = { fine: 20, coarse: 2000 };
 
 /** The files of the last pass by id. The position has a new file only after the next ack. */
 const LAST_FILES = sessionKey<ReadonlyMap<string, DataFile>>("followed files");
@@ -36,7 +48,6 @@ interface Scan {
   readonly files: Map<string, DataFile>;
   readonly logs: ReadonlyMap<string, readonly TrackedFile[]>;
   readonly neighbors: Neighbors;
-  readonly rotatedLogs: (folder: string) => Promise<ReadonlySet<string>>;
   /** The latest change that the position has seen, or 0 in a first run. */
   readonly newest: number;
 }
@@ -54,6 +65,8 @@ export class Rotations {
   private readonly hasLines: (file: DataFile) => boolean;
   /** By log, the rotated files that the last listing saw. */
   private readonly seen = new Map<string, readonly RotatedFile[]>();
+  /** By folder, the logs that may have rotated files, and the system time at which that was checked. */
+  private readonly rotatedLogs = new Map<string, { checkedMs: number; names: ReadonlySet<string> }>();
 
   constructor(dataset: Dataset, context: OpenContext, hasLines: (file: DataFile) => boolean) {
     this.dataset = dataset;
@@ -69,9 +82,10 @@ export class Rotations {
     const { files: stored, newest } = trackedAt(position);
     const files = new Map(listing.map((file) => [file.key, file]));
     const logs = this.entriesByLog(stored, position);
-    const scan = { files, logs, newest, neighbors: this.cachedNeighbors(), rotatedLogs: cached(rotatedLogsIn) };
+    const scan = { files, logs, newest, neighbors: this.cachedNeighbors() };
     const names = new Set([...logs.keys(), ...listing.map(({ name }) => posix.normalize(name))]);
     this.seen.clear();
+    this.rotatedLogs.clear();
 
     // In this order, a log claims its rotations, also those in a subfolder, before they are taken for logs themselves.
     const sorted = [...names].sort(compareKeys);
@@ -107,16 +121,25 @@ export class Rotations {
     if (hasRotated) return undefined;
 
     // Without a file, reading fails, and the next listing reports it.
-    return current ? { ...file, ...current, identity: this.identityOf(name, current, identity.rotatedAfter) } : file;
+    return current ? { ...file, ...current, identity: this.identityOf(name, current, identity) } : file;
   }
 
   /**
    * Whether a file that looks unchanged may have other contents. With coarse timestamps, a later file of its log can have
    * the same inode, time and size.
    */
-  async mayBeReplaced({ identity }: DataFile): Promise<boolean> {
-    const name = identity && this.nameOf(identity);
-    if (!name || !this.seen.has(name)) return false;
+  async mayBeReplaced({ identity, key, isRotated }: DataFile): Promise<boolean> {
+    if (!identity) return false;
+
+    const name = this.nameOf(identity);
+    if (!this.seen.has(name)) {
+      if (isRotated) return false;
+
+      // A check after the tick of the file's last change has seen any copy, so old files cost no further listing.
+      const changedMs = (await this.dataset.bucket.stat(key))?.modifiedMs ?? 0;
+      const settledMs = changedMs + (changedMs % 1000 === 0 ? TICK_MS.coarse : TICK_MS.fine);
+      if (!(await this.mayHaveRotations(name, settledMs).catch(failRotation(name)))) return false;
+    }
     return await this.hasRotatedAgain(name).catch(failRotation(name));
   }
 
@@ -160,7 +183,8 @@ export class Rotations {
     const current = scan.files.get(localKey(baseDir, name));
     if (!current && entries.length === 0) return [];
 
-    const rotated = await this.rotatedFiles(name, scan);
+    const landmark = latestLandmark(entries);
+    const rotated = await this.rotatedFiles(name, landmark);
     const reused = await findReusedInodes(entries, current, rotated);
     const remaining = entries.filter((entry) => !reused.includes(entry));
     const tracked = current && remaining.find(({ identity }) => isSameFile(identity, current));
@@ -169,20 +193,23 @@ export class Rotations {
       remaining.filter((entry) => entry !== tracked),
       scan,
     );
-    for (const part of parts) rotated.push(...(await rotatedElsewhere(name, part, rotated)));
+    for (const part of parts) rotated.push(...(await rotatedElsewhere(name, part, rotated, landmark)));
 
     const rotatedAfter = entries.length > 0 ? latestRotation(entries) : this.startOf(current, rotated, scan);
     const inodes = new Set([...parts, ...(current ? [current] : [])].map(inodeOf));
     const untracked = rotated.filter(({ ino }) => !inodes.has(String(ino)));
-    if (!tracked) assertNoneHidden(parts, rotated, rotatedAfter);
 
     const known = { current, tracked, gone: [...gone, ...reused], rotatedAfter };
     const history = await traceLog(known, untracked);
+    assertOrdered(parts, history.parts, rotated);
     for (const [file, bookmark] of history.parts) {
       // logrotate can give a compressed file an earlier time than its original had, so that time is no safe bound.
       const previousMs = rotated[rotated.indexOf(file) - 1]?.orderMs ?? rotatedAfter;
       const object = await this.objectOf(name, file);
-      const identity = this.identityOf(name, object, Math.min(previousMs, file.orderMs - 1));
+      const identity = this.identityOf(name, object, {
+        rotatedAfter: Math.min(previousMs, file.orderMs - 1),
+        landmark,
+      });
       parts.push({ ...object, identity, bookmark });
     }
 
@@ -209,7 +236,10 @@ export class Rotations {
 
     const claimed = rotated.filter(({ ino }) => parts.some((part) => inodeOf(part) === String(ino)));
     const latest = Math.max(rotatedAfter, ...claimed.map(({ orderMs }) => orderMs));
-    const identity = this.identityOf(name, current, latest);
+    const identity = this.identityOf(name, current, {
+      rotatedAfter: latest,
+      landmark: await landmarkAt(latest, rotated, landmark),
+    });
     const bookmark = continued?.bookmark ?? (entries.length > 0 ? UNREAD : undefined);
     return [...files, { ...current, identity, bookmark, isBeingCopied: unfinished.length > 0 }];
   }
@@ -246,11 +276,22 @@ export class Rotations {
     return rotated.findLast((_, index) => !isNew(listed[index]))?.orderMs ?? 0;
   }
 
-  private async rotatedFiles(name: string, scan: Scan): Promise<RotatedFile[]> {
+  /** @param sinceMs An earlier check of the folder is repeated. */
+  private async mayHaveRotations(name: string, sinceMs = 0): Promise<boolean> {
     const path = resolve(this.context.baseDir, name);
-    if (!(await scan.rotatedLogs(dirname(path))).has(basename(path))) return [];
+    const folder = dirname(path);
+    let logs = this.rotatedLogs.get(folder);
+    if (!logs || logs.checkedMs < sinceMs) {
+      logs = { checkedMs: Date.now(), names: await rotatedLogsIn(folder) };
+      this.rotatedLogs.set(folder, logs);
+    }
+    return logs.names.has(basename(path));
+  }
 
-    const files = await listRotated(path);
+  private async rotatedFiles(name: string, landmark: Landmark | undefined): Promise<RotatedFile[]> {
+    if (!(await this.mayHaveRotations(name))) return [];
+
+    const files = await listRotated(resolve(this.context.baseDir, name), landmark);
     this.seen.set(name, files);
     return [...files];
   }
@@ -375,9 +416,13 @@ export class Rotations {
     }
   }
 
-  private identityOf(name: string, file: ObjectInfo, rotatedAfter: number): FileIdentity {
+  private identityOf(
+    name: string,
+    file: ObjectInfo,
+    { rotatedAfter, landmark }: Pick<FileIdentity, "rotatedAfter" | "landmark">,
+  ): FileIdentity {
     const path = posix.relative(this.dataset.path, name);
-    return { path, inode: inodeOf(file), createdMs: file.createdMs ?? 0, rotatedAfter };
+    return { path, inode: inodeOf(file), createdMs: file.createdMs ?? 0, rotatedAfter, landmark };
   }
 }
 
@@ -394,25 +439,32 @@ function compareParts(a: Part, b: Part): number {
   return a.identity.rotatedAfter - b.identity.rotatedAfter || compareRotatedNames({ path: a.key }, { path: b.key });
 }
 
-/** When files expire, the `orderMs` of later ones with the same modification time falls, so unread ones can look read. */
-function assertNoneHidden(parts: readonly Part[], rotated: readonly RotatedFile[], rotatedAfter: number): void {
-  const last = parts.toSorted(compareParts).at(-1);
-  if (last?.identity.rotatedAfter !== rotatedAfter) return;
+/** A file that was rotated unseen cannot be older than one of which records were read. */
+function assertOrdered(
+  renamed: readonly Part[],
+  found: ReadonlyMap<RotatedFile, Bookmark>,
+  all: readonly RotatedFile[],
+): void {
+  const isStarted = (file: RotatedFile): boolean =>
+    ((found.get(file) ?? renamed.find((part) => inodeOf(part) === String(file.ino))?.bookmark)?.done ?? 0) > 0;
 
-  const own = rotated.find(({ ino }) => String(ino) === inodeOf(last));
-  const hidden = rotated
-    .filter((file) => file.modifiedMs === own?.modifiedMs && file.orderMs > own.orderMs)
-    .find((file) => file.size > 0 && file.orderMs <= rotatedAfter);
-  if (hidden) throw new Error(`${hidden.path} may be unread, but has the modification time of files that were read`);
+  const first = all.find(isStarted);
+  const unread = all.filter((file) => found.get(file)?.hasUnread);
+  if (first) assertNotReversed(first, unread, all);
 }
 
 /** If a log was renamed into another folder, its later rotations are there too. */
-async function rotatedElsewhere(name: string, part: Part, known: readonly RotatedFile[]): Promise<RotatedFile[]> {
+async function rotatedElsewhere(
+  name: string,
+  part: Part,
+  known: readonly RotatedFile[],
+  landmark: Landmark | undefined,
+): Promise<RotatedFile[]> {
   const isPart = ({ ino }: RotatedFile): boolean => String(ino) === inodeOf(part);
   if (known.some(isPart)) return [];
 
   const path = pathOf(part.key);
-  const files = await listRotated(join(dirname(path), basename(name)));
+  const files = await listRotated(join(dirname(path), basename(name)), landmark);
   const index = files.findIndex(isPart);
   return index < 0 ? [] : files.slice(index).filter((file) => !known.some(({ ino }) => ino === file.ino));
 }

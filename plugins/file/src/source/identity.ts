@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { BigIntStats } from "node:fs";
+import type { Landmark } from "@mqb/dataset";
 import { fstat, readAt } from "../fs-calls.ts";
 import type { PrefixChecksum } from "./prefix-checksum.ts";
 
@@ -12,6 +13,7 @@ export interface FileIdentity {
   readonly head: { readonly length: number; readonly sha256: string };
   /** Rotated files that were last modified up to this time, in milliseconds, have older contents. Absent if there were none. */
   readonly rotatedAfter?: number | undefined;
+  readonly landmark?: Landmark | undefined;
   /** Records were seen up to this offset. Stored when a source closes before they are acked. */
   readonly seenUntil?: number;
   /** Only in a `checkpoint_store`. */
@@ -20,7 +22,10 @@ export interface FileIdentity {
 
 export const HEAD_BYTES = 1024;
 
-export async function identityOf(fd: number, rotatedAfter?: number): Promise<FileIdentity> {
+export async function identityOf(
+  fd: number,
+  { rotatedAfter, landmark }: Pick<FileIdentity, "rotatedAfter" | "landmark"> = {},
+): Promise<FileIdentity> {
   const stats = await fstat(fd);
   const head = await readAt(fd, 0, Math.min(HEAD_BYTES, Number(stats.size)));
   return {
@@ -28,6 +33,7 @@ export async function identityOf(fd: number, rotatedAfter?: number): Promise<Fil
     ...(stats.birthtimeNs > 0n ? { birth: String(stats.birthtimeNs) } : {}),
     head: { length: head.length, sha256: digest(head) },
     rotatedAfter,
+    landmark,
   };
 }
 

@@ -40,7 +40,7 @@ export async function openRegular(
 
     const { identity: known, offset } = start;
     // Before the comparison, so that a later truncation shows as a change of this identity.
-    const identity = await identityOf(fd, known?.rotatedAfter);
+    const identity = await identityOf(fd, known);
     const comparison = known ? await compareIdentity(known, fd) : "same";
     // An offset in unpacked contents cannot be compared with the size.
     if (comparison === "same" && !start.isRewritten && (settings.isPacked || offset <= size)) {

@@ -176,7 +176,7 @@ export class RegularInput implements ByteInput {
     this.fd = fd;
     this.size = 0;
     this.generation.shift += shift;
-    this.generation.identity = await identityOf(fd, this.generation.identity.rotatedAfter);
+    this.generation.identity = await identityOf(fd, this.generation.identity);
     this.end = undefined;
     await close(previous);
     await this.rememberPrefix();
@@ -436,7 +436,9 @@ export class RegularInput implements ByteInput {
   private async switchToSuccessor(): Promise<FollowResult> {
     const { log, path } = this.options;
     const successor = this.successors[0]!.fd;
-    const { fd, identity } = await this.rotated.next({ fd: this.fd, identity: this.generation.identity }, successor);
+    const finished = { fd: this.fd, identity: this.generation.identity };
+    const held = this.successors.map(({ stats }) => stats.ino);
+    const { fd, identity } = await this.rotated.next(finished, successor, held);
     if (fd === successor) {
       this.successors.shift();
       log.info(`${path} was replaced; reading the new file from the start`);
@@ -460,6 +462,6 @@ export class RegularInput implements ByteInput {
   /** The head of the identity grows with the file. */
   private async extendedIdentity(): Promise<FileIdentity> {
     const { identity } = this.generation;
-    return identity.head.length < HEAD_BYTES ? await identityOf(this.fd, identity.rotatedAfter) : identity;
+    return identity.head.length < HEAD_BYTES ? await identityOf(this.fd, identity) : identity;
   }
 }

@@ -4,7 +4,15 @@ import { readdir, realpath, unlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { compareRotatedNames, isStartOf, listRotated, type RotatedFile, readRotated } from "@mqb/dataset";
+import {
+  assertNotReversed,
+  compareRotatedNames,
+  isStartOf,
+  landmarkOf,
+  listRotated,
+  type RotatedFile,
+  readRotated,
+} from "@mqb/dataset";
 import { describeError, isMqbError, type Logger } from "@mqb/sdk";
 import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { fileErrors } from "../errors.ts";
@@ -51,7 +59,10 @@ export class RotatedLog {
 
   /** Identifies the file at the path for a reader that needs none of the existing rotated files. */
   identify(fd: number): Promise<FileIdentity> {
-    return this.search(async () => identityOf(fd, (await listRotated(this.path)).at(-1)?.orderMs));
+    return this.search(async () => {
+      const last = (await listRotated(this.path)).at(-1);
+      return identityOf(fd, last && { rotatedAfter: last.orderMs, landmark: await landmarkOf(last) });
+    });
   }
 
   /** Whether a file that still starts with the known bytes was copied and truncated, and has started in the same way again. */
@@ -62,7 +73,7 @@ export class RotatedLog {
       if (!atPath || !sameInode(stats, atPath)) return false;
 
       const read = (position: number, length: number) => readAt(fd, position, length);
-      for (const file of await listRotated(this.path)) {
+      for (const file of await listRotated(this.path, known.landmark)) {
         // A renamed predecessor can still be written, but a copy is never older than its original.
         const isPredecessor = known.birth === String(stats.birthtimeNs) && file.createdNs < stats.birthtimeNs;
         if (isPredecessor || !isRecent(file, known)) continue;
@@ -91,36 +102,39 @@ export class RotatedLog {
     });
   }
 
-  /** Returns the file that follows a finished one: a rotated file that was never seen at the path, or else `successor`. */
-  next(finished: Omit<LogPart, "offset">, successor: number): Promise<LogPart> {
+  /**
+   * Returns the file that follows a finished one: a rotated file that was never seen at the path, or else `successor`.
+   * @param held The inodes of the open files that have had the path since. Their order is known, whatever their names and times say.
+   */
+  next(finished: Omit<LogPart, "offset">, successor: number, held: readonly bigint[] = []): Promise<LogPart> {
     return this.search(async () => {
       // Before the listing, so that a later truncation shows as a change of this identity.
       const identity = await identityOf(successor);
       const stats = await fstat(successor);
       const finishedMs = Number((await fstat(finished.fd)).mtimeMs);
 
-      const { own, later } = await this.locate(finished.identity, finished.fd);
-      const [file] = later;
+      const { own, later } = await this.locate(finished.identity, finishedMs, held);
+      const file = later.find(({ ino }) => ino === stats.ino || !held.includes(ino));
       // A successor that has left the path may be listed too, also in compressed form.
       const isAtPath = (await statIfExists(this.path))?.ino === stats.ino;
       // logrotate gives that form the time from before the rename, so only the contents identify it.
       const isSuccessor = !isAtPath && file?.isCompressed && (await isCopyOf(file, successor, Number(stats.size)));
       const precedes = file && !isSuccessor && file.ino !== stats.ino && (isAtPath || file.modifiedMs <= stats.mtimeMs);
+      const landmark = own ? await landmarkOf(own) : finished.identity.landmark;
       const part = precedes && (await this.open(file));
       if (own) this.finished = [...this.finished.filter(({ modifiedMs }) => modifiedMs === own.modifiedMs), own];
       if (part) return part;
 
       const successorMs = file && (isSuccessor || file.ino === stats.ino) ? file.orderMs : Number(stats.mtimeMs);
       const rotatedAfter = isAtPath ? (own?.orderMs ?? finishedMs) : successorMs - 1;
-      return { fd: successor, identity: { ...identity, rotatedAfter }, offset: 0 };
+      return { fd: successor, identity: { ...identity, rotatedAfter, landmark }, offset: 0 };
     });
   }
 
-  /** @param fd The file with the known contents, if it is still open. */
-  private async locate(known: FileIdentity, fd?: number): Promise<Location> {
-    const modifiedMs = fd === undefined ? 0 : Number((await fstat(fd)).mtimeMs);
+  /** @param modifiedMs When the known contents last changed, if their file is still open. */
+  private async locate(known: FileIdentity, modifiedMs = 0, held: readonly bigint[] = []): Promise<Location> {
     const renamed = await this.findRenamed(known);
-    const all = await listRotated(this.path, renamed);
+    const all = await listRotated(this.path, known.landmark, renamed);
     const recent = all.filter((file) => isRecent(file, known) && !this.isFinished(file));
 
     const byInode = all.find(({ path }) => path === renamed);
@@ -129,10 +143,8 @@ export class RotatedLog {
     // Unless the file is open or has an equal creation time, it may have been deleted and its inode given to a later one.
     const isCertain = byInode && (modifiedMs > 0 || String(byInode.createdNs) === known.birth);
     const candidates = byInode ? all.slice(0, all.indexOf(byInode)) : all;
-    let own = isCertain ? byInode : undefined;
-    if (fd !== undefined) own ??= await this.findAmongEqualTimes(known, fd, candidates);
-    own ??= (await this.findCopy(known, candidates, modifiedMs)) ?? byInode;
-    if (!own) return { own, later: recent.filter((file) => file.modifiedMs > modifiedMs) };
+    const own = isCertain ? byInode : ((await this.findCopy(known, candidates, modifiedMs)) ?? byInode);
+    if (!own) return { own, later: recent.filter((file) => file.modifiedMs >= modifiedMs) };
 
     // A writer that kept its file open can make it newer than its successors.
     const doubtful = recent.find(
@@ -140,6 +152,9 @@ export class RotatedLog {
     );
     if (doubtful)
       throw new Error(`${doubtful.path} follows ${own.path} by its name, but has an earlier modification time`);
+
+    const unseen = recent.filter(({ ino }) => !held.includes(ino));
+    assertNotReversed(own, unseen, all);
 
     return { own, later: all.slice(all.indexOf(own) + 1).filter((file) => !this.isFinished(file)) };
   }
@@ -158,23 +173,6 @@ export class RotatedLog {
       const stats = await statIfExists(path).catch(() => undefined);
       if (path === target || !stats?.isFile() || String(stats.ino) !== known.ino) continue;
       if ((await withFile(path, (fd) => compareIdentity(known, fd))) === "same") return path;
-    }
-    return undefined;
-  }
-
-  /** Compares whole files, because the `orderMs` of these files falls when an earlier one of them expires. */
-  private async findAmongEqualTimes(
-    known: FileIdentity,
-    fd: number,
-    all: readonly RotatedFile[],
-  ): Promise<RotatedFile | undefined> {
-    const { mtimeMs, size } = await fstat(fd);
-    const equal = all.filter((file) => file.modifiedMs === Number(mtimeMs) && !this.isFinished(file));
-    if (equal.length < 2) return undefined;
-
-    const recent = equal.filter((file) => isRecent(file, known));
-    for (const file of new Set([...recent, ...equal.toReversed()])) {
-      if (await isCopyOf(file, fd, Number(size))) return file;
     }
     return undefined;
   }
@@ -202,7 +200,7 @@ export class RotatedLog {
   private async open(file: RotatedFile): Promise<LogPart> {
     const fd = file.isCompressed ? await decompress(file) : await open(file.path, "r");
     try {
-      const identity = await identityOf(fd, file.orderMs - 1);
+      const identity = await identityOf(fd, { rotatedAfter: file.orderMs - 1, landmark: await landmarkOf(file) });
       if (!file.isCompressed && identity.ino !== String(file.ino)) throw new Error(`${file.path} is being rotated`);
 
       this.log.info(`${this.path} was rotated; continuing in ${file.path}`);
