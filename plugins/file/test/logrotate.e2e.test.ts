@@ -277,6 +277,34 @@ describe.each(EQUAL_TIMES.filter(({ dateext, olddir }) => !dateext && !olddir))(
   },
 );
 
+describe.each<Options>([{}, { from: "*.log" }, { from: "./" }])("rotations with the same time: %j", (options) => {
+  const tied = { ...options, mode: "create", hasEqualTimes: true };
+
+  it.each(["", "#"])("tells apart those that have only the header %j", async (header) => {
+    const { path, written, append, rotate, run } = await setUp({ ...tied, compression: "compress", header });
+    const received = await run();
+    for (const step of [append, rotate, append, rotate, rotate, append]) step();
+    received.push(...(await run()));
+
+    for (const step of [append, rotate, rotate, append]) step();
+    for (const age of [6, 5, 4]) fs.rmSync(`${path}.${age}.gz`, { force: true });
+    expect([...received, ...(await run())]).toEqual(written);
+  });
+
+  it("repeats nothing after a late write to the newest", async () => {
+    const { path, append, rotate, run } = await setUp({ ...tied, compression: "delaycompress" });
+    await run();
+    for (const step of [append, rotate, append, rotate]) step();
+    await run();
+
+    fs.appendFileSync(`${path}.1`, "late\n");
+    fs.utimesSync(`${path}.1`, 1, 1);
+    append("new");
+    rotate();
+    expect(await run()).toEqual(["late", "new"]);
+  });
+});
+
 describe("a counter that runs upward", () => {
   async function rotateUpward(options: Options, seconds: number[]) {
     const { path, written, append, run } = await setUp(options);

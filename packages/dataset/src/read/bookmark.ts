@@ -70,7 +70,7 @@ export function formatEntry({ identity, bookmark }: TrackedFile): string {
   const flags = [isUnterminated, hasGrown, hasUnread].map(Number);
   const fields = [identity.createdMs, size, checksum, offset, first, done, ...flags, identity.rotatedAfter];
   const { landmark } = identity;
-  if (landmark) fields.push(landmark.modifiedMs, landmark.orderMs, landmark.checksum);
+  if (landmark) fields.push(landmark.modifiedMs, landmark.orderMs, landmark.length, ...landmark.checksums);
   return `${bookmarkId(identity)}x${fields.join("x")},`;
 }
 
@@ -78,8 +78,8 @@ export function parseEntry(entry: string): TrackedFile {
   const [path = "", inode = "", ...fields] = entry.slice(1, -1).split("x");
   const [createdMs = 0, size = 0, checksum = 0, offset = 0, first = 0, done = 0, ...rest] = fields.map(Number);
   const [isUnterminated = false, hasGrown = false, hasUnread = false] = rest.map(Boolean);
-  const [rotatedAfter = 0, modifiedMs = 0, orderMs = 0, landmarkChecksum] = rest.slice(3);
-  const landmark = landmarkChecksum === undefined ? undefined : { modifiedMs, orderMs, checksum: landmarkChecksum };
+  const [rotatedAfter = 0, modifiedMs = 0, orderMs = 0, length, ...checksums] = rest.slice(3);
+  const landmark = length === undefined ? undefined : { modifiedMs, orderMs, length, checksums };
   return {
     identity: { path: Buffer.from(path, "hex").toString(), inode, createdMs, rotatedAfter, landmark },
     bookmark: { size, checksum, offset, first, done, isUnterminated, hasGrown, hasUnread },

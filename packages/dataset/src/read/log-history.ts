@@ -107,7 +107,7 @@ export async function landmarkAt(
   known: Landmark | undefined,
 ): Promise<Landmark | undefined> {
   const file = rotated.find((candidate) => candidate.orderMs === orderMs);
-  return file && known?.orderMs !== orderMs ? await landmarkOf(file) : known;
+  return file && known?.orderMs !== orderMs ? await landmarkOf(file, rotated) : known;
 }
 
 /**

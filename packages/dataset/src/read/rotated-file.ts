@@ -17,6 +17,7 @@ const BACKUP = /(?<=-\d{10})\.backup$/;
 const ARCHIVE_NAME = /(?<![a-z])(?:old|archive|rotate)/i;
 const MAX_LISTINGS = 6;
 const LANDMARK_BYTES = 64 * 1024;
+const LANDMARK_FILES = 8;
 const STICKY_BIT = 0o1000;
 
 /** An earlier part of a log, which a rotation has renamed, copied or compressed. */
@@ -36,8 +37,10 @@ export interface RotatedFile {
 
 /** A rotated file as a position remembers it, to keep the `orderMs` of files with the same time when some of them expire. */
 export interface Landmark extends Pick<RotatedFile, "modifiedMs" | "orderMs"> {
-  /** CRC-32 of the first 64 KiB, decompressed. */
-  readonly checksum: number;
+  /** CRC-32 of the first 64 KiB, decompressed, of the file and its predecessors with the same time, newest first. */
+  readonly checksums: readonly number[];
+  /** The number of bytes in the first checksum. */
+  readonly length: number;
 }
 
 type UnorderedFile = Omit<RotatedFile, "orderMs">;
@@ -60,34 +63,59 @@ export async function listRotated(log: string, landmark?: Landmark, example?: st
 }
 
 /**
- * @returns `undefined` if the file is unreadable. That is no error here, because it may never have to be read.
- * @throws If the file was rotated again since it was listed.
+ * @param all The listing that has the file.
+ * @returns `undefined` if a file is unreadable. That is no error here, because it may never have to be read.
+ * @throws If a file was rotated again since it was listed.
  */
-export async function landmarkOf(file: RotatedFile): Promise<Landmark | undefined> {
-  let checksum = 0;
-  let size = 0;
+export async function landmarkOf(file: RotatedFile, all: readonly RotatedFile[]): Promise<Landmark | undefined> {
+  const { modifiedMs, orderMs } = file;
+  const tied = all.filter((other) => other.modifiedMs === modifiedMs && other.orderMs <= orderMs);
+
+  const checksums: number[] = [];
+  let length = 0;
+  for (const other of tied.slice(-LANDMARK_FILES)) {
+    const head = await headOf(other);
+    if (!head) return undefined;
+    checksums.unshift(crc32(head));
+    length = head.length;
+  }
+  return { modifiedMs, orderMs, length, checksums };
+}
+
+async function headOf(file: RotatedFile): Promise<Buffer | undefined> {
+  let head = Buffer.alloc(0);
   try {
     for await (const chunk of readRotated(file)) {
-      checksum = crc32(chunk.subarray(0, LANDMARK_BYTES - size), checksum);
-      size += chunk.length;
-      if (size >= LANDMARK_BYTES) break;
+      head = Buffer.concat([head, chunk]);
+      if (head.length >= LANDMARK_BYTES) break;
     }
   } catch (error) {
     if ((await lstat(file.path, { bigint: true })).ino !== file.ino) throw error;
     return undefined;
   }
-  return { modifiedMs: file.modifiedMs, orderMs: file.orderMs, checksum };
+  return head.subarray(0, LANDMARK_BYTES);
 }
 
 /** Gives the landmark its former `orderMs`. Files expire oldest first, so if it is gone, all that remain are later ones. */
 async function alignTo(landmark: Landmark, files: RotatedFile[]): Promise<RotatedFile[]> {
   if (files[0]?.modifiedMs !== landmark.modifiedMs) return files;
 
-  const candidates = files.filter(({ orderMs }) => orderMs <= landmark.orderMs);
-  for (const file of candidates.toReversed()) {
-    const found = await landmarkOf(file);
-    if (!found || found.checksum === landmark.checksum) return withOrder(files, landmark.orderMs - files.indexOf(file));
+  async function isAt(index: number, length: number): Promise<boolean> {
+    for (const [age, checksum] of landmark.checksums.slice(0, index + 1).entries()) {
+      const head = await headOf(files[index - age]!);
+      if (head && crc32(age === 0 ? head.subarray(0, length) : head) !== checksum) return false;
+    }
+    return true;
   }
+
+  const last = Math.min(landmark.orderMs - landmark.modifiedMs, files.length - 1);
+  for (let index = last; index >= 0; index--)
+    if (await isAt(index, LANDMARK_BYTES)) return withOrder(files, landmark.orderMs - index);
+
+  // Its writer may have appended to it. A mere header is the start of any file, so a predecessor has to confirm it.
+  for (let index = last; index > 0 && landmark.checksums.length > 1; index--)
+    if (await isAt(index, landmark.length)) return withOrder(files, landmark.orderMs - index);
+
   return withOrder(files, landmark.orderMs + 1);
 }
 

@@ -36,6 +36,7 @@ export interface ResumedPart extends LogPart {
 }
 
 interface Location {
+  readonly all: readonly RotatedFile[];
   /** The rotated file that has the known contents. */
   readonly own: RotatedFile | undefined;
   /** The files that were rotated after those contents, oldest first. */
@@ -60,8 +61,9 @@ export class RotatedLog {
   /** Identifies the file at the path for a reader that needs none of the existing rotated files. */
   identify(fd: number): Promise<FileIdentity> {
     return this.search(async () => {
-      const last = (await listRotated(this.path)).at(-1);
-      return identityOf(fd, last && { rotatedAfter: last.orderMs, landmark: await landmarkOf(last) });
+      const all = await listRotated(this.path);
+      const last = all.at(-1);
+      return identityOf(fd, last && { rotatedAfter: last.orderMs, landmark: await landmarkOf(last, all) });
     });
   }
 
@@ -90,14 +92,14 @@ export class RotatedLog {
    */
   resume(known: FileIdentity, offset: number, hasUnread: boolean): Promise<ResumedPart | undefined> {
     return this.search(async () => {
-      const { own, later } = await this.locate(known);
+      const { all, own, later } = await this.locate(known);
       if (!own && hasUnread) throw fileErrors.UNREAD_GONE({ path: this.path, offset });
 
       const file = own ?? later[0];
       if (!file) return undefined;
 
       if (!own) this.log.warn(`${this.path} was rotated; ${lossNotice(offset)}`);
-      const { fd, identity } = await this.open(file);
+      const { fd, identity } = await this.open(file, all);
       return { fd, identity, offset: own ? offset : 0, isSame: own !== undefined };
     });
   }
@@ -113,15 +115,15 @@ export class RotatedLog {
       const stats = await fstat(successor);
       const finishedMs = Number((await fstat(finished.fd)).mtimeMs);
 
-      const { own, later } = await this.locate(finished.identity, finishedMs, held);
+      const { all, own, later } = await this.locate(finished.identity, finishedMs, held);
       const file = later.find(({ ino }) => ino === stats.ino || !held.includes(ino));
       // A successor that has left the path may be listed too, also in compressed form.
       const isAtPath = (await statIfExists(this.path))?.ino === stats.ino;
       // logrotate gives that form the time from before the rename, so only the contents identify it.
       const isSuccessor = !isAtPath && file?.isCompressed && (await isCopyOf(file, successor, Number(stats.size)));
       const precedes = file && !isSuccessor && file.ino !== stats.ino && (isAtPath || file.modifiedMs <= stats.mtimeMs);
-      const landmark = own ? await landmarkOf(own) : finished.identity.landmark;
-      const part = precedes && (await this.open(file));
+      const landmark = own ? await landmarkOf(own, all) : finished.identity.landmark;
+      const part = precedes && (await this.open(file, all));
       if (own) this.finished = [...this.finished.filter(({ modifiedMs }) => modifiedMs === own.modifiedMs), own];
       if (part) return part;
 
@@ -144,7 +146,7 @@ export class RotatedLog {
     const isCertain = byInode && (modifiedMs > 0 || String(byInode.createdNs) === known.birth);
     const candidates = byInode ? all.slice(0, all.indexOf(byInode)) : all;
     const own = isCertain ? byInode : ((await this.findCopy(known, candidates, modifiedMs)) ?? byInode);
-    if (!own) return { own, later: recent.filter((file) => file.modifiedMs >= modifiedMs) };
+    if (!own) return { all, own, later: recent.filter((file) => file.modifiedMs >= modifiedMs) };
 
     // A writer that kept its file open can make it newer than its successors.
     const doubtful = recent.find(
@@ -156,7 +158,7 @@ export class RotatedLog {
     const unseen = recent.filter(({ ino }) => !held.includes(ino));
     assertNotReversed(own, unseen, all);
 
-    return { own, later: all.slice(all.indexOf(own) + 1).filter((file) => !this.isFinished(file)) };
+    return { all, own, later: all.slice(all.indexOf(own) + 1).filter((file) => !this.isFinished(file)) };
   }
 
   private isFinished(file: RotatedFile): boolean {
@@ -197,10 +199,10 @@ export class RotatedLog {
     return undefined;
   }
 
-  private async open(file: RotatedFile): Promise<LogPart> {
+  private async open(file: RotatedFile, all: readonly RotatedFile[]): Promise<LogPart> {
     const fd = file.isCompressed ? await decompress(file) : await open(file.path, "r");
     try {
-      const identity = await identityOf(fd, { rotatedAfter: file.orderMs - 1, landmark: await landmarkOf(file) });
+      const identity = await identityOf(fd, { rotatedAfter: file.orderMs - 1, landmark: await landmarkOf(file, all) });
       if (!file.isCompressed && identity.ino !== String(file.ino)) throw new Error(`${file.path} is being rotated`);
 
       this.log.info(`${this.path} was rotated; continuing in ${file.path}`);
