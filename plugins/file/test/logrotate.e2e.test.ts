@@ -305,6 +305,103 @@ describe.each<Options>([{}, { from: "*.log" }, { from: "./" }])("rotations with 
   });
 });
 
+describe.each<Options>([{}, { store: true, header: "#" }, { olddir: "old" }])(
+  "a writer that keeps a renamed log open: %j",
+  (options) => {
+    /** Ends with a position in the new log. */
+    async function leaveLog(more: Options = {}) {
+      const log = await setUp({ ...options, mode: "create", ...more });
+      const writer = fs.openSync(log.path, "a");
+      onTestFinished(() => fs.closeSync(writer));
+      await log.run();
+      for (const step of [log.append, log.rotate, log.append]) step();
+      await log.run();
+      log.written.length = 0;
+
+      /** The rotations have the times 2, 3 and so on. */
+      function appendLate(line: string, seconds = 2.5): void {
+        log.written.push(line);
+        fs.writeSync(writer, `${line}\n`);
+        fs.futimesSync(writer, seconds, seconds);
+      }
+      return { ...log, appendLate };
+    }
+
+    it.each([
+      { rotations: 0 },
+      { rotations: 2 },
+      { rotations: 2, seconds: 9 },
+      { rotations: 1, compression: "delaycompress" },
+      { rotations: 3, compression: "delaycompress" },
+    ])("is read once, with a restart after each line: %j", async ({ rotations, seconds, ...more }) => {
+      const { written, append, appendLate, rotate, run, warnings } = await leaveLog(more);
+      for (const line of ["late 1", "late 2"]) appendLate(line, seconds);
+      for (let left = rotations; left > 0; left--) for (const step of [append, rotate]) step();
+      append();
+
+      const received: string[] = [];
+      for (let left = written.length; left > 0; left--) received.push(...(await run((source) => source.take(1))));
+      expect([...received, ...(await run())]).toEqual(written);
+      expect(warnings()).toEqual([]);
+    });
+
+    it("is read again unless it was acked", async () => {
+      const { appendLate, newContext, run } = await leaveLog();
+      const context = newContext();
+      appendLate("late");
+
+      await run((source) => source.receive().then(() => []));
+      await run((source) => source.receive().then(() => []), context);
+      expect(await run(undefined, context)).toEqual(["late"]);
+      expect(await run()).toEqual([]);
+    });
+
+    it("is followed through more rotations than files are held open", async () => {
+      const { written, append, appendLate, rotate, run } = await leaveLog();
+      const received: string[] = [];
+      for (let round = 0; round < 7; round++) {
+        appendLate(`late ${round}`, 100 + round);
+        for (const step of [rotate, append]) step();
+        received.push(...(await run()));
+      }
+      expect(received).toEqual(written);
+    });
+
+    it("keeps its order in a running route", async () => {
+      const { append, appendLate, newContext, open, run } = await leaveLog();
+      const source = await open(newContext(false));
+      appendLate("late 1");
+      expect(await source.take()).toEqual(["late 1"]);
+
+      appendLate("late 2");
+      append("reopened");
+      expect([...(await source.take(1)), ...(await source.take(1))]).toEqual(["late 2", "reopened"]);
+      await source.close();
+      expect(await run()).toEqual([]);
+    });
+  },
+);
+
+it.each(["none", "gzip"] as const)(
+  "decodes late CSV rows with the header of their own file: %s",
+  async (compression) => {
+    await using workspace = await Workspace.create();
+    const path = workspace.dir.file("rows");
+    const append = (file: string, text: string) =>
+      fs.appendFileSync(file, compression === "gzip" ? gzipSync(text) : text);
+    append(path, "old\n1\n");
+    const source = await workspace.source({ path, format: "csv", compression }, workspace.context({ draining: false }));
+    await source.take();
+
+    fs.renameSync(path, `${path}.1`);
+    append(path, "new\n2\n");
+    expect(await source.take()).toEqual(['{"new":"2"}']);
+
+    append(`${path}.1`, "3\n");
+    expect(await source.take()).toEqual(['{"old":"3"}']);
+  },
+);
+
 describe("a counter that runs upward", () => {
   async function rotateUpward(options: Options, seconds: number[]) {
     const { path, written, append, run } = await setUp(options);

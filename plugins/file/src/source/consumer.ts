@@ -12,7 +12,9 @@ import {
   Notifier,
 } from "@mqb/sdk";
 import type { Accounting } from "@mqb/sdk/unstable";
+import type { Predecessor } from "./identity.ts";
 import type { ByteInput, Chunk } from "./input.ts";
+import type { LateBatch, LateWrites } from "./late-writes.ts";
 import { type Acked, RecordQueue } from "./record-queue.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
 
@@ -33,6 +35,8 @@ export interface ConsumerOptions {
   readonly accounting: Accounting;
   readonly losses: Losses;
   readonly decoder: FileDecoderOptions;
+  /** Absent for a stream. */
+  readonly lateWrites?: LateWrites;
   /** Number of records read by earlier connections of this run. */
   readonly records: number;
   /** Adds position metadata, if configured. `record` is the record's index in this run. */
@@ -67,6 +71,8 @@ const UNTERMINATED_MS = 10_000;
  * - At most one read is pending, and the decoder is fed only after it has returned all of its records.
  * - A decoded record stays in the queue until it is acked, so a nack never moves the input back.
  * - The stored position is the end of the acked prefix, in the generation that those records came from.
+ * - Late writes to renamed files are looked for after a chunk is read and before it is decoded, which keeps the order of
+ *   a writer that has reopened its log in between.
  * - A chunk is recycled at most once, after the decoder and every batch have released it.
  */
 export class FileConsumer implements Consumer {
@@ -97,6 +103,8 @@ export class FileConsumer implements Consumer {
   private lastMax = 0;
   /** The end of the acknowledged records in the decoded stream. */
   private ackedOffset = 0;
+  /** The end of the queued records in the decoded stream. */
+  private queuedOffset = 0;
   /** Whether `records` is the number of records before the decoder's position in the current file. */
   private countsFromStart = false;
 
@@ -122,7 +130,9 @@ export class FileConsumer implements Consumer {
         return delivery;
       }
       const decoded = this.take(max);
+      const late = decoded ? undefined : this.takeLate(max);
       if (decoded) await this.accept(decoded);
+      else if (late) await this.accept(late.decoded, late.predecessor);
       else if (this.replaced) await this.beginReplacement();
       else if (!(await this.fill(signal))) break;
     }
@@ -192,6 +202,7 @@ export class FileConsumer implements Consumer {
     this.input = opened.input;
     this.generation = opened.regular?.generation;
     this.ackedOffset = opened.offset;
+    this.queuedOffset = opened.offset;
     this.countsFromStart = opened.offset === 0 && this.records === 0;
     this.decoder = this.createDecoder(opened.offset, opened.header, this.records);
     void this.readAhead();
@@ -202,6 +213,15 @@ export class FileConsumer implements Consumer {
     try {
       const decoded = this.decoder?.take(max, this.stampFrom(this.records));
       return decoded && this.currentChunk && this.decoder!.keepsChunks ? this.currentChunk.retainFor(decoded) : decoded;
+    } catch (error) {
+      this.fail(error);
+      throw error;
+    }
+  }
+
+  private takeLate(max: number): LateBatch | undefined {
+    try {
+      return this.options.lateWrites?.take((decoder) => decoder.take(max, this.stampFrom(this.records)));
     } catch (error) {
       this.fail(error);
       throw error;
@@ -243,20 +263,24 @@ export class FileConsumer implements Consumer {
     });
   }
 
-  private async accept(decoded: DecodedBatch): Promise<void> {
+  private async accept(decoded: DecodedBatch, predecessor?: Predecessor): Promise<void> {
+    const late = predecessor && { predecessor, currentOffset: this.queuedOffset };
+    if (late) this.countsFromStart = false;
+    else this.queuedOffset = decoded.offset;
+
     const { oversize } = decoded;
     if (oversize) {
       reportOversize(this.options.path, oversize, this.options);
       this.records += 1;
-      await this.queue.skip(decoded, this.generation, this.records);
+      await this.queue.skip(decoded, this.generation, this.records, late);
       return;
     }
     if (!this.isHeaderChecked) checkHeader(this.options.path, this.header()?.columns ?? [], this.options.log);
     this.isHeaderChecked = true;
     this.addLocations(decoded);
     this.records += decoded.batch.length;
-    if (this.generation && decoded.batch.length > 0) this.generation.seenUntil = decoded.offset;
-    this.queue.add(decoded, this.generation, this.records);
+    if (this.generation && !late && decoded.batch.length > 0) this.generation.seenUntil = decoded.offset;
+    this.queue.add(decoded, this.generation, this.records, late);
   }
 
   private addLocations({ batch, offsetAfter }: DecodedBatch): void {
@@ -279,13 +303,16 @@ export class FileConsumer implements Consumer {
     const chunk = await this.orInterrupted(this.readAhead(), signal);
     // A chunk that arrives during `close` stays prefetched, to be recycled or used by a resumed stream.
     if (chunk === undefined || this.isClosed) return this.shouldContinue(signal);
+
+    const { regular } = this.opened;
+    if (regular && ((await this.options.lateWrites?.fill(regular.ino)) || this.isClosed)) return true;
+
     this.prefetched = undefined;
     if (chunk !== "end") {
       this.feed(chunk);
       void this.readAhead();
       return true;
     }
-    const { regular } = this.opened;
     if (!regular) {
       if (!(await this.finishInput())) this.end();
       return true;
@@ -399,12 +426,28 @@ export class FileConsumer implements Consumer {
     const { regular } = this.opened!;
     this.replaced = false;
     this.generation = regular!.generation;
+    this.followPredecessors(regular!);
     this.ackedOffset = 0;
+    this.queuedOffset = 0;
     this.countsFromStart = false;
     const previous = this.input;
     this.input = await this.options.reopen(regular!);
     previous?.releaseBuffers?.();
     this.decoder = this.createDecoder(0, undefined);
+  }
+
+  /** Call while the decoder is still that of the previous file. */
+  private followPredecessors(regular: RegularInput): void {
+    const { lateWrites } = this.options;
+    if (!lateWrites) return;
+
+    const left = regular.takeLeft();
+    if (left) {
+      const { fd, identity, size, modifiedMs } = left;
+      const end = this.input === regular ? { offset: size } : { offset: this.decoder!.offset, packedSize: size };
+      lateWrites.add({ fd, position: { identity, modifiedMs, ...end }, header: this.header() });
+    }
+    regular.generation.predecessors = lateWrites.positions;
   }
 
   private createDecoder(offset: number, header: CsvStreamHeader | undefined, done = 0): RecordDecoder {

@@ -18,6 +18,24 @@ export interface FileIdentity {
   readonly seenUntil?: number;
   /** Only in a `checkpoint_store`. */
   readonly prefix?: PrefixChecksum;
+  /** Only in a stored position, oldest first. */
+  readonly predecessors?: readonly Predecessor[] | undefined;
+}
+
+/** The position in a renamed file of a log that the source has left, but to which its writer may still append. */
+export interface Predecessor {
+  identity: FileIdentity;
+  /** The end of the acked records. */
+  offset: number;
+  /** The modification time when the source left the file. */
+  readonly modifiedMs: number;
+  /** The size at that time, if `offset` counts unpacked bytes. */
+  readonly packedSize?: number | undefined;
+}
+
+/** The file has no unread records unless it is larger. */
+export function readSizeOf({ packedSize, offset }: Predecessor): number {
+  return packedSize ?? offset;
 }
 
 export const HEAD_BYTES = 1024;
@@ -55,7 +73,7 @@ export function hasHead({ head }: FileIdentity, bytes: Buffer): boolean {
 }
 
 /** File systems without a birth time report the change time instead. */
-function hasBirthTime(stats: BigIntStats): boolean {
+export function hasBirthTime(stats: BigIntStats): boolean {
   return stats.birthtimeNs > 0n && stats.birthtimeNs < stats.ctimeNs;
 }
 

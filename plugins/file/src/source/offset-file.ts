@@ -7,7 +7,7 @@ import { GroupCommit } from "@mqb/state";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, sync, write } from "../fs-calls.ts";
 import { writeAtomically } from "../write-atomically.ts";
-import type { FileIdentity } from "./identity.ts";
+import type { FileIdentity, Predecessor } from "./identity.ts";
 
 /** Covers both files. It is stored in the second, because mq-bridge reads the first. */
 const FORMAT = new StoredFormat(1);
@@ -23,7 +23,11 @@ export interface StoredPosition {
 export interface PendingPosition {
   readonly offset: number;
   /** Undefined if the file does not exist yet. */
-  readonly file: { readonly identity: FileIdentity } | undefined;
+  readonly file: { readonly identity: FileIdentity; readonly predecessors?: readonly Predecessor[] } | undefined;
+}
+
+export function storedIdentity({ identity, predecessors }: NonNullable<PendingPosition["file"]>): FileIdentity {
+  return predecessors?.length ? { ...identity, predecessors } : identity;
 }
 
 /**
@@ -111,7 +115,7 @@ export class OffsetFile {
   private async write({ offset, file }: PendingPosition): Promise<void> {
     if (!file) return this.writeOffset(offset);
 
-    const identity = FORMAT.stringify(file.identity);
+    const identity = FORMAT.stringify(storedIdentity(file));
     if (identity !== this.stored) {
       // A crash between these steps leaves offset 0, so either file is read from its start.
       if (file !== this.file) await this.writeOffset(0);

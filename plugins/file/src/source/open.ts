@@ -1,6 +1,6 @@
 import { realpath } from "node:fs/promises";
 import { requireCodec } from "@mqb/codecs";
-import { createStamp, decoderOptions, isPattern, Losses } from "@mqb/dataset";
+import { createStamp, decoderOptions, isPattern, Losses, openDecoder } from "@mqb/dataset";
 import { CHUNK_HEADROOM, type CsvStreamHeader, headerEnd, openUnpacker } from "@mqb/formats";
 import { type Consumer, errors, isMqbError, type OpenContext, type Shared, sessionKey, sleep } from "@mqb/sdk";
 import {
@@ -21,12 +21,15 @@ import { FileConsumer, type OpenInput } from "./consumer.ts";
 import { DecompressedInput } from "./decompressed-input.ts";
 import { epochOf } from "./epoch.ts";
 import { recover } from "./file-swap.ts";
+import { identityOf, type Predecessor } from "./identity.ts";
 import type { ByteInput } from "./input.ts";
-import { OffsetFile } from "./offset-file.ts";
+import { type LateReader, LateWrites, type OpenPredecessor } from "./late-writes.ts";
+import { OffsetFile, storedIdentity } from "./offset-file.ts";
 import { headerOf, openRegular, type Start } from "./open-regular.ts";
 import { openStream } from "./open-stream.ts";
 import type { Acked } from "./record-queue.ts";
 import { type KernelBuffers, MAX_KERNEL_BUFFERS, RegularInput } from "./regular-input.ts";
+import { RotatedLog } from "./rotated-log.ts";
 import { checkpointInStore, StoredOffset } from "./stored-offset.ts";
 import { isStdin } from "./stream-input.ts";
 
@@ -75,6 +78,7 @@ class FileSource {
   private readonly mode: SourceMode;
   private readonly state: SourceState;
   private readonly offsets: OffsetFile | StoredOffset | undefined;
+  private readonly lateWrites: LateWrites;
   private compactor: Shared<FileCompactor> | undefined;
   private compactingReader: CompactingReader | undefined;
   private group: { holder: FileSource | undefined } | undefined;
@@ -94,6 +98,7 @@ class FileSource {
       waitedForFile: false,
       kernelBuffers: { left: MAX_KERNEL_BUFFERS },
     }));
+    this.lateWrites = new LateWrites(context.draining, (file) => this.openLateReader(file));
     const checkpoint = checkpointInStore(config, context);
     if (checkpoint) this.offsets = new StoredOffset(checkpoint, config, context);
     else if (this.mode === "group_subscribe")
@@ -124,6 +129,7 @@ class FileSource {
         accounting: context.accounting,
         losses: new Losses(config.path, context),
         decoder: decoderOptions(config, settings, context),
+        lateWrites: this.lateWrites,
         records: state.acked?.records ?? 0,
         stamp: createStamp({
           path: config.path,
@@ -191,6 +197,7 @@ class FileSource {
       clock: context.clock,
       log: context.log,
       requiresUnread: this.requiresUnread,
+      predecessors: () => this.lateWrites.positions,
       headroom: CHUNK_HEADROOM,
       kernelBuffers: this.state.kernelBuffers,
     });
@@ -200,13 +207,53 @@ class FileSource {
       await regular.rememberPrefix(continues ? earlier.readBytes : undefined);
 
       const header = await this.headerAt(file.fd, file.offset);
+      if (start.at === "offset") await this.openPredecessors(regular, start.identity?.predecessors ?? []);
       await this.storeStart(regular, file.offset);
       if (deletes(this.config)) await this.joinCompactor(regular, file.offset);
       return { input: await this.wrap(regular, file.offset), regular, offset: file.offset, header };
     } catch (error) {
+      await this.lateWrites.close();
       await regular.close();
       throw error;
     }
+  }
+
+  private async openPredecessors({ generation }: RegularInput, known: readonly Predecessor[]): Promise<void> {
+    const rotated = new RotatedLog(this.path, this.context.log);
+    const claimed = new Set<bigint>();
+    const files: OpenPredecessor[] = [];
+    try {
+      // Newest first, so that files that start alike are matched by their distance from the current one.
+      for (const position of known.toReversed()) {
+        const fd = await rotated.openPredecessor(position, generation.identity, claimed);
+        if (fd === undefined) continue;
+
+        files.unshift({ fd, position });
+        // A decompressed file has another inode.
+        position.identity = await identityOf(fd);
+      }
+    } finally {
+      for (const file of files) this.lateWrites.add(file);
+    }
+    generation.predecessors = this.lateWrites.positions;
+  }
+
+  private async openLateReader({ fd, position, header: known }: OpenPredecessor): Promise<LateReader> {
+    const { config, context, path, settings } = this;
+    const { offset } = position;
+    const regular = new RegularInput(fd, position.identity, settings.isPacked ? 0 : offset, {
+      path,
+      draining: true,
+      clock: context.clock,
+      log: context.log,
+      requiresUnread: false,
+      headroom: CHUNK_HEADROOM,
+    });
+    await regular.rememberPrefix();
+
+    const header = known ?? (await this.headerAt(fd, offset));
+    const decoder = openDecoder({ ...decoderOptions(config, settings, context), offset, ...(header && { header }) });
+    return { input: await this.wrap(regular, offset), decoder };
   }
 
   private async recover(): Promise<void> {
@@ -219,7 +266,7 @@ class FileSource {
     const { acked, waitedForFile } = this.state;
     if (acked?.generation) {
       const { generation, offset } = acked;
-      return { at: "offset", offset: offset - generation.shift, identity: generation.identity };
+      return { at: "offset", offset: offset - generation.shift, identity: storedIdentity(generation) };
     }
     if (this.offsets) {
       await this.offsets.checkUsable();
@@ -317,6 +364,7 @@ class FileSource {
     if (this.compactingReader) await this.compactor!.value.leave(this.compactingReader);
     await this.compactor?.release();
     try {
+      await this.lateWrites.close();
       await this.storeUnread();
       await this.offsets?.close();
     } finally {

@@ -1,6 +1,7 @@
 import type { DecodedBatch } from "@mqb/formats";
 import { AckTracker, type Delivery, finishedPrefix, firstNack, type MessageBatch, type Span } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
+import type { Predecessor } from "./identity.ts";
 import type { Generation } from "./regular-input.ts";
 
 /** The end of the contiguous acknowledged prefix of a source. */
@@ -13,7 +14,15 @@ export interface Acked {
   readonly records: number;
 }
 
+/** Where late records came from, and the offset in the current file at which they were inserted. */
+export interface LateOrigin {
+  readonly predecessor: Predecessor;
+  readonly currentOffset: number;
+}
+
 interface Entry {
+  /** If set, the entry's offsets are those of the predecessor. */
+  readonly late: LateOrigin | undefined;
   /** Cleared when the whole entry is detached. */
   decoded: DecodedBatch | undefined;
   /** The offset after its last record. */
@@ -41,6 +50,8 @@ export interface QueueHandlers {
 export class RecordQueue {
   private readonly tracker = new AckTracker<Entry>("requeue");
   private readonly handlers: QueueHandlers;
+  /** The ends of the late entries that the acked prefix has not passed, in order. */
+  private readonly lateEntries: { predecessor: Predecessor; offset: number; records: number }[] = [];
 
   constructor(handlers: QueueHandlers) {
     this.handlers = handlers;
@@ -57,18 +68,25 @@ export class RecordQueue {
   }
 
   /** Enqueues a decoded batch. `records` is the total record count at its end. */
-  add(decoded: DecodedBatch, generation: Generation | undefined, records: number): void {
+  add(decoded: DecodedBatch, generation: Generation | undefined, records: number, late?: LateOrigin): void {
     const {
       offset,
       batch: { length },
     } = decoded;
-    this.tracker.enqueue({ decoded, offset, generation, records, retained: length, release: decoded.release }, length);
+    if (late) this.lateEntries.push({ predecessor: late.predecessor, offset, records });
+    this.tracker.enqueue(
+      { decoded, offset, generation, records, late, retained: length, release: decoded.release },
+      length,
+    );
   }
 
   /** Advances past a skipped record, whose batch is empty. */
-  skip(decoded: DecodedBatch, generation: Generation | undefined, records: number): Promise<void> {
+  skip(decoded: DecodedBatch, generation: Generation | undefined, records: number, late?: LateOrigin): Promise<void> {
     const { offset } = decoded;
-    return this.advanceTo(this.tracker.skip({ decoded, offset, generation, records, retained: 0, release: undefined }));
+    if (late) this.lateEntries.push({ predecessor: late.predecessor, offset, records });
+    return this.advanceTo(
+      this.tracker.skip({ decoded, offset, generation, records, late, retained: 0, release: undefined }),
+    );
   }
 
   /** Delivers up to `max` of the oldest queued records. */
@@ -120,10 +138,19 @@ export class RecordQueue {
 
   private async advanceTo(acked: Span<Entry> | undefined): Promise<void> {
     if (!acked) return;
-    const { decoded, generation, records } = acked.item;
+    const { decoded, generation, records, late } = acked.item;
     const unacked = decoded ? decoded.batch.length - acked.to : 0;
     const offset = unacked === 0 ? acked.item.offset : decoded!.offsetAfter(acked.to - 1);
-    await this.handlers.onAdvance({ generation, offset, records: records - unacked });
+    this.advancePredecessors(acked.item, offset);
+    await this.handlers.onAdvance({ generation, offset: late?.currentOffset ?? offset, records: records - unacked });
+  }
+
+  /** The tracker reports only the last entry of the acked prefix, but earlier ones may come from other files. */
+  private advancePredecessors(last: Entry, offset: number): void {
+    const passed = this.lateEntries.filter(({ records }) => records < last.records);
+    this.lateEntries.splice(0, passed.length);
+    for (const entry of passed) entry.predecessor.offset = entry.offset;
+    if (last.late) last.late.predecessor.offset = offset;
   }
 }
 

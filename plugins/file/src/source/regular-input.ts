@@ -5,7 +5,14 @@ import { poisonRecycled } from "@mqb/sdk/unstable";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, read, readAt, statIfExists } from "../fs-calls.ts";
 import { ChangeWatcher, POLL_MS } from "./change-watcher.ts";
-import { compareIdentity, type FileIdentity, HEAD_BYTES, identityOf } from "./identity.ts";
+import {
+  compareIdentity,
+  type FileIdentity,
+  HEAD_BYTES,
+  hasBirthTime,
+  identityOf,
+  type Predecessor,
+} from "./identity.ts";
 import { type ByteInput, CHUNK_BYTES, type Chunk } from "./input.ts";
 import { ReadBytes } from "./read-bytes.ts";
 import { lossNotice, type ResumedPart, RotatedLog, sameInode } from "./rotated-log.ts";
@@ -19,6 +26,17 @@ export interface Generation {
   seenUntil?: number;
   /** Absent in a drain, which does not wait for the file to change. */
   readBytes?: ReadBytes | undefined;
+  /** The renamed files that were followed when this one started. Generations share these positions. */
+  predecessors?: readonly Predecessor[];
+}
+
+/** A renamed file that was read to its end. */
+export interface LeftFile {
+  readonly fd: number;
+  readonly identity: FileIdentity;
+  /** The number of bytes that were read. */
+  readonly size: number;
+  readonly modifiedMs: number;
 }
 
 /** The result of `follow`. */
@@ -39,6 +57,8 @@ export interface RegularInputOptions {
   readonly requiresUnread: boolean;
   readonly clock: Clock;
   readonly log: Logger;
+  /** The renamed files that another reader holds open, which must not be taken for later rotations. */
+  readonly predecessors?: () => readonly Predecessor[];
   /** Space reserved before each chunk for a partial record from the previous one. */
   readonly headroom: number;
   /** The kernel buffer quota, shared by all connections of a run. Default: a separate quota. */
@@ -109,6 +129,7 @@ export class RegularInput implements ByteInput {
   private readonly successors: Successor[] = [];
   /** When the replacement was first detected. */
   private replacedSince: number | undefined;
+  private left: LeftFile | undefined;
   private readonly mutex = new Mutex();
   private closed = false;
   /** Recycled read buffers. */
@@ -160,6 +181,13 @@ export class RegularInput implements ByteInput {
     this.idleOffset = this.offset;
     await this.watcher.wait(signal);
     return "nothing";
+  }
+
+  /** After `replaced`, hands over the previous file and its descriptor, if a writer may still append to it. */
+  takeLeft(): LeftFile | undefined {
+    const { left } = this;
+    this.left = undefined;
+    return left;
   }
 
   /** Runs `work` while nothing is being read. */
@@ -222,6 +250,8 @@ export class RegularInput implements ByteInput {
     await this.mutex.idle();
     for (const buffer of this.pool.splice(0)) this.releaseBuffer(buffer);
     for (const { fd } of this.successors.splice(0)) await close(fd);
+    const left = this.takeLeft();
+    if (left) await close(left.fd);
     await close(this.fd);
   }
 
@@ -438,15 +468,25 @@ export class RegularInput implements ByteInput {
     const successor = this.successors[0]!.fd;
     const finished = { fd: this.fd, identity: this.generation.identity };
     const held = this.successors.map(({ stats }) => stats.ino);
+    for (const { identity } of this.options.predecessors?.() ?? []) held.push(BigInt(identity.ino));
+
+    const stats = await fstat(this.fd);
+    const successorStats = await fstat(successor);
+    // A copy is created after the log. It has no writer, and the next rotation may overwrite it.
+    const isCopy = hasBirthTime(successorStats) && stats.birthtimeNs > successorStats.birthtimeNs;
+
     const { fd, identity } = await this.rotated.next(finished, successor, held);
     if (fd === successor) {
       this.successors.shift();
       log.info(`${path} was replaced; reading the new file from the start`);
     }
 
+    const left = { ...finished, size: this.position, modifiedMs: Number(stats.mtimeMs) };
     this.startWith(identity, 0);
     this.replacedSince = undefined;
-    await this.replaceDescriptor(fd);
+    this.fd = fd;
+    if (isCopy || stats.nlink === 0n) await close(left.fd);
+    else this.left = left;
     return "replaced";
   }
 

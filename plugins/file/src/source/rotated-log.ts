@@ -17,7 +17,7 @@ import { describeError, isMqbError, type Logger } from "@mqb/sdk";
 import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { fileErrors } from "../errors.ts";
 import { close, fstat, open, readAt, statIfExists, withFile, writeAll } from "../fs-calls.ts";
-import { compareIdentity, type FileIdentity, hasHead, identityOf } from "./identity.ts";
+import { compareIdentity, type FileIdentity, hasHead, identityOf, type Predecessor, readSizeOf } from "./identity.ts";
 
 const MAX_SIBLINGS = 10_000;
 /** A search fails if logrotate renames or compresses a file at that moment. */
@@ -106,7 +106,7 @@ export class RotatedLog {
 
   /**
    * Returns the file that follows a finished one: a rotated file that was never seen at the path, or else `successor`.
-   * @param held The inodes of the open files that have had the path since. Their order is known, whatever their names and times say.
+   * @param held The inodes of the other open files that have had the path. Their order is known, whatever their names and times say.
    */
   next(finished: Omit<LogPart, "offset">, successor: number, held: readonly bigint[] = []): Promise<LogPart> {
     return this.search(async () => {
@@ -131,6 +131,54 @@ export class RotatedLog {
       const rotatedAfter = isAtPath ? (own?.orderMs ?? finishedMs) : successorMs - 1;
       return { fd: successor, identity: { ...identity, rotatedAfter, landmark }, offset: 0 };
     });
+  }
+
+  /**
+   * Opens a predecessor of the current file, or its compressed form if that has unread records.
+   * @param claimed The inodes of the later predecessors. This adds the one that it finds.
+   * @returns `undefined` if nothing more can be read from it.
+   */
+  openPredecessor(position: Predecessor, current: FileIdentity, claimed: Set<bigint>): Promise<number | undefined> {
+    return this.search(async () => {
+      const file = await this.findPredecessor(position, current, claimed);
+      if (!file) return undefined;
+
+      const fd = file.isCompressed ? await decompress(file) : await open(file.path, "r");
+      const { ino, size } = await fstat(fd);
+      const isWanted = file.isCompressed ? size > readSizeOf(position) : ino === file.ino;
+      if (!isWanted) await close(fd);
+      if (!isWanted && !file.isCompressed) throw new Error(`${file.path} is being rotated`);
+
+      claimed.add(file.ino);
+      return isWanted ? fd : undefined;
+    });
+  }
+
+  private async findPredecessor(
+    { identity, modifiedMs }: Predecessor,
+    current: FileIdentity,
+    claimed: ReadonlySet<bigint>,
+  ): Promise<RotatedFile | undefined> {
+    const renamed = await this.findRenamed(identity);
+    const all = await listRotated(this.path, current.landmark, renamed);
+    const isAtPath = String((await statIfExists(this.path))?.ino) === current.ino;
+    const earlier = all.filter((file) => (isAtPath || !isRecent(file, current)) && !claimed.has(file.ino));
+
+    const byInode = all.find(({ path }) => path === renamed);
+    if (byInode && String(byInode.ino) !== identity.ino) throw new Error(`${byInode.path} is being rotated`);
+    // Without a creation time, a later file may have its inode. That one is read from its start in its turn.
+    if (byInode && (String(byInode.createdNs) === identity.birth || earlier.includes(byInode))) return byInode;
+
+    for (const file of earlier.toReversed()) {
+      if (!file.isCompressed || file.modifiedMs < modifiedMs) continue;
+      // An unsupported compression, such as xz, is no error if the file is unchanged.
+      const isUnchanged = earlier.some((other) => other.modifiedMs === modifiedMs);
+      const isMatch = await startsAs(file, identity).catch((error: unknown) => {
+        if (!isUnchanged) throw error;
+      });
+      if (isMatch) return file;
+    }
+    return undefined;
   }
 
   /** @param modifiedMs When the known contents last changed, if their file is still open. */

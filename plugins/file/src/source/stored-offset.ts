@@ -9,7 +9,7 @@ import {
 import { checkpointErrors, logStart } from "@mqb/sdk/unstable";
 import { GroupCommit } from "@mqb/state";
 import { type FileConfig, pathOf } from "../config.ts";
-import { type PendingPosition, parseIdentity, type StoredPosition } from "./offset-file.ts";
+import { type PendingPosition, parseIdentity, type StoredPosition, storedIdentity } from "./offset-file.ts";
 import { EMPTY_PREFIX, extendChecksum, type PrefixChecksum } from "./prefix-checksum.ts";
 
 /** The position in `checkpoint_store`: a byte offset, or the files that were read completely. */
@@ -88,6 +88,6 @@ export class StoredOffset {
     const known = file === this.last.file ? this.last.prefix : EMPTY_PREFIX;
     const prefix = (await extendChecksum(known, offset, pathOf(this.config, this.context), file.identity.ino)) ?? known;
     this.last = { file, prefix };
-    await this.checkpoint.write(`int:${offset}`, JSON.stringify({ ...file.identity, prefix }));
+    await this.checkpoint.write(`int:${offset}`, JSON.stringify({ ...storedIdentity(file), prefix }));
   }
 }
