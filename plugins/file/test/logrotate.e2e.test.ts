@@ -333,6 +333,7 @@ describe.each<Options>([{}, { store: true, header: "#" }, { olddir: "old" }])(
       { rotations: 2, seconds: 9 },
       { rotations: 1, compression: "delaycompress" },
       { rotations: 3, compression: "delaycompress" },
+      { rotations: 1, compression: "delaycompress", seconds: 9 },
     ])("is read once, with a restart after each line: %j", async ({ rotations, seconds, ...more }) => {
       const { written, append, appendLate, rotate, run, warnings } = await leaveLog(more);
       for (const line of ["late 1", "late 2"]) appendLate(line, seconds);
@@ -343,6 +344,38 @@ describe.each<Options>([{}, { store: true, header: "#" }, { olddir: "old" }])(
       for (let left = written.length; left > 0; left--) received.push(...(await run((source) => source.take(1))));
       expect([...received, ...(await run())]).toEqual(written);
       expect(warnings()).toEqual([]);
+    });
+
+    it("is reported if the file is gone", async () => {
+      const { path, appendLate, run, warnings } = await leaveLog({ olddir: "." });
+      appendLate("late");
+      fs.rmSync(`${path}.1`);
+      await run();
+      expect(warnings()).toEqual([expect.stringContaining("NOT read")]);
+    });
+
+    it("does not need a compressed file whose late lines were delivered", async () => {
+      const { path, append, appendLate, rotate, run, warnings } = await leaveLog({ olddir: "." });
+      appendLate("late");
+      await run();
+
+      rotate();
+      fs.writeFileSync(`${path}.2.xz`, "unsupported");
+      fs.utimesSync(`${path}.2.xz`, 2.5, 2.5);
+      fs.rmSync(`${path}.2`);
+      append("new");
+      expect(await run()).toEqual(["new"]);
+      expect(warnings()).toEqual([]);
+    });
+
+    it.each(["", ".1"])("delivers a continued line of app.log%s in full", async (suffix) => {
+      const { path, run, warnings } = await leaveLog({ olddir: "." });
+      fs.appendFileSync(path + suffix, "half");
+      expect(await run()).toEqual(["half"]);
+
+      fs.appendFileSync(path + suffix, " and half\n");
+      expect(await run()).toEqual(["half and half"]);
+      expect(warnings()).toEqual([expect.stringContaining("again in full")]);
     });
 
     it("is read again unless it was acked", async () => {
@@ -615,8 +648,21 @@ it("fails if the names and the times of unread files disagree", async () => {
   await run();
 
   for (const step of [rotate, append, rotate]) step();
-  fs.appendFileSync(`${path}.2`, "late\n");
+  fs.utimesSync(`${path}.2`, 9, 9);
   await expect(run()).rejects.toThrow(/app\.log\.1 follows .*app\.log\.2 by its name/);
+});
+
+it("reads the successors of a file that a late write has made the newest", async () => {
+  const { path, append, rotate, run } = await setUp({ mode: "create", compression: "delaycompress" });
+  append();
+  await run();
+
+  rotate();
+  append("second");
+  fs.appendFileSync(`${path}.1`, "late\n");
+  rotate();
+  append("third");
+  expect([...(await run()), ...(await run())]).toEqual(["late", "second", "third"]);
 });
 
 it("does not read a symbolic link that is named like a rotated file", async () => {

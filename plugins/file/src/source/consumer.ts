@@ -317,7 +317,7 @@ export class FileConsumer implements Consumer {
       if (!(await this.finishInput())) this.end();
       return true;
     }
-    const followed = await regular.follow(signal);
+    const followed = await regular.follow(signal, this.decoder!.pending > 0);
     // The decoder's chunk was recycled.
     if (this.isClosed) return false;
     switch (followed) {
@@ -445,7 +445,7 @@ export class FileConsumer implements Consumer {
     if (left) {
       const { fd, identity, size, modifiedMs } = left;
       const end = this.input === regular ? { offset: size } : { offset: this.decoder!.offset, packedSize: size };
-      lateWrites.add({ fd, position: { identity, modifiedMs, ...end }, header: this.header() });
+      lateWrites.add({ fd, position: { identity, seen: { size, modifiedMs }, ...end }, header: this.header() });
     }
     regular.generation.predecessors = lateWrites.positions;
   }

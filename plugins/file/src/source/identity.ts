@@ -27,9 +27,9 @@ export interface Predecessor {
   identity: FileIdentity;
   /** The end of the acked records. */
   offset: number;
-  /** The modification time when the source left the file. */
-  readonly modifiedMs: number;
-  /** The size at that time, if `offset` counts unpacked bytes. */
+  /** The size in bytes and the modification time at the last read. */
+  seen: { readonly size: number; readonly modifiedMs: number };
+  /** The size when the source left the file, if `offset` counts unpacked bytes. */
   readonly packedSize?: number | undefined;
 }
 

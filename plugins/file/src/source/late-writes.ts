@@ -1,3 +1,4 @@
+import type { BigIntStats } from "node:fs";
 import type { CsvStreamHeader, DecodedBatch, RecordDecoder } from "@mqb/formats";
 import { Mutex } from "@mqb/sdk";
 import { close, fstat } from "../fs-calls.ts";
@@ -81,7 +82,7 @@ export class LateWrites {
       for (const { file, stats } of files) {
         const isCurrent = String(stats.ino) === currentIno;
         const isLastRead = stats.nlink === 0n || displaced.includes(file);
-        if (!isCurrent && (await this.read(file, Number(stats.size), isLastRead || this.draining))) return true;
+        if (!isCurrent && (await this.read(file, stats, isLastRead || this.draining))) return true;
         if (isCurrent || isLastRead) await this.remove(file);
       }
       return false;
@@ -94,9 +95,9 @@ export class LateWrites {
     });
   }
 
-  private async read(file: Followed, size: number, isLastRead: boolean): Promise<boolean> {
+  private async read(file: Followed, stats: BigIntStats, isLastRead: boolean): Promise<boolean> {
     const { fd, position } = file;
-    if (file.isEnded || (!file.reader && size <= readSizeOf(position))) return false;
+    if (file.isEnded || (!file.reader && stats.size <= readSizeOf(position))) return false;
 
     file.reader ??= await this.openReader(file);
     const { input, decoder } = file.reader;
@@ -110,6 +111,7 @@ export class LateWrites {
       return true;
     }
 
+    position.seen = { size: Number(stats.size), modifiedMs: Number(stats.mtimeMs) };
     if (position.identity.head.length < HEAD_BYTES) position.identity = await identityOf(fd);
     decoder.feed(chunk.bytes, chunk.start, chunk.end);
     return true;

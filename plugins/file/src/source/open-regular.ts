@@ -46,7 +46,8 @@ export async function openRegular(
     if (comparison === "same" && !start.isRewritten && (settings.isPacked || offset <= size)) {
       if (!known) return { fd, identity: await rotated.identify(fd), offset };
 
-      if (!(await rotated.hasStartedOver(known, fd))) return { fd, identity, offset };
+      if (!(await rotated.hasStartedOver(known, fd)))
+        return { fd, identity, offset: await startOfRecord({ fd, offset }, path, settings, log) };
     }
 
     const part = known && (await rotated.resume(known, offset, (known.seenUntil ?? 0) > offset));
@@ -55,7 +56,8 @@ export async function openRegular(
       await close(fd);
       // Lines that were written between the copy and the truncation may have been read, but are not in the copy.
       const end = settings.isPacked ? Infinity : Number((await fstat(part.fd)).size);
-      return { ...part, offset: Math.min(part.offset, end) };
+      const resumed = { ...part, offset: Math.min(part.offset, end) };
+      return { ...resumed, offset: await startOfRecord(resumed, path, settings, log) };
     }
 
     let change = comparison === "replaced" ? "replaced" : "truncated";
@@ -68,6 +70,27 @@ export async function openRegular(
     await close(openFd);
     throw error;
   }
+}
+
+/**
+ * A drain or a rotation delivers a last record that has no delimiter. If its writer has continued it since, this returns its
+ * start, so that it is delivered as a whole instead of in two halves. Otherwise it returns `offset`.
+ */
+export async function startOfRecord(
+  { fd, offset }: Pick<LogPart, "fd" | "offset">,
+  path: string,
+  { delimiter, format, isPacked }: RecordSettings,
+  log: Logger,
+): Promise<number> {
+  if (offset === 0 || isPacked || format === "json_array") return offset;
+
+  const from = Math.max(0, offset - delimiter.length);
+  const around = await readAt(fd, from, offset - from + delimiter.length);
+  const isAtBoundary = around.includes(delimiter) || around.includes("\r");
+  if (isAtBoundary || from + around.length <= offset) return offset;
+
+  log.warn(`${path}: the last line was continued after its delivery, and is delivered again in full`);
+  return (await endOfLast(fd, delimiter, 0, offset)) ?? 0;
 }
 
 /** Reads the header of a CSV file that is resumed at a later offset. */

@@ -21,15 +21,15 @@ import { FileConsumer, type OpenInput } from "./consumer.ts";
 import { DecompressedInput } from "./decompressed-input.ts";
 import { epochOf } from "./epoch.ts";
 import { recover } from "./file-swap.ts";
-import { identityOf, type Predecessor } from "./identity.ts";
+import { identityOf, type Predecessor, readSizeOf } from "./identity.ts";
 import type { ByteInput } from "./input.ts";
 import { type LateReader, LateWrites, type OpenPredecessor } from "./late-writes.ts";
 import { OffsetFile, storedIdentity } from "./offset-file.ts";
-import { headerOf, openRegular, type Start } from "./open-regular.ts";
+import { headerOf, openRegular, type Start, startOfRecord } from "./open-regular.ts";
 import { openStream } from "./open-stream.ts";
 import type { Acked } from "./record-queue.ts";
 import { type KernelBuffers, MAX_KERNEL_BUFFERS, RegularInput } from "./regular-input.ts";
-import { RotatedLog } from "./rotated-log.ts";
+import { lossNotice, RotatedLog } from "./rotated-log.ts";
 import { checkpointInStore, StoredOffset } from "./stored-offset.ts";
 import { isStdin } from "./stream-input.ts";
 
@@ -226,7 +226,11 @@ class FileSource {
       // Newest first, so that files that start alike are matched by their distance from the current one.
       for (const position of known.toReversed()) {
         const fd = await rotated.openPredecessor(position, generation.identity, claimed);
-        if (fd === undefined) continue;
+        // Older files expire routinely, long after their writers have closed them.
+        const mayHaveUnread = position === known.at(-1) || position.seen.size > readSizeOf(position);
+        if (fd === "gone" && mayHaveUnread)
+          this.context.log.warn(`a renamed file of ${this.path} is gone; ${lossNotice(position.offset)}`);
+        if (typeof fd === "string") continue;
 
         files.unshift({ fd, position });
         // A decompressed file has another inode.
@@ -240,7 +244,7 @@ class FileSource {
 
   private async openLateReader({ fd, position, header: known }: OpenPredecessor): Promise<LateReader> {
     const { config, context, path, settings } = this;
-    const { offset } = position;
+    const offset = await startOfRecord({ fd, offset: position.offset }, path, settings, context.log);
     const regular = new RegularInput(fd, position.identity, settings.isPacked ? 0 : offset, {
       path,
       draining: true,
@@ -251,7 +255,7 @@ class FileSource {
     });
     await regular.rememberPrefix();
 
-    const header = known ?? (await this.headerAt(fd, offset));
+    const header = (offset > 0 ? known : undefined) ?? (await this.headerAt(fd, offset));
     const decoder = openDecoder({ ...decoderOptions(config, settings, context), offset, ...(header && { header }) });
     return { input: await this.wrap(regular, offset), decoder };
   }

@@ -168,9 +168,12 @@ export class RegularInput implements ByteInput {
     this.addToPool(isKernelBuffer(bytes) || this.closed ? bytes : (this.takeKernelBuffer(bytes.length) ?? bytes));
   }
 
-  /** Called at the end of the file to detect growth, truncation or replacement. Waits once if nothing has changed. */
-  async follow(signal: AbortSignal): Promise<FollowResult> {
-    let result = await this.mutex.run(() => this.inspect());
+  /**
+   * Called at the end of the file to detect growth, truncation or replacement. Waits once if nothing has changed.
+   * @param isWithinRecord Whether the bytes so far end without a delimiter.
+   */
+  async follow(signal: AbortSignal, isWithinRecord = false): Promise<FollowResult> {
+    let result = await this.mutex.run(() => this.inspect(isWithinRecord));
     if (result === "nothing" && this.options.draining && this.finishCompaction) {
       await this.finishCompaction();
       result = await this.mutex.run(() => this.inspect());
@@ -337,7 +340,7 @@ export class RegularInput implements ByteInput {
     return paused && !this.sizeless && (await compareIdentity(this.generation.identity, this.fd)) !== "same";
   }
 
-  private async inspect(): Promise<FollowResult> {
+  private async inspect(isWithinRecord = false): Promise<FollowResult> {
     if (this.closed) return "nothing";
     // Before the check for a rewrite, so that the head cannot come from the contents after a truncation.
     const extended = await this.extendedIdentity();
@@ -358,8 +361,15 @@ export class RegularInput implements ByteInput {
     if (this.successors.length === 0) return "nothing";
     const now = this.options.clock.monotonic();
     this.replacedSince ??= now;
-    if (!this.options.draining && now - this.replacedSince < IDLE_MS) return "nothing";
-    return this.switchToSuccessor();
+    if (this.options.draining) return this.switchToSuccessor();
+
+    const waits = now - this.replacedSince < IDLE_MS || (isWithinRecord && (await this.awaitsReopening(stats)));
+    return waits ? "nothing" : this.switchToSuccessor();
+  }
+
+  /** A buffered writer completes its last record in the renamed file before it starts the new one. */
+  private async awaitsReopening(stats: BigIntStats): Promise<boolean> {
+    return stats.nlink > 0n && this.successors.length === 1 && (await fstat(this.successors[0]!.fd)).size === 0n;
   }
 
   /** Whether the bytes already read have changed. In the middle of a large file, a later call may be the first to notice. */

@@ -18,6 +18,7 @@ import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { fileErrors } from "../errors.ts";
 import { close, fstat, open, readAt, statIfExists, withFile, writeAll } from "../fs-calls.ts";
 import { compareIdentity, type FileIdentity, hasHead, identityOf, type Predecessor, readSizeOf } from "./identity.ts";
+import { orderAfterLateWrites } from "./late-order.ts";
 
 const MAX_SIBLINGS = 10_000;
 /** A search fails if logrotate renames or compresses a file at that moment. */
@@ -41,6 +42,8 @@ interface Location {
   readonly own: RotatedFile | undefined;
   /** The files that were rotated after those contents, oldest first. */
   readonly later: readonly RotatedFile[];
+  /** Whether late writes have made the modification times misleading. */
+  readonly isOrderedByName?: boolean;
 }
 
 /**
@@ -115,20 +118,23 @@ export class RotatedLog {
       const stats = await fstat(successor);
       const finishedMs = Number((await fstat(finished.fd)).mtimeMs);
 
-      const { all, own, later } = await this.locate(finished.identity, finishedMs, held);
+      const { all, own, later, isOrderedByName } = await this.locate(finished.identity, finishedMs, held);
       const file = later.find(({ ino }) => ino === stats.ino || !held.includes(ino));
       // A successor that has left the path may be listed too, also in compressed form.
       const isAtPath = (await statIfExists(this.path))?.ino === stats.ino;
       // logrotate gives that form the time from before the rename, so only the contents identify it.
       const isSuccessor = !isAtPath && file?.isCompressed && (await isCopyOf(file, successor, Number(stats.size)));
-      const precedes = file && !isSuccessor && file.ino !== stats.ino && (isAtPath || file.modifiedMs <= stats.mtimeMs);
+      const isOlder = file && (isAtPath || isOrderedByName || file.modifiedMs <= stats.mtimeMs);
+      const precedes = isOlder && !isSuccessor && file.ino !== stats.ino;
       const landmark = own ? await landmarkOf(own, all) : finished.identity.landmark;
       const part = precedes && (await this.open(file, all));
       if (own) this.finished = [...this.finished.filter(({ modifiedMs }) => modifiedMs === own.modifiedMs), own];
       if (part) return part;
 
       const successorMs = file && (isSuccessor || file.ino === stats.ino) ? file.orderMs : Number(stats.mtimeMs);
-      const rotatedAfter = isAtPath ? (own?.orderMs ?? finishedMs) : successorMs - 1;
+      // After a late write, the successor may keep a time before that of the finished file.
+      const isNewest = isAtPath && (stats.size === 0n || stats.mtimeMs >= finishedMs);
+      const rotatedAfter = isNewest ? (own?.orderMs ?? finishedMs) : successorMs - 1;
       return { fd: successor, identity: { ...identity, rotatedAfter, landmark }, offset: 0 };
     });
   }
@@ -136,12 +142,16 @@ export class RotatedLog {
   /**
    * Opens a predecessor of the current file, or its compressed form if that has unread records.
    * @param claimed The inodes of the later predecessors. This adds the one that it finds.
-   * @returns `undefined` if nothing more can be read from it.
+   * @returns Its descriptor, or why nothing more can be read from it.
    */
-  openPredecessor(position: Predecessor, current: FileIdentity, claimed: Set<bigint>): Promise<number | undefined> {
+  openPredecessor(
+    position: Predecessor,
+    current: FileIdentity,
+    claimed: Set<bigint>,
+  ): Promise<number | "read" | "gone"> {
     return this.search(async () => {
       const file = await this.findPredecessor(position, current, claimed);
-      if (!file) return undefined;
+      if (typeof file === "string") return file;
 
       const fd = file.isCompressed ? await decompress(file) : await open(file.path, "r");
       const { ino, size } = await fstat(fd);
@@ -150,35 +160,45 @@ export class RotatedLog {
       if (!isWanted && !file.isCompressed) throw new Error(`${file.path} is being rotated`);
 
       claimed.add(file.ino);
-      return isWanted ? fd : undefined;
+      return isWanted ? fd : "read";
     });
   }
 
   private async findPredecessor(
-    { identity, modifiedMs }: Predecessor,
+    position: Predecessor,
     current: FileIdentity,
     claimed: ReadonlySet<bigint>,
-  ): Promise<RotatedFile | undefined> {
+  ): Promise<RotatedFile | "read" | "gone"> {
+    const { identity, seen } = position;
     const renamed = await this.findRenamed(identity);
     const all = await listRotated(this.path, current.landmark, renamed);
-    const isAtPath = String((await statIfExists(this.path))?.ino) === current.ino;
-    const earlier = all.filter((file) => (isAtPath || !isRecent(file, current)) && !claimed.has(file.ino));
+    const earlier = (await this.rotatedBefore(current, all)).filter(({ ino }) => !claimed.has(ino));
 
     const byInode = all.find(({ path }) => path === renamed);
     if (byInode && String(byInode.ino) !== identity.ino) throw new Error(`${byInode.path} is being rotated`);
     // Without a creation time, a later file may have its inode. That one is read from its start in its turn.
     if (byInode && (String(byInode.createdNs) === identity.birth || earlier.includes(byInode))) return byInode;
 
+    // An unsupported compression, such as xz, is no error if the file has nothing new.
+    const isRead =
+      seen.size <= readSizeOf(position) && earlier.some(({ modifiedMs }) => modifiedMs === seen.modifiedMs);
     for (const file of earlier.toReversed()) {
-      if (!file.isCompressed || file.modifiedMs < modifiedMs) continue;
-      // An unsupported compression, such as xz, is no error if the file is unchanged.
-      const isUnchanged = earlier.some((other) => other.modifiedMs === modifiedMs);
+      if (!file.isCompressed || file.modifiedMs < seen.modifiedMs) continue;
       const isMatch = await startsAs(file, identity).catch((error: unknown) => {
-        if (!isUnchanged) throw error;
+        if (!isRead) throw error;
       });
       if (isMatch) return file;
     }
-    return undefined;
+    return isRead ? "read" : "gone";
+  }
+
+  private async rotatedBefore(current: FileIdentity, all: readonly RotatedFile[]): Promise<readonly RotatedFile[]> {
+    const byName = orderAfterLateWrites(all);
+    if (String((await statIfExists(this.path))?.ino) === current.ino) return byName ?? all;
+
+    const own = byName && (await this.locate(current)).own;
+    if (own) return byName.filter((file) => compareRotatedNames(file, own) < 0);
+    return all.filter((file) => !isRecent(file, current));
   }
 
   /** @param modifiedMs When the known contents last changed, if their file is still open. */
@@ -197,6 +217,9 @@ export class RotatedLog {
     if (!own) return { all, own, later: recent.filter((file) => file.modifiedMs >= modifiedMs) };
 
     // A writer that kept its file open can make it newer than its successors.
+    const byName = orderAfterLateWrites(all);
+    if (byName) return { all, own, later: byName.slice(byName.indexOf(own) + 1), isOrderedByName: true };
+
     const doubtful = recent.find(
       (file) => file.size > 0 && file.modifiedMs < own.modifiedMs && compareRotatedNames(own, file) < 0,
     );
