@@ -355,7 +355,7 @@ describe.each<Options>([{}, { store: true, header: "#" }, { olddir: "old" }])(
     });
 
     it("does not need a compressed file whose late lines were delivered", async () => {
-      const { path, append, appendLate, rotate, run, warnings } = await leaveLog({ olddir: "." });
+      const { path, written, append, appendLate, rotate, run, warnings } = await leaveLog({ olddir: "." });
       appendLate("late");
       await run();
 
@@ -364,7 +364,7 @@ describe.each<Options>([{}, { store: true, header: "#" }, { olddir: "old" }])(
       fs.utimesSync(`${path}.2.xz`, 2.5, 2.5);
       fs.rmSync(`${path}.2`);
       append("new");
-      expect(await run()).toEqual(["new"]);
+      expect(await run()).toEqual(written.slice(1));
       expect(warnings()).toEqual([]);
     });
 
