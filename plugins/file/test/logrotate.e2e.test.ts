@@ -590,6 +590,15 @@ it("reports that the empty log of a pattern was rotated into an unknown folder",
   expect(warnings()).toEqual([expect.stringContaining("it is not read")]);
 });
 
+it.each(["*.log", "./"])("does not take a compressed rotation with only a header for a backup: %s", async (from) => {
+  const { written, append, rotate, run } = await setUp({ from, compression: "compress", header: "#" });
+  append();
+  const received = await run();
+
+  for (const step of [rotate, rotate, append]) step();
+  expect([...received, ...(await run())]).toEqual(written);
+});
+
 it("does not take a backup for a rotation", async () => {
   const { path, append, run } = await setUp();
   append();

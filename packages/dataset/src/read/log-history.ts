@@ -49,7 +49,9 @@ export async function traceLog(log: KnownLog, untracked: readonly RotatedFile[])
 
   const mayBeCopied = current && tracked && recent.length > 0;
   const isIntact = !mayBeCopied || (await hasContents(current, tracked.bookmark));
-  const backups = mayBeCopied ? await backupsOf(pathOf(current.key), recent) : [];
+  // A rotation that has only a header equals the start of the log too. Once it is compressed, it is no copy in progress.
+  const mayBeBackups = isIntact ? recent : recent.slice(recent.findLastIndex((file) => file.isCompressed) + 1);
+  const backups = mayBeCopied ? await backupsOf(pathOf(current.key), mayBeBackups) : [];
   const copies = recent.filter((file) => !backups.includes(file));
 
   // A short bookmark, such as that of a header, matches many files, so the longer ones choose first.

@@ -176,8 +176,9 @@ export class RotatedLog {
 
     const byInode = all.find(({ path }) => path === renamed);
     if (byInode && String(byInode.ino) !== identity.ino) throw new Error(`${byInode.path} is being rotated`);
-    // Without a creation time, a later file may have its inode. That one is read from its start in its turn.
     if (byInode && (String(byInode.createdNs) === identity.birth || earlier.includes(byInode))) return byInode;
+    // Without a creation time, a later file may have its inode, so the first bytes must tell them apart.
+    if (byInode && (await isOnlyMatch(byInode, all, identity))) return byInode;
 
     // An unsupported compression, such as xz, is no error if the file has nothing new.
     const isRead =
@@ -316,6 +317,12 @@ async function startsAs(file: RotatedFile, known: FileIdentity): Promise<boolean
     if (head.length >= known.head.length) break;
   }
   return hasHead(known, head);
+}
+
+async function isOnlyMatch(match: RotatedFile, all: readonly RotatedFile[], known: FileIdentity): Promise<boolean> {
+  const others = all.filter((file) => file !== match && !file.isCompressed && file.size > 0);
+  for (const file of others) if (await startsAs(file, known)) return false;
+  return others.length > 0;
 }
 
 async function isCopyOf(copy: RotatedFile, fd: number, size: number): Promise<boolean> {
