@@ -25,6 +25,8 @@ const RESPONSE_TIMEOUT_MS = 10_000;
 /** The connect timeout while there is another server to try. */
 const FAILOVER_TIMEOUT_MS = 2000;
 const CONFIRM_TIMEOUT_MS = 30_000;
+/** How long `close` waits for open QoS 2 exchanges. The SDK destroys a client that takes about a second to close. */
+const RELEASE_TIMEOUT_MS = 700;
 /** A ping without a response is repeated after this long. */
 const PING_RETRY_MS = 1500;
 /** While messages keep arriving, a missing response may be queued behind them for this many intervals. */
@@ -63,6 +65,8 @@ export class Client {
   private readonly context: ConnectContext;
   private readonly confirmed: Notifier;
   private inFlight = 0;
+  /** The ids of the QoS 2 messages for which PUBREC was sent, but not yet PUBCOMP. */
+  private readonly unreleased = new Set<number | undefined>();
   private onMessage: ((packet: IPublishPacket) => void) | undefined;
   private paused = false;
   private pingsSent = 0;
@@ -93,7 +97,11 @@ export class Client {
     });
     this.tolerateLatePings();
     mqtt.on("close", () => this.confirmed.notify());
-    mqtt.on("packetsend", ({ cmd }) => cmd === "pingreq" && this.pingsSent++);
+    mqtt.on("packetsend", ({ cmd, messageId }) => {
+      if (cmd === "pingreq") this.pingsSent++;
+      if (cmd === "pubrec") this.unreleased.add(messageId);
+      if (cmd === "pubcomp" && this.unreleased.delete(messageId)) this.confirmed.notify();
+    });
     mqtt.on("packetreceive", ({ cmd }) => {
       this.packetsReceived++;
       if (cmd !== "pingresp") return;
@@ -313,6 +321,9 @@ export class Client {
     this.ignoreMessages();
     this.resume();
     try {
+      // Answering a PUBREL after DISCONNECT resets the connection, and the broker then discards the acks that it has not read.
+      const isReleased = (): boolean => this.unreleased.size === 0 || !this.mqtt.connected;
+      await this.confirmed.until(isReleased, undefined, RELEASE_TIMEOUT_MS);
       await this.mqtt.endAsync(!this.mqtt.connected || this.inFlight > 0);
     } finally {
       this.session.release();

@@ -134,3 +134,22 @@ describe("minimal permissions", () => {
     expect(outcomes).toMatchObject([{ error: { code: "MQB_PERMISSION_DENIED" } }]);
   });
 });
+
+it.each([1, 2] as const)("repeats no message that was acked just before a close, with QoS %i", async (qos) => {
+  const topic = unique();
+  const config = schema.parse({ ...main, topic, qos, client_id: unique(), max_inflight: 200 });
+  const input = context("input");
+  await (await endpoint.input!.open(config, input)).close();
+  const payloads = numbers(900);
+  await publish(topic, payloads, qos);
+
+  const received: string[] = [];
+  while (received.length < payloads.length) {
+    const source = await endpoint.input!.open(config, input);
+    const delivery = await source.receive(100, input.signal);
+    received.push(...texts([...delivery.batch]));
+    await delivery.commit();
+    await source.close();
+  }
+  expect(received).toEqual(payloads);
+});

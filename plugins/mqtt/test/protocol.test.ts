@@ -77,6 +77,21 @@ describe("source", () => {
     expect(broker.received("puback").map(({ messageId }) => messageId)).toEqual([1, 2]);
   });
 
+  it("completes the QoS 2 exchanges of acked messages before it disconnects", async () => {
+    const sent: string[] = [];
+    const broker = await fakeBroker(({ cmd, messageId }) => {
+      sent.push(cmd);
+      if (cmd === "pubrec") setTimeout(() => broker.send({ cmd: "pubrel", messageId: messageId!, reasonCode: 0 }), 20);
+      return undefined;
+    });
+    const source = await openSource({ url: broker.url, qos: 2 });
+    for (const messageId of [1, 2, 3]) broker.send({ ...publish, qos: 2, messageId });
+
+    for (const _ of [1, 2]) await (await source.receive(1, signal)).commit();
+    await source.close();
+    expect(sent.slice(-3)).toEqual(["pubcomp", "pubcomp", "disconnect"]);
+  });
+
   it("acknowledges on receipt with delayed_ack", async () => {
     const broker = await fakeBroker();
     await openSource({ url: broker.url, delayed_ack: true });
