@@ -324,7 +324,7 @@ describe.each<Options>([{}, { store: true, header: "#" }, { olddir: "old" }])(
         fs.writeSync(writer, `${line}\n`);
         fs.futimesSync(writer, seconds, seconds);
       }
-      return { ...log, appendLate };
+      return { ...log, appendLate, truncate: (size = 0) => fs.ftruncateSync(writer, size) };
     }
 
     it.each([
@@ -352,6 +352,52 @@ describe.each<Options>([{}, { store: true, header: "#" }, { olddir: "old" }])(
       fs.rmSync(`${path}.1`);
       await run();
       expect(warnings()).toEqual([expect.stringContaining("NOT read")]);
+    });
+
+    it("is reported if an older file is deleted without a rotation", async () => {
+      const { path, append, appendLate, rotate, run, warnings } = await leaveLog({ olddir: "." });
+      for (const step of [rotate, append]) step();
+      await run();
+
+      appendLate("late");
+      fs.rmSync(`${path}.2`);
+      await run();
+      expect(warnings()).toEqual([expect.stringContaining("NOT read")]);
+    });
+
+    it.each([1, 5000])("is read from the start after a truncation and %i new bytes", async (length) => {
+      const { written, appendLate, truncate, run, warnings } = await leaveLog();
+      truncate();
+      appendLate("x".repeat(length));
+
+      expect([await run(), await run()]).toEqual([written, []]);
+      expect(warnings()).toEqual([expect.stringContaining("was truncated")]);
+    });
+
+    it("is read again after a truncation that keeps the first bytes", async () => {
+      const { path, appendLate, truncate, run } = await leaveLog({ olddir: "." });
+      appendLate("x".repeat(2000));
+      const { size } = fs.statSync(`${path}.1`);
+      appendLate("removed");
+      await run();
+
+      truncate(size);
+      appendLate("a longer replacement");
+      expect((await run()).at(-1)).toBe("a longer replacement");
+    });
+
+    it("does not apply an ack from before a truncation to the new lines", async () => {
+      const { appendLate, truncate, newContext, open, run } = await leaveLog();
+      const source = await open(newContext(false));
+      appendLate("before");
+      const before = await source.receive();
+
+      truncate();
+      appendLate("after");
+      await source.receive();
+      await before.commit();
+      await source.close();
+      expect(await run()).toEqual(["after"]);
     });
 
     it("does not need a compressed file whose late lines were delivered", async () => {

@@ -12,7 +12,6 @@ import {
   Notifier,
 } from "@mqb/sdk";
 import type { Accounting } from "@mqb/sdk/unstable";
-import type { Predecessor } from "./identity.ts";
 import type { ByteInput, Chunk } from "./input.ts";
 import type { LateBatch, LateWrites } from "./late-writes.ts";
 import { type Acked, RecordQueue } from "./record-queue.ts";
@@ -132,7 +131,7 @@ export class FileConsumer implements Consumer {
       const decoded = this.take(max);
       const late = decoded ? undefined : this.takeLate(max);
       if (decoded) await this.accept(decoded);
-      else if (late) await this.accept(late.decoded, late.predecessor);
+      else if (late) await this.accept(late.decoded, late.advance);
       else if (this.replaced) await this.beginReplacement();
       else if (!(await this.fill(signal))) break;
     }
@@ -263,8 +262,8 @@ export class FileConsumer implements Consumer {
     });
   }
 
-  private async accept(decoded: DecodedBatch, predecessor?: Predecessor): Promise<void> {
-    const late = predecessor && { predecessor, currentOffset: this.queuedOffset };
+  private async accept(decoded: DecodedBatch, advance?: LateBatch["advance"]): Promise<void> {
+    const late = advance && { advance, currentOffset: this.queuedOffset };
     if (late) this.countsFromStart = false;
     else this.queuedOffset = decoded.offset;
 
@@ -443,9 +442,10 @@ export class FileConsumer implements Consumer {
 
     const left = regular.takeLeft();
     if (left) {
-      const { fd, identity, size, modifiedMs } = left;
+      const { fd, identity, seen } = left;
+      const { size } = seen;
       const end = this.input === regular ? { offset: size } : { offset: this.decoder!.offset, packedSize: size };
-      lateWrites.add({ fd, position: { identity, seen: { size, modifiedMs }, ...end }, header: this.header() });
+      lateWrites.add({ fd, position: { identity, seen, ...end }, header: this.header() });
     }
     regular.generation.predecessors = lateWrites.positions;
   }

@@ -27,10 +27,18 @@ export interface Predecessor {
   identity: FileIdentity;
   /** The end of the acked records. */
   offset: number;
-  /** The size in bytes and the modification time at the last read. */
-  seen: { readonly size: number; readonly modifiedMs: number };
+  seen: SeenEnd;
   /** The size when the source left the file, if `offset` counts unpacked bytes. */
-  readonly packedSize?: number | undefined;
+  packedSize?: number | undefined;
+}
+
+/** The end of a file when it was last checked. */
+export interface SeenEnd {
+  /** In bytes. */
+  readonly size: number;
+  readonly modifiedMs: number;
+  /** The SHA-256 of up to `HEAD_BYTES` before `size`. */
+  readonly tail: string;
 }
 
 /** The file has no unread records unless it is larger. */
@@ -68,6 +76,16 @@ export async function compareIdentity(known: FileIdentity, fd: number): Promise<
   return hasHead(known, await readAt(fd, 0, known.head.length)) ? "same" : "truncated";
 }
 
+export async function seenEndOf(fd: number, size: number, modifiedMs: number): Promise<SeenEnd> {
+  return { size, modifiedMs, tail: await tailOf(fd, size) };
+}
+
+/** Whether the first or last bytes that were seen have changed, so that the offset no longer applies. */
+export async function isRewritten({ identity, seen }: Predecessor, fd: number): Promise<boolean> {
+  if (!hasHead(identity, await readAt(fd, 0, identity.head.length))) return true;
+  return (await tailOf(fd, seen.size)) !== seen.tail;
+}
+
 export function hasHead({ head }: FileIdentity, bytes: Buffer): boolean {
   return digest(bytes.subarray(0, head.length)) === head.sha256;
 }
@@ -77,6 +95,11 @@ export function hasBirthTime(stats: BigIntStats): boolean {
   return stats.birthtimeNs > 0n && stats.birthtimeNs < stats.ctimeNs;
 }
 
-function digest(bytes: Buffer): string {
+async function tailOf(fd: number, size: number): Promise<string> {
+  const length = Math.min(HEAD_BYTES, size);
+  return digest(await readAt(fd, size - length, length));
+}
+
+export function digest(bytes: Buffer): string {
   return createHash("sha256").update(bytes).digest("hex");
 }

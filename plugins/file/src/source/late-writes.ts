@@ -2,7 +2,7 @@ import type { BigIntStats } from "node:fs";
 import type { CsvStreamHeader, DecodedBatch, RecordDecoder } from "@mqb/formats";
 import { Mutex } from "@mqb/sdk";
 import { close, fstat } from "../fs-calls.ts";
-import { HEAD_BYTES, identityOf, type Predecessor, readSizeOf } from "./identity.ts";
+import { identityOf, isRewritten, type Predecessor, readSizeOf, seenEndOf } from "./identity.ts";
 import type { ByteInput } from "./input.ts";
 
 /** Beyond this number, the file that has been idle longest is no longer followed. */
@@ -22,11 +22,19 @@ export interface LateReader {
 
 export interface LateBatch {
   readonly decoded: DecodedBatch;
-  readonly predecessor: Predecessor;
+  /** Moves the position in the batch's file to an acked offset, unless the file has been truncated since. */
+  readonly advance: (offset: number) => void;
+}
+
+export interface LateWritesOptions {
+  readonly draining: boolean;
+  readonly openReader: (file: OpenPredecessor) => Promise<LateReader>;
+  /** Receives the acked offset in the earlier contents. */
+  readonly onTruncated: (offset: number) => void;
 }
 
 interface Followed extends OpenPredecessor {
-  reader?: LateReader;
+  reader?: LateReader | undefined;
   /** The decoder has received the end of the file. */
   isEnded?: boolean;
 }
@@ -36,18 +44,17 @@ interface Followed extends OpenPredecessor {
  * `app.log.1` until it reopens its log, and an old worker of a web server may do so for minutes beside the new ones.
  *
  * A file is watched by its size until it grows, and then has a `reader`. It ends when it is deleted or displaced, or at its
- * end in a drain, but is closed only after its decoder has returned every record.
+ * end in a drain, but is closed only after its decoder has returned every record. A truncated file loses its reader
+ * and starts again at offset 0.
  */
 export class LateWrites {
   /** In the order of rotation. */
   private readonly files: Followed[] = [];
   private readonly mutex = new Mutex();
-  private readonly draining: boolean;
-  private readonly openReader: (file: OpenPredecessor) => Promise<LateReader>;
+  private readonly options: LateWritesOptions;
 
-  constructor(draining: boolean, openReader: (file: OpenPredecessor) => Promise<LateReader>) {
-    this.draining = draining;
-    this.openReader = openReader;
+  constructor(options: LateWritesOptions) {
+    this.options = options;
   }
 
   get positions(): Predecessor[] {
@@ -61,9 +68,15 @@ export class LateWrites {
 
   /** Returns a batch of the bytes that `fill` has read. */
   take(decode: (decoder: RecordDecoder) => DecodedBatch | undefined): LateBatch | undefined {
-    for (const { reader, position } of this.files) {
+    for (const file of this.files) {
+      const { reader, position } = file;
       const decoded = reader && decode(reader.decoder);
-      if (decoded) return { decoded, predecessor: position };
+      if (!decoded) continue;
+
+      const advance = (offset: number): void => {
+        if (file.reader === reader) position.offset = offset;
+      };
+      return { decoded, advance };
     }
     return undefined;
   }
@@ -82,7 +95,7 @@ export class LateWrites {
       for (const { file, stats } of files) {
         const isCurrent = String(stats.ino) === currentIno;
         const isLastRead = stats.nlink === 0n || displaced.includes(file);
-        if (!isCurrent && (await this.read(file, stats, isLastRead || this.draining))) return true;
+        if (!isCurrent && (await this.read(file, stats, isLastRead || this.options.draining))) return true;
         if (isCurrent || isLastRead) await this.remove(file);
       }
       return false;
@@ -96,10 +109,12 @@ export class LateWrites {
   }
 
   private async read(file: Followed, stats: BigIntStats, isLastRead: boolean): Promise<boolean> {
-    const { fd, position } = file;
-    if (file.isEnded || (!file.reader && stats.size <= readSizeOf(position))) return false;
+    if (file.isEnded) return false;
 
-    file.reader ??= await this.openReader(file);
+    await this.inspect(file, stats);
+    if (!file.reader && stats.size <= readSizeOf(file.position)) return false;
+
+    file.reader ??= await this.options.openReader(file);
     const { input, decoder } = file.reader;
     let chunk = await input.next();
     if (chunk === "end" && !isLastRead) return false;
@@ -111,10 +126,30 @@ export class LateWrites {
       return true;
     }
 
-    position.seen = { size: Number(stats.size), modifiedMs: Number(stats.mtimeMs) };
-    if (position.identity.head.length < HEAD_BYTES) position.identity = await identityOf(fd);
     decoder.feed(chunk.bytes, chunk.start, chunk.end);
     return true;
+  }
+
+  /** Notes a change of the file, and starts it again unless it has only grown. */
+  private async inspect(file: Followed, stats: BigIntStats): Promise<void> {
+    const { fd, position } = file;
+    const size = Number(stats.size);
+    const modifiedMs = Number(stats.mtimeMs);
+    if (size === position.seen.size && modifiedMs === position.seen.modifiedMs) return;
+
+    // Before the comparison, so that the next call notices a truncation that follows it.
+    const identity = await identityOf(fd);
+    const seen = await seenEndOf(fd, size, modifiedMs);
+    if (await isRewritten(position, fd)) {
+      this.options.onTruncated(position.offset);
+      file.reader?.input.releaseBuffers?.();
+      file.reader = undefined;
+      position.offset = 0;
+      position.packedSize &&= 0;
+    }
+
+    position.identity = identity;
+    position.seen = seen;
   }
 
   private async remove(file: Followed): Promise<void> {

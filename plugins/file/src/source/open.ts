@@ -98,7 +98,12 @@ class FileSource {
       waitedForFile: false,
       kernelBuffers: { left: MAX_KERNEL_BUFFERS },
     }));
-    this.lateWrites = new LateWrites(context.draining, (file) => this.openLateReader(file));
+    this.lateWrites = new LateWrites({
+      draining: context.draining,
+      openReader: (file) => this.openLateReader(file),
+      onTruncated: (offset) =>
+        context.log.warn(`a renamed file of ${path} was truncated; reading it from the start; ${lossNotice(offset)}`),
+    });
     const checkpoint = checkpointInStore(config, context);
     if (checkpoint) this.offsets = new StoredOffset(checkpoint, config, context);
     else if (this.mode === "group_subscribe")
@@ -222,19 +227,21 @@ class FileSource {
     const rotated = new RotatedLog(this.path, this.context.log);
     const claimed = new Set<bigint>();
     const files: OpenPredecessor[] = [];
+    const wasRotated = String((await statIfExists(this.path))?.ino) !== generation.identity.ino;
     try {
       // Newest first, so that files that start alike are matched by their distance from the current one.
       for (const position of known.toReversed()) {
         const fd = await rotated.openPredecessor(position, generation.identity, claimed);
-        // Older files expire routinely, long after their writers have closed them.
-        const mayHaveUnread = position === known.at(-1) || position.seen.size > readSizeOf(position);
+        // A rotation routinely deletes older files, long after their writers have closed them.
+        const mayHaveExpired = wasRotated && position !== known.at(-1);
+        const mayHaveUnread = !mayHaveExpired || position.seen.size > readSizeOf(position);
         if (fd === "gone" && mayHaveUnread)
           this.context.log.warn(`a renamed file of ${this.path} is gone; ${lossNotice(position.offset)}`);
         if (typeof fd === "string") continue;
 
         files.unshift({ fd, position });
         // A decompressed file has another inode.
-        position.identity = await identityOf(fd);
+        position.identity = { ...(await identityOf(fd)), head: position.identity.head };
       }
     } finally {
       for (const file of files) this.lateWrites.add(file);

@@ -1,7 +1,7 @@
 import type { DecodedBatch } from "@mqb/formats";
 import { AckTracker, type Delivery, finishedPrefix, firstNack, type MessageBatch, type Span } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
-import type { Predecessor } from "./identity.ts";
+import type { LateBatch } from "./late-writes.ts";
 import type { Generation } from "./regular-input.ts";
 
 /** The end of the contiguous acknowledged prefix of a source. */
@@ -16,7 +16,7 @@ export interface Acked {
 
 /** Where late records came from, and the offset in the current file at which they were inserted. */
 export interface LateOrigin {
-  readonly predecessor: Predecessor;
+  readonly advance: LateBatch["advance"];
   readonly currentOffset: number;
 }
 
@@ -51,7 +51,7 @@ export class RecordQueue {
   private readonly tracker = new AckTracker<Entry>("requeue");
   private readonly handlers: QueueHandlers;
   /** The ends of the late entries that the acked prefix has not passed, in order. */
-  private readonly lateEntries: { predecessor: Predecessor; offset: number; records: number }[] = [];
+  private readonly lateEntries: { late: LateOrigin; offset: number; records: number }[] = [];
 
   constructor(handlers: QueueHandlers) {
     this.handlers = handlers;
@@ -73,7 +73,7 @@ export class RecordQueue {
       offset,
       batch: { length },
     } = decoded;
-    if (late) this.lateEntries.push({ predecessor: late.predecessor, offset, records });
+    if (late) this.lateEntries.push({ late, offset, records });
     this.tracker.enqueue(
       { decoded, offset, generation, records, late, retained: length, release: decoded.release },
       length,
@@ -83,7 +83,7 @@ export class RecordQueue {
   /** Advances past a skipped record, whose batch is empty. */
   skip(decoded: DecodedBatch, generation: Generation | undefined, records: number, late?: LateOrigin): Promise<void> {
     const { offset } = decoded;
-    if (late) this.lateEntries.push({ predecessor: late.predecessor, offset, records });
+    if (late) this.lateEntries.push({ late, offset, records });
     return this.advanceTo(
       this.tracker.skip({ decoded, offset, generation, records, late, retained: 0, release: undefined }),
     );
@@ -149,8 +149,8 @@ export class RecordQueue {
   private advancePredecessors(last: Entry, offset: number): void {
     const passed = this.lateEntries.filter(({ records }) => records < last.records);
     this.lateEntries.splice(0, passed.length);
-    for (const entry of passed) entry.predecessor.offset = entry.offset;
-    if (last.late) last.late.predecessor.offset = offset;
+    for (const entry of passed) entry.late.advance(entry.offset);
+    last.late?.advance(offset);
   }
 }
 

@@ -7,11 +7,13 @@ import { close, fstat, open, read, readAt, statIfExists } from "../fs-calls.ts";
 import { ChangeWatcher, POLL_MS } from "./change-watcher.ts";
 import {
   compareIdentity,
+  digest,
   type FileIdentity,
   HEAD_BYTES,
   hasBirthTime,
   identityOf,
   type Predecessor,
+  type SeenEnd,
 } from "./identity.ts";
 import { type ByteInput, CHUNK_BYTES, type Chunk } from "./input.ts";
 import { ReadBytes } from "./read-bytes.ts";
@@ -34,9 +36,7 @@ export interface Generation {
 export interface LeftFile {
   readonly fd: number;
   readonly identity: FileIdentity;
-  /** The number of bytes that were read. */
-  readonly size: number;
-  readonly modifiedMs: number;
+  readonly seen: SeenEnd;
 }
 
 /** The result of `follow`. */
@@ -491,12 +491,12 @@ export class RegularInput implements ByteInput {
       log.info(`${path} was replaced; reading the new file from the start`);
     }
 
-    const left = { ...finished, size: this.position, modifiedMs: Number(stats.mtimeMs) };
+    const seen = { size: this.position, modifiedMs: Number(stats.mtimeMs), tail: digest(this.tail) };
     this.startWith(identity, 0);
     this.replacedSince = undefined;
     this.fd = fd;
-    if (isCopy || stats.nlink === 0n) await close(left.fd);
-    else this.left = left;
+    if (isCopy || stats.nlink === 0n) await close(finished.fd);
+    else this.left = { ...finished, seen };
     return "replaced";
   }
 

@@ -17,7 +17,15 @@ import { describeError, isMqbError, type Logger } from "@mqb/sdk";
 import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { fileErrors } from "../errors.ts";
 import { close, fstat, open, readAt, statIfExists, withFile, writeAll } from "../fs-calls.ts";
-import { compareIdentity, type FileIdentity, hasHead, identityOf, type Predecessor, readSizeOf } from "./identity.ts";
+import {
+  compareIdentity,
+  type FileIdentity,
+  hasHead,
+  identityOf,
+  isRewritten,
+  type Predecessor,
+  readSizeOf,
+} from "./identity.ts";
 import { orderAfterLateWrites } from "./late-order.ts";
 
 const MAX_SIBLINGS = 10_000;
@@ -155,7 +163,9 @@ export class RotatedLog {
 
       const fd = file.isCompressed ? await decompress(file) : await open(file.path, "r");
       const { ino, size } = await fstat(fd);
-      const isWanted = file.isCompressed ? size > readSizeOf(position) : ino === file.ino;
+      const isWanted = file.isCompressed
+        ? size > readSizeOf(position) || (await isRewritten(position, fd))
+        : ino === file.ino;
       if (!isWanted) await close(fd);
       if (!isWanted && !file.isCompressed) throw new Error(`${file.path} is being rotated`);
 
@@ -176,7 +186,12 @@ export class RotatedLog {
 
     const byInode = all.find(({ path }) => path === renamed);
     if (byInode && String(byInode.ino) !== identity.ino) throw new Error(`${byInode.path} is being rotated`);
-    if (byInode && (String(byInode.createdNs) === identity.birth || earlier.includes(byInode))) return byInode;
+    // The creation time also identifies a file that was truncated.
+    const byBirth = all.find(
+      ({ ino, createdNs }) => String(ino) === identity.ino && String(createdNs) === identity.birth,
+    );
+    if (byBirth) return byBirth;
+    if (byInode && earlier.includes(byInode)) return byInode;
     // Without a creation time, a later file may have its inode, so the first bytes must tell them apart.
     if (byInode && (await isOnlyMatch(byInode, all, identity))) return byInode;
 
