@@ -92,8 +92,10 @@ export class Client {
         else this.counts.ignored++;
         next();
       };
-      if (this.paused) this.blocked = deliver;
-      else deliver();
+      if (!this.paused) return deliver();
+
+      this.blocked = deliver;
+      this.confirmed.notify();
     });
     this.tolerateLatePings();
     mqtt.on("close", () => this.confirmed.notify());
@@ -317,13 +319,24 @@ export class Client {
     return outcomes;
   }
 
+  /** Waits until the broker has answered the QoS 2 acks so far. It does not wait behind a blocked message. */
+  async released(timeoutMs = RESPONSE_TIMEOUT_MS): Promise<void> {
+    const ids = [...this.unreleased];
+    const last = ids.at(-1);
+    const isDone = (): boolean => !this.unreleased.has(last) || !this.mqtt.connected || this.blocked !== undefined;
+    await this.confirmed.until(isDone, undefined, timeoutMs);
+    if (isDone()) return;
+
+    const count = ids.filter((id) => this.unreleased.delete(id)).length;
+    this.context.log.warn(`the broker has not confirmed ${count} ack(s), so it may deliver their messages again`);
+  }
+
   async close(): Promise<void> {
     this.ignoreMessages();
     this.resume();
     try {
       // Answering a PUBREL after DISCONNECT resets the connection, and the broker then discards the acks that it has not read.
-      const isReleased = (): boolean => this.unreleased.size === 0 || !this.mqtt.connected;
-      await this.confirmed.until(isReleased, undefined, RELEASE_TIMEOUT_MS);
+      await this.released(RELEASE_TIMEOUT_MS);
       await this.mqtt.endAsync(!this.mqtt.connected || this.inFlight > 0);
     } finally {
       this.session.release();

@@ -123,7 +123,13 @@ export const source = pushSource<Config, Client, Received>({
     if (context.endsAtBacklog) drain?.watch(closing.signal).catch(inbox.fail);
 
     return {
-      ...(deferred && { ack }),
+      ...(deferred && {
+        async ack(packets: readonly IPublishPacket[]) {
+          ack(packets);
+          // A busy broker needs longer for a batch than `close` may wait.
+          if (config.qos === 2) await client.released();
+        },
+      }),
       locate: ({ topic, messageId }) =>
         `${messageId ? `packet ${messageId}` : "a message"} on topic ${JSON.stringify(topic.slice(0, 200))}`,
       reply: (request, message) => reply(toMessage(request, config), message, encoder, context),

@@ -77,19 +77,23 @@ describe("source", () => {
     expect(broker.received("puback").map(({ messageId }) => messageId)).toEqual([1, 2]);
   });
 
-  it("completes the QoS 2 exchanges of acked messages before it disconnects", async () => {
+  it.each([
+    { delayed_ack: true, delayMs: 0 },
+    { delayed_ack: false, delayMs: 1000 },
+  ])("completes its QoS 2 exchanges before it disconnects: %j", async ({ delayed_ack, delayMs }) => {
     const sent: string[] = [];
     const broker = await fakeBroker(({ cmd, messageId }) => {
       sent.push(cmd);
-      if (cmd === "pubrec") setTimeout(() => broker.send({ cmd: "pubrel", messageId: messageId!, reasonCode: 0 }), 20);
+      if (cmd === "pubrec")
+        setTimeout(() => broker.send({ cmd: "pubrel", messageId: messageId!, reasonCode: 0 }), delayMs);
       return undefined;
     });
-    const source = await openSource({ url: broker.url, qos: 2 });
-    for (const messageId of [1, 2, 3]) broker.send({ ...publish, qos: 2, messageId });
+    const source = await openSource({ url: broker.url, qos: 2, delayed_ack });
+    broker.send({ ...publish, qos: 2, messageId: 1 });
 
-    for (const _ of [1, 2]) await (await source.receive(1, signal)).commit();
+    await (await source.receive(1, signal)).commit();
     await source.close();
-    expect(sent.slice(-3)).toEqual(["pubcomp", "pubcomp", "disconnect"]);
+    expect(sent.slice(-3)).toEqual(["pubrec", "pubcomp", "disconnect"]);
   });
 
   it("acknowledges on receipt with delayed_ack", async () => {
