@@ -47,6 +47,7 @@ export { DatasetReader } from "./read/reader.ts";
 export {
   assertNotReversed,
   compareRotatedNames,
+  isShredded,
   isStartOf,
   type Landmark,
   landmarkOf,

@@ -481,6 +481,74 @@ it.each(["none", "gzip"] as const)(
   },
 );
 
+describe.each<Options>([{}, { from: "*.log" }, { from: "./" }, { from: "*.log", reusesInodes: true }])(
+  "a renamed log that is rewritten: %j",
+  (options) => {
+    async function leaveLog() {
+      const { path, append, run } = await setUp(options);
+      append();
+      await run();
+
+      fs.renameSync(path, `${path}.1`);
+      append();
+      await run();
+      return { renamed: `${path}.1`, run };
+    }
+
+    it("delivers its new lines once", async () => {
+      const { renamed, run } = await leaveLog();
+      for (const lines of [["a"], [], ["b", "c"], ["a longer line"]]) {
+        fs.writeFileSync(renamed, lines.map((line) => `${line}\n`).join(""));
+        expect([await run(), await run()]).toEqual([lines, []]);
+      }
+    });
+
+    // A folder includes the file whatever it contains.
+    if (options.from === "./") return;
+
+    it("delivers nothing while it is being shredded", async () => {
+      const { renamed, run } = await leaveLog();
+      fs.writeFileSync(renamed, Buffer.alloc(4096, Buffer.from([0x9c, 0xf1, 0x0a])));
+      expect([await run(), await run()]).toEqual([[], []]);
+    });
+  },
+);
+
+it.each(["app.log.gz", "*.log.gz"])("reads the renamed file of %s again if it has grown", async (path) => {
+  await using workspace = await Workspace.create();
+  const { openStore } = workspace.context();
+  const config = {
+    path,
+    format: "raw",
+    compression: "gzip",
+    checkpoint_store: "memory:positions",
+    group_id: "g",
+  } as const;
+  const log = workspace.dir.file("app.log.gz");
+  // Ahead of the change times, which cannot be set.
+  let seconds = Math.floor(Date.now() / 1000) + 600;
+
+  function append(file: string, line: string): void {
+    fs.appendFileSync(file, gzipSync(`${line}\n`));
+    fs.utimesSync(file, ++seconds, seconds);
+  }
+
+  async function run(): Promise<string[]> {
+    const source = await workspace.source(config, workspace.context({ draining: true, openStore }));
+    return await source.drain().finally(() => source.close());
+  }
+
+  append(log, "1");
+  await run();
+  append(log, "2");
+  fs.renameSync(log, `${log}.1`);
+  append(log, "3");
+  expect(await run()).toEqual(["1", "2", "3"]);
+
+  append(`${log}.1`, "4");
+  expect([await run(), await run()]).toEqual([["1", "2", "4"], []]);
+});
+
 describe("a counter that runs upward", () => {
   async function rotateUpward(options: Options, seconds: number[]) {
     const { path, written, append, run } = await setUp(options);

@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import type { Dirent } from "node:fs";
 import { lstat, open, readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -281,4 +282,15 @@ export function plainName(name: string): string {
 
 function shapeOf(name: string): string {
   return name.replace(/\d+/g, "0");
+}
+
+/**
+ * Whether a rewritten file looks like the work of logrotate's `shred`, which fills it with random bytes up to the end of
+ * its last block before deleting it.
+ * @param head Its first bytes.
+ * @param size Its size in bytes, which was `earlierSize` before the rewrite.
+ */
+export function isShredded(head: Buffer, size: number, earlierSize: number): boolean {
+  const sectorBytes = 512;
+  return (size === earlierSize || (size > earlierSize && size % sectorBytes === 0)) && !isUtf8(head);
 }

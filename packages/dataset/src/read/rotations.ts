@@ -1,5 +1,6 @@
 import { readdir, realpath } from "node:fs/promises";
 import { basename, dirname, join, posix, resolve } from "node:path";
+import { codecOfPath } from "@mqb/formats";
 import { describeError, isMqbError, type OpenContext, sessionKey } from "@mqb/sdk";
 import { compareKeys, type ObjectInfo } from "../bucket.ts";
 import { datasetErrors } from "../errors.ts";
@@ -9,6 +10,7 @@ import { QUIET_MS } from "./growing-file.ts";
 import type { DataFile, Dataset } from "./listing.ts";
 import {
   findReusedInodes,
+  findTruncated,
   isOfCompressed,
   landmarkAt,
   latestLandmark,
@@ -202,7 +204,14 @@ export class Rotations {
     const known = { current, tracked, gone: [...gone, ...reused], rotatedAfter };
     const history = await traceLog(known, untracked);
     assertOrdered(parts, history.parts, rotated);
-    for (const [file, bookmark] of history.parts) {
+
+    // Their bookmarks no longer match, so they are read from the start.
+    const { parts: truncated } = await this.findRenamed(name, await findTruncated(history, untracked), scan);
+    parts.push(...truncated);
+    const lost = history.lost.filter((entry) => !truncated.some(({ identity }) => identity === entry.identity));
+
+    const changed = this.changedArchives(name, untracked, scan).map((file) => [file, UNREAD] as const);
+    for (const [file, bookmark] of new Map([...changed, ...history.parts])) {
       // logrotate can give a compressed file an earlier time than its original had, so that time is no safe bound.
       const previousMs = rotated[rotated.indexOf(file) - 1]?.orderMs ?? rotatedAfter;
       const object = await this.objectOf(name, file);
@@ -220,7 +229,7 @@ export class Rotations {
     const unmatched = history.lost.filter((entry) => !reused.includes(entry));
     const inPlace = tracked ?? unmatched.find(({ identity }) => current && identity.inode === inodeOf(current));
     const continued = history.isTruncated ? undefined : inPlace;
-    for (const entry of history.lost) if (entry !== continued) this.reportGone(entry, current !== undefined);
+    for (const entry of lost) if (entry !== continued) this.reportGone(entry, current !== undefined);
     if (await mayHaveGap(known, history, rotated)) {
       this.context.log.warn(
         `${name} was rotated, and all files that were read have expired; if later ones have too, they are NOT read; keep more rotated files`,
@@ -242,6 +251,19 @@ export class Rotations {
     });
     const bookmark = continued?.bookmark ?? (entries.length > 0 ? UNREAD : undefined);
     return [...files, { ...current, identity, bookmark, isBeingCopied: unfinished.length > 0 }];
+  }
+
+  /**
+   * A log that is written in compressed form, such as `app.jsonl.gz`, keeps no entry once it is read. Only the time shows
+   * that `app.jsonl.gz.1` has records that no listing has seen.
+   */
+  private changedArchives(name: string, untracked: readonly RotatedFile[], scan: Scan): RotatedFile[] {
+    if (scan.newest === 0 || !codecOfPath(name)) return [];
+
+    return untracked.filter(
+      ({ path, modifiedMs, isCompressed }) =>
+        modifiedMs > scan.newest && !isCompressed && basename(path).startsWith(basename(name)),
+    );
   }
 
   /** Takes the parts of a log out of the listing, and returns those that must stay in the position, oldest first. */

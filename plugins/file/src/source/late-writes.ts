@@ -1,8 +1,9 @@
 import type { BigIntStats } from "node:fs";
+import { isShredded } from "@mqb/dataset";
 import type { CsvStreamHeader, DecodedBatch, RecordDecoder } from "@mqb/formats";
 import { Mutex } from "@mqb/sdk";
-import { close, fstat } from "../fs-calls.ts";
-import { identityOf, isRewritten, type Predecessor, readSizeOf, seenEndOf } from "./identity.ts";
+import { close, fstat, readAt } from "../fs-calls.ts";
+import { HEAD_BYTES, identityOf, isRewritten, type Predecessor, readSizeOf, seenEndOf } from "./identity.ts";
 import type { ByteInput } from "./input.ts";
 
 /** Beyond this number, the file that has been idle longest is no longer followed. */
@@ -29,14 +30,16 @@ export interface LateBatch {
 export interface LateWritesOptions {
   readonly draining: boolean;
   readonly openReader: (file: OpenPredecessor) => Promise<LateReader>;
-  /** Receives the acked offset in the earlier contents. */
-  readonly onTruncated: (offset: number) => void;
+  /** Reports a rewritten file, with the acked offset in its earlier contents. */
+  readonly warn: (event: string, offset: number) => void;
 }
 
 interface Followed extends OpenPredecessor {
   reader?: LateReader | undefined;
   /** The decoder has received the end of the file. */
   isEnded?: boolean;
+  /** It is not read while this holds. */
+  isShredded?: boolean;
 }
 
 /**
@@ -112,7 +115,7 @@ export class LateWrites {
     if (file.isEnded) return false;
 
     await this.inspect(file, stats);
-    if (!file.reader && stats.size <= readSizeOf(file.position)) return false;
+    if (file.isShredded || (!file.reader && stats.size <= readSizeOf(file.position))) return false;
 
     file.reader ??= await this.options.openReader(file);
     const { input, decoder } = file.reader;
@@ -140,8 +143,17 @@ export class LateWrites {
     // Before the comparison, so that the next call notices a truncation that follows it.
     const identity = await identityOf(fd);
     const seen = await seenEndOf(fd, size, modifiedMs);
-    if (await isRewritten(position, fd)) {
-      this.options.onTruncated(position.offset);
+    const hasChanged = await isRewritten(position, fd);
+    const wasShredded = file.isShredded;
+    file.isShredded = hasChanged && isShredded(await readAt(fd, 0, HEAD_BYTES), size, position.seen.size);
+    if (file.isShredded) {
+      if (!wasShredded) this.options.warn("was overwritten with binary data, which is ignored", position.offset);
+      return;
+    }
+
+    if (hasChanged) {
+      const hasExpired = size === 0 && stats.nlink === 0n;
+      if (!hasExpired) this.options.warn("was truncated; reading it from the start", position.offset);
       file.reader?.input.releaseBuffers?.();
       file.reader = undefined;
       position.offset = 0;

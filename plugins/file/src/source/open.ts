@@ -101,8 +101,7 @@ class FileSource {
     this.lateWrites = new LateWrites({
       draining: context.draining,
       openReader: (file) => this.openLateReader(file),
-      onTruncated: (offset) =>
-        context.log.warn(`a renamed file of ${path} was truncated; reading it from the start; ${lossNotice(offset)}`),
+      warn: (event, offset) => context.log.warn(`a renamed file of ${path} ${event}; ${lossNotice(offset)}`),
     });
     const checkpoint = checkpointInStore(config, context);
     if (checkpoint) this.offsets = new StoredOffset(checkpoint, config, context);
