@@ -535,7 +535,9 @@ it.each(["app.log.gz", "*.log.gz"])("reads the renamed file of %s again if it ha
 
   async function run(): Promise<string[]> {
     const source = await workspace.source(config, workspace.context({ draining: true, openStore }));
-    return await source.drain().finally(() => source.close());
+    const lines = await source.drain();
+    await source.close();
+    return lines;
   }
 
   append(log, "1");
