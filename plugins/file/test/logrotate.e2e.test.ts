@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { dirname, join } from "node:path";
@@ -485,14 +486,14 @@ describe.each<Options>([{}, { from: "*.log" }, { from: "./" }, { from: "*.log", 
   "a renamed log that is rewritten: %j",
   (options) => {
     async function leaveLog() {
-      const { path, append, run } = await setUp(options);
+      const { path, append, run, warnings } = await setUp(options);
       append();
       await run();
 
       fs.renameSync(path, `${path}.1`);
       append();
       await run();
-      return { renamed: `${path}.1`, run };
+      return { renamed: `${path}.1`, run, warnings };
     }
 
     it("delivers its new lines once", async () => {
@@ -503,53 +504,77 @@ describe.each<Options>([{}, { from: "*.log" }, { from: "./" }, { from: "*.log", 
       }
     });
 
+    it("delivers Latin-1 text of the same size", async () => {
+      const { renamed, run } = await leaveLog();
+      fs.writeFileSync(renamed, "é\n".padEnd(fs.statSync(renamed).size - 1, "x").concat("\n"), "latin1");
+      expect([await run(), await run()]).toEqual([[expect.any(String), "xxxx"], []]);
+    });
+
     // A folder includes the file whatever it contains.
     if (options.from === "./") return;
 
     it("delivers nothing while it is being shredded", async () => {
-      const { renamed, run } = await leaveLog();
-      fs.writeFileSync(renamed, Buffer.alloc(4096, Buffer.from([0x9c, 0xf1, 0x0a])));
+      const { renamed, run, warnings } = await leaveLog();
+      fs.writeFileSync(renamed, createHash("shake256", { outputLength: 4096 }).digest());
       expect([await run(), await run()]).toEqual([[], []]);
+      expect(warnings().join()).toContain("overwritten with binary data");
     });
   },
 );
 
-it.each(["app.log.gz", "*.log.gz"])("reads the renamed file of %s again if it has grown", async (path) => {
-  await using workspace = await Workspace.create();
-  const { openStore } = workspace.context();
-  const config = {
-    path,
-    format: "raw",
-    compression: "gzip",
-    checkpoint_store: "memory:positions",
-    group_id: "g",
-  } as const;
-  const log = workspace.dir.file("app.log.gz");
-  // Ahead of the change times, which cannot be set.
-  let seconds = Math.floor(Date.now() / 1000) + 600;
+it.each(["app.log.gz", "*.log.gz", "app.log", "*.log"])(
+  "reads a gzip rotation of %s again if it has grown",
+  async (path) => {
+    await using workspace = await Workspace.create();
+    const { openStore } = workspace.context();
+    const config = {
+      path,
+      format: "raw",
+      compression: "gzip",
+      checkpoint_store: "memory:positions",
+      group_id: "g",
+    } as const;
+    const log = workspace.dir.file(path.replace("*", "app"));
+    // Ahead of the change times, which cannot be set.
+    let seconds = Math.floor(Date.now() / 1000) + 600;
 
-  function append(file: string, line: string): void {
-    fs.appendFileSync(file, gzipSync(`${line}\n`));
-    fs.utimesSync(file, ++seconds, seconds);
-  }
+    function append(file: string, line: string): void {
+      fs.appendFileSync(file, gzipSync(`${line}\n`));
+      fs.utimesSync(file, ++seconds, seconds);
+    }
 
-  async function run(): Promise<string[]> {
-    const source = await workspace.source(config, workspace.context({ draining: true, openStore }));
-    const lines = await source.drain();
-    await source.close();
-    return lines;
-  }
+    async function run(): Promise<string[]> {
+      const source = await workspace.source(config, workspace.context({ draining: true, openStore }));
+      const lines = await source.drain();
+      await source.close();
+      return lines;
+    }
 
-  append(log, "1");
-  await run();
-  append(log, "2");
-  fs.renameSync(log, `${log}.1`);
-  append(log, "3");
-  expect(await run()).toEqual(["1", "2", "3"]);
+    append(log, "1");
+    await run();
+    append(log, "2");
+    fs.renameSync(log, `${log}.1`);
+    append(log, "3");
+    expect(await run()).toEqual(["1", "2", "3"]);
 
-  append(`${log}.1`, "4");
-  expect([await run(), await run()]).toEqual([["1", "2", "4"], []]);
-});
+    append(`${log}.1`, "4");
+    expect([await run(), await run()]).toEqual([["1", "2", "4"], []]);
+
+    // logrotate's `compress` adds a second layer.
+    append(`${log}.1`, "5");
+    fs.writeFileSync(`${log}.1.gz`, gzipSync(fs.readFileSync(`${log}.1`)));
+    fs.utimesSync(`${log}.1.gz`, seconds, seconds);
+    fs.rmSync(`${log}.1`);
+    expect([await run(), await run()]).toEqual([["1", "2", "4", "5"], []]);
+
+    // Its `addextension` does not.
+    append(log, "6");
+    fs.renameSync(`${log}.1.gz`, `${log}.2.gz`);
+    fs.renameSync(log, `${log}.1.gz`);
+    append(log, "7");
+    expect([await run(), await run()]).toEqual([["3", "6", "7"], []]);
+  },
+);
 
 describe("a counter that runs upward", () => {
   async function rotateUpward(options: Options, seconds: number[]) {

@@ -84,7 +84,7 @@ export class FileDecoder {
   }
 
   /** @throws A `config` error if the format must be inferred from an unknown extension. */
-  optionsOf({ name, folder }: DataFile): ReadOptions {
+  optionsOf({ name, folder }: Pick<DataFile, "name" | "folder">): ReadOptions {
     const options = optionsOfFile(this.options, name);
     // The files of a folder can have different codecs, also if their format is configured.
     const codec = folder !== "" && options.compression === "none" ? codecOfPath(name) : undefined;
@@ -99,6 +99,17 @@ export class FileDecoder {
     const settings = settingsOf(options, this.cipher);
     const { unwrap } = decoderOptions({ ...options, path: file.name }, settings, this.context);
     return settings.isPacked || unwrap ? undefined : settings;
+  }
+
+  /** Whether the file is compressed or encrypted as a whole. */
+  isPacked(file: Pick<DataFile, "name" | "folder">): boolean {
+    const { format, compression } = this.optionsOf(file);
+    return format !== "parquet" && (compression !== "none" || this.cipher !== undefined);
+  }
+
+  /** Whether the file starts with the signature of its codec, which encryption would hide. */
+  startsCompressed(file: DataFile): boolean {
+    return this.isPacked(file) && this.cipher === undefined;
   }
 
   /** Reads the schema or header, and adds the partition columns that the file lacks. Other formats have only those. */

@@ -6,6 +6,7 @@ import { MAX_CHECKED_BYTES } from "./growing-file.ts";
 import type { DataFile } from "./listing.ts";
 import {
   compareRotatedNames,
+  firstChunkOf,
   isShredded,
   isStartOf,
   type Landmark,
@@ -158,21 +159,22 @@ export async function findReusedInodes(
   return reused;
 }
 
-/** Selects the lost entries whose renamed file has new lines instead, and was not recognized as a later file of the log. */
-export async function findTruncated(history: LogHistory, untracked: readonly RotatedFile[]): Promise<TrackedFile[]> {
+/** Selects the lost entries whose renamed file has other contents now, and was not recognized as a later file of the log. */
+export async function findRewritten(
+  history: LogHistory,
+  untracked: readonly RotatedFile[],
+): Promise<{ truncated: TrackedFile[]; shredded: RotatedFile[] }> {
+  const shredded: RotatedFile[] = [];
   const truncated: TrackedFile[] = [];
   for (const entry of history.lost) {
     const file = untracked.find(({ ino }) => String(ino) === entry.identity.inode);
     if (!file || file.isCompressed || history.parts.has(file)) continue;
     if (file.size > 0 && history.backups.includes(file)) continue;
-    if (!isShredded(await firstChunkOf(file), file.size, entry.bookmark.size)) truncated.push(entry);
-  }
-  return truncated;
-}
 
-async function firstChunkOf(file: RotatedFile): Promise<Buffer> {
-  for await (const chunk of readRotated(file)) return chunk;
-  return Buffer.alloc(0);
+    if (isShredded(await firstChunkOf(file), file.size, entry.bookmark.size)) shredded.push(file);
+    else truncated.push(entry);
+  }
+  return { truncated, shredded };
 }
 
 async function findCopy({ identity, bookmark: known }: TrackedFile, candidates: readonly RotatedFile[]) {

@@ -100,10 +100,9 @@ export class DatasetReader implements CursorReader {
     this.selection = selection;
     this.context = context;
     this.followsAppends = !("files" in selection) && selection.followsAppends === true;
-    const hasLines = (file: DataFile) => file.size === 0 || this.decoder.lineSettings(file) !== undefined;
-    this.rotations = this.followsAppends ? new Rotations(dataset, context, hasLines) : undefined;
     this.target = dataset.root + dataset.path;
     this.decoder = new FileDecoder(dataset.bucket, options, context);
+    this.rotations = this.followsAppends ? new Rotations(dataset, context, this.decoder) : undefined;
     this.losses = new Losses(this.target, context);
     this.partitions = context.session.ensure(PARTITIONS, () => new Partitions());
     this.intervalMs = "files" in selection ? FINISH_INTERVAL_MS : selection.intervalMs;

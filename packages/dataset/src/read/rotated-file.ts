@@ -233,7 +233,7 @@ export async function* readRotated({
   ino,
   isCompressed,
 }: Pick<RotatedFile, "path" | "ino" | "isCompressed">): AsyncGenerator<Buffer> {
-  const compression = codecOfPath(path);
+  const compression = isCompressed ? codecOfPath(path) : undefined;
   if (isCompressed && !compression) throw new Error(`the compression of ${path} is not supported`);
 
   const file = await open(path);
@@ -243,6 +243,11 @@ export async function* readRotated({
   } finally {
     await file.close();
   }
+}
+
+export async function firstChunkOf(file: Pick<RotatedFile, "path" | "ino" | "isCompressed">): Promise<Buffer> {
+  for await (const chunk of readRotated(file)) return chunk;
+  return Buffer.alloc(0);
 }
 
 /** Whether a log still has all the contents of a copy, which is then only a backup. */
@@ -292,5 +297,11 @@ function shapeOf(name: string): string {
  */
 export function isShredded(head: Buffer, size: number, earlierSize: number): boolean {
   const sectorBytes = 512;
-  return (size === earlierSize || (size > earlierSize && size % sectorBytes === 0)) && !isUtf8(head);
+  const hasShreddedSize = size === earlierSize || (size > earlierSize && size % sectorBytes === 0);
+  return hasShreddedSize && !isUtf8(head) && head.some(isBinaryByte);
+}
+
+/** A control character other than white space, the escape of a color code, and the NUL of UTF-16 or a sparse file. */
+function isBinaryByte(byte: number): boolean {
+  return byte < 0x20 && !"\0\t\n\v\f\r\x1b".includes(String.fromCharCode(byte));
 }

@@ -1,16 +1,17 @@
 import { readdir, realpath } from "node:fs/promises";
 import { basename, dirname, join, posix, resolve } from "node:path";
-import { codecOfPath } from "@mqb/formats";
+import { sniffCodec } from "@mqb/codecs";
 import { describeError, isMqbError, type OpenContext, sessionKey } from "@mqb/sdk";
 import { compareKeys, type ObjectInfo } from "../bucket.ts";
 import { datasetErrors } from "../errors.ts";
 import { localKey, pathOf } from "../local-bucket.ts";
 import { type Bookmark, bookmarkId, type FileIdentity, inodeOf, type TrackedFile, UNREAD } from "./bookmark.ts";
+import type { FileDecoder } from "./file-decoder.ts";
 import { QUIET_MS } from "./growing-file.ts";
 import type { DataFile, Dataset } from "./listing.ts";
 import {
   findReusedInodes,
-  findTruncated,
+  findRewritten,
   isOfCompressed,
   landmarkAt,
   latestLandmark,
@@ -22,6 +23,7 @@ import { trackedAt, unreadObjects } from "./pass.ts";
 import {
   assertNotReversed,
   compareRotatedNames,
+  firstChunkOf,
   isRotationOf,
   isSameListing,
   type Landmark,
@@ -64,16 +66,16 @@ type Part = ObjectInfo & TrackedFile;
 export class Rotations {
   private readonly dataset: Dataset;
   private readonly context: OpenContext;
-  private readonly hasLines: (file: DataFile) => boolean;
+  private readonly decoder: FileDecoder;
   /** By log, the rotated files that the last listing saw. */
   private readonly seen = new Map<string, readonly RotatedFile[]>();
   /** By folder, the logs that may have rotated files, and the system time at which that was checked. */
   private readonly rotatedLogs = new Map<string, { checkedMs: number; names: ReadonlySet<string> }>();
 
-  constructor(dataset: Dataset, context: OpenContext, hasLines: (file: DataFile) => boolean) {
+  constructor(dataset: Dataset, context: OpenContext, decoder: FileDecoder) {
     this.dataset = dataset;
     this.context = context;
-    this.hasLines = hasLines;
+    this.decoder = decoder;
   }
 
   /**
@@ -205,12 +207,16 @@ export class Rotations {
     const history = await traceLog(known, untracked);
     assertOrdered(parts, history.parts, rotated);
 
+    const rewritten = await findRewritten(history, untracked);
+    for (const { path } of rewritten.shredded)
+      this.context.log.warn(`${path} was overwritten with binary data, which is ignored`);
+
     // Their bookmarks no longer match, so they are read from the start.
-    const { parts: truncated } = await this.findRenamed(name, await findTruncated(history, untracked), scan);
+    const { parts: truncated } = await this.findRenamed(name, rewritten.truncated, scan);
     parts.push(...truncated);
     const lost = history.lost.filter((entry) => !truncated.some(({ identity }) => identity === entry.identity));
 
-    const changed = this.changedArchives(name, untracked, scan).map((file) => [file, UNREAD] as const);
+    const changed = this.changedArchives(name, untracked, scan).map((file) => [file, unreadBookmarkOf(file)] as const);
     for (const [file, bookmark] of new Map([...changed, ...history.parts])) {
       // logrotate can give a compressed file an earlier time than its original had, so that time is no safe bound.
       const previousMs = rotated[rotated.indexOf(file) - 1]?.orderMs ?? rotatedAfter;
@@ -254,16 +260,14 @@ export class Rotations {
   }
 
   /**
-   * A log that is written in compressed form, such as `app.jsonl.gz`, keeps no entry once it is read. Only the time shows
-   * that `app.jsonl.gz.1` has records that no listing has seen.
+   * A log that is written compressed or encrypted, such as `app.jsonl.gz`, keeps no entry once it is read. Only the time
+   * shows that `app.jsonl.gz.1` has records that no listing has seen.
    */
   private changedArchives(name: string, untracked: readonly RotatedFile[], scan: Scan): RotatedFile[] {
-    if (scan.newest === 0 || !codecOfPath(name)) return [];
+    const changed = untracked.filter(({ modifiedMs, size }) => size > 0 && modifiedMs > scan.newest);
+    if (scan.newest === 0 || changed.length === 0) return [];
 
-    return untracked.filter(
-      ({ path, modifiedMs, isCompressed }) =>
-        modifiedMs > scan.newest && !isCompressed && basename(path).startsWith(basename(name)),
-    );
+    return this.decoder.isPacked({ name, folder: posix.dirname(name) }) ? changed : [];
   }
 
   /** Takes the parts of a log out of the listing, and returns those that must stay in the position, oldest first. */
@@ -287,7 +291,7 @@ export class Rotations {
     if (!log || rotated.length === 0) return 0;
 
     const latest = Math.max(0, ...rotated.map(({ orderMs }) => orderMs));
-    if (!this.hasLines(log)) return latest;
+    if (log.size > 0 && !this.decoder.lineSettings(log)) return latest;
 
     const listed = rotated.map(({ path }) => scan.files.get(localKey(this.context.baseDir, path)));
     if (!listed.some(Boolean)) return scan.newest > 0 ? Math.min(scan.newest, latest) : latest;
@@ -362,12 +366,17 @@ export class Rotations {
       this.context.log.info(`${name} was rotated; continuing in ${path}`);
 
     const file = { ...part, name, folder: part.identity.path === "" ? "" : posix.dirname(name), isRotated: true };
-    const wasCompressed = plainName(path) !== path && plainName(name) === name;
+    const wasCompressed = plainName(path) !== path && (plainName(name) === name || isRotationOf(name, path));
     if (!wasCompressed) return file;
 
+    const { decoder } = this;
+    const archive = { path, ino: BigInt(part.identity.inode), isCompressed: true };
     async function* stream(): AsyncGenerator<Buffer> {
       try {
-        yield* readRotated({ path, ino: BigInt(part.identity.inode), isCompressed: true });
+        // The rotation of a compressed log has either a second layer, or only an extension that names the first.
+        const head = decoder.startsCompressed(file) ? await firstChunkOf(archive) : undefined;
+        const isOnlyRenamed = head !== undefined && head.length > 0 && !sniffCodec(head);
+        yield* readRotated({ ...archive, isCompressed: !isOnlyRenamed });
       } catch (error) {
         failRotation(name)(error);
       }
@@ -451,6 +460,11 @@ export class Rotations {
 /** A rotation often gives the inode of an expired file to a new one. */
 function isSameFile({ inode, createdMs }: FileIdentity, file: ObjectInfo): boolean {
   return inodeOf(file) === inode && (file.createdMs ?? 0) === createdMs;
+}
+
+/** A compressed rotation is recognized by its size. */
+function unreadBookmarkOf({ isCompressed, size }: RotatedFile): Bookmark {
+  return isCompressed ? { ...UNREAD, size, hasUnread: true } : UNREAD;
 }
 
 function depthOf(name: string): number {
