@@ -56,6 +56,13 @@ it("continues each source after a restart with another target", { timeout: 600_0
 
   // One process serves all sources, because starting it costs more than the messages do.
   async function add(id: number, sources: readonly string[]): Promise<void> {
+    // Loading the other client libraries can block the event loop for longer than the NATS handshake may take.
+    if (sources.length > 1 && sources.includes("nats")) {
+      const others = sources.filter((source) => source !== "nats");
+      await add(id, ["nats"]);
+      return await add(id, others);
+    }
+
     const to = sources.map((source) => SOURCES[source]!.at(-1));
     const routes = to.map((uri, index) => [
       `add-${id}-${sources[index]}`,
