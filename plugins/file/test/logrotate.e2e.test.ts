@@ -576,6 +576,51 @@ it.each(["app.log.gz", "*.log.gz", "app.log", "*.log"])(
   },
 );
 
+describe("a gzip log that leaves its pattern", () => {
+  it.each([
+    { renamed: "app.log.gz.1", next: "other.log.gz" },
+    { renamed: "old.bak", next: "app.log.gz" },
+    { renamed: "old.bak", next: "other.log.gz" },
+  ])("is followed to $renamed, although $next is newer", async ({ renamed, next }) => {
+    await using workspace = await Workspace.create();
+    const { openStore } = workspace.context();
+    const config = { path: "*.log.gz", format: "raw", checkpoint_store: "memory:positions", group_id: "g" } as const;
+    const append = (name: string, line: string) => fs.appendFileSync(workspace.dir.file(name), gzipSync(`${line}\n`));
+
+    async function run(): Promise<string[]> {
+      const source = await workspace.source(config, workspace.context({ draining: true, openStore }));
+      const lines = await source.drain();
+      await source.close();
+      return lines;
+    }
+
+    append("app.log.gz", "1");
+    await run();
+    append("app.log.gz", "2");
+    fs.renameSync(workspace.dir.file("app.log.gz"), workspace.dir.file(renamed));
+    append(next, "3");
+    expect([await run(), await run()]).toEqual([["1", "2", "3"], []]);
+
+    fs.renameSync(workspace.dir.file(next), workspace.dir.file("unchanged.bak"));
+    append(next, "4");
+    expect(await run()).toEqual(["4"]);
+  });
+});
+
+it("reads the rotations of a gzip log in a folder oldest first", async () => {
+  await using workspace = await Workspace.create();
+  for (const [index, name] of ["app.log.gz.2", "app.log.gz.1", "app.log.gz"].entries()) {
+    fs.writeFileSync(workspace.dir.file(name), gzipSync(`${index}\n`));
+    fs.utimesSync(workspace.dir.file(name), index + 1, index + 1);
+  }
+
+  const source = await workspace.source(
+    { path: "./", format: "raw", compression: "gzip", checkpoint_store: "memory:positions", group_id: "g" },
+    workspace.context({ draining: true }),
+  );
+  expect(await source.drain()).toEqual(["0", "1", "2"]);
+});
+
 describe("a counter that runs upward", () => {
   async function rotateUpward(options: Options, seconds: number[]) {
     const { path, written, append, run } = await setUp(options);

@@ -116,7 +116,8 @@ function readTail({ file, read }: Input): Promise<Buffer> {
   return read(Math.max(0, file.size - TAIL_BYTES), file.size);
 }
 
-async function extendChecksum({ read }: Input, known: Bookmark, size: number): Promise<number> {
+/** Returns the checksum of the first `size` bytes, of which `known` covers the start. */
+export async function extendChecksum({ read }: Pick<Input, "read">, known: Bookmark, size: number): Promise<number> {
   const end = Math.min(size, MAX_CHECKED_BYTES);
   let { checksum } = known;
   for (let at = known.size; at < end; at += RANGE_BYTES)

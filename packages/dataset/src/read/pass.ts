@@ -129,6 +129,8 @@ export class Pass<Item extends FollowedObject> {
   private state: Position & { readonly cutoff: number };
   /** The digests that outlive this pass. `state.digests` also has those that leave the window. */
   private recent = "";
+  /** The digests that the position had when the pass began. */
+  private readonly done: ReadonlySet<string>;
   private readonly olderAtEnd: number;
   private completed = 0;
   /** The position and its bookmarks when the pass began. */
@@ -143,7 +145,7 @@ export class Pass<Item extends FollowedObject> {
     const { value, detail } = splitPosition(position ?? "");
     const from = detail === undefined ? { ...START, lastKey: value, after: value } : parsePosition(value, detail);
     const cutoff = from.cutoff ?? Math.max(from.since, start);
-    const done = splitDigests(from.digests);
+    this.done = splitDigests(from.digests);
     const stored = entriesOf(from.bookmarks);
     let digests = "";
     for (const object of objects) {
@@ -152,7 +154,7 @@ export class Pass<Item extends FollowedObject> {
       const isPassed = compareKeys(object.key, from.after) <= 0;
       if (isPassed && !isRecent) continue;
       const digest = digestOf(object);
-      if ((done.has(digest) && !hasRotated(object, stored)) || (isPassed && detail === undefined)) {
+      if ((this.done.has(digest) && !hasRotated(object, stored)) || (isPassed && detail === undefined)) {
         digests += digest;
         if (isRecent) this.recent += digest;
       } else this.pending.push(object);
@@ -194,6 +196,11 @@ export class Pass<Item extends FollowedObject> {
       bookmarks: state.bookmarks,
       newest: state.newest,
     });
+  }
+
+  /** Whether an earlier pass has completed this version of the object. A rotation of its log makes it pending again. */
+  hasRead(object: ObjectInfo): boolean {
+    return this.done.has(digestOf(object));
   }
 
   /** The number of records of this version of the object that an earlier pass has read. */

@@ -17,7 +17,7 @@ import { ignoring } from "../status.ts";
 import { UNREAD } from "./bookmark.ts";
 import { download } from "./download.ts";
 import { describeCsv, FileDecoder, type Records } from "./file-decoder.ts";
-import { GrowingFile } from "./growing-file.ts";
+import { extendChecksum, GrowingFile } from "./growing-file.ts";
 import { type DataFile, type Dataset, listFiles } from "./listing.ts";
 import { MergedDescription } from "./merge-descriptions.ts";
 import type { ReadOptions } from "./options.ts";
@@ -321,7 +321,26 @@ export class DatasetReader implements CursorReader {
       return { progress: { start, reached, isWaiting: false }, isSkipped: !start.hasUnread };
     }
 
+    if (this.followsAppends && file.size > 0 && this.decoder.isPacked(file)) return await this.openPacked(file, pass);
     return { progress: await this.openGrowing(file, pass), isSkipped: file.size === 0 };
+  }
+
+  /**
+   * A compressed or encrypted file has no offset to continue at, so it is read again after a change. Its bookmark serves to
+   * recognize it after a rotation.
+   */
+  private async openPacked(file: DataFile, pass: Pass<DataFile>): Promise<{ progress: Progress; isSkipped: boolean }> {
+    const { size, isRotated = false } = file;
+    const read = (start: number, end: number) => download(this.dataset.bucket, file, start, end, this.signal);
+    const reached = { ...UNREAD, size, checksum: await extendChecksum({ read }, UNREAD, size) };
+
+    const stored = pass.bookmarkOf(file) ?? UNREAD;
+    const isUnchanged = stored.size === size && stored.checksum === reached.checksum;
+    const start = { ...reached, done: isUnchanged ? stored.done : pass.recordsDone(file) };
+
+    // The checksum alone does not rule out a rewrite, because it covers only the start of a large file.
+    const isSkipped = isUnchanged && !stored.hasUnread && (isRotated || pass.hasRead(file));
+    return { progress: { start, reached, isWaiting: false }, isSkipped };
   }
 
   private async openGrowing(file: DataFile, pass: Pass<DataFile>): Promise<GrowingFile | undefined> {

@@ -260,8 +260,8 @@ export class Rotations {
   }
 
   /**
-   * A log that is written compressed or encrypted, such as `app.jsonl.gz`, keeps no entry once it is read. Only the time
-   * shows that `app.jsonl.gz.1` has records that no listing has seen.
+   * Selects the rotations of a compressed or encrypted log, such as `app.jsonl.gz.1`, that have no entry. Only their time
+   * shows that they have records that no listing has seen.
    */
   private changedArchives(name: string, untracked: readonly RotatedFile[], scan: Scan): RotatedFile[] {
     const changed = untracked.filter(({ modifiedMs, size }) => size > 0 && modifiedMs > scan.newest);
@@ -291,7 +291,7 @@ export class Rotations {
     if (!log || rotated.length === 0) return 0;
 
     const latest = Math.max(0, ...rotated.map(({ orderMs }) => orderMs));
-    if (log.size > 0 && !this.decoder.lineSettings(log)) return latest;
+    if (log.size > 0 && !this.decoder.lineSettings(log) && !this.decoder.isPacked(log)) return latest;
 
     const listed = rotated.map(({ path }) => scan.files.get(localKey(this.context.baseDir, path)));
     if (!listed.some(Boolean)) return scan.newest > 0 ? Math.min(scan.newest, latest) : latest;
