@@ -14,6 +14,9 @@ const moduleCache = process.env["MQB_VITEST_CACHE"];
 // Tests compare paths, so the temporary directory must not be a symbolic link. That of macOS is also too long for Unix sockets.
 process.env["TMPDIR"] = realpathSync(process.platform === "darwin" ? "/tmp" : tmpdir());
 
+/** With V8's small initial heap, a worker spends up to a fifth of its time on garbage collection. Threads reject these flags. */
+const execArgv = ["--initial-old-space-size=512", "--min-semi-space-size=16"];
+
 function files(suffix: string): string[] {
   return [`{packages,plugins,apps,templates,tests}/*/test/**/*${suffix}`, `scripts/test/**/*${suffix}`];
 }
@@ -50,6 +53,7 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 300_000,
     expect: { poll: { timeout: 60_000 } },
+    // Without isolation, a worker loads core, the test kit and the client libraries once instead of once per file.
     projects: [
       tier("unit", {
         include: files(".test.ts"),
@@ -59,9 +63,9 @@ export default defineConfig({
         server: { deps: { inline: [/mqb-plugin-/] } },
       }),
       tier("smoke", { isolate: false }),
-      tier("e2e", { isolate: false }),
-      tier("integration"),
-      tier("serial", { fileParallelism: false }),
+      tier("e2e", { isolate: false, execArgv }),
+      tier("integration", { isolate: false, execArgv }),
+      tier("serial", { isolate: false, execArgv, fileParallelism: false, sequence: { groupOrder: 1 } }),
       tier("nightly", { fileParallelism: false, testTimeout: 600_000 }),
     ],
   },

@@ -53,8 +53,9 @@ export function runLocalTests(task, packages, env, results) {
   const args = [...projectArguments(task), ...packages.map(({ folder }) => `${folder}/test/`)];
   if (task === "test") args.push("--reporter=minimal", "--reporter=./scripts/testing/summary-reporter.ts");
 
-  // One more than there are cores, because tests also wait for timers and child processes.
-  const withWorkers = { VITEST_MAX_WORKERS: `${availableParallelism() + 1}`, ...env };
+  // More than there are cores, because tests also wait for timers and child processes, end-to-end tests most of all.
+  const workers = availableParallelism() + (task === "test" ? 1 : 2);
+  const withWorkers = { VITEST_MAX_WORKERS: `${workers}`, ...env };
   runVitest(args, resultsFile(".", task), withWorkers, results);
 }
 

@@ -1,11 +1,11 @@
-import { expect, it, vi } from "vitest";
+import { beforeEach, expect, it, vi } from "vitest";
+import * as topology from "../src/topology.ts";
 import { amqp, createQueue, createRoute, drain, withChannel } from "./broker.ts";
 
 // The test server is recent, so this is the only difference from a broker that does not name the type of a queue.
-vi.mock("../src/topology.ts", async (importOriginal) => ({
-  ...(await importOriginal<object>()),
-  queueType: async () => "unknown",
-}));
+beforeEach(() => {
+  vi.spyOn(topology, "queueType").mockResolvedValue("unknown");
+});
 
 it("fails at the first message of a stream queue", async () => {
   const queue = await createQueue({ "x-queue-type": "stream" });
