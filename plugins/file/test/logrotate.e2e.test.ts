@@ -607,6 +607,50 @@ describe("a gzip log that leaves its pattern", () => {
   });
 });
 
+// At level 0, the data is followed by its own CRC-32, so all files of one size have the same CRC-32.
+describe("a gzip file that is written again during a stop", () => {
+  const moves = {
+    "left in place": () => {},
+    renamed: (path: string) => fs.renameSync(path, `${path}.1`),
+    "copied and truncated": (path: string) => {
+      fs.copyFileSync(path, `${path}.1`);
+      fs.truncateSync(path);
+    },
+  };
+
+  async function resume(done: number, change: (path: string) => void): Promise<string[]> {
+    await using workspace = await Workspace.create();
+    const { openStore } = workspace.context();
+    const config = { path: "*.log.gz", format: "raw", checkpoint_store: "memory:positions", group_id: "g" } as const;
+    const open = () => workspace.source(config, workspace.context({ draining: true, openStore }));
+    const path = workspace.dir.file("app.log.gz");
+    fs.writeFileSync(path, gzipSync("1\n2\n3\n", { level: 0 }));
+    fs.utimesSync(path, 1, 1);
+
+    const first = await open();
+    expect(await first.take(done)).toHaveLength(done);
+    await first.close();
+
+    change(path);
+    return await (await open()).drain();
+  }
+
+  describe.each(Object.entries(moves))("and %s", (_, move) => {
+    const rewrite = (text: string) => (path: string) => {
+      fs.writeFileSync(path, gzipSync(text, { level: 0 }));
+      move(path);
+    };
+
+    it.each([1, 3])("is read in full after %i of its former records, despite an equal CRC-32", async (done) => {
+      expect(await resume(done, rewrite("4\n5\n6\n"))).toEqual(["4", "5", "6"]);
+    });
+
+    it("continues if its bytes are the same", async () => {
+      expect(await resume(1, rewrite("1\n2\n3\n"))).toEqual(["2", "3"]);
+    });
+  });
+});
+
 it("reads the rotations of a gzip log in a folder oldest first", async () => {
   await using workspace = await Workspace.create();
   for (const [index, name] of ["app.log.gz.2", "app.log.gz.1", "app.log.gz"].entries()) {

@@ -1,3 +1,4 @@
+import type { Hash } from "node:crypto";
 import type { ObjectInfo } from "../bucket.ts";
 import type { Landmark } from "./rotated-file.ts";
 
@@ -6,6 +7,11 @@ export interface Bookmark {
   /** The size and the checksum of the file when it was read. */
   readonly size: number;
   readonly checksum: number;
+  /**
+   * Replaces the checksum for a file that is written compressed or encrypted, and covers all of it. A CRC-32 does not tell
+   * such files apart: gzip follows incompressible data with its CRC-32, which cancels it out.
+   */
+  readonly digest?: string;
   /** Decoding continues at this byte, where the record with the index `first` starts. */
   readonly offset: number;
   readonly first: number;
@@ -52,8 +58,16 @@ export interface TrackedFile {
   readonly bookmark: Bookmark;
 }
 
-/** The detail of a position allows few characters, so `p` starts an entry, `x` separates its fields and a comma ends it. */
-const ENTRY = /(p[\da-f]*x\d+)x[\dx]+,/g;
+/**
+ * The detail of a position allows few characters, so `p` starts an entry, `x` separates its fields, `xx` precedes its digest
+ * and a comma ends it.
+ */
+const ENTRY = /(p[\da-f]*x\d+)x[\da-fx]+,/g;
+
+/** Returns the first 64 bits of a SHA-256 in hex. */
+export function shortDigest(hash: Hash): string {
+  return hash.digest("hex").slice(0, 16);
+}
 
 /** The version of a local file starts with its inode, which Node.js may report as a negative number. */
 export function inodeOf({ version }: ObjectInfo): string {
@@ -66,23 +80,24 @@ export function bookmarkId(identity: FileIdentity | undefined): string {
 }
 
 export function formatEntry({ identity, bookmark }: TrackedFile): string {
-  const { size, checksum, offset, first, done, isUnterminated, hasGrown, hasUnread } = bookmark;
+  const { size, checksum, digest, offset, first, done, isUnterminated, hasGrown, hasUnread } = bookmark;
   const flags = [isUnterminated, hasGrown, hasUnread].map(Number);
   const fields = [identity.createdMs, size, checksum, offset, first, done, ...flags, identity.rotatedAfter];
   const { landmark } = identity;
   if (landmark) fields.push(landmark.modifiedMs, landmark.orderMs, landmark.length, ...landmark.checksums);
-  return `${bookmarkId(identity)}x${fields.join("x")},`;
+  return `${bookmarkId(identity)}x${fields.join("x")}${digest ? `xx${digest}` : ""},`;
 }
 
 export function parseEntry(entry: string): TrackedFile {
-  const [path = "", inode = "", ...fields] = entry.slice(1, -1).split("x");
+  const [text = "", digest] = entry.slice(1, -1).split("xx");
+  const [path = "", inode = "", ...fields] = text.split("x");
   const [createdMs = 0, size = 0, checksum = 0, offset = 0, first = 0, done = 0, ...rest] = fields.map(Number);
   const [isUnterminated = false, hasGrown = false, hasUnread = false] = rest.map(Boolean);
   const [rotatedAfter = 0, modifiedMs = 0, orderMs = 0, length, ...checksums] = rest.slice(3);
   const landmark = length === undefined ? undefined : { modifiedMs, orderMs, length, checksums };
   return {
     identity: { path: Buffer.from(path, "hex").toString(), inode, createdMs, rotatedAfter, landmark },
-    bookmark: { size, checksum, offset, first, done, isUnterminated, hasGrown, hasUnread },
+    bookmark: { size, checksum, offset, first, done, isUnterminated, hasGrown, hasUnread, ...(digest && { digest }) },
   };
 }
 

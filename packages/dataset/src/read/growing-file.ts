@@ -117,7 +117,7 @@ function readTail({ file, read }: Input): Promise<Buffer> {
 }
 
 /** Returns the checksum of the first `size` bytes, of which `known` covers the start. */
-export async function extendChecksum({ read }: Pick<Input, "read">, known: Bookmark, size: number): Promise<number> {
+async function extendChecksum({ read }: Input, known: Bookmark, size: number): Promise<number> {
   const end = Math.min(size, MAX_CHECKED_BYTES);
   let { checksum } = known;
   for (let at = known.size; at < end; at += RANGE_BYTES)

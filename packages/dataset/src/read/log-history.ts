@@ -1,7 +1,8 @@
+import { createHash } from "node:crypto";
 import { open } from "node:fs/promises";
 import { crc32 } from "node:zlib";
 import { pathOf } from "../local-bucket.ts";
-import { type Bookmark, inodeOf, type TrackedFile, UNREAD } from "./bookmark.ts";
+import { type Bookmark, inodeOf, shortDigest, type TrackedFile, UNREAD } from "./bookmark.ts";
 import { MAX_CHECKED_BYTES } from "./growing-file.ts";
 import type { DataFile } from "./listing.ts";
 import {
@@ -195,15 +196,19 @@ async function transferBookmark(
   bookmark: Bookmark,
   file: Pick<RotatedFile, "path" | "ino" | "isCompressed" | "size">,
 ): Promise<Bookmark | undefined> {
-  const checked = Math.min(bookmark.size, MAX_CHECKED_BYTES);
+  const hash = bookmark.digest ? createHash("sha256") : undefined;
+  const checked = hash ? bookmark.size : Math.min(bookmark.size, MAX_CHECKED_BYTES);
   let checksum = 0;
   let size = 0;
   for await (const chunk of readRotated(file)) {
-    if (size < checked) checksum = crc32(chunk.subarray(0, checked - size), checksum);
+    if (hash) hash.update(chunk.subarray(0, checked - size));
+    else if (size < checked) checksum = crc32(chunk.subarray(0, checked - size), checksum);
     size += chunk.length;
     if (size > bookmark.size) break;
   }
-  if (size < bookmark.size || checksum !== bookmark.checksum) return undefined;
+
+  const isEqual = hash ? shortDigest(hash) === bookmark.digest : checksum === bookmark.checksum;
+  if (size < bookmark.size || !isEqual) return undefined;
 
   const hasGrown = size > bookmark.size;
   const hasUnread = bookmark.hasUnread || hasGrown;
@@ -214,9 +219,9 @@ async function transferBookmark(
   return { ...UNREAD, size: file.size, done, hasUnread };
 }
 
-/** Whether a bookmark is that of a compressed rotation, which has a size but no checksum. */
-export function isOfCompressed({ size, checksum }: Bookmark): boolean {
-  return size > 0 && checksum === 0;
+/** Whether a bookmark is that of a compressed rotation, which has a size but no checksum or digest. */
+export function isOfCompressed({ size, checksum, digest }: Bookmark): boolean {
+  return size > 0 && checksum === 0 && !digest;
 }
 
 /** Selects the copies whose contents the log still has: backups, and those of a rotation that is about to truncate it. */

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { requireCodec } from "@mqb/codecs";
 import { formatOf, isEnvelope } from "@mqb/formats";
 import {
@@ -14,10 +15,10 @@ import type { TableDescription } from "@mqb/sdk/tables";
 import { datasetErrors } from "../errors.ts";
 import { Losses } from "../losses.ts";
 import { ignoring } from "../status.ts";
-import { UNREAD } from "./bookmark.ts";
+import { shortDigest, UNREAD } from "./bookmark.ts";
 import { download } from "./download.ts";
 import { describeCsv, FileDecoder, type Records } from "./file-decoder.ts";
-import { extendChecksum, GrowingFile } from "./growing-file.ts";
+import { GrowingFile } from "./growing-file.ts";
 import { type DataFile, type Dataset, listFiles } from "./listing.ts";
 import { MergedDescription } from "./merge-descriptions.ts";
 import type { ReadOptions } from "./options.ts";
@@ -25,6 +26,7 @@ import { type PartitionFields, Partitions } from "./partitions.ts";
 import { Pass, type Progress, windowStart } from "./pass.ts";
 import { Rotations } from "./rotations.ts";
 
+const RANGE_BYTES = 1024 * 1024;
 /** The limits for joining files into one batch. */
 const FILL = { files: 32, bytes: 1024 * 1024 };
 const DESCRIBE_CONCURRENCY = 16;
@@ -331,14 +333,16 @@ export class DatasetReader implements CursorReader {
    */
   private async openPacked(file: DataFile, pass: Pass<DataFile>): Promise<{ progress: Progress; isSkipped: boolean }> {
     const { size, isRotated = false } = file;
-    const read = (start: number, end: number) => download(this.dataset.bucket, file, start, end, this.signal);
-    const reached = { ...UNREAD, size, checksum: await extendChecksum({ read }, UNREAD, size) };
+    const hash = createHash("sha256");
+    for (let at = 0; at < size; at += RANGE_BYTES)
+      hash.update(await download(this.dataset.bucket, file, at, Math.min(at + RANGE_BYTES, size), this.signal));
+    const reached = { ...UNREAD, size, digest: shortDigest(hash) };
 
     const stored = pass.bookmarkOf(file) ?? UNREAD;
-    const isUnchanged = stored.size === size && stored.checksum === reached.checksum;
+    const isUnchanged = stored.digest === reached.digest;
     const start = { ...reached, done: isUnchanged ? stored.done : pass.recordsDone(file) };
 
-    // The checksum alone does not rule out a rewrite, because it covers only the start of a large file.
+    // A file that was written again is new, even with the same bytes.
     const isSkipped = isUnchanged && !stored.hasUnread && (isRotated || pass.hasRead(file));
     return { progress: { start, reached, isWaiting: false }, isSkipped };
   }
