@@ -70,8 +70,10 @@ export function duckdbDriverSuite(packed: () => string): void {
     [driver, user] = [new ThirdPartyApp(), new ThirdPartyApp()];
     const tarballs = `"${packed()}"/tarballs/*.tgz "${packed()}"/optional/mqb-sql-*.tgz`;
     driver.copy(join(root, "examples/duckdb-driver"), ".");
-    await driver.sh(`npm install --no-save ${tarballs}; npm pack`);
-    await user.sh(`npm init -y; npm install ${tarballs} "${driver.folder}"/*.tgz`);
+    await driver.install(`--no-save ${tarballs}`);
+    await driver.sh("npm pack");
+    await user.sh("npm init -y");
+    await user.install(`${tarballs} "${driver.folder}"/*.tgz`);
 
     user.write("client.mjs", CLIENT);
     await sql(TYPED_TABLE);
@@ -206,7 +208,7 @@ export function duckdbDriverSuite(packed: () => string): void {
   });
 
   it("works next to a built-in driver, in the CLI and in an application", async () => {
-    await user.sh(`npm install "${packed()}"/optional/mqb-sqlite-*.tgz`);
+    await user.install(`"${packed()}"/optional/mqb-sqlite-*.tgz`);
     await copy(table("typed"), "sqlite://test.db?table=typed");
 
     await sql("CREATE TABLE returned AS FROM typed LIMIT 0");

@@ -22,14 +22,14 @@ export class ThirdPartyApp implements Disposable {
 
   /** Runs a shell command and returns its output. Throws if it fails. */
   async sh(command: string): Promise<string> {
-    const npm = { npm_config_prefer_offline: "true", npm_config_audit: "false", npm_config_fund: "false" };
-    const { code, output } = await capture("sh", ["-ec", command], this.folder, {
-      ...process.env,
-      ...npm,
-      NO_COLOR: "1",
-    });
+    const { code, output } = await capture("sh", ["-ec", command], this.folder, { ...process.env, NO_COLOR: "1" });
     if (code !== 0) throw new Error(`${command} exited with ${code}:\n${output}`);
     return output;
+  }
+
+  /** Runs `npm install` without asking a registry for the @mqb packages. The shell expands `args`. */
+  async install(args = ""): Promise<void> {
+    await this.sh(`node "${root}/scripts/install-packed.mjs" ${args}`);
   }
 
   /** Adds a dependency directly to node_modules, without a registry. */

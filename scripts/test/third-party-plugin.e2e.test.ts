@@ -40,13 +40,14 @@ beforeAll(async () => {
   await app.sh(`mkdir optional; mv ${OPTIONAL.map((name) => `tarballs/mqb-${name}-*.tgz`).join(" ")} optional`);
 
   await connector.writeGuide("connector.md");
-  await connector.sh(`npm install --no-save "${tarballs}"/*.tgz; npm pack`);
+  await connector.install(`--no-save "${tarballs}"/*.tgz`);
+  await connector.sh("npm pack");
   // Both guides have the same dependencies, so one installation is enough.
   await middleware.writeGuide("middleware.md");
   await middleware.sh(`ln -s "${connector.folder}/node_modules" .; npm pack`);
 
   await app.sh(`npm init -y; npm pkg set type=module; npm pack "${plugin}"`);
-  await app.sh(`npm install ./tarballs/*.tgz ./*.tgz "${connector.folder}"/*.tgz "${middleware.folder}"/*.tgz`);
+  await app.install(`./tarballs/*.tgz ./*.tgz "${connector.folder}"/*.tgz "${middleware.folder}"/*.tgz`);
   app.write("mqb.yaml", CONFIG);
 }, 900_000);
 
@@ -195,7 +196,7 @@ describe("an optional package", () => {
     const manifest = JSON.parse(user.read("package.json"));
     for (const name of names) manifest.dependencies[name] = tarballs[name];
     user.write("package.json", manifest);
-    await user.sh("npm install");
+    await user.install();
   }
 
   /** Runs a command that must fail, and returns the packages in its install line. */

@@ -41,7 +41,7 @@ export async function install(folder: string): Promise<void> {
   await sh(`node "${ROOT}/scripts/pack.mjs" "${folder}/tarballs" ${packages.join(" ")}`, folder);
   // These are always packed, but the service must work without them.
   await sh("rm tarballs/mqb-cli-* tarballs/mqb-testkit-*", folder);
-  await sh("npm install --no-save --prefer-offline --no-audit --no-fund ./tarballs/*.tgz", folder);
+  await sh(`node "${ROOT}/scripts/install-packed.mjs" --no-save ./tarballs/*.tgz`, folder);
 }
 
 export interface Replica {
