@@ -7,10 +7,18 @@ import type { Reporter, TestCase, TestModule, TestSuite } from "vitest/node";
  */
 export default class SummaryReporter implements Reporter {
   private readonly file = process.env["MQB_TEST_SUMMARY"];
+  private readonly timesFile = process.env["MQB_TEST_TIMES"];
 
   constructor() {
     // Nested test runs must not write to the same file.
     delete process.env["MQB_TEST_SUMMARY"];
+    delete process.env["MQB_TEST_TIMES"];
+  }
+
+  onTestModuleEnd(module: TestModule): void {
+    if (!this.timesFile) return;
+    const { collectDuration, duration } = module.diagnostic();
+    appendFileSync(this.timesFile, `${Math.round((collectDuration + duration) / 1000)} ${module.relativeModuleId}\n`);
   }
 
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly unknown[] = []): void {
