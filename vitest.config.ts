@@ -3,13 +3,11 @@ import { availableParallelism, homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { defaultServerConditions } from "vite";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { LongestFirst } from "./scripts/testing/longest-first.ts";
 
 // The `@mqb/source` condition resolves workspace packages to `src`, so only tests that spawn the CLI need a build.
 // Node does not use the bundler condition `module`, which selects builds of the AWS SDK that it cannot load.
 const conditions = ["@mqb/source", ...defaultServerConditions.filter((condition) => condition !== "module")];
-
-// Set by scripts/test.mjs to a directory that lives as long as one run, so its entries are never stale.
-const moduleCache = process.env["MQB_VITEST_CACHE"];
 
 // Tests compare paths, so the temporary directory must not be a symbolic link. That of macOS is also too long for Unix sockets.
 process.env["TMPDIR"] = realpathSync(process.platform === "darwin" ? "/tmp" : tmpdir());
@@ -17,13 +15,15 @@ process.env["TMPDIR"] = realpathSync(process.platform === "darwin" ? "/tmp" : tm
 /** With V8's small initial heap, a worker spends up to a fifth of its time on garbage collection. Threads reject these flags. */
 const execArgv = ["--initial-old-space-size=512", "--min-semi-space-size=16"];
 
+const BUNDLE_CLI = "./scripts/testing/bundle-cli.ts";
+
 function files(suffix: string): string[] {
   return [`{packages,plugins,apps,templates,tests}/*/test/**/*${suffix}`, `scripts/test/**/*${suffix}`];
 }
 
-/** A project for the files named `*.NAME.test.ts`. CONTRIBUTING.md describes the tiers. */
-function tier(name: string, options: TestProjectInlineConfiguration["test"] = {}): TestProjectInlineConfiguration {
-  const globalSetup = name === "unit" ? [] : ["./scripts/testing/bundle-cli.ts"];
+/** A project, by default for the files named `*.NAME.test.ts`. CONTRIBUTING.md describes the tiers. */
+function project(name: string, options: TestProjectInlineConfiguration["test"] = {}): TestProjectInlineConfiguration {
+  const globalSetup = name === "unit" ? [] : [BUNDLE_CLI];
   return { extends: true, test: { name, include: files(`.${name}.test.ts`), pool: "forks", globalSetup, ...options } };
 }
 
@@ -42,7 +42,7 @@ export default defineConfig({
       no_proxy: "localhost,127.0.0.0/8,::1",
       XDG_CACHE_HOME: process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),
     },
-    experimental: moduleCache ? { fsModuleCache: true, fsModuleCachePath: moduleCache } : {},
+    sequence: { sequencer: LongestFirst },
     // Bridges log warnings by default. Show them only for tests that fail.
     silent: "passed-only",
     coverage: { include: ["{packages,plugins,apps}/*/src/**/*.ts"], reporter: ["text-summary", "html", "lcov"] },
@@ -55,18 +55,22 @@ export default defineConfig({
     expect: { poll: { timeout: 60_000 } },
     // Without isolation, a worker loads core, the test kit and the client libraries once instead of once per file.
     projects: [
-      tier("unit", {
+      project("unit", {
         include: files(".test.ts"),
-        exclude: ["**/node_modules/**", "**/*.{smoke,e2e,integration,serial,nightly}.test.ts"],
+        exclude: ["**/node_modules/**", "**/*.{smoke,e2e,integration,nightly}.test.ts"],
         pool: "threads",
         isolate: false,
         server: { deps: { inline: [/mqb-plugin-/] } },
       }),
-      tier("smoke", { isolate: false }),
-      tier("e2e", { isolate: false, execArgv }),
-      tier("integration", { isolate: false, execArgv }),
-      tier("serial", { isolate: false, execArgv, fileParallelism: false, sequence: { groupOrder: 1 } }),
-      tier("nightly", { fileParallelism: false, testTimeout: 600_000 }),
+      project("smoke", { isolate: false }),
+      // These two tiers are one project, because Vitest replaces a worker whenever the next file is of another project.
+      project("system", {
+        include: files(".{e2e,integration}.test.ts"),
+        globalSetup: [BUNDLE_CLI, "./scripts/testing/pack-once.ts"],
+        isolate: false,
+        execArgv,
+      }),
+      project("nightly", { fileParallelism: false, testTimeout: 600_000 }),
     ],
   },
 });

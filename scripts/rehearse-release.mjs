@@ -8,7 +8,8 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, write
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { bootstrap, run } from "./bootstrap.mjs";
+import { run } from "./bootstrap.mjs";
+import { buildForPacking } from "./build/packing.mjs";
 import { root, workspacePackages } from "./workspace.mjs";
 
 /** The last version that runs on Node.js 20. */
@@ -16,7 +17,7 @@ const VERDACCIO = "verdaccio@6.8.0";
 
 // The settings that pnpm passes to scripts would override those below.
 for (const name of Object.keys(process.env)) if (name.startsWith("npm_config_")) delete process.env[name];
-const tools = bootstrap({ types: true });
+const tools = buildForPacking();
 const scratch = mkdtempSync(join(tmpdir(), "mqb-release-"));
 const address = `127.0.0.1:${await freePort()}`;
 const npmrc = join(scratch, "npmrc");

@@ -1,10 +1,11 @@
-// The test scripts of every package: runs Vitest on the package in the working directory.
-// Arguments are passed to Vitest. The counts are saved to a file, which scripts/test.mjs adds up.
-import { Results, resultsFile, runVitest } from "./testing/results.mjs";
+// usage: node scripts/vitest.mjs TIER [VITEST_OPTION…]
+// The test scripts of every package: runs one tier of the package in the working directory.
+import { tryRun } from "./bootstrap.mjs";
+import { filesOfTier } from "./testing/tiers.mjs";
 import { currentPackage } from "./workspace.mjs";
 
-const { folder } = currentPackage();
-const file = resultsFile(folder, process.env["npm_lifecycle_event"] ?? "test");
-const results = new Results();
-runVitest([`${folder}/test/`, "--passWithNoTests", ...process.argv.slice(2)], file, process.env, results);
-process.exitCode = results.failed === 0 ? 0 : 1;
+const [tier = "unit", ...options] = process.argv.slice(2);
+const files = filesOfTier(currentPackage().folder, tier);
+
+// Without a file, Vitest would run the tests of all packages.
+if (files.length > 0 && tryRun("vitest", ["run", ...files, ...options], process.env) !== 0) process.exitCode = 1;

@@ -1,25 +1,7 @@
 import { posix } from "node:path";
-import { testFiles } from "../workspace.mjs";
+import { filesOfTier, TIER_TASKS } from "../testing/tiers.mjs";
 
 /** @import { WorkspacePackage } from "../workspace.mjs" */
-
-/**
- * The Vitest projects of each test task. A file belongs to the project in its name, as in `copy.e2e.test.ts`, or to `unit`.
- * @type {Record<string, string[]>}
- */
-const TEST_TASKS = {
-  test: ["unit", "smoke"],
-  "test:e2e": ["e2e"],
-  "test:integration": ["integration", "serial"],
-};
-
-/**
- * The arguments that make Vitest run the projects of a test task.
- * @param {string} task
- */
-export function projectArguments(task) {
-  return (TEST_TASKS[task] ?? []).map((project) => `--project=${project}`);
-}
 
 /**
  * The scripts that Turborepo runs, derived from the package's files. A task that does not apply is `undefined`.
@@ -31,12 +13,9 @@ export function expectedScripts({ name, folder, manifest }) {
   /** @type {Record<string, string | undefined>} */
   const scripts = { build: hasBuild ? node("scripts/build/task.mjs") : undefined };
 
-  const usedProjects = testFiles(folder).map(
-    (file) => /\.(smoke|e2e|integration|serial|nightly)\.test\.ts$/.exec(file)?.[1] ?? "unit",
-  );
-  for (const [task, projects] of Object.entries(TEST_TASKS)) {
-    const hasTests = projects.some((project) => usedProjects.includes(project));
-    scripts[task] = hasTests ? [node("scripts/vitest.mjs"), ...projectArguments(task)].join(" ") : undefined;
+  for (const [tier, task] of Object.entries(TIER_TASKS)) {
+    const hasTests = filesOfTier(folder, tier).length > 0;
+    scripts[task] = hasTests ? `${node("scripts/vitest.mjs")} ${tier}` : undefined;
   }
   return scripts;
 }

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { installPackages } from "./apt.mjs";
 import { installConda } from "./conda.mjs";
 import { commands, getState } from "./lifecycle.mjs";
@@ -17,6 +18,7 @@ const USAGE = `usage: scripts/services COMMAND NAME…   ("all" selects every in
   resume    SIGCONT
   status    print a table; exit 1 unless every named server is up (default: every started server)
   env       print shell exports with the servers' addresses (default: running servers)
+  lock      wait for one server's lock, print a line, and hold the lock until standard input closes
 
 MQB_SERVICES_DIR   the scratch directory (mqb-services in the temporary directory)
 MQB_SERVICES_CONDA_DIR  where conda-forge packages are installed (/var/tmp/mqb-conda-UID)
@@ -36,7 +38,7 @@ async function main([command, ...names]) {
     (command === undefined ? process.stderr : process.stdout).write(`${USAGE}\nServers:\n${list}`);
     return command === undefined ? 2 : 0;
   }
-  if (!["install", "status", "env", ...Object.keys(commands)].includes(command)) {
+  if (!["install", "status", "env", "lock", ...Object.keys(commands)].includes(command)) {
     process.stderr.write(`services: unknown command: ${command}\n\n${USAGE}`);
     return 2;
   }
@@ -50,6 +52,7 @@ async function main([command, ...names]) {
   try {
     const selected = select(servers, command, names, context);
     if (command === "install") return await install(selected, context);
+    if (command === "lock") return await holdLock(selected, context);
     if (command === "env") return printEnv(selected, context);
     if (command === "status") return await printStatus(selected, context, names.length > 0);
     return await change(/** @type {keyof typeof commands} */ (command), selected, context);
@@ -115,6 +118,21 @@ async function install(selected, context) {
       if (!isInstalled(server, runtime)) throw new Error(`${server.name}: its packages lack the expected files`);
       process.stdout.write(`${server.name}: installed\n`);
     }
+  });
+  return 0;
+}
+
+/**
+ * Holds the lock with which a test file reserves a server. Other commands ignore it, so that the holder can restart the server.
+ * @type {(selected: Server[], context: Context) => Promise<number>}
+ */
+async function holdLock([server, ...others], context) {
+  if (server === undefined || others.length > 0) throw new Error("lock takes one server");
+
+  createScratch(context.paths);
+  await withLock(context.paths.lock(`${server.name}.tests`), 3600, async () => {
+    process.stdout.write(`${server.name}: locked\n`);
+    await once(process.stdin.resume(), "end");
   });
   return 0;
 }

@@ -37,7 +37,6 @@ const open = {
   ready: (runtime) => healthy(runtime, "monitor"),
   env: (runtime) => ({
     MQB_TEST_NATS_URL: address(runtime, "main"),
-    MQB_TEST_NATS_MONITOR_URL: `http://127.0.0.1:${runtime.ports["monitor"]}`,
     MQB_TEST_NATS_SERVER: BINARY,
   }),
 };

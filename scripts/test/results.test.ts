@@ -1,37 +1,22 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { loadServers } from "../services-lib/servers.mjs";
-import { groupByServers } from "../testing/packages.mjs";
 import { Results } from "../testing/results.mjs";
-import { workspacePackages } from "../workspace.mjs";
+import { filesOfTier, nightlyFiles } from "../testing/tiers.mjs";
+import { root, workspacePackages } from "../workspace.mjs";
 
-const folder = mkdtempSync(join(tmpdir(), "mqb-results-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-const files = [join(folder, "a.json"), join(folder, "b.json")];
 const green = { passed: 2, skipped: 1, failures: [] };
 
-function report(exitCode: number, ...counts: object[]): string {
+it.each([
+  ["passed", 0, green, "2 passed, 0 failed, 1 skipped"],
+  ["has a failed test", 1, { ...green, failures: ["x"] }, "FAILED: x\n2 passed, 1 failed, 1 skipped"],
+  ["failed outside its tests", 3, green, "FAILED: the test run exited with 3\n2 passed, 1 failed, 1 skipped"],
+  ["wrote no summary", 0, undefined, "FAILED: the test run did not finish (0)\n0 passed, 1 failed, 0 skipped"],
+])("reports a run that %s", (_, status, summary, expected) => {
   const results = new Results();
-  results.collect(files, () => {
-    for (const [i, count] of counts.entries()) writeFileSync(files[i]!, JSON.stringify(count));
-    return exitCode;
-  });
-  return results.format();
-}
-
-it("adds up packages and lists each failure once, before the totals", () => {
-  expect(report(1, green, { ...green, failures: ["x"] })).toBe("FAILED: x\n4 passed, 1 failed, 2 skipped");
-});
-
-it("fails when a package reports nothing, even if its previous run passed", () => {
-  expect(report(0, green, green)).toBe("4 passed, 0 failed, 2 skipped");
-  expect(report(0, green)).toMatch(/b\.json is missing\n2 passed, 1 failed, 1 skipped$/);
-});
-
-it("fails when the runner fails although every test passed", () => {
-  expect(report(3, green, green)).toMatch(/exited with 3\n4 passed, 1 failed/);
+  results.addRun(status, summary);
+  expect(results.format()).toBe(expected);
 });
 
 it("finds a definition for every server that a package declares, and no port is used twice", async () => {
@@ -47,17 +32,19 @@ it("runs tests of every library and plugin in `npm test`", () => {
   expect(untested.map(({ name }) => name)).toEqual([]);
 });
 
-it("never runs a package with serial tests together with another user of its servers", () => {
-  const servers = { reader: ["a"], both: ["a", "b"], none: undefined, A: ["a"], B: ["b"], A2: ["a"] };
-  const packages = Object.entries(servers).map(([name, testServices]) => ({
-    name,
-    folder: name,
-    manifest: { testServices },
-  }));
-  const groups = groupByServers(packages, ({ name }) => /^[A-Z]/.test(name));
-  expect(groups.map((group) => group.map(({ name }) => name))).toEqual([
-    ["A", "B", "none"],
-    ["A2"],
-    ["reader", "both"],
-  ]);
+it("locks a spare server in every integration test that names one", () => {
+  const read = (file: string) => readFileSync(join(root, file), "utf8");
+  const files = workspacePackages().flatMap(({ folder }) => filesOfTier(folder, "integration"));
+  const users = files.filter((file) => /SPARE|[-_]spare"/.test(read(file)));
+
+  expect(users).toContain("plugins/kafka/test/restart.integration.test.ts");
+  expect(users.filter((file) => !read(file).includes("lockServer("))).toEqual([]);
+});
+
+it("selects for the nightly run only the files that add to CI", () => {
+  const files = nightlyFiles("plugins/kafka");
+
+  expect(files).toContain("plugins/kafka/test/cluster.nightly.test.ts");
+  expect(files).toContain("plugins/kafka/test/join-timeouts.integration.test.ts");
+  expect(files).not.toContain("plugins/kafka/test/restart.integration.test.ts");
 });

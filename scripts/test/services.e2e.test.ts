@@ -1,9 +1,10 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { identify, isAlive, signal } from "../services-lib/processes.mjs";
+import { root } from "../workspace.mjs";
 import { scratchFolder, servicesIn } from "./services-call.ts";
 
 const folder = scratchFolder();
@@ -30,6 +31,21 @@ describe.skipIf(!linux)("scripts/services", () => {
       code: 2,
       stderr: expect.stringMatching(/wipe requires a server name/),
     });
+  });
+
+  it.each([
+    ["its input closes", (holder: ChildProcess) => holder.stdin?.end()],
+    ["it is killed", (holder: ChildProcess) => holder.kill("SIGKILL")],
+  ])("lock excludes other callers until %s", async (_, release) => {
+    const env = { ...process.env, MQB_SERVICES_DIR: folder };
+    const isFree = () => spawnSync("flock", ["-n", join(folder, "lock/redis-spare.tests.lock"), "true"]).status === 0;
+
+    const holder = spawn(join(root, "scripts/services"), ["lock", "redis-spare"], { env });
+    await once(holder.stdout, "data");
+    expect(isFree()).toBe(false);
+
+    release(holder);
+    await expect.poll(isFree).toBe(true);
   });
 
   it("rejects a port in the ephemeral range", async () => {

@@ -68,17 +68,16 @@ describe("the closing line of a test run", () => {
     expect(line).toMatch(/^FAILED: outside of any test: mqb copy \| .{600,700} \| error: the cause$/);
   });
 
-  it("goes to a file for a caller that adds up several runs", () => {
+  it("goes to a file for a caller that adds its own failures", () => {
     const file = join(folder, "summary");
-    for (const state of ["passed", "failed"]) {
-      vi.stubEnv("MQB_TEST_SUMMARY", file);
-      expect(lineOf([testFile([state])])).toBe("");
-      expect(process.env["MQB_TEST_SUMMARY"]).toBeUndefined();
-    }
-    const lines = readFileSync(file, "utf8").trim().split("\n");
-    expect(lines.map((line) => JSON.parse(line))).toEqual([
-      { passed: 1, failed: 0, skipped: 0, failures: [] },
-      { passed: 0, failed: 1, skipped: 0, failures: ["a.test.ts > it: it is wrong | here"] },
-    ]);
+    vi.stubEnv("MQB_TEST_SUMMARY", file);
+
+    expect(lineOf([testFile(["passed", "failed"])])).toBe("");
+    expect(process.env["MQB_TEST_SUMMARY"]).toBeUndefined();
+    expect(JSON.parse(readFileSync(file, "utf8"))).toEqual({
+      passed: 1,
+      skipped: 0,
+      failures: ["a.test.ts > it: it is wrong | here"],
+    });
   });
 });

@@ -4,6 +4,9 @@ import { join } from "node:path";
 import { root } from "../workspace.mjs";
 import { type CommandResult, capture } from "./workspace-copy.ts";
 
+/** The packages that the guides tell a plugin author to install. */
+export const AUTHOR_PACKAGES = "@mqb/cli @mqb/sdk @mqb/testkit";
+
 /** A project outside the workspace that installs packed packages with npm, as a user does. */
 export class ThirdPartyApp implements Disposable {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), "mqb-third-party-")));
@@ -27,7 +30,7 @@ export class ThirdPartyApp implements Disposable {
     return output;
   }
 
-  /** Runs `npm install` without asking a registry for the @mqb packages. The shell expands `args`. */
+  /** Runs `npm install` with the packed @mqb packages. The shell expands `args`. */
   async install(args = ""): Promise<void> {
     await this.sh(`node "${root}/scripts/install-packed.mjs" ${args}`);
   }

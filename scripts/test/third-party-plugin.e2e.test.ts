@@ -6,12 +6,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { root } from "../workspace.mjs";
-import { duckdbDriverSuite } from "./duckdb-driver-suite.ts";
-import { ThirdPartyApp } from "./third-party-app.ts";
+import { AUTHOR_PACKAGES, ThirdPartyApp } from "./third-party-app.ts";
 
 const plugin = fileURLToPath(new URL("./fixtures/mqb-plugin-example", import.meta.url));
-
-const OPTIONAL = ["download", "http", "mcp", "sql", "cdc", "sqlite", "verify"];
 
 const CONFIG = `
 routes:
@@ -34,20 +31,16 @@ let app: ThirdPartyApp;
 
 beforeAll(async () => {
   [connector, middleware, app] = [new ThirdPartyApp(), new ThirdPartyApp(), new ThirdPartyApp()];
-  const tarballs = join(app.folder, "tarballs");
-  await app.sh(`node "${root}/scripts/pack.mjs" "${tarballs}" ${OPTIONAL.map((name) => `@mqb/${name}`).join(" ")}`);
-  // These are set aside, so that the installations below get only the CLI, the SDK and the test kit.
-  await app.sh(`mkdir optional; mv ${OPTIONAL.map((name) => `tarballs/mqb-${name}-*.tgz`).join(" ")} optional`);
 
   await connector.writeGuide("connector.md");
-  await connector.install(`--no-save "${tarballs}"/*.tgz`);
+  await connector.install(`--no-save ${AUTHOR_PACKAGES}`);
   await connector.sh("npm pack");
   // Both guides have the same dependencies, so one installation is enough.
   await middleware.writeGuide("middleware.md");
   await middleware.sh(`ln -s "${connector.folder}/node_modules" .; npm pack`);
 
   await app.sh(`npm init -y; npm pkg set type=module; npm pack "${plugin}"`);
-  await app.install(`./tarballs/*.tgz ./*.tgz "${connector.folder}"/*.tgz "${middleware.folder}"/*.tgz`);
+  await app.install(`${AUTHOR_PACKAGES} ./*.tgz "${connector.folder}"/*.tgz "${middleware.folder}"/*.tgz`);
   app.write("mqb.yaml", CONFIG);
 }, 900_000);
 
@@ -183,9 +176,6 @@ describe("a third-party plugin outside the workspace", () => {
   });
 });
 
-// It shares this file's tarballs, because packing takes longer than its tests.
-describe("the DuckDB driver of the examples", () => duckdbDriverSuite(() => app.folder));
-
 describe("an optional package", () => {
   let user: ThirdPartyApp;
   const isInstalled = (name: string) => existsSync(join(user.folder, "node_modules", name));
@@ -208,10 +198,9 @@ describe("an optional package", () => {
 
   beforeAll(() => {
     user = new ThirdPartyApp();
-    for (const folder of [join(app.folder, "tarballs"), join(app.folder, "optional")]) {
-      for (const file of readdirSync(folder)) {
-        tarballs[file.replace(/^mqb-(.+?)-\d.*/, "@mqb/$1")] = `file:${join(folder, file)}`;
-      }
+    const folder = process.env["MQB_TEST_TARBALLS"]!;
+    for (const file of readdirSync(folder)) {
+      tarballs[file.replace(/^mqb-(.+?)-\d.*/, "@mqb/$1")] = `file:${join(folder, file)}`;
     }
     // An override takes effect only if a package depends on it, so npm decides what is installed.
     user.write("package.json", { dependencies: {}, overrides: tarballs });

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { delimiter, dirname, join } from "node:path";
 import { run } from "../bootstrap.mjs";
 import { NIGHTLY_PAGE, nightlyPage, RECORDS } from "../generate/nightly-page.mjs";
-import { projectArguments } from "../generate/package-scripts.mjs";
-import { root, testFiles, workspacePackages } from "../workspace.mjs";
-import { Results, resultsFile, runVitest } from "./results.mjs";
+import { root, workspacePackages } from "../workspace.mjs";
+import { Results, runVitest } from "./results.mjs";
 import { withServices } from "./services.mjs";
+import { filesOfTier, nightlyFiles, tierOf } from "./tiers.mjs";
 
 const CHAOS_ROUNDS = 20;
 
@@ -25,7 +25,10 @@ export const JOBS = {
     const prefix = join(root, ".cache", "node-24");
     run("npm", ["install", "--no-save", "--no-audit", "--no-fund", "--prefix", prefix, "node@24"], env);
     const PATH = [join(prefix, "node_modules", ".bin"), env["PATH"]].join(delimiter);
-    runVitest(["test", "test:e2e"].flatMap(projectArguments), resultsFile(".", "node24"), { ...env, PATH }, results);
+    const files = workspacePackages().flatMap(({ folder }) =>
+      ["unit", "e2e"].flatMap((tier) => filesOfTier(folder, tier)),
+    );
+    runVitest(files, { ...env, PATH }, results);
   },
   packages: (env) => run("pnpm", ["run", "check:packages"], env),
   release: (env) => run("pnpm", ["run", "release:rehearse"], env),
@@ -43,7 +46,7 @@ export const JOBS = {
 };
 
 /**
- * Runs the named jobs, or all of them, one at a time. Any other pattern selects the test files whose path contains it.
+ * Runs the named jobs, or all of them, one at a time. Any other pattern selects the nightly files whose path contains it.
  * @param {string[]} patterns
  * @param {NodeJS.ProcessEnv} env
  * @param {Results} results
@@ -65,7 +68,7 @@ export function runNightly(patterns, env, results) {
 function runJob(name, env) {
   const commit = describeCheckout();
   const startedAt = new Date();
-  const casesFile = resultsFile(".", `${name}-cases`);
+  const casesFile = join(root, ".cache", `${name}-cases.json`);
   mkdirSync(dirname(casesFile), { recursive: true });
   rmSync(casesFile, { force: true });
   const results = new Results();
@@ -101,20 +104,20 @@ function describeCheckout() {
 }
 
 /**
- * Runs test files of every tier at full size, one package at a time and uncached.
+ * Runs the tests that CI does not run, one package at a time.
  * @param {(file: string) => boolean} isSelected
  * @param {NodeJS.ProcessEnv} env
  * @param {Results} results
  */
 function runFiles(isSelected, env, results) {
   for (const { name, folder, manifest } of workspacePackages()) {
-    const files = testFiles(folder).filter(isSelected);
+    const files = nightlyFiles(folder).filter(isSelected);
     if (files.length === 0) continue;
-    const needsServers = files.some((file) => /\.(integration|serial|nightly)\.test\.ts$/.test(file));
+    const needsServers = files.some((file) => ["integration", "nightly"].includes(tierOf(file)));
     const services = needsServers ? [...(manifest.testServices ?? []), ...(manifest.nightlyServices ?? [])] : [];
     withServices(services, { ...env, MQB_TEST_NIGHTLY: "1" }, (serviceEnv, unavailable) => {
       if (unavailable.length > 0) results.fail(`${name}: could not install or start ${unavailable.join(", ")}`);
-      else runVitest(files, resultsFile(folder, "test:nightly"), serviceEnv, results);
+      else runVitest(files, serviceEnv, results);
     });
   }
 }

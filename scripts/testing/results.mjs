@@ -1,9 +1,9 @@
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { tryRun } from "../bootstrap.mjs";
-import { root } from "../workspace.mjs";
 
-/** The combined counts of several Vitest runs and other steps. */
+/** The counts of a test command, including failures outside Vitest, such as a server that does not start. */
 export class Results {
   passed = 0;
   failed = 0;
@@ -36,31 +36,20 @@ export class Results {
   }
 
   /**
-   * Runs a command and adds the counts that the summary reporter writes to `files`. A missing file is a failure, and so
-   * is a non-zero exit code that no failed test explains.
-   * @param {string[]} files
-   * @param {() => number | string} command returns the exit code
+   * Adds the counts of a Vitest run. A missing summary is a failure, and so is an exit code that no failed test explains.
+   * @param {number | string} status the exit code or signal
+   * @param {{ passed: number, skipped: number, failures: string[] } | undefined} summary from the summary reporter
    */
-  collect(files, command) {
-    for (const file of files) {
-      mkdirSync(dirname(file), { recursive: true });
-      rmSync(file, { force: true });
+  addRun(status, summary) {
+    if (summary === undefined) {
+      this.fail(`the test run did not finish (${status})`);
+      return;
     }
-    const failedBefore = this.failed;
-    const status = command();
-    for (const file of files) {
-      if (!existsSync(file)) {
-        this.fail(`the test run did not finish: ${relative(root, file)} is missing`);
-        continue;
-      }
-      for (const line of readFileSync(file, "utf8").trim().split("\n")) {
-        const { passed, skipped, failures } = JSON.parse(line);
-        this.passed += passed;
-        this.skipped += skipped;
-        for (const failure of failures) this.fail(failure);
-      }
-    }
-    if (status !== 0 && this.failed === failedBefore) this.fail(`the test run exited with ${status}`);
+
+    this.passed += summary.passed;
+    this.skipped += summary.skipped;
+    for (const failure of summary.failures) this.fail(failure);
+    if (status !== 0 && summary.failures.length === 0) this.fail(`the test run exited with ${status}`);
   }
 
   /** One line per failure or skipped package, then the totals. */
@@ -70,21 +59,19 @@ export class Results {
 }
 
 /**
- * The file that holds a package's counts for a task.
- * @param {string} folder
- * @param {string} task
- */
-export function resultsFile(folder, task) {
-  return join(root, folder, ".cache", `${task.replaceAll(":", "-")}.json`);
-}
-
-/**
- * Runs Vitest in the workspace root and adds its counts to `results`.
- * @param {string[]} args
- * @param {string} file see {@link resultsFile}
+ * Runs test files in one Vitest process, and adds its counts to `results`.
+ * @param {string[]} files relative to the root
  * @param {NodeJS.ProcessEnv} env
  * @param {Results} results
+ * @param {string[]} [options] for Vitest
  */
-export function runVitest(args, file, env, results) {
-  results.collect([file], () => tryRun("vitest", ["run", ...args], { ...env, MQB_TEST_SUMMARY: file }));
+export function runVitest(files, env, results, options = []) {
+  if (files.length === 0) return;
+
+  const folder = mkdtempSync(join(tmpdir(), "mqb-vitest-"));
+  const summaryFile = join(folder, "summary.json");
+  const status = tryRun("vitest", ["run", ...options, ...files], { ...env, MQB_TEST_SUMMARY: summaryFile });
+
+  results.addRun(status, existsSync(summaryFile) ? JSON.parse(readFileSync(summaryFile, "utf8")) : undefined);
+  rmSync(folder, { recursive: true });
 }

@@ -1,9 +1,10 @@
-import { appendFileSync } from "node:fs";
+import { appendFileSync, writeFileSync } from "node:fs";
 import type { Reporter, TestCase, TestModule, TestSuite } from "vitest/node";
 
 /**
  * Prints one line per failure, then `N passed, N failed, N skipped`. Load errors, hook failures and unhandled errors
- * count as one failure each. If MQB_TEST_SUMMARY names a file, appends one JSON line per run to it instead.
+ * count as one failure each. If MQB_TEST_SUMMARY names a file, writes them to it as JSON instead.
+ * If MQB_TEST_TIMES names a file, appends a line `SECONDS FILE` to it for each test file.
  */
 export default class SummaryReporter implements Reporter {
   private readonly file = process.env["MQB_TEST_SUMMARY"];
@@ -40,7 +41,7 @@ export default class SummaryReporter implements Reporter {
     const { passed, failed } = count;
     const skipped = count.skipped + count.pending;
     if (this.file) {
-      appendFileSync(this.file, `${JSON.stringify({ passed, failed, skipped, failures })}\n`);
+      writeFileSync(this.file, JSON.stringify({ passed, skipped, failures }));
       return;
     }
     for (const failure of failures) console.log(`FAILED: ${failure}`);

@@ -67,12 +67,18 @@ const invalidConfigs: ConnectorFixture["invalidConfigs"] = [
   { name: "a group without a name", side: "input", config: { path: "x", mode: "group_subscribe" } },
 ];
 
+/** The nightly run has the full suite for the variants of which CI runs a subset. */
+const IS_NIGHTLY = Boolean(process.env["MQB_TEST_NIGHTLY"]);
+
 for (const { name, input, both, fixture } of variants) {
+  const isVariant = ["json", "raw", "zstd"].includes(name);
+  if (IS_NIGHTLY && !isVariant) continue;
+
   testConnector(
     { describe: (title, body) => describe(`${title}, ${name}`, body), it },
     {
       plugin,
-      ...(["json", "raw", "zstd"].includes(name) && !process.env["MQB_TEST_NIGHTLY"] && { subset: "smoke" as const }),
+      ...(isVariant && !IS_NIGHTLY && { subset: "smoke" as const }),
       endpoint: "file",
       config: { input: { path: "x", ...both, ...input }, output: { path: "x", ...both } },
       fixture: {

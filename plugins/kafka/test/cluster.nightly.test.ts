@@ -1,11 +1,11 @@
 import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { services } from "../../../scripts/testing/server-control.ts";
 import { committedTotal, kafkajsClient, withAdmin } from "./admin.ts";
 import { sendAll } from "./open.ts";
 import { readAll } from "./records.ts";
 import { kafka, startRoute } from "./routes.ts";
 import { freshName, withKafka } from "./server.ts";
-import { services } from "./spare.ts";
 
 const BROKERS = [1, 2, 3];
 const NODES = BROKERS.map((id) => `kafka-broker-${id}`);
@@ -103,9 +103,9 @@ await withKafka(() => {
       [2, 3, 1],
       [3, 1, 2],
     ];
-    beforeAll(() => services("up", ["kafka-quorum", ...NODES]), 300_000);
+    beforeAll(() => services("up", "kafka-quorum", ...NODES), 300_000);
     afterAll(async () => {
-      for (const verb of ["kill", "wipe"]) await services(verb, [...NODES, "kafka-quorum"]);
+      for (const verb of ["kill", "wipe"]) await services(verb, ...NODES, "kafka-quorum");
     }, 120_000);
 
     it.each([
@@ -133,9 +133,9 @@ await withKafka(() => {
     ])("routes continue during a rolling %s, in which each broker is %s", (verb) =>
       copyDuring(spread, async (_, untilCaughtUp) => {
         for (const node of NODES) {
-          await services(verb, [node]);
+          await services(verb, node);
           await untilCaughtUp(`${verb} ${node}`);
-          await services("up", [node]);
+          await services("up", node);
           await untilInSync();
         }
       }),

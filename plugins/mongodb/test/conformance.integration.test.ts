@@ -12,7 +12,7 @@ interface Target extends TestTarget {
 /** Applies only behind a proxy, whose scenarios lose readers and tolerate duplicates. */
 const REDELIVERY_TIMEOUT_MS = 2000;
 
-const db = await testDatabase();
+const db = testDatabase();
 const { hostname: host, port } = new URL(MONGODB_URL);
 const server = { host, port: Number(port) };
 await db.command({ createUser: "app", pwd: "s3cret-word", roles: ["readWrite"] });

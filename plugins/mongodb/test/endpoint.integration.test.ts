@@ -8,7 +8,7 @@ import { schema } from "../src/config.ts";
 import plugin from "../src/index.ts";
 import { type Doc, MONGODB_URL, testBridge, testCollection, testDatabase, uniqueName, WAIT_MS } from "./servers.ts";
 
-const db = await testDatabase();
+const db = testDatabase();
 const permanent = (pattern: string) => expect.stringMatching(new RegExp(`^permanent: .*${pattern}`));
 const textOf = (result: string | Message) => (typeof result === "string" ? result : result.text());
 

@@ -2,7 +2,7 @@ import { describeError, Message } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
 import { testBridge, testCollection, testDatabase, WAIT_MS } from "./servers.ts";
 
-const db = await testDatabase();
+const db = testDatabase();
 const staging = () => db.listCollections({ name: /^mqb_load/ }, { nameOnly: true }).toArray();
 const OLD = [{ _id: 0, n: 0 }];
 

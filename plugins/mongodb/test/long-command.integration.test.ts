@@ -4,7 +4,7 @@ import { connect } from "../src/client.ts";
 import { parseUrl } from "../src/url.ts";
 import { MONGODB_URL, testDatabase } from "./servers.ts";
 
-const db = await testDatabase();
+const db = testDatabase();
 await db.command({ createUser: "reader", pwd: "s3cret-word", roles: ["read"] });
 afterAll(() => db.removeUser("reader"));
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { testBridge, testCollection, testDatabase, WAIT_MS } from "./servers.ts";
 
-const db = await testDatabase();
+const db = testDatabase();
 const exists = async (name: string) => (await db.listCollections({ name }).toArray()).length > 0;
 
 describe("a missing collection", () => {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { testBridge, testCollection, testDatabase, WAIT_MS } from "./servers.ts";
 
-const db = await testDatabase();
+const db = testDatabase();
 
 it("adds the pre-image to updates and deletes, and requires that the collection records it", async () => {
   const { collection, endpoint } = testCollection(db);

@@ -2,7 +2,7 @@ import { eventually } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { testBridge, testCollection, testDatabase, WAIT_MS } from "./servers.ts";
 
-const db = await testDatabase();
+const db = testDatabase();
 
 it("a queue delivers the documents of a dead reader first, so that the last value wins", async () => {
   const [queue, target] = [testCollection(db), testCollection(db)];

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 import { MONGODB_URL, testBridge, testCollection, testDatabase } from "./servers.ts";
 
-const db = await testDatabase();
+const db = testDatabase();
 
 it.each([{ consume: "delete" }, { consume: "capture_all", cursor_id: "c" }])(
   "a dry run with %j creates no lock, index or collection",

@@ -18,9 +18,9 @@ export interface Doc {
   [field: string]: unknown;
 }
 
-/** A database that is dropped after the test file, accessed with the plain driver. */
-export async function testDatabase(url = MONGODB_URL): Promise<Db> {
-  const client = await MongoClient.connect(url, { writeConcern: { w: "majority" } });
+/** A database that is dropped after the test file, accessed with the plain driver. It connects at first use. */
+export function testDatabase(url = MONGODB_URL): Db {
+  const client = new MongoClient(url, { writeConcern: { w: "majority" } });
   const db = client.db(uniqueName());
   afterAll(async () => {
     await db.dropDatabase();

@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { type Doc, MONGODB_URL, testBridge, testCollection, testDatabase, uniqueName } from "./servers.ts";
 
-const db = await testDatabase();
+const db = testDatabase();
 const urlOf = (suffix = "") => `${MONGODB_URL}/${db.databaseName}${suffix}?authSource=admin`;
 
 testStateStore(

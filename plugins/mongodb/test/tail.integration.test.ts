@@ -2,7 +2,7 @@ import { expect, it, vi } from "vitest";
 import * as capture from "../src/capture.ts";
 import { testBridge, testCollection, testDatabase } from "./servers.ts";
 
-const db = await testDatabase();
+const db = testDatabase();
 
 it("does not repeat a document that arrives between the start of a tail and its snapshot", async () => {
   const { collection, endpoint } = testCollection(db);

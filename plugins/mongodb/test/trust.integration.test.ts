@@ -4,7 +4,7 @@ import { UUID } from "mongodb";
 import { describe, expect, it } from "vitest";
 import { type Doc, testBridge, testCollection, testDatabase, uniqueName, WAIT_MS } from "./servers.ts";
 
-const db = await testDatabase();
+const db = testDatabase();
 const permanent = (pattern: string) => expect.stringMatching(new RegExp(`^permanent: .*${pattern}`));
 const withMetadata = (payload: string, metadata: Record<string, string>) =>
   new Message(payload, new Map(Object.entries(metadata)));

@@ -7,7 +7,7 @@ import { type Doc, testBridge, testCollection, testDatabase, WAIT_MS } from "./s
 
 // Recorded from mq-bridge 1.2.0. The `*.txt` steps are scripts for the Node.js driver.
 
-const db = await testDatabase();
+const db = testDatabase();
 const root = new URL("vectors/", import.meta.url);
 
 function read(vector: number, file: string): string {

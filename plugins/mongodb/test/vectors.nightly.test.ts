@@ -12,7 +12,7 @@ import { type Doc, MONGODB_URL, testBridge, testCollection, testDatabase, WAIT_M
 // Recorded from mq-bridge 1.2.0. The `*.txt` steps are scripts for the Node.js driver.
 // Each "Difference" comment marks a deliberate departure from the recording.
 
-const db = await testDatabase();
+const db = testDatabase();
 const store = `${MONGODB_URL}/${db.databaseName}?authSource=admin`;
 const root = new URL("vectors/", import.meta.url);
 const OUT = "expected.out.jsonl";

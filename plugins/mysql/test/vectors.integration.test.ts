@@ -133,10 +133,7 @@ async function run(name: string): Promise<void> {
 
 describe("recorded runs of mq-bridge", () => {
   const names = readdirSync(folder).sort();
-  // Sharing the PostgreSQL server would keep this package from being tested in parallel with @mqb/postgres.
-  const needsPostgres = (name: string) =>
-    readFileSync(new URL(`${name}/vector.json`, folder), "utf8").includes('"postgres"');
-  it.each(names.filter((name) => process.env["MQB_TEST_NIGHTLY"] || !needsPostgres(name)))("%s", run);
+  it.each(names)("%s", run);
 
   it("have a reason for each difference", () => {
     const different = names.filter((name) =>

@@ -22,7 +22,7 @@ function revoke(operation: "publish" | "subscribe"): EnvironmentFault<Target> {
   };
 }
 
-/** The other scenarios run in conformance.serial.test.ts. */
+/** The other scenarios run in conformance.integration.test.ts. */
 const faultsOnly: Runner = {
   describe,
   it: (name, options, body) => name.startsWith("environment fault") && it(name, options, body),

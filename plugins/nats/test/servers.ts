@@ -8,7 +8,6 @@ export function serverUrl(name: string, fallback: string): string {
 
 export const NATS_URL: string = serverUrl("nats", "nats://127.0.0.1:24222");
 
-export const MONITOR_URL: string = process.env["MQB_TEST_NATS_MONITOR_URL"] ?? "http://127.0.0.1:24322";
 /** The server that tests may stop, kill and restart. */
 export const SPARE_URL: string = serverUrl("nats-spare", "nats://127.0.0.1:24232");
 export const SPARE_MONITOR_URL = "http://127.0.0.1:24332";

@@ -1,13 +1,11 @@
-import { execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { createBridge, createRegistry, type Route } from "@mqb/core";
 import file from "@mqb/file";
 import standard from "@mqb/standard";
 import { eventually, TempDir } from "@mqb/testkit";
 import { parse } from "yaml";
+import { services } from "../../../scripts/testing/server-control.ts";
 import plugin from "../src/index.ts";
 import { RawClient, type RawMessage } from "./raw-client.ts";
 import {
@@ -23,15 +21,12 @@ import {
 } from "./vector.ts";
 
 const registry = createRegistry([plugin, standard, file]);
-const services = fileURLToPath(new URL("../../../scripts/services", import.meta.url));
 
 export interface VectorServers {
   readonly url: string;
   readonly monitor: string;
   /** `host:port` of a server that rejects the vector's password. */
   readonly authServer: string;
-  /** The name in `scripts/services` of a server that may be restarted. */
-  readonly service?: string;
 }
 
 export interface VectorResult {
@@ -148,7 +143,7 @@ class VectorRun {
       case "wait_lines":
         return this.lines(operation.file!, n);
       case "service":
-        await promisify(execFile)(services, ["restart", this.servers.service!]);
+        await services("restart", "nats-spare");
         return undefined;
       case "nats.reset":
         this.client = await RawClient.to(this.servers.url);

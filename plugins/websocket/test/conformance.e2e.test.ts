@@ -13,12 +13,15 @@ const identity = { cert_file: server.cert, key_file: server.key };
 /** A frame carries only a payload. */
 const preserves = { metadata: false, ids: false };
 
-for (const scheme of ["ws", "wss"]) {
+/** The nightly run has the full suite for the variants of which CI runs a subset. */
+const IS_NIGHTLY = Boolean(process.env["MQB_TEST_NIGHTLY"]);
+
+for (const scheme of IS_NIGHTLY ? ["wss"] : ["ws", "wss"]) {
   const secure = scheme === "wss";
   const relay = await Relay.start(secure);
   const client = secure ? { tls: { ca_file: ca } } : {};
   const listener = secure ? { tls: { ...identity, required: true } } : {};
-  const variant = secure && !process.env["MQB_TEST_NIGHTLY"] ? { subset: "smoke" as const } : {};
+  const variant = secure && !IS_NIGHTLY ? { subset: "smoke" as const } : {};
   afterAll(() => relay.stop());
   let pathCount = 0;
   const environmentFaults = [403, 404].map((status) => ({

@@ -6,7 +6,8 @@ import { eventually } from "@mqb/testkit";
 import kafkajs, { type Admin, type ITopicConfig, type Message } from "kafkajs";
 import { MongoClient } from "mongodb";
 import { createConnection } from "mysql2/promise";
-import { afterAll, expect, it, onTestFinished, vi } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { lockServer } from "../../../scripts/testing/server-control.ts";
 import { postgresDatabase, uniqueName } from "./databases.ts";
 import { createShell, ROOT, recipe, serverUrl } from "./shell.ts";
 
@@ -25,11 +26,11 @@ const command = recipe("connectors/kafka");
 const outboxCommand = recipe("routes/outbox");
 const NOW = Date.now();
 
-async function connect(url: string) {
+function connect(url: string) {
   const client = new Kafka({ brokers: [url], logLevel: logLevel.NOTHING, retry: { retries: 20 } });
   const admin: Admin = client.admin();
   const producer = client.producer({ idempotent: true, maxInFlightRequests: 1, allowAutoTopicCreation: false });
-  await Promise.all([admin.connect(), producer.connect()]);
+  beforeAll(async () => void (await Promise.all([admin.connect(), producer.connect()])));
   afterAll(() => Promise.all([admin.disconnect(), producer.disconnect()]));
   // The broker serves a new partition some time after it appears in the metadata.
   const offsetsOf = (topic: string) => vi.waitFor(() => admin.fetchTopicOffsets(topic), { timeout: 60_000 });
@@ -59,7 +60,9 @@ async function connect(url: string) {
   };
 }
 
-const [first, second] = await Promise.all([connect(serverUrl("KAFKA")), connect(serverUrl("KAFKA_SPARE"))]);
+lockServer("kafka-spare");
+const first = connect(serverUrl("KAFKA"));
+const second = connect(serverUrl("KAFKA_SPARE"));
 const postgres = await postgresDatabase();
 
 /** A shell whose commands use unique names for the topics and groups of the recipe. */

@@ -2,12 +2,14 @@ import { randomUUID } from "node:crypto";
 import { eventually } from "@mqb/testkit";
 import { connectAsync } from "mqtt";
 import { expect, it, onTestFinished } from "vitest";
+import { lockServer } from "../../../scripts/testing/server-control.ts";
 import { createShell, recipe, serverUrl } from "./shell.ts";
 
 const command = recipe("connectors/mqtt");
 const login = `${process.env["MQB_TEST_MQTT_USERNAME"]}:${process.env["MQB_TEST_MQTT_PASSWORD"]}`;
 const MQTT = serverUrl("MQTT").replace("//", `//${login}@`);
 const MQTT2 = serverUrl("MQTT_SPARE");
+lockServer("mosquitto-spare");
 
 /** A shell whose commands use a unique first topic level and client id. */
 async function setUp() {

@@ -8,7 +8,7 @@ import { type Plan, report } from "./plans/report.ts";
 
 const IS_NIGHTLY = process.env["MQB_TEST_NIGHTLY"] === "1";
 
-// After an intended change: MQB_TEST_NIGHTLY=1 pnpm vitest run --project e2e tests/copy/test/plans.e2e.test.ts --update
+// After an intended change: MQB_TEST_NIGHTLY=1 pnpm vitest run tests/copy/test/plans.e2e.test.ts --update
 it("plans each source, target and mode as recorded", async () => {
   const plan = await createPlanner();
 

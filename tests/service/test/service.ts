@@ -38,10 +38,7 @@ export async function install(folder: string): Promise<void> {
   }
 
   const packages = Object.keys(manifest.dependencies).filter((name) => name.startsWith("@mqb/"));
-  await sh(`node "${ROOT}/scripts/pack.mjs" "${folder}/tarballs" ${packages.join(" ")}`, folder);
-  // These are always packed, but the service must work without them.
-  await sh("rm tarballs/mqb-cli-* tarballs/mqb-testkit-*", folder);
-  await sh(`node "${ROOT}/scripts/install-packed.mjs" --no-save ./tarballs/*.tgz`, folder);
+  await sh(`node "${ROOT}/scripts/install-packed.mjs" --no-save ${packages.join(" ")}`, folder);
 }
 
 export interface Replica {

@@ -133,26 +133,23 @@ export function silenceSuite(server: Server, pooler?: string): void {
       expect(await drain().catch(describeError)).toMatch(/not executing the statement/);
     });
 
-    it.each(MIRROR_FAULTS.slice(0, process.env["MQB_TEST_NIGHTLY"] === "1" ? undefined : 1))(
-      "lets a mirror recover if its %s goes silent during the %s",
-      async (side, _, patterns) => {
-        const mirror = await createMirror(server, server, TABLE, "INSERT INTO t VALUES (1, 'copied'), (2, 'b')");
-        const proxy = await hungProxy(mirror[side].url);
-        proxy.silenceAt({ patterns, isForwarded: patterns.length === 1 });
-        const [[type, options]] = Object.entries(mirror.route.input) as [[string, object]];
-        const silent = { url: proxy.url, ...SHORT };
-        const route = await startRoute({
-          input: { [type]: { ...options, ...(side === "source" && silent) } },
-          output: { sqlx: { url: mirror.target.url, ...(side === "target" && silent) } },
-        });
-        const rows = () => mirror.targetRows("t").catch(() => []);
-        await expect.poll(rows, POLL).toEqual(["1|copied", "2|b"]);
-        await mirror.write("UPDATE t SET v = 'changed' WHERE id = 2");
-        await expect.poll(rows, POLL).toEqual(["1|copied", "2|changed"]);
-        expect(proxy.silences()).toBe(1);
-        await route.stop();
-      },
-    );
+    it.each(MIRROR_FAULTS)("lets a mirror recover if its %s goes silent during the %s", async (side, _, patterns) => {
+      const mirror = await createMirror(server, server, TABLE, "INSERT INTO t VALUES (1, 'copied'), (2, 'b')");
+      const proxy = await hungProxy(mirror[side].url);
+      proxy.silenceAt({ patterns, isForwarded: patterns.length === 1 });
+      const [[type, options]] = Object.entries(mirror.route.input) as [[string, object]];
+      const silent = { url: proxy.url, ...SHORT };
+      const route = await startRoute({
+        input: { [type]: { ...options, ...(side === "source" && silent) } },
+        output: { sqlx: { url: mirror.target.url, ...(side === "target" && silent) } },
+      });
+      const rows = () => mirror.targetRows("t").catch(() => []);
+      await expect.poll(rows, POLL).toEqual(["1|copied", "2|b"]);
+      await mirror.write("UPDATE t SET v = 'changed' WHERE id = 2");
+      await expect.poll(rows, POLL).toEqual(["1|copied", "2|changed"]);
+      expect(proxy.silences()).toBe(1);
+      await route.stop();
+    });
 
     it("suggests a remedy if the connection is refused", async () => {
       const url = Object.assign(new URL(serverUrl(server)), { port: await freePort() }).href;

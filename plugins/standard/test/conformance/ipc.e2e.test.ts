@@ -5,14 +5,17 @@ import { Relay } from "./ipc-peers.ts";
 
 const url = "ipc:///tmp/mqb-conformance.sock";
 
-for (const enable_nack of [true, false]) {
+/** The nightly run has the full suite for the variants of which CI runs a subset. */
+const IS_NIGHTLY = Boolean(process.env["MQB_TEST_NIGHTLY"]);
+
+for (const enable_nack of IS_NIGHTLY ? [false] : [true, false]) {
   describe(`between processes, with enable_nack: ${enable_nack}`, () => {
     testConnector(
       { describe, it },
       {
         plugin: standard,
         endpoint: "memory",
-        ...(!enable_nack && !process.env["MQB_TEST_NIGHTLY"] && { subset: "smoke" as const }),
+        ...(!enable_nack && !IS_NIGHTLY && { subset: "smoke" as const }),
         config: { input: { url, enable_nack }, output: { url } },
         fixture: {
           environmentFaults: [{ name: "the consumer is down", inject: ({ relay }) => relay.interrupt() }],

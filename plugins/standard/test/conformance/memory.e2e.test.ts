@@ -20,14 +20,19 @@ function topicFixture(input: object, output: object = {}) {
 
 const INPUT_MODES = [{ enable_nack: true }, { enable_nack: false }, { subscribe_mode: true, enable_nack: true }];
 
+/** The nightly run has the full suite for the variants of which CI runs a subset. */
+const IS_NIGHTLY = Boolean(process.env["MQB_TEST_NIGHTLY"]);
+
 for (const input of INPUT_MODES) {
+  if (IS_NIGHTLY && input.enable_nack) continue;
+
   describe(`read with ${JSON.stringify(input)}`, () => {
     testConnector(
       { describe, it },
       {
         plugin: standard,
         endpoint: "memory",
-        ...(!input.enable_nack && !process.env["MQB_TEST_NIGHTLY"] && { subset: "smoke" as const }),
+        ...(!input.enable_nack && !IS_NIGHTLY && { subset: "smoke" as const }),
         config: topicFixture(input),
         fixture: {
           environmentFaults: { none: "an in-process topic has no permissions and cannot be removed" },

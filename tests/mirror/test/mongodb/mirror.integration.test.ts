@@ -1,7 +1,4 @@
-import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { createBridge, createRegistry } from "@mqb/core";
 import mongodb from "@mqb/mongodb";
 import postgres from "@mqb/postgres";
@@ -9,12 +6,14 @@ import { integer, pick, randomFrom, recordingLogger } from "@mqb/testkit";
 import { Decimal128, MongoClient, ObjectId } from "mongodb";
 import pg from "pg";
 import { expect, it, onTestFinished } from "vitest";
+import { lockServer } from "../../../../scripts/testing/server-control.ts";
 
 const MONGODB_URL = process.env["MQB_TEST_MONGODB_SPARE_URL"]!;
 const POSTGRES_URL = process.env["MQB_TEST_POSTGRES_URL"]!;
-const SERVICES = fileURLToPath(new URL("../../../../scripts/services", import.meta.url));
 const POLL = { timeout: 60_000 };
 const TIMEOUT_MS = 240_000;
+
+const spare = lockServer("mongodb-spare");
 
 /** Creates a database on both servers, and a bridge. */
 async function setUp() {
@@ -78,7 +77,7 @@ it("mirrors MongoDB to PostgreSQL during concurrent writes and a server restart"
     batch_size: 10,
   });
   await expect.poll(() => route.status().accounting.delivered, POLL).toBeGreaterThan(50);
-  await promisify(execFile)(SERVICES, ["restart", "mongodb-spare"]);
+  await spare.restart();
   lastWrite = writes + 300;
   await writer;
 

@@ -1,13 +1,12 @@
-import { execFile } from "node:child_process";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { type Address, type ConnectorFixture, type EnvironmentFault, eventually, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
+import { lockServer } from "../../../../scripts/testing/server-control.ts";
 import { editUrl, RECORD_FIXTURE, SHORT_DEADLINE } from "../../../../packages/sql/test/fixtures.ts";
 import plugin from "../../src/index.ts";
-import { freshName, SERVER, SPARE, sql } from "../server.ts";
+import { freshName, SPARE, sql } from "../server.ts";
 
-const services = fileURLToPath(new URL("../../../../scripts/services", import.meta.url));
+// Each test creates a slot, which on a shared server would wait for the transactions of other files.
+const spare = lockServer("postgres-spare");
 
 function through(url: string, { host, port }: Address): string {
   const other = new URL(url);
@@ -17,20 +16,17 @@ function through(url: string, { host, port }: Address): string {
 }
 
 const INVALID_CONFIGS: NonNullable<ConnectorFixture["invalidConfigs"]> = [
-  ["a wrong password", { url: editUrl(SERVER, (url) => void (url.password = "wrong")), publication: "p" }],
-  ["an unknown user", { url: editUrl(SERVER, (url) => void (url.username = "nobody")), publication: "p" }],
-  ["no password", { url: editUrl(SERVER, (url) => void (url.password = "")), publication: "p" }],
-  ["no user", { url: editUrl(SERVER, (url) => void (url.username = "")), publication: "p" }],
-  ["an unknown database", { url: editUrl(SERVER, (url) => void (url.pathname = "/nothing")), publication: "p" }],
-  ["a missing publication", { url: SERVER, publication: "not_there" }],
-  ["a publication with a quote in its name", { url: SERVER, publication: `p"; DROP TABLE t` }],
-  ["an uppercase slot name", { url: SERVER, publication: "p", slot_name: "Slot" }],
-  [
-    "a malformed table name",
-    { url: SERVER, publication: "p", create_publication: true, publication_tables: ["a.b.c"] },
-  ],
-  ["tables without create_publication", { url: SERVER, publication: "p", publication_tables: ["a"] }],
-  ["a temporary slot with a snapshot", { url: SERVER, publication: "p", consume: "capture_all", temporary_slot: true }],
+  ["a wrong password", { url: editUrl(SPARE, (url) => void (url.password = "wrong")), publication: "p" }],
+  ["an unknown user", { url: editUrl(SPARE, (url) => void (url.username = "nobody")), publication: "p" }],
+  ["no password", { url: editUrl(SPARE, (url) => void (url.password = "")), publication: "p" }],
+  ["no user", { url: editUrl(SPARE, (url) => void (url.username = "")), publication: "p" }],
+  ["an unknown database", { url: editUrl(SPARE, (url) => void (url.pathname = "/nothing")), publication: "p" }],
+  ["a missing publication", { url: SPARE, publication: "not_there" }],
+  ["a publication with a quote in its name", { url: SPARE, publication: `p"; DROP TABLE t` }],
+  ["an uppercase slot name", { url: SPARE, publication: "p", slot_name: "Slot" }],
+  ["a malformed table name", { url: SPARE, publication: "p", create_publication: true, publication_tables: ["a.b.c"] }],
+  ["tables without create_publication", { url: SPARE, publication: "p", publication_tables: ["a"] }],
+  ["a temporary slot with a snapshot", { url: SPARE, publication: "p", consume: "capture_all", temporary_slot: true }],
 ].map(([name, config]) => ({ name: name as string, side: "input" as const, config }));
 
 /** Each target has a role, a publication and a slot of the same name. */
@@ -103,32 +99,12 @@ function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFi
   };
 }
 
-const run = { describe: (title: string, body: () => void) => describe(title, body), it };
-
-testConnector(run, {
-  plugin,
-  endpoint: "postgres_cdc",
-  config: { input: { url: SERVER, publication: "p" } },
-  fixture: fixtureAt(SERVER, {}),
-});
-
-const service = (verb: string) => async (): Promise<void> => {
-  await promisify(execFile)(services, [verb, "postgres-spare"]);
-};
-
 testConnector(
-  { describe: (title, body) => describe(`${title}, with server restarts`, body), it },
+  { describe, it },
   {
     plugin,
     endpoint: "postgres_cdc",
     config: { input: { url: SPARE, publication: "p" } },
-    subset: "restart",
-    fixture: fixtureAt(SPARE, {
-      restart: service("restart"),
-      async kill() {
-        await service("kill")();
-        await service("up")();
-      },
-    }),
+    fixture: fixtureAt(SPARE, spare),
   },
 );

@@ -1,8 +1,6 @@
-import { execFile } from "node:child_process";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { type Address, type EnvironmentFault, type TestTarget, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
+import { lockServer } from "../../../scripts/testing/server-control.ts";
 import plugin from "../src/index.ts";
 import { adminClient, SPARE_URL, uniqueName } from "./servers.ts";
 
@@ -13,14 +11,10 @@ interface Target extends TestTarget {
 /** Applies only behind a proxy, whose scenarios lose readers and tolerate duplicates. */
 const REDELIVERY_TIMEOUT_MS = 2000;
 
+const spare = lockServer("redis-spare");
 const admin = await adminClient(SPARE_URL);
 const { hostname: host, port } = new URL(SPARE_URL);
 const server = { host, port: Number(port) };
-
-async function services(...verbs: string[]): Promise<void> {
-  const script = fileURLToPath(new URL("../../../scripts/services", import.meta.url));
-  for (const verb of verbs) await promisify(execFile)(script, [verb, "redis-spare"]);
-}
 
 function target(input: object): Target {
   const stream = uniqueName();
@@ -59,8 +53,7 @@ describe("consumer group", () => {
       fixture: {
         fresh: async () => target({}),
         server,
-        restart: () => services("restart"),
-        kill: () => services("kill", "up"),
+        ...spare,
         reportsBacklog: true,
         competingReaders: true,
         redeliveryTimeoutMs: REDELIVERY_TIMEOUT_MS,

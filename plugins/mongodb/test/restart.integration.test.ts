@@ -1,17 +1,11 @@
-import { execFile } from "node:child_process";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
+import { lockServer } from "../../../scripts/testing/server-control.ts";
 import plugin from "../src/index.ts";
 import { SPARE_URL, testDatabase, uniqueName } from "./servers.ts";
 
-const db = await testDatabase(SPARE_URL);
-
-async function services(...verbs: string[]): Promise<void> {
-  const script = fileURLToPath(new URL("../../../scripts/services", import.meta.url));
-  for (const verb of verbs) await promisify(execFile)(script, [verb, "mongodb-spare"]);
-}
+const spare = lockServer("mongodb-spare");
+const db = testDatabase(SPARE_URL);
 
 function target() {
   const output = { url: SPARE_URL, database: db.databaseName, collection: uniqueName() };
@@ -27,8 +21,7 @@ testConnector(
     subset: "restart",
     fixture: {
       fresh: async () => target(),
-      restart: () => services("restart"),
-      kill: () => services("kill", "up"),
+      ...spare,
     },
   },
 );

@@ -1,17 +1,12 @@
-import { execFile } from "node:child_process";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { eventually, FaultProxy, testConnector } from "@mqb/testkit";
 import { afterAll, describe, expect, it } from "vitest";
+import { lockServer, services } from "../../../scripts/testing/server-control.ts";
 import plugin from "../src/index.ts";
 import { addressOf, freshTopic, peer, spare, unique } from "./broker.ts";
 import { testBridge } from "./routes.ts";
 
-const script = fileURLToPath(new URL("../../../scripts/services", import.meta.url));
-
-async function services(...verbs: string[]): Promise<void> {
-  for (const verb of verbs) await promisify(execFile)(script, [verb, "mosquitto-spare"]);
-}
+const SERVER = "mosquitto-spare";
+const { restart } = lockServer(SERVER);
 
 const proxy = await FaultProxy.to(addressOf(spare));
 afterAll(() => proxy.close());
@@ -24,10 +19,10 @@ async function killAfterSave(): Promise<void> {
   proxy.stall();
   // Accepting a connection and responding to it takes two iterations.
   await (await peer(spare)).endAsync();
-  await services("kill");
+  await services("kill", SERVER);
   proxy.disconnect();
   proxy.resume();
-  await services("up");
+  await services("up", SERVER);
 }
 
 const sample = { url: "mqtt://localhost" };
@@ -44,7 +39,7 @@ testConnector(
         return { ...topic, ...topic.via!(proxy.address) };
       },
       server: addressOf(spare),
-      restart: () => services("restart"),
+      restart,
       kill: killAfterSave,
     },
   },
@@ -54,7 +49,7 @@ it("subscribes again and warns when the broker has lost the session", async () =
   const { sink, log, start } = testBridge();
   const topic = unique();
   await start(topic, { input: { mqtt: spare } });
-  await services("kill", "wipe", "up");
+  for (const command of ["kill", "wipe", "up"]) await services(command, SERVER);
   const client = await peer(spare);
   // Retained, so that it arrives even if it is published before the new subscription.
   await client.publishAsync(topic, "after", { qos: 1, retain: true });

@@ -1,6 +1,7 @@
 import { readdirSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { MONITOR_URL, NATS_URL, SPARE_MONITOR_URL, SPARE_URL, serverUrl, withServer } from "./servers.ts";
+import { lockServer } from "../../../scripts/testing/server-control.ts";
+import { NATS_URL, SPARE_MONITOR_URL, SPARE_URL, serverUrl, withServer } from "./servers.ts";
 import { readText, readVector, sortedLines } from "./vector.ts";
 import { runVector, type VectorServers } from "./vector-run.ts";
 
@@ -21,13 +22,17 @@ const PACKS_METADATA = ["421-nats-out-all-rules", "426-nats-out-core", "543-nats
 const IGNORED = ["wire_nats", "notes", "seconds_until_second_message"];
 
 const authServer = serverUrl("nats-auth", "nats://127.0.0.1:24242").replace("nats://", "");
+const servers: VectorServers = { url: SPARE_URL, monitor: SPARE_MONITOR_URL, authServer };
 const names = readdirSync(new URL("./vectors/", import.meta.url)).sort();
 
 await withServer("nats", NATS_URL, () => {
   describe("recorded mq-bridge runs", () => {
+    // Some runs restart their server.
+    lockServer("nats-spare");
+
     it.each(names)("%s", async (name) => {
       const vector = readVector(name);
-      const { exitCode, observed, files } = await runVector(name, serversFor(vector.during));
+      const { exitCode, observed, files } = await runVector(name, servers);
       expect(exitCode, "the exit code").toBe(vector.observed.exit_code);
       const expected = JSON.parse(readText(name, "expected.json") ?? "{}") as Record<string, unknown>;
       for (const member of IGNORED) delete expected[member];
@@ -49,14 +54,6 @@ await withServer("nats", NATS_URL, () => {
     });
   });
 });
-
-/** Only the spare server may be restarted. */
-function serversFor(operations: readonly { readonly op: string }[]): VectorServers {
-  const isRestarted = operations.some(({ op }) => op === "service");
-  return isRestarted
-    ? { url: SPARE_URL, monitor: SPARE_MONITOR_URL, authServer, service: "nats-spare" }
-    : { url: NATS_URL, monitor: MONITOR_URL, authServer };
-}
 
 /** Removes values that depend on timing. */
 function withoutTiming(member: string, value: unknown, name: string): unknown {

@@ -1,25 +1,15 @@
-import { execFile } from "node:child_process";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { TempDir, testConnector } from "@mqb/testkit";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
+import { lockServer } from "../../../../scripts/testing/server-control.ts";
 import { send } from "../endpoints.ts";
 import { freshDatabase, SPARE, sql } from "../server.ts";
 import { openCapture } from "./capture.ts";
 import { fixtureAt, pin, withFiles } from "./fixture.ts";
 
 /** Tests that stop the server or change its global settings, on a dedicated server. */
-const services = fileURLToPath(new URL("../../../../scripts/services", import.meta.url));
-const service = async (verb: string): Promise<void> => {
-  await promisify(execFile)(services, [verb, "mariadb-spare"]);
-};
-beforeAll(() => service("up"), 150_000);
+const spare = lockServer("mariadb-spare");
 
 describe("a server that is stopped and killed", () => {
-  const kill = async (): Promise<void> => {
-    await service("kill");
-    await service("up");
-  };
   testConnector(
     { describe, it },
     {
@@ -27,10 +17,7 @@ describe("a server that is stopped and killed", () => {
       endpoint: "mysql_cdc",
       subset: "restart",
       config: { input: { url: SPARE, cursor_id: "c", checkpoint_store: "state.json" } },
-      fixture: fixtureAt(SPARE, {
-        restart: () => service("restart"),
-        kill,
-      }),
+      fixture: fixtureAt(SPARE, spare),
     },
   );
 });

@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { root } from "../workspace.mjs";
-import { ThirdPartyApp } from "./third-party-app.ts";
+import { AUTHOR_PACKAGES, ThirdPartyApp } from "./third-party-app.ts";
 
 /** Runs statements with DuckDB's own client, and prints the rows of the last one. */
 const CLIENT = `
@@ -41,8 +41,7 @@ INSERT INTO typed (id) VALUES (0)`;
 
 const table = (name: string): string => `duckdb://test.duckdb?table=${name}`;
 
-/** @param packed Returns the folder whose `tarballs` and `optional` contain the packed packages. */
-export function duckdbDriverSuite(packed: () => string): void {
+describe("the DuckDB driver of the examples", () => {
   let driver: ThirdPartyApp;
   let user: ThirdPartyApp;
 
@@ -68,12 +67,12 @@ export function duckdbDriverSuite(packed: () => string): void {
 
   beforeAll(async () => {
     [driver, user] = [new ThirdPartyApp(), new ThirdPartyApp()];
-    const tarballs = `"${packed()}"/tarballs/*.tgz "${packed()}"/optional/mqb-sql-*.tgz`;
+    const packages = `${AUTHOR_PACKAGES} @mqb/sql`;
     driver.copy(join(root, "examples/duckdb-driver"), ".");
-    await driver.install(`--no-save ${tarballs}`);
+    await driver.install(`--no-save ${packages}`);
     await driver.sh("npm pack");
     await user.sh("npm init -y");
-    await user.install(`${tarballs} "${driver.folder}"/*.tgz`);
+    await user.install(`${packages} "${driver.folder}"/*.tgz`);
 
     user.write("client.mjs", CLIENT);
     await sql(TYPED_TABLE);
@@ -208,7 +207,7 @@ export function duckdbDriverSuite(packed: () => string): void {
   });
 
   it("works next to a built-in driver, in the CLI and in an application", async () => {
-    await user.install(`"${packed()}"/optional/mqb-sqlite-*.tgz`);
+    await user.install("@mqb/sqlite");
     await copy(table("typed"), "sqlite://test.db?table=typed");
 
     await sql("CREATE TABLE returned AS FROM typed LIMIT 0");
@@ -217,4 +216,4 @@ export function duckdbDriverSuite(packed: () => string): void {
 
     expect(await rowsOf("returned")).toEqual(await rowsOf("typed"));
   }, 300_000);
-}
+});

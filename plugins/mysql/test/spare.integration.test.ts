@@ -1,29 +1,18 @@
-import { execFile } from "node:child_process";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { Message } from "@mqb/core/plugin";
 import { testConnector } from "@mqb/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { lockServer } from "../../../scripts/testing/server-control.ts";
 import { connectorOn, kinds } from "./connectors.ts";
 import { read, send } from "./endpoints.ts";
 import { freshDatabase, SPARE, sql } from "./server.ts";
 
 /** Tests that stop the server or change its global settings, on a dedicated server. */
-const services = fileURLToPath(new URL("../../../scripts/services", import.meta.url));
-const service = async (verb: string): Promise<void> => {
-  await promisify(execFile)(services, [verb, "mariadb-spare"]);
-};
-beforeAll(() => service("up"), 150_000);
+const spare = lockServer("mariadb-spare");
 
 describe("a server that is stopped and killed", () => {
   for (const kind of kinds.slice(0, 2)) {
     const named = (title: string, body: () => void) => describe(`${title}, ${kind.name}`, body);
-    const kill = async (): Promise<void> => {
-      await service("kill");
-      await service("up");
-    };
-    const more = { restart: () => service("restart"), kill };
-    testConnector({ describe: named, it }, { ...connectorOn(SPARE, kind, more), subset: "restart" });
+    testConnector({ describe: named, it }, { ...connectorOn(SPARE, kind, spare), subset: "restart" });
   }
 });
 

@@ -1,9 +1,7 @@
-import { execFile } from "node:child_process";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { Message } from "@mqb/core/plugin";
 import { type ConnectorUnderTest, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
+import { lockServer } from "../../../scripts/testing/server-control.ts";
 import plugin from "../src/index.ts";
 import { durableName } from "../src/subjects.ts";
 import { addressOf, freshName, NATS_URL, SPARE_URL, serverUrl, urlOf, withServer } from "./servers.ts";
@@ -92,12 +90,7 @@ function tooLarge(): Message {
   return new Message(Buffer.alloc(3 * 1024 * 1024));
 }
 
-const services = fileURLToPath(new URL("../../../scripts/services", import.meta.url));
 const OLD_URL = serverUrl("nats-old", "nats://127.0.0.1:24252");
-
-const service = (verb: string) => async (): Promise<void> => {
-  await promisify(execFile)(services, [verb, "nats-spare"]);
-};
 
 const core: ConnectorUnderTest = {
   plugin,
@@ -126,20 +119,17 @@ function coreSides(url: string, subject: string) {
   };
 }
 
-await withServer("nats-spare", SPARE_URL, () => {
-  const tested = streamed(SPARE_URL);
-  const fixture = {
-    ...tested.fixture,
-    restart: service("restart"),
-    kill: async () => {
-      await service("kill")();
-      await service("up")();
-    },
-  };
-  testConnector({ describe, it }, { ...tested, fixture });
-});
-await withServer("nats", NATS_URL, () => describe("core NATS", () => testConnector({ describe, it }, core)));
-if (process.env["MQB_TEST_NIGHTLY"])
+if (process.env["MQB_TEST_NIGHTLY"]) {
   await withServer("nats-old", OLD_URL, () =>
     describe("nats-server 2.9", () => testConnector({ describe, it }, streamed(OLD_URL))),
   );
+} else {
+  await withServer("nats", NATS_URL, () => {
+    describe("JetStream", () => {
+      const spare = lockServer("nats-spare");
+      const tested = streamed(SPARE_URL);
+      testConnector({ describe, it }, { ...tested, fixture: { ...tested.fixture, ...spare } });
+    });
+    describe("core NATS", () => testConnector({ describe, it }, core));
+  });
+}

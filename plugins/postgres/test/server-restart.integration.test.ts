@@ -1,10 +1,10 @@
 import { testConnector } from "@mqb/testkit";
-import { beforeAll, describe, it } from "vitest";
+import { describe, it } from "vitest";
+import { lockServer } from "../../../scripts/testing/server-control.ts";
 import { connectorOn, kinds } from "./connectors.ts";
 import { SPARE } from "./server.ts";
-import { killSpare, restartSpare, startSpare } from "./spare.ts";
 
-beforeAll(startSpare, 150_000);
+const spare = lockServer("postgres-spare");
 
 for (const kind of kinds) {
   const named = {
@@ -12,7 +12,7 @@ for (const kind of kinds) {
     it,
   };
   testConnector(named, {
-    ...connectorOn(SPARE, kind, { restart: restartSpare, kill: killSpare }),
+    ...connectorOn(SPARE, kind, spare),
     subset: "restart",
   });
 }

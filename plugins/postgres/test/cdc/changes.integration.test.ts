@@ -6,15 +6,19 @@ import standard from "@mqb/standard";
 import { CollectingPublisher, eventually, fakePlugin, TempDir } from "@mqb/testkit";
 import pg from "pg";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { lockServer } from "../../../../scripts/testing/server-control.ts";
 import plugin from "../../src/index.ts";
-import { freshName } from "../server.ts";
+import { freshName, SPARE } from "../server.ts";
 import { openCapture } from "./capture.ts";
 import { summarize } from "./feed.ts";
 import { createSlotDatabase, type SlotDatabase } from "./slots.ts";
 
+// The lag of a slot includes the writes of all databases on its server.
+lockServer("postgres-spare");
+
 let db: SlotDatabase;
 beforeEach(async () => {
-  db = await createSlotDatabase();
+  db = await createSlotDatabase(SPARE);
 });
 afterEach(() => db.drop());
 
@@ -192,7 +196,7 @@ describe("the slot", () => {
     const before = await confirmed();
     await db.sql("INSERT INTO t VALUES (1, 'a')");
     const held = await capture.receive();
-    // Other tests write to the same log, so the distance from `before` is unknown.
+    // Background processes write to the same log, so the distance from `before` is unknown.
     const [afterHeld] = await db.sql("SELECT (pg_current_wal_insert_lsn() - '0/0')::text");
     await db.sql("CREATE TABLE other AS SELECT repeat('x', 1000) FROM generate_series(1, 3000)");
     await db.sql("INSERT INTO t VALUES (2, 'b')");
