@@ -8,7 +8,7 @@ const WRITER = fileURLToPath(new URL("counting-writer.ts", import.meta.url));
 const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
 const ROUNDS = process.env["MQB_TEST_NIGHTLY"] ? 16 : 4;
 const writer = (path: string, name: string) =>
-  runProcess({ args: ["--conditions=@mqb/source", "--import", "tsx", WRITER, path, name], cwd: WORKSPACE });
+  runProcess({ args: ["--import", "tsx", WRITER, path, name], cwd: WORKSPACE });
 
 /** The last number that a writer reported as written. */
 const lastReported = (stdout: string): number => Number(/(\d+)\n$/.exec(stdout)?.[1] ?? 0);

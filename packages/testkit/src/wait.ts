@@ -9,11 +9,12 @@ export const DEFAULT_DEADLINE_MS = 60_000;
  */
 export function within<T>(promise: PromiseLike<T>, description: string, ms: number = DEFAULT_DEADLINE_MS): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timeout = new AssertionError({
-      message: `${description}: did not happen within ${ms} ms`,
-      stackStartFn: within,
-    });
-    const timer = setTimeout(() => reject(timeout), ms);
+    // Record the caller's stack in a plain error. An AssertionError formats its stack at once, which is slow with source maps.
+    const cause = new Error("the wait started here");
+    const timer = setTimeout(() => {
+      const message = `${description}: did not happen within ${ms} ms`;
+      reject(Object.assign(new AssertionError({ message }), { cause }));
+    }, ms);
     promise.then(
       (value) => {
         clearTimeout(timer);

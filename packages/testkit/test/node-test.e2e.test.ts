@@ -24,7 +24,7 @@ describe("under node:test", () => {
 function nodeTest(env: Record<string, string>): ReturnType<typeof runProcess> {
   const file = fileURLToPath(new URL("support/under-node-test.ts", import.meta.url));
   return runProcess({
-    args: ["--conditions=@mqb/source", "--import", "tsx", "--test", "--test-reporter=tap", file],
+    args: ["--import", "tsx", "--test", "--test-reporter=tap", file],
     cwd: fileURLToPath(new URL("../../..", import.meta.url)),
     // The nested test runner must not inherit the outer runner's context.
     env: { ...env, NODE_OPTIONS: undefined, NODE_TEST_CONTEXT: undefined },

@@ -39,7 +39,7 @@ describe.each(["shared", "single_writer"])("states on disk, %s, after a kill -9 
       await using dir = await TempDir.create();
       const rows = Array.from({ length: COUNT }, (_, id) => `{"id":${id},"k":${id % KEYS},"all":"all"}\n`);
       await dir.write("in.jsonl", rows.join(""));
-      const args = ["--conditions=@mqb/source", "--import", "tsx", PROGRAM, dir.path, consistency, side];
+      const args = ["--import", "tsx", PROGRAM, dir.path, consistency, side];
       for (let run = 0; run < KILLS; run++) {
         await using child = runProcess({ args: [...args, String(randomInt(LATEST_KILL))], cwd: WORKSPACE });
         expect(await child.ended, child.stderr).toMatchObject({ signal: "SIGKILL" });

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 
 const HOLDER = fileURLToPath(new URL("lock-holder.ts", import.meta.url));
 const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
-const NODE_ARGS = ["--conditions=@mqb/source", "--import", "tsx", HOLDER];
+const NODE_ARGS = ["--import", "tsx", HOLDER];
 const OTHER_HOST = ["-u", "sh", "-c", 'echo other > /proc/sys/kernel/hostname && exec "$@"', "sh"];
 const OTHER_PIDS = ["-pf", "--kill-child", "--mount-proc"];
 const RESULT = /^(opened|MQB_\w+)$/;

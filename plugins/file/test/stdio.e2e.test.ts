@@ -8,7 +8,7 @@ import { lines, Workspace } from "./support.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const FIXTURE = fileURLToPath(new URL("./fixtures/route.ts", import.meta.url));
-const NODE = ["--conditions=@mqb/source", "--import", "tsx", FIXTURE];
+const NODE = ["--import", "tsx", FIXTURE];
 
 const stdin = { file: { path: "/dev/stdin", format: "raw" } };
 const stdout = { file: { path: "/dev/stdout", format: "raw" } };

@@ -40,7 +40,7 @@ const stores: Readonly<Record<string, () => string>> = {
 };
 
 function start(store: string, middleware: string, name: string): RunningProcess {
-  const args = ["--conditions=@mqb/source", "--import", "tsx", PROGRAM, dir.path, store, middleware, name];
+  const args = ["--import", "tsx", PROGRAM, dir.path, store, middleware, name];
   return runProcess({ args, cwd: WORKSPACE });
 }
 

@@ -19,7 +19,7 @@ async function openSocket(port: number, ...written: readonly string[]): Promise<
 it("SIGTERM ends a process with open connections: requests complete and WebSockets get 1001", {
   timeout: 120_000,
 }, async () => {
-  const args = ["--conditions=@mqb/source", "--import", "tsx", PROGRAM];
+  const args = ["--import", "tsx", PROGRAM];
   await using child = runProcess({ args, cwd: WORKSPACE });
   const [, wsPort, httpPort] = /serving .*:(\d+) .*:(\d+)$/.exec(await child.line(/^serving /))!;
   const url = `ws://127.0.0.1:${wsPort}`;

@@ -66,7 +66,9 @@ export const stalledSink: ConnectorScenario = {
     ok(growth < MAX_GROWTH, `the sink has accepted nothing, and memory has grown by ${kibibytes(growth)}`);
     sink.release();
     const seen = () => new Set(sink.messages.map((message) => lab.numberOf(message)));
-    await eventually(() => seen().size === LARGE_COUNT, "every message at the sink", lab.waitTimeoutMs);
+    // Count first, because decoding all payloads at every poll is slow.
+    const hasAll = () => sink.messages.length >= LARGE_COUNT && seen().size === LARGE_COUNT;
+    await eventually(hasAll, "every message at the sink", lab.waitTimeoutMs);
     await lab.withTimeout(route.stop(), "the stop of the route");
   },
 };

@@ -13,7 +13,7 @@ const CONSUMER = fileURLToPath(new URL("ipc-consumer.ts", import.meta.url));
 const WORKSPACE = fileURLToPath(new URL("../../../../..", import.meta.url));
 
 const consumer = (url: string, out: string, mode: "stay" | "drain"): RunningProcess =>
-  runProcess({ args: ["--conditions=@mqb/source", "--import", "tsx", CONSUMER, url, out, mode], cwd: WORKSPACE });
+  runProcess({ args: ["--import", "tsx", CONSUMER, url, out, mode], cwd: WORKSPACE });
 
 const lines = (path: string): number[] =>
   existsSync(path) ? readFileSync(path, "utf8").split("\n").slice(0, -1).map(Number) : [];
