@@ -228,17 +228,14 @@ describe("an optional package", () => {
     expect(user.read("users.jsonl")).toBe('{"name":"Ada"}\n');
   }, 300_000);
 
-  it("enables verify and switchover", async () => {
+  it("enables verify", async () => {
     const tables = ["sqlite:a.db?table=users", "sqlite:b.db?table=users"];
     const packages = await missingPackages("verify", ...tables);
-    expect(await missingPackages("switchover", ...tables)).toEqual(packages);
     await install(...packages, "@mqb/sqlite");
 
     user.write("users.csv", "name\nAda\n");
     for (const table of tables) await user.mqb("copy", "users.csv", table);
     expect(await user.mqb("verify", ...tables)).toMatchObject({ code: 0 });
-    // A mirror needs a server, but this error comes from the package.
-    expect((await user.mqb("switchover", ...tables)).output).toContain("the source is not a mirror");
   }, 300_000);
 
   it("enables the MCP server", async () => {

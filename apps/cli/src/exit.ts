@@ -16,7 +16,7 @@ export const EXIT = {
 export const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
   ok: "success, a graceful stop, or the reader closed standard output",
   failed:
-    "invalid configuration or URI, a failed route or copy, dropped messages, messages abandoned at the shutdown timeout, a failed test or replay, differences found by `mqb verify`, or a refused switchover",
+    "invalid configuration or URI, a failed route or copy, dropped messages, messages abandoned at the shutdown timeout, a failed test or replay, or differences found by `mqb verify`",
   usage: "invalid arguments",
   pluginsMissing: "the only problem is a plugin that is not installed",
   unreachable: "a probe of `mqb doctor` failed",

@@ -40,8 +40,7 @@ const HEADINGS: Readonly<Record<string, readonly string[]>> = {
   "Move messages:": ["run", "copy"],
   "Write and check a configuration:": ["init", "check", "test", "doctor", "explain", "config"],
   "Find endpoints and steps:": ["list", "describe", "plugins"],
-  "Operate routes:": ["status", "top", "tap", "dlq", "checkpoint", "state"],
-  "Migrate a database:": ["verify", "switchover"],
+  "Operate routes:": ["status", "top", "tap", "dlq", "checkpoint", "state", "verify"],
 };
 const OTHER_HEADING = "Other commands:";
 

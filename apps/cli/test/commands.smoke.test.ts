@@ -69,11 +69,6 @@ const TESTS: Record<string, () => Promise<void>> = {
     await mqb("copy orders.csv sqlite://b.db?table=orders", ALL_PLUGINS);
     expect(await mqb("verify sqlite://a.db?table=orders sqlite://b.db?table=orders", ALL_PLUGINS)).toContain("equal");
   },
-  async switchover() {
-    // A mirror needs a database server; tests/mirror has the successful cases.
-    const result = await folder.mqb(["switchover", "--route", "orders"], ALL_PLUGINS);
-    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("mirror") });
-  },
   async init() {
     await mqb("init --from orders.csv --to orders.jsonl --out new.yaml");
     expect(read("new.yaml")).toContain('from: "orders.csv"');

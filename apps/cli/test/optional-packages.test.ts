@@ -8,7 +8,6 @@ const DOWNLOAD_ROUTE = JSON.stringify({ routes: { r: { input: { download: { url:
 it.each([
   [["verify", "sqlite:a.db", "sqlite:b.db"], "@mqb/verify"],
   [["verify", "--repair", "sqlite:a.db", "sqlite:b.db"], "@mqb/verify"],
-  [["switchover", "--route", "r"], "@mqb/verify"],
   [["mcp"], "@mqb/mcp"],
   [["copy", URL_OF_FILE, "-"], "@mqb/http @mqb/download"],
   [["copy", "-", URL_OF_FILE], "@mqb/http"],
@@ -23,5 +22,5 @@ it.each([
 
 it("the help lists the commands whose packages are missing", async () => {
   const { stdout } = await folder.mqb(["--help"]);
-  for (const command of ["verify", "switchover", "mcp"]) expect(stdout).toMatch(new RegExp(`^ +${command} `, "m"));
+  for (const command of ["verify", "mcp"]) expect(stdout).toMatch(new RegExp(`^ +${command} `, "m"));
 });

@@ -95,29 +95,19 @@ export class ChangeCheckpoint {
   /**
    * Waits as a standby while another process reads the source, and then holds a lease until `close`.
    * @param onMoved Called if another process has moved the position since this route last had it.
-   * @param isRevoked Called after a failed renewal. Whether the store fails because the lease has been removed with it.
    */
-  async acquire(context: OpenContext, onMoved: () => void, isRevoked?: () => Promise<boolean>): Promise<void> {
-    const onLost = (error: Error): void => {
-      if (this.leaseLost.signal.aborted) return;
-      this.leaseLost.abort(error);
-      context.ownership?.lose();
-    };
-
+  async acquire(context: OpenContext, onMoved: () => void): Promise<void> {
     await this.checkFormats();
     // Reports an invalid record with the connector's error.
     await this.read("");
     await this.position.acquire!({
       ...context,
-      onLost,
+      onLost: (error) => {
+        this.leaseLost.abort(error);
+        context.ownership?.lose();
+      },
       onRenewal: (error) => {
         this.renewalError = error;
-        if (error === undefined) return;
-        isRevoked?.().then(
-          (revoked) => revoked && onLost(checkpointErrors.LEASE_LOST({ id: this.setup.key })),
-          // The next renewal checks again.
-          () => {},
-        );
       },
     });
     const { session } = context;
@@ -131,12 +121,6 @@ export class ChangeCheckpoint {
       "the current state of the database",
     );
     this.session = session;
-  }
-
-  /** Takes the lease from any holder, until `close`. */
-  async takeOver(context: Pick<OpenContext, "route" | "clock" | "signal">): Promise<void> {
-    await this.checkFormats();
-    await this.position.acquire!({ ...context, preempts: true, draining: true, standby: () => () => {}, onLost() {} });
   }
 
   /** Makes the consumer fail when another process takes the lease, and unhealthy while the store rejects writes. */
@@ -223,13 +207,6 @@ export class ChangeCheckpoint {
       ),
     );
     this.writtenServer = undefined;
-  }
-
-  /** Deletes the position with its lease, and every document. */
-  async remove(): Promise<void> {
-    await this.position.clear();
-    const suffixes = ["server", ...DOCUMENTS].map((name) => `:${name}`);
-    await this.store.deleteMany(suffixes.map((suffix) => this.setup.key + suffix));
   }
 
   async close(): Promise<void> {

@@ -14,12 +14,11 @@ export { captureCopy, captureTraits } from "./copy.ts";
 export { OptionReport, type ProbeReport, probeCapture } from "./diagnostics.ts";
 export { cdcErrors, DecodeError } from "./errors.ts";
 export { ChangeFields, type ChangeNames, changeNames } from "./fields.ts";
-export { HeldCheckpoint } from "./held-checkpoint.ts";
 export { ChangeLog } from "./log.ts";
 export type { ChangeFilter } from "./log-consumer.ts";
 export { MirrorConsumer, type MirrorSource } from "./mirror-consumer.ts";
 export { isRewritten, MirrorState, type MirrorTable, type TablePart } from "./mirror-state.ts";
-export { checkTargetNames, rejectSelfMirror, rejectSwitchedOver, type SessionLock } from "./mirror-target.ts";
+export { checkTargetNames, rejectSelfMirror, type SessionLock } from "./mirror-target.ts";
 export type { Overlap, PartialProgress } from "./phased-consumer.ts";
 export {
   labelOf,

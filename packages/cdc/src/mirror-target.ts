@@ -1,19 +1,7 @@
 import { randomInt } from "node:crypto";
-import { endOfInput, type OpenContext, sessionKey } from "@mqb/sdk";
-import {
-  type Dialect,
-  dropIfEmpty,
-  findSwitchover,
-  MARKER_TABLE,
-  mirrorName,
-  quoteString,
-  type SourceTable,
-  sourceTableName,
-  TABLE_SINKS,
-} from "@mqb/sql/unstable";
-import type { CaptureConfig } from "./config.ts";
+import type { OpenContext } from "@mqb/sdk";
+import { type Dialect, type SourceTable, sourceTableName, TABLE_SINKS } from "@mqb/sql/unstable";
 import { cdcErrors } from "./errors.ts";
-import type { CaptureSource } from "./source.ts";
 
 type Context = Pick<OpenContext, "local" | "route">;
 
@@ -54,37 +42,4 @@ export async function rejectSelfMirror(
 export async function checkTargetNames(context: Context, tables: readonly SourceTable[]): Promise<void> {
   for (const { checkNames, tableFor } of TABLE_SINKS.of(context))
     await checkNames(tables.map(sourceTableName).map(tableFor));
-}
-
-/** Set once the route has found its target without a switchover. */
-const HAS_STARTED = sessionKey("started before a switchover");
-
-/**
- * Keeps a mirror away from a target that the application owns since `mqb switchover`. A route that was running at the
- * time ends, and any other fails. Call it before anything is created, and again with the tables once the lease is held.
- */
-export async function rejectSwitchedOver(
-  { context, owner, target, checkpoint }: CaptureSource<CaptureConfig>,
-  tables: readonly SourceTable[] = [],
-): Promise<void> {
-  const mirror = mirrorName(owner, target);
-  for (const { database, tableFor } of TABLE_SINKS.of(context)) {
-    const marker = await findSwitchover(database, mirror, tables.map(sourceTableName).map(tableFor));
-    if (!marker) continue;
-    const error = cdcErrors.SWITCHED_OVER(
-      { target: database.target, time: marker.time },
-      {
-        hint: `to mirror into these tables again, run in the target: DELETE FROM ${MARKER_TABLE} WHERE mirror = ${quoteString(marker.mirror)}`,
-      },
-    );
-    if (marker.mirror !== mirror || !context.session.has(HAS_STARTED)) throw error;
-    context.log.warn(error.message);
-    if (checkpoint) {
-      // A standby gets the lease when the switchover removes it, and so creates its record again.
-      await checkpoint.remove();
-      await dropIfEmpty(database, "mqb_state");
-    }
-    throw endOfInput();
-  }
-  context.session.set(HAS_STARTED, true);
 }

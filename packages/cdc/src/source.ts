@@ -1,7 +1,6 @@
 import { fencePredecessor } from "@mqb/core/plugin";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { findSwitchover, mirrorName, TABLE_SINKS } from "@mqb/sql/unstable";
 import { ChangeIds } from "./change-id.ts";
 import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { type CaptureConfig, type ConsumeMode, consumeOf } from "./config.ts";
@@ -71,15 +70,7 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
       this.forgetAcks();
       this.context.session.delete(PROGRESS);
     };
-    await this.checkpoint?.acquire(this.context, onMoved, () => this.isSwitchedOver());
-  }
-
-  /** A switchover drops the table of the lease. If that happens between two renewals, only its marker shows the takeover. */
-  private async isSwitchedOver(): Promise<boolean> {
-    if (this.consume !== "mirror") return false;
-    for (const { database } of TABLE_SINKS.of(this.context))
-      if (await findSwitchover(database, mirrorName(this.owner, this.target), [])) return true;
-    return false;
+    await this.checkpoint?.acquire(this.context, onMoved);
   }
 
   /**

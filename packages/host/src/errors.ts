@@ -42,9 +42,9 @@ function list(lines: readonly string[]): string {
 
 export const hostErrors = defineErrors("MQB_HOST", {
   INVALID_INPUT: errorRow<{ message: string }>({ kind: "config", message: (p) => p.message }),
-  FILTERED_MIRROR: errorRow<{ command: string; step: string }>({
+  FILTERED_MIRROR: errorRow<{ step: string }>({
     kind: "config",
-    message: (p) => `${p.command} compares whole tables, so the rows that "${p.step}" omits would count as missing`,
+    message: (p) => `verify compares whole tables, so the rows that "${p.step}" omits would count as missing`,
     hint: "to check a filtered mirror, copy the matching rows into another database with consume=snapshot, and verify against that",
   }),
   BAD_VARIABLE: errorRow<{ name: string; value: string; expected: string }>({

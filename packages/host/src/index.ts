@@ -21,10 +21,7 @@ export type { Problem } from "./operations/problems.ts";
 export type { Field } from "./plugins/fields.ts";
 export { withInstallCommands } from "./plugins/install-command.ts";
 export type {
-  DatabasePair,
   RowDifference,
-  SwitchoverOptions,
-  SwitchoverReport,
   TableComparison,
   TableReport,
   VerifyOptions,

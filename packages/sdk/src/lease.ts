@@ -80,8 +80,8 @@ export class Lease {
         const holder = record.holderOf(text);
         const wasRenewed = seen !== undefined && seen.text !== text;
         if (seen === undefined || wasRenewed) seen = { text, at: clock.monotonic() };
-        const mayTake = context.preempts || clock.monotonic() - seen.at >= LEASE_MS;
-        if (!holder || mayTake || isSameRoute(holder, context) || hasExited(holder)) {
+        const hasExpired = clock.monotonic() - seen.at >= LEASE_MS;
+        if (!holder || hasExpired || isSameRoute(holder, context) || hasExited(holder)) {
           const lease = await Lease.take(record, context, id, text);
           if (lease) return lease;
         } else {

@@ -121,14 +121,6 @@ export const sqlxSchema = z
         description:
           "Converts the NUL characters in text, JSON and arrays, which PostgreSQL cannot store. `remove`: omit them. `replace`: write U+FFFD instead. `reject`: fail the message if the database cannot store it.",
       }),
-    interval_unit: z
-      .enum(["seconds", "milliseconds", "microseconds"])
-      .nullish()
-      .meta({
-        ...output,
-        description:
-          "PostgreSQL: the unit of a number that is written to an `interval` column. Django stores a `DurationField` in MySQL and SQLite as `microseconds`. Without it, a number from a numeric column is rejected.",
-      }),
     extra_column: text.meta({
       ...output,
       description: "With `columns: auto`: the column that takes the fields without a column, as one JSON object.",

@@ -58,8 +58,6 @@ export interface Dialect extends NameRules {
   readonly ignoresTypes?: boolean;
   /** An array has typed elements. Default: it is stored as JSON. */
   readonly hasArrays?: boolean;
-  /** Supports `interval_unit`. */
-  readonly hasIntervals?: boolean;
   /** The digits of the column for a decimal without a precision. A longer value needs a text column. Default: unlimited. */
   readonly decimalLimit?: { readonly integerDigits: number; readonly scale: number };
   /** The first and last timestamp of a date or timestamp column, for `invalid_dates`. Default: unlimited. */

@@ -38,7 +38,7 @@ import { mirrorTableName, parseTableName, type TableName, tryParseTableName } fr
 const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
 /** A message must not be able to address system catalogs or mqb's own tables. */
 const RESERVED =
-  /^(?:pg_|information_schema$|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|outbox_generations|rebuilt|switchovers))/i;
+  /^(?:pg_|information_schema$|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|outbox_generations|rebuilt))/i;
 
 type Routing = Pick<RoutingSetup, "resolve" | "expected" | "prepare" | "tableOf">;
 /** Returns why a message must not address a table. */
@@ -71,7 +71,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   const release = async (): Promise<void> => {
     if (registered) TABLE_SINKS.of(context).delete(registered);
     await positions?.close();
-    // Also after a failure, because the earlier batches are committed. A table that follows changes gets its sequences at the switchover.
+    // Also after a failure, because the earlier batches are committed.
     if (!changes || config.advance_sequences)
       for (const table of sequenceTables.values())
         await dialect.reconcileSequences?.(shared.value, table, config, context);

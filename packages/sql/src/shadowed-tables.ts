@@ -5,7 +5,7 @@ import { followsSourceTables } from "./sink/mode.ts";
 import type { TableName } from "./table-name.ts";
 
 /** A table that an application does not find by its bare name, because the search path leads to another. */
-export interface ShadowedTable {
+interface ShadowedTable {
   readonly table: TableName;
   /** The schema of the other table. */
   readonly visibleSchema: string;
@@ -16,10 +16,7 @@ export interface ShadowedTable {
  * have created `public.users`. A name that several of `tables` share needs its schema, and a table that mqb created is
  * no application's, so neither counts.
  */
-export async function findShadowedTables(
-  database: SqlDatabase,
-  tables: readonly TableName[],
-): Promise<ShadowedTable[]> {
+async function findShadowedTables(database: SqlDatabase, tables: readonly TableName[]): Promise<ShadowedTable[]> {
   const { visibleTables } = database.dialect;
   if (visibleTables === undefined || tables.length === 0) return [];
   const rows = await database.execute(visibleTables, []);

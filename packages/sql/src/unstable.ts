@@ -3,6 +3,7 @@
  * @module
  */
 
+export type { Catalog } from "./catalog.ts";
 export { changeCapabilities, DEFAULT_SLOT, slotEffect, slotFor } from "./change-capture.ts";
 export { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 export type * from "./contract.ts";
@@ -19,11 +20,10 @@ export { afterGrace, endPool, IDLE_LEASE_SECONDS, poolTimeout, unavailable } fro
 export { IDLE_TRANSACTION_SECONDS, Reservation } from "./reservation.ts";
 export type { RowQuery, ServerSession } from "./server-session.ts";
 export { type ConnectionWatch, SessionMonitor } from "./sessions.ts";
-export { findShadowedTables } from "./shadowed-tables.ts";
 export { storageOf } from "./sink/cast.ts";
 export { ColumnMap, UNNAMED_COLUMN } from "./sink/column-map.ts";
 export type { ForeignKey, LoadPlan, TableChanges, TableLoad } from "./sink/load/contract.ts";
-export { checkForeignKeys, type ListedForeignKey } from "./sink/load/foreign-keys.ts";
+export type { ListedForeignKey } from "./sink/load/foreign-keys.ts";
 export type { LoadJob } from "./sink/load/load-job.ts";
 export type { ScriptSyntax } from "./sink/load/script.ts";
 export { beginLoad } from "./sink/load/table-load.ts";
@@ -67,20 +67,8 @@ export { type SqlStoreSetup, serverStateStore, sqlStateStore } from "./state/sta
 export { TableStore } from "./state/table-store.ts";
 export { type MysqlQuoting, sqlSegments } from "./statement/lexer.ts";
 export { withPlaceholders } from "./statement/parse.ts";
-export * from "./switchover/catalog.ts";
-export type * from "./switchover/contract.ts";
-export { dropIfEmpty } from "./switchover/drop-if-empty.ts";
-export {
-  createMarkerTable,
-  findSwitchover,
-  MARKER_TABLE,
-  mirrorName,
-  type SwitchoverMarker,
-  writeMarker,
-} from "./switchover/marker.ts";
 export {
   catalogName,
-  isAmong,
   mirrorTableName,
   parseTableName,
   qualifiedName,

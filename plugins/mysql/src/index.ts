@@ -1,7 +1,6 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { cdcScheme, SQL_CONTROL_KEYS, type SqlDriver, serverStateStore, sqlScheme, sqlx } from "@mqb/sql/unstable";
 import type { CdcOptions } from "./cdc/config.ts";
-import { mirrorControl } from "./cdc/control.ts";
 import { mysqlCdc } from "./cdc/endpoint.ts";
 import { MysqlPool } from "./client/pool.ts";
 import { parseAddress, target, URL_PARAMETERS } from "./client/url.ts";
@@ -27,7 +26,6 @@ const mysqlDriver: SqlDriver = {
     return typeof address === "string" ? address : undefined;
   },
   target,
-  mirror: mirrorControl,
   connect: async (settings, context) => mysqlDatabase(await MysqlPool.connect(settings, context)),
 };
 

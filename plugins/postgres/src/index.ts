@@ -1,7 +1,6 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { cdcScheme, SQL_CONTROL_KEYS, type SqlDriver, serverStateStore, sqlScheme, sqlx } from "@mqb/sql/unstable";
 import type { CdcOptions } from "./cdc/config.ts";
-import { mirrorControl } from "./cdc/control.ts";
 import { postgresCdc } from "./cdc/endpoint.ts";
 import { changeCapture } from "./cdc/sqlx-capture.ts";
 import { PostgresPool } from "./client/pool.ts";
@@ -29,7 +28,6 @@ const postgresDriver: SqlDriver = {
   },
   target,
   changes: changeCapture,
-  mirror: mirrorControl,
   connect: async (settings, context) => postgresDatabase(await PostgresPool.connect(settings, context)),
 };
 

@@ -1,13 +1,9 @@
 import { defineErrors, errorRow } from "@mqb/sdk";
 
-/** They share the prefix of the other errors about SQL databases. */
+/** It shares the prefix of the other errors about SQL databases. */
 export const errors = defineErrors("MQB_SQL", {
   VERIFY: errorRow<{ reason: string }>({
     kind: "config",
     message: (p) => `cannot compare the tables: ${p.reason}`,
-  }),
-  SWITCHOVER: errorRow<{ reason: string }>({
-    kind: "config",
-    message: (p) => `cannot switch over: ${p.reason}`,
   }),
 });

@@ -1,12 +1,11 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
-import { switchOver } from "./switchover/switchover.ts";
 import { verifyTables } from "./verify/verify.ts";
 
-export { switchOver, verifyTables };
+export { verifyTables };
 
-/** Enables `mqb verify` and `mqb switchover`. */
+/** Enables `mqb verify`. */
 export default definePlugin({
   name: "@mqb/verify",
   apiVersion: API_VERSION,
-  services: { verify: verifyTables, switchover: switchOver },
+  services: { verify: verifyTables },
 });

@@ -11,7 +11,6 @@ import { tap, top } from "./monitor.ts";
 import { run } from "./run.ts";
 import { checkpointReset, checkpointSet, checkpointShow, stateCheck, stateRepair } from "./state.ts";
 import { status } from "./status.ts";
-import { switchover } from "./switchover.ts";
 import { test } from "./test.ts";
 import { verify } from "./verify.ts";
 
@@ -42,7 +41,6 @@ export const COMMANDS: readonly CommandDefinition[] = [
   stateCheck,
   stateRepair,
   verify,
-  switchover,
   schema,
   toCli,
   mcp,

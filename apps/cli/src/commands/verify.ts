@@ -62,7 +62,7 @@ function renderRepairs(tables: Report["tables"]): string[] {
   ];
 }
 
-export function renderTable(table: Report["tables"][number]): string[] {
+function renderTable(table: Report["tables"][number]): string[] {
   const { source, target, missing, extra, changed, missing_columns: missingColumns } = table;
   const skipped = indent(table.equal || table.skip_reason === undefined ? [] : [table.skip_reason]);
   if (!table.target_exists) return [`${source}: the target has no table ${target}`, ...skipped];

@@ -102,7 +102,7 @@ export class MirroredTable implements ManagedTable {
       };
     const object = this.traits?.trigger ?? this.traits?.constraint;
     if (object === undefined) return undefined;
-    const hint = `drop ${object}, and create it again when you switch over`;
+    const hint = `drop ${object}, and create it again after you have removed the mirror`;
     if (!database.dialect.suspendsTriggers) return { reason: `it has ${object}, which cannot be suspended`, hint };
     if (replicaError === undefined) return undefined;
     return {

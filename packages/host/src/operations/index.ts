@@ -28,6 +28,5 @@ export {
   routeTap,
 } from "./routes.ts";
 export { stateCheck, stateRepair } from "./state/state.ts";
-export { switchover } from "./switchover.ts";
 export { routeTest } from "./test/test.ts";
 export { verify, verifyRepair } from "./verify.ts";

@@ -12,7 +12,7 @@ import type { TableReport } from "../plugins/verifier.ts";
 
 const TABLES_PARAMETER = /(?<=[?&])tables=([^&|]*)&?/g;
 
-export const tableReport = z.object({
+const tableReport = z.object({
   source: z.string(),
   target: z.string(),
   equal: z.boolean(),
@@ -31,7 +31,7 @@ export const tableReport = z.object({
   repair: z.enum(["requested", "no_mirror"]).optional().describe("Whether a mirror was asked to copy the table again"),
 });
 
-export function toTableReport(report: TableReport): z.input<typeof tableReport> {
+function toTableReport(report: TableReport): z.input<typeof tableReport> {
   return {
     ...report,
     target_exists: report.targetExists,
@@ -86,7 +86,7 @@ async function compare(input: z.output<typeof verifyInput>, repair: boolean, con
   const endpoints = sides.map((side, i) => endpointFromUri(uris[i]!, side, registry, environment));
   redactor.learn(endpoints);
   const step = selectingStep(endpoints, registry);
-  if (step !== undefined) throw hostErrors.FILTERED_MIRROR({ command: "verify", step });
+  if (step !== undefined) throw hostErrors.FILTERED_MIRROR({ step });
 
   const [source = {}, target = {}] = endpoints.map((endpoint) => Object.values(endpoint)[0] as Record<string, unknown>);
   const log = context.createLogger({ stdoutInUse: true });

@@ -5,7 +5,7 @@ import { discoverPlugins, type FoundPlugin } from "./discover.ts";
 import { loadRegistry, providersOfService } from "./load.ts";
 
 /** The commands that a plugin implements, as a service with the command's name, and the package to suggest for each. */
-const PACKAGES = { verify: "@mqb/verify", switchover: "@mqb/verify", mcp: "@mqb/mcp" } as const;
+const PACKAGES = { verify: "@mqb/verify", mcp: "@mqb/mcp" } as const;
 
 /**
  * Imports the plugin that implements a command.

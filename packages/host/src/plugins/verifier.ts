@@ -1,4 +1,4 @@
-/** The contract between the operations `verify` and `switchover` and the optional package `@mqb/verify`. */
+/** The contract between the operation `verify` and the optional package `@mqb/verify`. */
 import type { FindService } from "@mqb/core/plugin";
 import type { CheckpointContext, Logger } from "@mqb/sdk";
 import type { TableReader } from "@mqb/sdk/commands";
@@ -6,19 +6,7 @@ import type { TableReader } from "@mqb/sdk/commands";
 declare module "@mqb/core/plugin" {
   interface PluginServices {
     readonly verify: (options: VerifyOptions) => Promise<TableReport[]>;
-    readonly switchover: (options: SwitchoverOptions) => Promise<SwitchoverReport>;
   }
-}
-
-export interface DatabasePair {
-  /** The options of an `sqlx` or CDC endpoint. Only `table`, `schema`, the conversions and the connection settings are used. */
-  readonly source: Readonly<Record<string, unknown>>;
-  readonly target: Readonly<Record<string, unknown>>;
-  readonly service: FindService;
-  readonly baseDir: string;
-  readonly log: Logger;
-  readonly signal: AbortSignal;
-  readonly assertWritable?: ((path: string) => void) | undefined;
 }
 
 export interface RowDifference {
@@ -43,7 +31,15 @@ export interface TableComparison {
   readonly examples: RowDifference[];
 }
 
-export interface VerifyOptions extends DatabasePair {
+export interface VerifyOptions {
+  /** The options of an `sqlx` or CDC endpoint. Only `table`, `schema`, the conversions and the connection settings are used. */
+  readonly source: Readonly<Record<string, unknown>>;
+  readonly target: Readonly<Record<string, unknown>>;
+  readonly service: FindService;
+  readonly baseDir: string;
+  readonly log: Logger;
+  readonly signal: AbortSignal;
+  readonly assertWritable?: ((path: string) => void) | undefined;
   /** The number of differing rows to list per table. */
   readonly maxExamples: number;
   /** Patterns as in the `tables` option of a CDC endpoint. */
@@ -63,29 +59,4 @@ export interface TableReport extends TableComparison {
   readonly skipReason: string | undefined;
   /** Set for a differing table if a repair was asked for. */
   readonly repair?: "requested" | "no_mirror";
-}
-
-export interface SwitchoverOptions extends CheckpointContext, Pick<DatabasePair, "source" | "target" | "signal"> {
-  /** How long the source must be unchanged before the mirror is caught up. */
-  readonly quietMs: number;
-  /** Report the parts of the schema that the target lacks as notes, instead of refusing. */
-  readonly allowIncomplete?: boolean | undefined;
-  /** Drains the mirror, as a route with the name `route`. */
-  readonly catchUp: () => Promise<void>;
-}
-
-export interface SwitchoverReport {
-  /** `resumed`: an earlier call has switched over, and this one only removed what was left of the mirror. */
-  outcome: "switched" | "resumed" | "refused";
-  /** The reasons for a refusal. */
-  readonly problems: string[];
-  /** After a refusal: SQL that adds the missing parts of the schema to the target. */
-  readonly statements: string[];
-  readonly tables: TableReport[];
-  /** The number of foreign keys that were checked. */
-  foreignKeys: number;
-  readonly counters: { readonly name: string; readonly next: string }[];
-  readonly removed: string[];
-  /** What the mirror did not carry. */
-  readonly notes: string[];
 }

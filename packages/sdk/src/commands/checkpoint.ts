@@ -10,8 +10,6 @@ export interface LeaseContext extends Pick<OpenContext, "route" | "clock" | "sig
   onLost(error: Error): void;
   /** Called with the error of a failed renewal, which is tried again, and with `undefined` after a successful one. */
   onRenewal?(error: unknown): void;
-  /** Take the lease even from a live holder, which then becomes a standby. */
-  readonly preempts?: boolean;
   /** A dry run takes no lease and stores no position. */
   readonly readOnly?: OpenContext["readOnly"];
 }

@@ -65,8 +65,6 @@ function checkFeatures(mode: OutputMode, config: SqlxConfig, dialect: Dialect, r
   if (config.bulk_copy && !dialect.hasCopy) report.unsupported("bulk_copy", `${name} has no COPY`);
   if (config.advance_sequences && !dialect.reconcileSequences)
     report.unused("advance_sequences", `${name}, which advances its counters itself`);
-  if (config.interval_unit != null && !dialect.hasIntervals)
-    report.unused("interval_unit", `${name}, which has no interval type`);
 
   if (dialect.positionLocks) return;
   if (config.exactly_once)

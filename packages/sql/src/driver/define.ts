@@ -33,7 +33,6 @@ const UNSUPPORTED_OPTIONS = [
   "before_load",
   "after_load",
   "advance_sequences",
-  "interval_unit",
 ] as const;
 
 /**

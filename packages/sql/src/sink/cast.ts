@@ -49,7 +49,6 @@ export const BOOLEANS: ReadonlyMap<string, Field> = new Map([
 const BIT_TYPE = /^bit(?: varying)?(?:\((\d+)\))?$/;
 const PADDED_TYPE = /^(?:char|character|bpchar)(?:\(\d+\))?$/;
 const HEX = /^(?:\\x)?((?:[0-9a-f]{2})*)$/;
-const INTERVAL_HINT = "set interval_unit on the target to seconds, milliseconds or microseconds";
 const UUID_BYTES = 16;
 const BACKSLASH = 0x5c;
 const OPEN_BRACE = 0x7b;
@@ -178,10 +177,7 @@ function binaryCast(storage: Storage, column: ColumnInfo): Cast {
 
 function numberCast(type: ColumnType, storage: Storage, column: ColumnInfo): Cast | undefined {
   if (storage === "bitField" || storage === "bitString") return (text) => integerBits(text, storage, column);
-  if (storage === "time") return () => mismatch(column, "a number");
-  // `interval_unit` has already replaced the numbers, if it is set.
-  if (column.coercion?.type === "interval")
-    return (text) => (/:| day/.test(text) ? undefined : mismatch(column, "a number", INTERVAL_HINT));
+  if (storage === "time" || column.coercion?.type === "interval") return () => mismatch(column, "a number");
   // 20310405 is a date in the basic format of ISO 8601.
   if (storage === "date" || storage === "timestamp")
     return (text) => {
@@ -284,13 +280,9 @@ function numberField(text: string): Field {
   return { kind: FieldKind.number, bytes: Buffer.from(text) };
 }
 
-function mismatch(
-  { name, portableType, type }: ColumnInfo,
-  value: string,
-  hint = "change the column's type, or let mqb create the table",
-): never {
+function mismatch({ name, portableType, type }: ColumnInfo, value: string): never {
   throw errors.INEXACT(
     { column: name, reason: `it is ${value}, and the column's type is ${portableType ?? type}` },
-    { hint },
+    { hint: "change the column's type, or let mqb create the table" },
   );
 }

@@ -1,4 +1,4 @@
-/** The options `invalid_dates`, `invalid_times`, `nul_characters` and `interval_unit`, for values that some databases cannot store. */
+/** The options `invalid_dates`, `invalid_times` and `nul_characters`, for values that some databases cannot store. */
 import { FieldKind, isJsonArray, isJsonObject, type JsonValue, parseJson, readString, writeJson } from "@mqb/json";
 import { describeError, kindOf } from "@mqb/sdk";
 import type { ColumnType, TableDescription } from "@mqb/sdk/tables";
@@ -7,18 +7,16 @@ import type { ColumnInfo, Dialect, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import type { BatchWriter } from "./attempt.ts";
 import type { ColumnMap } from "./column-map.ts";
-import { type IntervalUnit, intervalOf } from "./intervals.ts";
 import { kindAt } from "./members.ts";
-import { type Field, stringField, textOf, type ValueContext } from "./values.ts";
+import { type Field, stringField, type ValueContext } from "./values.ts";
 
-export const CONVERSION_OPTIONS = ["invalid_dates", "invalid_times", "nul_characters", "interval_unit"] as const;
-/** The options for a value that is invalid in its column. */
-type Option = Exclude<Conversion["option"], "interval_unit">;
-export type ConversionOptions = Partial<Pick<SqlxConfig, Conversion["option"]>>;
+export const CONVERSION_OPTIONS = ["invalid_dates", "invalid_times", "nul_characters"] as const;
+type Option = (typeof CONVERSION_OPTIONS)[number];
+export type ConversionOptions = Partial<Pick<SqlxConfig, Option>>;
 
 /** The conversion of one column's values. */
 export interface Conversion {
-  readonly option: (typeof CONVERSION_OPTIONS)[number];
+  readonly option: Option;
   /** The warning for the first converted value. */
   readonly warning: string;
   /**
@@ -52,11 +50,9 @@ const TIME = /^(-?)(\d+):(\d\d(?::\d\d)?(?:\.\d+)?)$/;
 
 /** Returns `undefined` if no option asks for a conversion. */
 export function conversionsOf(options: ConversionOptions, dialect: Dialect): Conversions | undefined {
-  const isSet = (option: Conversion["option"]): boolean => (options[option] ?? "reject") !== "reject";
+  const isSet = (option: Option): boolean => (options[option] ?? "reject") !== "reject";
   if (!CONVERSION_OPTIONS.some(isSet)) return undefined;
   return (column, source) => {
-    if (column.coercion?.type === "interval" && options.interval_unit) return toInterval(column, options.interval_unit);
-
     const option = optionFor(column.neutral, source);
     if (!option || !isSet(option)) return undefined;
     const mode = options[option];
@@ -68,17 +64,6 @@ export function conversionsOf(options: ConversionOptions, dialect: Dialect): Con
           ? withoutNul(column, mode === "remove" ? "" : "\\ufffd")
           : temporal(column, dialect, mode === "set_null"),
     };
-  };
-}
-
-function toInterval({ name }: ColumnInfo, unit: IntervalUnit): Conversion {
-  return {
-    option: "interval_unit",
-    warning: `column ${name} received a number; such values are converted by interval_unit: ${unit}`,
-    apply(kind, bytes, start, end) {
-      const interval = intervalOf(textOf(kind, bytes, start, end), unit, name);
-      return interval === undefined ? undefined : stringField(interval);
-    },
   };
 }
 

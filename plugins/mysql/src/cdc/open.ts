@@ -1,4 +1,4 @@
-import { ACKED, cdcErrors, consumeOf, rejectSwitchedOver } from "@mqb/cdc";
+import { ACKED, cdcErrors, consumeOf } from "@mqb/cdc";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import { sourceTableName, type TablePatterns } from "@mqb/sql/unstable";
 import { parsePosition } from "./binlog-position.ts";
@@ -15,7 +15,6 @@ const CHECKED_CASCADES = sessionKey("checked cascades");
 export async function openCdc(config: CdcConfig, context: OpenContext): Promise<Consumer> {
   const resources = new Resources(config, context, await connectCdc(config, context));
   try {
-    if (resources.consume === "mirror") await rejectSwitchedOver(resources);
     await resources.openCheckpoint();
     if (resources.consume !== "snapshot") await resources.acquire();
     const patterns = await resources.withSession((session) => tablePatterns(session, config));
@@ -47,8 +46,6 @@ export async function pinCdc(config: CdcConfig, context: OpenContext): Promise<v
 
 async function open(resources: Resources, patterns: TablePatterns): Promise<Consumer> {
   const { config, context, consume, target } = resources;
-  // The lease may have been held by a switchover.
-  if (consume === "mirror") await rejectSwitchedOver(resources);
   const server =
     consume === "snapshot" ? undefined : await resources.withSession((session) => checkServer(session, target));
   if (server)

@@ -1,4 +1,5 @@
 import type { Dialect } from "@mqb/sql/unstable";
+import { catalog } from "./catalog.ts";
 import { listForeignKeys, listReferences } from "./foreign-keys.ts";
 import { positionLocks } from "./position-locks.ts";
 
@@ -35,5 +36,5 @@ export const dialect: Dialect = {
   positionLocks,
   listForeignKeys,
   listReferences,
-  loadCatalog: async () => (await import("./catalog.ts")).catalog,
+  catalog,
 };

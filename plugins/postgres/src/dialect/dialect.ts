@@ -1,4 +1,5 @@
 import type { Dialect } from "@mqb/sql/unstable";
+import { catalog } from "./catalog.ts";
 import { listForeignKeys, listReferences } from "./foreign-keys.ts";
 import { positionLocks } from "./position-locks.ts";
 import { reconcileSequences } from "./sequences.ts";
@@ -29,7 +30,6 @@ export const dialect: Dialect = {
   suspendsTriggers: true,
   combinesAlterations: true,
   hasArrays: true,
-  hasIntervals: true,
   rejections: {
     duplicate: /SQLSTATE 23505/,
     missingValue: /null value in column "(\w+)/,
@@ -44,5 +44,5 @@ export const dialect: Dialect = {
   positionLocks,
   listForeignKeys,
   listReferences,
-  loadCatalog: async () => (await import("./catalog.ts")).catalog,
+  catalog,
 };

@@ -1,4 +1,5 @@
 import { type Dialect, STANDARD_ROW_LOCKS } from "@mqb/sql/unstable";
+import { catalog } from "./catalog.ts";
 import { listForeignKeys, listReferences } from "./foreign-keys.ts";
 
 export const dialect: Dialect = {
@@ -17,5 +18,5 @@ export const dialect: Dialect = {
   positionLocks: STANDARD_ROW_LOCKS,
   listForeignKeys,
   listReferences,
-  loadCatalog: async () => (await import("./catalog.ts")).catalog,
+  catalog,
 };

@@ -1,4 +1,4 @@
-import type { DatabasePair, VerifyOptions } from "@mqb/host";
+import type { VerifyOptions } from "@mqb/host";
 import type { TableReader } from "@mqb/sdk/commands";
 import {
   type Catalog,
@@ -45,32 +45,17 @@ const USED_OPTIONS = [
 export type Side = OpenDatabase | ReaderSide;
 type Path = "source" | "target";
 
-/** Connects to both SQL databases for the duration of `work`. Creates neither. */
-export function withDatabases<T>(
-  pair: DatabasePair,
-  targetAccess: "read" | "write",
-  work: (source: OpenDatabase, target: OpenDatabase) => Promise<T>,
-): Promise<T> {
-  return withBoth((path) => connect(pair, path, path === "source" || targetAccess === "read"), work);
-}
-
-/** Like `withDatabases`, but either side may be another system. */
-export function withSides<T>(
-  pair: VerifyOptions,
-  targetAccess: "read" | "write",
+/** Connects to both sides for the duration of `work`. Creates neither. */
+export async function withSides<T>(
+  options: VerifyOptions,
   work: (source: Side, target: Side) => Promise<T>,
 ): Promise<T> {
-  return withBoth<Side, T>(async (path) => {
-    const table = tableOf(pair[path]);
-    const reader = await pair.openReader?.(path);
-    return reader ? { reader, table } : connect(pair, path, path === "source" || targetAccess === "read");
-  }, work);
-}
+  const open = async (path: Path): Promise<Side> => {
+    const table = tableOf(options[path]);
+    const reader = await options.openReader?.(path);
+    return reader ? { reader, table } : connect(options, path, path === "source" || !options.repair);
+  };
 
-async function withBoth<S extends Side, T>(
-  open: (path: Path) => Promise<S>,
-  work: (source: S, target: S) => Promise<T>,
-): Promise<T> {
   const source = await open("source");
   try {
     const target = await open("target");
@@ -88,21 +73,21 @@ export function connectionOf(side: Side): SqlDatabase | TableReader {
   return "reader" in side ? side.reader : side.database;
 }
 
-function tableOf({ table, query }: DatabasePair[Path]): TableName | undefined {
+function tableOf({ table, query }: VerifyOptions[Path]): TableName | undefined {
   if (query != null) throw errors.VERIFY({ reason: "a query cannot be compared; use a view" });
   return table == null ? undefined : parseTableName(String(table), "table");
 }
 
-async function connect(pair: DatabasePair, path: Path, readOnly: boolean): Promise<OpenDatabase> {
-  const { url } = pair[path];
+async function connect(options: VerifyOptions, path: Path, readOnly: boolean): Promise<OpenDatabase> {
+  const { url } = options[path];
   if (typeof url !== "string")
     throw errors.VERIFY({ reason: `the ${path} is not a database whose tables can be compared` });
-  const table = tableOf(pair[path]);
-  const driver = driverFor(url, pair.service);
-  const catalog = await driver.dialect.loadCatalog?.();
+  const table = tableOf(options[path]);
+  const driver = driverFor(url, options.service);
+  const { catalog } = driver.dialect;
   if (!catalog) throw errors.VERIFY({ reason: `the ${driver.dialect.name} driver does not support comparing tables` });
 
-  const config = sqlxSchema.parse(Object.fromEntries(USED_OPTIONS.map((option) => [option, pair[path][option]])));
+  const config = sqlxSchema.parse(Object.fromEntries(USED_OPTIONS.map((option) => [option, options[path][option]])));
   if (config.schema != null && (path === "source" || driver.dialect.namespaces !== "schemas"))
     throw errors.VERIFY({ reason: "schema applies only to a PostgreSQL target; a source takes tables=SCHEMA.*" });
 
@@ -113,6 +98,6 @@ async function connect(pair: DatabasePair, path: Path, readOnly: boolean): Promi
     dialect: driver.dialect,
     catalog,
     conversions: conversionsOf(config, driver.dialect),
-    database: await driver.connect(settingsOf(config, "input"), { ...pair, path, readOnly }),
+    database: await driver.connect(settingsOf(config, "input"), { ...options, path, readOnly }),
   };
 }

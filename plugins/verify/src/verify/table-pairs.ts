@@ -29,7 +29,7 @@ interface ListedTable extends SourceTable {
 }
 
 /** Lists the tables of the server that hold rows of their own. A partitioned table stands for its partitions. */
-export async function listTables(side: OpenDatabase): Promise<ListedTable[]> {
+async function listTables(side: OpenDatabase): Promise<ListedTable[]> {
   const rows = await textRows(side.database, side.catalog.tables);
   return rows
     .map(([schema = "", table = "", reason]) => ({ schema, table, skipReason: reason || undefined }))
@@ -53,8 +53,6 @@ async function listSelectable(source: OpenDatabase): Promise<ListedTable[]> {
 export interface PairOptions {
   /** Patterns as in the `tables` option of a CDC endpoint. Default: the source's `table`, or all tables. */
   readonly tables: readonly string[] | undefined;
-  /** Accept only the names that a mirror gives its tables, and patterns whose tables were dropped. */
-  readonly isMirror?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -73,7 +71,7 @@ export async function pairTables(source: Side, target: Side, options: PairOption
     const sourceInfo = await describe(source, name, options.signal);
     if (!sourceInfo) throw errors.VERIFY({ reason: `${connectionOf(source).target} has no table ${name.written}` });
     const candidates = target.table ? [target.table] : namesInTarget(name, defaultSchema, source, target);
-    const copy = await firstExisting(target, options.isMirror ? candidates.slice(0, 1) : candidates, options.signal);
+    const copy = await firstExisting(target, candidates, options.signal);
 
     // A table outside the publication matters only if a mirror has left a copy of it, which may be outdated.
     if (skipReason === UNPUBLISHED && !("database" in target && (await isMirrored(target.database, copy.target))))
@@ -103,7 +101,7 @@ async function selectTables(source: Side, options: PairOptions, defaultSchema: s
           .sort(compareTables)
       : await listSelectable(source);
   const patterns = new TablePatterns(list, defaultSchema, ignoresCase);
-  const [unmatched] = options.isMirror ? [] : patterns.unmatched(all);
+  const [unmatched] = patterns.unmatched(all);
   const selected = all.filter((table) => patterns.matches(table));
   if (unmatched !== undefined || selected.length === 0)
     throw errors.VERIFY({
@@ -117,17 +115,12 @@ async function selectTables(source: Side, options: PairOptions, defaultSchema: s
   }));
 }
 
-/** The name that a mirror gives a table or sequence of the source. */
-export function nameInTarget(source: string, { dialect, schema }: OpenDatabase): TableName {
-  return mirrorTableName(source, dialect, schema);
-}
-
 /** The names that a mirror, or a copy of this table alone, gives it. The likelier one is first. */
 function namesInTarget(name: TableName, defaultSchema: string, source: Side, target: Side): TableName[] {
   const { schema = defaultSchema, table } = name;
   const unqualified: TableName = { table, written: table };
   if ("reader" in target) return [unqualified, { schema, table, written: `${schema}.${table}` }];
-  const mirrored = nameInTarget(sourceTableName({ schema, table }), target);
+  const mirrored = mirrorTableName(sourceTableName({ schema, table }), target.dialect, target.schema);
   if (target.schema !== undefined) return [mirrored];
   if (name.schema === undefined) return isFlat(source) ? [unqualified] : [unqualified, mirrored];
   // Between different systems, a table that was copied on its own is in the target's default schema.

@@ -11,7 +11,7 @@ import { pairTables, type TablePair } from "./table-pairs.ts";
  * writes to neither.
  */
 export function verifyTables(options: VerifyOptions): Promise<TableReport[]> {
-  return withSides(options, options.repair ? "write" : "read", async (source, target) => {
+  return withSides(options, async (source, target) => {
     const reports: TableReport[] = [];
     for (const pair of await pairTables(source, target, options)) {
       const report = await verifyPair(source, target, pair, options);
@@ -27,12 +27,7 @@ export function verifyTables(options: VerifyOptions): Promise<TableReport[]> {
   });
 }
 
-export async function verifyPair(
-  source: Side,
-  target: Side,
-  pair: TablePair,
-  options: CompareOptions,
-): Promise<TableReport> {
+async function verifyPair(source: Side, target: Side, pair: TablePair, options: CompareOptions): Promise<TableReport> {
   const { sourceInfo, targetInfo, skipReason } = pair;
   // A copy of one table includes the rows of the tables that inherit from it. A mirror copies each of them on its own.
   const isOwnRowsOnly = !source.table || ("database" in target && (await isMirrored(target.database, pair.target)));

@@ -12,7 +12,7 @@ import {
   uniqueUser,
   withUser,
 } from "./read-only-source.ts";
-import { switchMirror } from "./switchover.ts";
+import { verifyMirror } from "./verify-mirror.ts";
 
 const table = (name: string): string => `CREATE TABLE ${name} (id int PRIMARY KEY, v int)`;
 
@@ -51,17 +51,14 @@ describe("a mirror over an existing publication", TIMEOUT, () => {
     for (const name of ["kept", "readded", "added"]) expect(await mirror.targetRows(name), name).toEqual(["1|1"]);
     expect(await target.query("SELECT to_regclass('excluded')")).toEqual(["NULL"]);
 
-    expect((await switchMirror(mirror)).problems.join()).toContain("public.removed differs: it is no longer in the");
-    await mirror.write("DROP TABLE removed", table("unpublished"));
-
-    await source.query("BEGIN");
-    await source.query("UPDATE kept SET v = 2");
-    expect((await switchMirror(mirror)).problems.join()).toContain("has written to public.kept");
-    await source.query("COMMIT");
-    const report = await switchMirror(mirror);
-    expect(report).toMatchObject({ outcome: "switched", problems: [] });
-    expect(report.tables.map((compared) => compared.source)).toEqual(["public.added", "public.kept", "public.readded"]);
-    expect(await objectsOf(source)).toEqual(["dba"]);
+    await mirror.write(table("unpublished"));
+    expect(await verifyMirror(mirror, "public.*,!excluded")).toMatchObject([
+      { source: "public.added", equal: true },
+      { source: "public.kept", equal: true },
+      { source: "public.readded", equal: true },
+      { source: "public.removed", equal: false, skipReason: "it is no longer in the publication" },
+    ]);
+    expect(await source.query("SELECT pubname FROM pg_publication")).toEqual(["dba"]);
   });
 
   it("copies the tables whose changes a publication of a schema has missed for a while", async () => {

@@ -4,7 +4,6 @@ import { runCli, WAIT_FOR_SLOT } from "../../../sql/test/cli.ts";
 import { type Database, serverUrl } from "../../../sql/test/databases.ts";
 import { mirrorsMysqlWithReadOnlyUser, mirrorsPartitions } from "./read-only-source-suite.ts";
 import { createReadOnlyMirror, POLL, prepareRoute, TIMEOUT, tryDrain, withUser } from "./read-only-source.ts";
-import { switchMirror } from "./switchover.ts";
 
 const TABLES = [
   "CREATE TABLE t (id int PRIMARY KEY, v int)",
@@ -17,7 +16,7 @@ mirrorsPartitions("postgres18", false);
 mirrorsPartitions("postgres18", true);
 mirrorsMysqlWithReadOnlyUser("mysql8");
 
-it("copies, verifies and switches over with only a publication in the URI", TIMEOUT, async () => {
+it("copies and verifies with only a publication in the URI", TIMEOUT, async () => {
   const other = ["CREATE SCHEMA other", "CREATE TABLE other.u (id int PRIMARY KEY)"];
   const mirror = await createReadOnlyMirror("postgres18", {}, ...TABLES, ...other);
   const { source, target, dir, input } = mirror;
@@ -28,9 +27,6 @@ it("copies, verifies and switches over with only a publication in the URI", TIME
   await mirror.write("INSERT INTO other.u VALUES (1)");
   expect(JSON.stringify(await copy())).not.toContain(" again: ");
   expect(JSON.stringify(await runCli(dir.path, "verify", ...uris))).toContain("tables: 2 equal, 0 different");
-  expect(JSON.stringify(await runCli(dir.path, "switchover", ...uris, "--quiet-secs=0"))).toContain(
-    "the application can write",
-  );
   expect(await source.query("SELECT pubname FROM pg_publication")).toEqual(["dba"]);
 });
 
@@ -68,7 +64,6 @@ it("mirrors a standby", TIMEOUT, async () => {
   await mirror.write("UPDATE t SET v = 2", "CREATE TABLE later AS SELECT 1 AS v");
   await replayed(source);
   await mirror.expectMirrored("t", "later");
-  expect((await switchMirror(mirror)).problems).toEqual([expect.stringContaining("the source is a standby")]);
 
   const { route: running } = prepareRoute(route);
   await running.start();

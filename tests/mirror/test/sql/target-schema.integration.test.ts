@@ -1,28 +1,13 @@
 import { createBridge } from "@mqb/core";
-import { silentLogger } from "@mqb/sdk";
 import { recordingLogger } from "@mqb/testkit";
-import { verifyTables } from "@mqb/verify";
 import { expect, it } from "vitest";
 import { drain, registry } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
-import { switchMirror } from "./switchover.ts";
+import { verifyMirror } from "./verify-mirror.ts";
 
 const TIMEOUT = { timeout: 300_000 };
 
 type Mirror = Awaited<ReturnType<typeof createMirror>>;
-
-function verify({ source, route }: Mirror, tables = "*") {
-  return verifyTables({
-    source: { url: source.url },
-    target: route.output.sqlx,
-    tables: [tables],
-    maxExamples: 10,
-    service: registry.service,
-    baseDir: ".",
-    log: silentLogger,
-    signal: new AbortController().signal,
-  });
-}
 
 const snapshotOf = ({ source, route }: Mirror, tables = "*") => ({
   input: { [Object.keys(route.input)[0]!]: { url: source.url, tables, consume: "snapshot" } },
@@ -47,22 +32,15 @@ it("fills the application's tables with schema, and stops without it", TIMEOUT, 
 
   Object.assign(route.output.sqlx, { schema: "public" });
   await expect(drain(snapshotOf(mirror))).rejects.toThrow("the column's type is interval");
-  Object.assign(route.output.sqlx, { interval_unit: "microseconds" });
+  await target.query("ALTER TABLE users ALTER idle TYPE bigint USING NULL");
   await drain(snapshotOf(mirror));
-  expect(await target.query("SELECT doc->>'title', idle::text FROM users")).toEqual(["t|-1 days -01:00:00.000001"]);
+  expect(await target.query("SELECT doc->>'title', idle FROM users")).toEqual(["t|-90000000001"]);
 
   await drain(route);
   await write(`INSERT INTO users (doc, idle) VALUES ('{"title": "u", "n": 2}', 86400000000)`);
-  expect(await switchMirror(mirror)).toMatchObject({ outcome: "switched", notes: [] });
-  expect(await target.query("INSERT INTO users DEFAULT VALUES RETURNING id")).toEqual(["3"]);
-  expect(await target.query("SELECT doc->>'title' FROM users WHERE idle = '1 day'")).toEqual(["u"]);
-});
-
-it("refuses to switch over if the application's tables were created after the mirror's", TIMEOUT, async () => {
-  const mirror = await createMirror("mariadb", "postgres", "CREATE TABLE users (id int PRIMARY KEY)");
-  await drain(mirror.route);
-  await mirror.target.query("CREATE TABLE users (id int PRIMARY KEY)");
-  expect((await switchMirror(mirror)).problems[0]).toContain("schema=public");
+  await drain(route);
+  expect(await verifyMirror(mirror)).toMatchObject([{ equal: true }, { target: "public.users", equal: true }]);
+  expect(await target.query("SELECT doc->>'title' FROM users WHERE id = 2")).toEqual(["u"]);
 });
 
 it("rejects two source tables for one name in schema, and keeps them apart without it", TIMEOUT, async () => {
@@ -77,7 +55,7 @@ it("rejects two source tables for one name in schema, and keeps them apart witho
   Object.assign(Object.values(route.input)[0]!, { tables: "*.*" });
   for (const config of [route, snapshotOf(mirror, "*.*")])
     await expect(drain(config)).rejects.toThrow("would both be written to the table copies.t");
-  await expect(verify(mirror, "*.*")).rejects.toThrow("would both be compared with copies.t");
+  await expect(verifyMirror(mirror, "*.*")).rejects.toThrow("would both be compared with copies.t");
   expect(await source.query(`SELECT 1 FROM pg_replication_slots WHERE database = '${source.name}'`)).toEqual([]);
 });
 
@@ -100,45 +78,27 @@ it.each([
   ["postgres", "mariadb"],
   ["mariadb", "postgres"],
   ["mariadb", "mariadb"],
-] as const)("prints the statements that complete the tables of a mirror from %s to %s", TIMEOUT, async (from, to) => {
+] as const)("verifies a mirror of tables with generated columns from %s to %s", TIMEOUT, async (from, to) => {
   const rows = ["INSERT INTO p (code) VALUES ('a')", "INSERT INTO c (p, price) VALUES (1, 5)"];
   const mirror = await createMirror(from, to, ...SCHEMAS[from], ...rows);
-  const { target, route, write } = mirror;
+  const { route, write } = mirror;
   if (to === "postgres") Object.assign(route.output.sqlx, { schema: "public" });
   await drain(route);
   await write("INSERT INTO c (p, price) VALUES (1, 6)");
   await drain(route);
-  expect((await verify(mirror))[0]).toMatchObject({
+  expect((await verifyMirror(mirror))[0]).toMatchObject({
     equal: true,
     missingGeneratedColumns: from === "postgres" ? ["gross"] : [],
   });
-
-  const refusal = await switchMirror(mirror);
-  expect(refusal.outcome).toBe("refused");
-  for (const kind of ["counters", "defaults", "generated columns", "unique constraints", "foreign keys"])
-    expect(refusal.problems).toContainEqual(expect.stringContaining(`lacks these ${kind}`));
-
-  for (const statement of refusal.statements) await target.query(statement);
-  await write("INSERT INTO c (p, price) VALUES (1, 7)");
-  expect(await switchMirror(mirror)).toMatchObject({ outcome: "switched", problems: [], foreignKeys: 1 });
-
-  await target.query("INSERT INTO c (p, price) VALUES (1, 8)");
-  expect(await target.query("SELECT id, state, gross FROM c WHERE price = 8 AND added IS NOT NULL")).toEqual([
-    "4|it's new|16",
-  ]);
-  await expect(target.query("INSERT INTO p (code) VALUES ('a')")).rejects.toThrow(/duplicate/i);
-  await target.query("DELETE FROM p");
-  expect(await target.query("SELECT id FROM c")).toEqual([]);
 });
 
-it("compares a generated column that the target has, and overrides only the schema's gaps", TIMEOUT, async () => {
+it("compares a generated column that the target has, and names one that it lacks", TIMEOUT, async () => {
   const mirror = await createMirror(
     "postgres",
     "sqlite",
     "CREATE TABLE t (id int PRIMARY KEY, price int DEFAULT 1, gross int GENERATED ALWAYS AS (price * 2) STORED)",
     "INSERT INTO t VALUES (1, 5)",
   );
-  const switchAnyway = () => switchMirror(mirror, undefined, true);
   const log = recordingLogger();
   const route = createBridge({ registry, log }).route("copy", {
     ...mirror.route,
@@ -152,11 +112,8 @@ it("compares a generated column that the target has, and overrides only the sche
   );
 
   await mirror.target.query("ALTER TABLE t ADD gross int GENERATED ALWAYS AS (price * 3)");
-  expect(await switchAnyway()).toMatchObject({ outcome: "refused", tables: [{ examples: [{ columns: ["gross"] }] }] });
+  expect(await verifyMirror(mirror)).toMatchObject([{ equal: false, examples: [{ columns: ["gross"] }] }]);
 
   await mirror.target.query("ALTER TABLE t DROP gross");
-  expect(await switchAnyway()).toMatchObject({
-    outcome: "switched",
-    notes: ["the target lacks these defaults: t.price", "the target lacks these generated columns: t.gross"],
-  });
+  expect(await verifyMirror(mirror)).toMatchObject([{ equal: true, missingGeneratedColumns: ["gross"] }]);
 });

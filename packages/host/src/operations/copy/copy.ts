@@ -171,7 +171,7 @@ async function stopAtDrop(route: Route, { clock }: OperationContext, ended: Abor
     if (route.status().drops.some((drop) => !drop.tolerated)) return void (await route.stop());
 }
 
-export async function runToEnd(
+async function runToEnd(
   route: Route,
   overwrites: string | undefined,
   { signal, clock, bridgeOptions }: OperationContext,

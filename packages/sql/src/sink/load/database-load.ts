@@ -4,7 +4,7 @@ import type { SqlConnection, SqlDatabase, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
 import type { TableLoad } from "./contract.ts";
-import { checkForeignKeys, foreignKeysOf } from "./foreign-keys.ts";
+import { findForeignKeyViolation, foreignKeysOf } from "./foreign-keys.ts";
 
 interface DatabaseLoadSetup {
   readonly config: SqlxConfig;
@@ -49,7 +49,7 @@ export class DatabaseLoad implements TableLoad {
   async commit(signal: AbortSignal): Promise<void> {
     const { connection, unchecked } = await this.started(signal);
     if (unchecked.length > 0) {
-      const [problem] = (await checkForeignKeys(connection, unchecked, signal)).problems;
+      const problem = await findForeignKeyViolation(connection, unchecked, signal);
       if (problem !== undefined) throw errors.LOAD({ target: connection.target, reason: problem });
     }
 

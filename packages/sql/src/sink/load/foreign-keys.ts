@@ -5,7 +5,7 @@ import { isAmong, type TableName } from "../../table-name.ts";
 
 declare module "../../contract.ts" {
   interface Dialect {
-    /** Lists the foreign keys of all tables. A load of several tables and a switchover need it. */
+    /** Lists the foreign keys of all tables. A load of several tables needs it. */
     listForeignKeys?(database: SqlDatabase): Promise<ListedForeignKey[]>;
   }
 }
@@ -27,22 +27,19 @@ export async function foreignKeysOf(target: SqlDatabase, tables: readonly TableN
   return all.filter((key) => [key.child, key.parent].some((name) => isAmong(name, tables, target.dialect)));
 }
 
-/** Checks the foreign keys from and to these tables, which the server does not check while mqb writes as a replica. */
-export async function checkForeignKeys(
+/** Describes the first violated foreign key from or to these tables. The server checks none while mqb writes as a replica. */
+export async function findForeignKeyViolation(
   target: SqlDatabase,
   tables: readonly TableName[],
   signal: AbortSignal,
-): Promise<{ readonly checked: number; readonly problems: string[] }> {
+): Promise<string | undefined> {
   const keys = await foreignKeysOf(target, tables);
-  const problems: string[] = [];
   for (const { name, child, parent, columns, violations } of keys) {
     signal.throwIfAborted();
     const [[count, example] = []] = await textRows(target, violations);
     if (count === "0") continue;
     const key = `the foreign key ${name} of ${child.written} (${columns})`;
-    problems.push(
-      `${key} is violated: ${count} of its rows match no row of ${parent.written}${example ? `, such as (${example})` : ""}; correct them in the source, load the missing rows, or drop the constraint`,
-    );
+    return `${key} is violated: ${count} of its rows match no row of ${parent.written}${example ? `, such as (${example})` : ""}; correct them in the source, load the missing rows, or drop the constraint`;
   }
-  return { checked: keys.length, problems };
+  return undefined;
 }

@@ -68,7 +68,7 @@ export class PositionStore {
       throw invalidConfig("exactly_once is not supported: dead letters have no source position");
     if (!positionLink || !storedPositionsOf(config, context)) return undefined;
     const sink = `${path} ${config.table ?? config.insert_query ?? ""}`.trim();
-    // A mirror that has been switched over stops when its source opens, and must leave nothing behind.
+    // For a change source, create the table later: a mirror may still find that this database is its own source.
     const table = routeInput?.changes
       ? new PositionTable(database, { route, sink })
       : await PositionTable.open(database, { route, sink }, signal);

@@ -49,15 +49,6 @@ export class PositionTable {
     return table;
   }
 
-  /** Deletes the rows of some of a route's partitions, which also makes `lock` fail for their holder. */
-  static async remove(database: SqlDatabase, route: string, matches: (partition: string) => boolean): Promise<void> {
-    if (!(await database.describe({ table: POSITIONS_TABLE, written: POSITIONS_TABLE }))) return;
-    for (const [id, stream] of await database.execute(`SELECT id, stream FROM ${POSITIONS_TABLE} WHERE route = ?`, [
-      route,
-    ]))
-      if (matches(String(stream))) await database.execute(`DELETE FROM ${POSITIONS_TABLE} WHERE id = ?`, [id!]);
-  }
-
   /**
    * Creates the table unless it exists.
    * @throws An environment fault that contains the statement to run, if the user may not create the table.

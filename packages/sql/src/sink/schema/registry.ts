@@ -57,12 +57,6 @@ export class TableRegistry<Fields extends TableRecord = TableRecord> {
     return new TableRegistry<Fields>(hasTransactionalDdl ? database : pool, isKnownToExist);
   }
 
-  /** Deletes the table's record, so that it counts as the user's from now on. */
-  static async remove(database: SqlDatabase, table: TableName): Promise<void> {
-    if (await new TableRegistry(database).read(table))
-      await database.execute(`DELETE FROM ${TABLE} WHERE id = ?`, [idOf(table)]);
-  }
-
   private async create(): Promise<void> {
     if (await this.exists()) return;
     const { columnType, tableOptions = "" } = await this.database.schemaDialect();

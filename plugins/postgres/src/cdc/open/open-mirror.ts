@@ -1,12 +1,4 @@
-import {
-  cdcErrors,
-  checkTargetNames,
-  MirrorConsumer,
-  MirrorState,
-  rejectSelfMirror,
-  rejectSwitchedOver,
-  type SessionLock,
-} from "@mqb/cdc";
+import { cdcErrors, checkTargetNames, MirrorConsumer, MirrorState, rejectSelfMirror, type SessionLock } from "@mqb/cdc";
 import type { Consumer } from "@mqb/sdk";
 import { sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
@@ -46,7 +38,6 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
     const place = selection.published ? `the publication "${config.publication}" of ${target}` : target;
     throw cdcErrors.NO_TABLE({ table: unmatched[0], target: place });
   }
-  await rejectSwitchedOver(resources, tables);
   await checkTargetNames(context, tables);
   await rejectSelfMirror(context, DATABASE_LOCK, tables, (sql) => admin.query(sql));
 

@@ -1,4 +1,4 @@
-import { cdcErrors, consumeOf, type Overlap, type PartialProgress, rejectSwitchedOver } from "@mqb/cdc";
+import { cdcErrors, consumeOf, type Overlap, type PartialProgress } from "@mqb/cdc";
 import { type Consumer, endOfInput, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
@@ -100,13 +100,10 @@ async function inspectServer(resources: Resources, admin: pg.Client): Promise<vo
 async function open(resources: Resources, admin: pg.Client, table: string | undefined): Promise<Consumer> {
   const { config, consume } = resources;
   if (consume !== "snapshot") await inspectServer(resources, admin);
-  if (consume === "mirror") await rejectSwitchedOver(resources);
   await resources.openCheckpoint();
   if (resources.context.readOnly) return openPreview(resources, admin);
   if (consume !== "snapshot" && !config.temporary_slot) {
     await resources.acquire();
-    // The lease may have been held by a switchover.
-    if (consume === "mirror") await rejectSwitchedOver(resources);
     await terminateOwnSender(resources, admin, (await findSlot(admin, resources.slot))?.activePid);
     await waitForSlot(admin, config, resources.context);
   }
