@@ -31,6 +31,7 @@ import { rejectRepeatedCopy, warnOfRepeatedCopy } from "./sink/repeated-copy.ts"
 import { RoutingPublisher, type RoutingSetup } from "./sink/routing-publisher.ts";
 import { nameProblem } from "./sink/schema/names.ts";
 import { TableRegistry } from "./sink/schema/registry.ts";
+import { SequenceReconciler } from "./sink/sequences.ts";
 import { ChangeSink, TABLE_SINKS, type TableSink } from "./sink/table-sink.ts";
 import { TableVersions } from "./sink/table-versions.ts";
 import { mirrorTableName, parseTableName, type TableName, tryParseTableName } from "./table-name.ts";
@@ -68,13 +69,16 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   let changes: ChangeSink | undefined;
   let registered: TableSink | undefined;
   const sequenceTables = new Map<string, TableName>();
+  const sequences = new SequenceReconciler(
+    // A mirror copies its tables without `open`, and may have done so in an earlier run that was killed.
+    () => [...sequenceTables.values(), ...(changes?.controller?.tableNames() ?? [])],
+    (table) => dialect.reconcileSequences?.(shared.value, table, config, context),
+  );
   const release = async (): Promise<void> => {
     if (registered) TABLE_SINKS.of(context).delete(registered);
     await positions?.close();
     // Also after a failure, because the earlier batches are committed.
-    if (!changes || config.advance_sequences)
-      for (const table of sequenceTables.values())
-        await dialect.reconcileSequences?.(shared.value, table, config, context);
+    if (!changes || config.advance_sequences) await sequences.close();
     return shared.release();
   };
   const versions = sharedVersions(config, context, database);
@@ -116,7 +120,9 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
       tableFor = routing.tableOf ?? tableFor;
       const setup = { ...routing, target, open, release, stopsAtFailure, isRepeatable, expected };
       openTables = () => new RoutingPublisher(setup);
-      tables = isLoad(config, context) ? loadOfTables(config, context, shared.value, setup, open) : openTables();
+      tables = isLoad(config, context)
+        ? loadOfTables(config, context, shared.value, { ...setup, finish: () => sequences.reconcile() }, open)
+        : openTables();
     } else {
       const table = tableFor("");
       const publisher = open(table);
@@ -138,7 +144,8 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     }
     if (isTarget) TABLE_SINKS.of(context).add((registered = { database: shared.value, tableFor, checkNames, changes }));
     const publisher = changes?.publisher ?? positions?.wrap(tables) ?? sequentialIfStopping(tables, context, target);
-    return reportingLockWaits(publisher, shared.value, context);
+    const advancesAtFlush = config.advance_sequences && context.draining && !isLoad(config, context);
+    return reportingLockWaits(advancesAtFlush ? sequences.afterFlush(publisher) : publisher, shared.value, context);
   } catch (error) {
     await release();
     throw error;
@@ -150,7 +157,7 @@ function loadOfTables(
   config: SqlxConfig,
   context: OpenContext,
   database: SqlDatabase,
-  routing: RoutingSetup,
+  routing: RoutingSetup & { readonly finish: () => Promise<void> },
   open: (table: TableName, connection: SqlDatabase) => SqlPublisher,
 ): Publisher {
   const load = new DatabaseLoad({
@@ -167,7 +174,8 @@ function loadOfTables(
         prepare: connection.hasTransactionalDdl ? routing.prepare : creatingFromRows(routing, missing),
       }),
   });
-  return loadPublisher(load, { config, context, target: database.target, release: routing.release });
+  const { release, finish } = routing;
+  return loadPublisher(load, { config, context, target: database.target, release, finish });
 }
 
 /** Creates each of these tables from its first rows, outside the load's transaction, which DDL would commit in MySQL. */

@@ -85,6 +85,10 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
     return table;
   }
 
+  tableNames(): TableName[] {
+    return Array.from(this.tables.values(), (table) => table.name);
+  }
+
   async close(): Promise<void> {
     await this.copy?.close();
     await this.copyConnection.close();

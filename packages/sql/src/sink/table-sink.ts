@@ -29,6 +29,8 @@ export interface SinkController {
     signal: AbortSignal,
   ): Promise<readonly Outcome[] | undefined>;
   manage(table: TableName): ManagedTable;
+  /** The tables that it manages, whether or not this run has written to them. */
+  tableNames(): TableName[];
   /** Called before the sink closes. */
   close(): Promise<void>;
 }

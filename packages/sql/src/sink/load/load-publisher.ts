@@ -61,8 +61,8 @@ export async function openLoad(config: SqlxConfig, context: OpenContext): Promis
 interface PublisherSetup extends Pick<TableSetup, "config" | "context" | "target" | "release"> {
   /** Runs before the first batch is written. */
   readonly prepare?: (batch: MessageBatch) => Promise<void>;
-  /** Runs after a load that has not failed is closed. */
-  readonly finish?: () => Promise<void>;
+  /** Runs after the load is committed. */
+  readonly finish: () => Promise<void>;
 }
 
 /** One load, which the route commits. A failure that no row caused ends it, because its rows may have been written. */
@@ -83,6 +83,7 @@ export function loadPublisher(load: TableLoad, setup: PublisherSetup): Publisher
     if (isEmpty && !replaces && (config.before_load ?? config.after_load) != null) return;
     if (isEmpty && replaces) context.log.warn(`the input has no rows, so all rows of ${target} are removed`);
     await load.commit(signal);
+    await setup.finish();
   });
   return {
     async send(batch, signal) {
@@ -96,7 +97,6 @@ export function loadPublisher(load: TableLoad, setup: PublisherSetup): Publisher
     },
     async close() {
       await load.close();
-      if (!failure) await setup.finish?.();
       await setup.release();
     },
     status: () => ({ healthy: failure === undefined, target, details: { load_mode: config.load_mode } }),
