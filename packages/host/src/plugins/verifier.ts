@@ -1,6 +1,6 @@
 /** The contract between the operation `verify` and the optional package `@mqb/verify`. */
 import type { FindService } from "@mqb/core/plugin";
-import type { CheckpointContext, Logger } from "@mqb/sdk";
+import type { Logger } from "@mqb/sdk";
 import type { TableReader } from "@mqb/sdk/commands";
 
 declare module "@mqb/core/plugin" {

@@ -1,7 +1,6 @@
 import { wrapPublisher } from "@mqb/sdk";
-import { sqlx } from "@mqb/sql/unstable";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { type Database, drain } from "../../../sql/test/databases.ts";
+import { type Database, drain, registry } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 
 const TABLES = [
@@ -11,7 +10,7 @@ const TABLES = [
 
 /** Delays closing the target until the test ends. A route abandons a slow `close`, so a drain must not depend on it. */
 function postponeClose(): void {
-  const output = sqlx.output!;
+  const output = registry.endpoint("sqlx")!.definition.output!;
   const open = output.open.bind(output);
   const closers: (() => Promise<void>)[] = [];
   const spy = vi.spyOn(output, "open").mockImplementation(async (config, context) => {
