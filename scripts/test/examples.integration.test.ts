@@ -65,7 +65,11 @@ describe("the examples", () => {
     env["PATH"] = [root, env["PATH"]].join(delimiter);
   });
 
-  it.for(examples)("%s produces its expected output", async (name, context) => {
+  // Only the nightly run has a model server, and it does not repeat the other examples.
+  const isNightly = Boolean(process.env["MQB_TEST_NIGHTLY"]);
+  const selected = examples.filter((name) => (name === "embeddings") === isNightly);
+
+  it.for(selected)("%s produces its expected output", async (name, context) => {
     const exampleEnv = exampleEnvironment(name);
     if (!exampleEnv) return context.skip(`needs ${NEEDS[name]!.map(([server]) => server).join(", ")}`);
     if (name === "search-index") exampleEnv["POSTGRES_URL"] = createDatabase(exampleEnv["POSTGRES_URL"]!);
