@@ -45,7 +45,6 @@ export const COPY_SOURCES = [
   ["Redis stream, resumed", "redis://host?stream=orders", { resume: true }],
   ["Redis list", "redis://host?list=jobs"],
   ["Redis list, as a queue", "redis://host?list=jobs&delete_acked=true"],
-  ["Redis keys", "redis://host?keys=user:*"],
   ["Redis channel", "redis://host?channel=news"],
   ["JetStream stream", "nats://host?stream=orders"],
   ["JetStream subject", "nats://host/orders.new"],
@@ -58,8 +57,6 @@ export const COPY_SOURCES = [
   ["Polled API", "https://example.org/price?polling_interval_ms=60000"],
   ["Bulk API", "http-bulk:?url=https://host&read={path: '/events?after={cursor}'}"],
   ["Meilisearch index", "meilisearch://host:7700/books"],
-  ["Elasticsearch index", "elasticsearch://host:9200/books"],
-  ["Typesense collection", "typesense://host:8108/books"],
   ["Qdrant collection", "qdrant://host:6333/books"],
   // Sockets
   ["WebSocket server", "ws://host:8080/feed"],

@@ -26,12 +26,8 @@ export interface Product {
   readonly index: { readonly option: string; readonly template: string };
   /** The option `id_field`: a field name or a template. */
   readonly idField?: string | null | undefined;
-  /** As an input, the index is exported once instead of being read in pages. */
-  readonly exports?: boolean;
   /** For an index that is read by offset: the JSON pointer to the number of its documents in a page. */
   readonly total?: string;
-  /** The option that selects the documents of an export. */
-  readonly filter?: string | null | undefined;
   /** Meilisearch's option `primary_key`. */
   readonly primaryKey?: string | null | undefined;
   /** The option `extended_json`. */

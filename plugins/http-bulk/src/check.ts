@@ -9,8 +9,7 @@ type Rule = readonly [field: string, problem: string | false | null | undefined]
 
 /** Validates the rules that the schema cannot express. */
 export function check(config: Api, side: Side): Diagnostic[] {
-  const inputRules = config.product?.exports ? [] : readRules(config.read);
-  const rules = [...headerRules(config), ...(side === "input" ? inputRules : outputRules(config))];
+  const rules = [...headerRules(config), ...(side === "input" ? readRules(config.read) : outputRules(config))];
   return [...checkBaseUrl(config.url, config.tls), ...rules.flatMap(toDiagnostics)];
 }
 

@@ -13,7 +13,6 @@ import type { Role } from "@mqb/sdk/unstable";
 import type { Api } from "./api.ts";
 import { REQUEST_TIMEOUT_MS } from "./config.ts";
 import { check, toDiagnostics } from "./check.ts";
-import { exportSource } from "./export.ts";
 import { query } from "./query.ts";
 import { sink } from "./sink.ts";
 import { isReadOnly, source } from "./source.ts";
@@ -23,12 +22,14 @@ interface Options<Config>
     ConnectorOptions<Config, HttpClient>,
     "name" | "description" | "schema" | "aliases" | "nameField" | "uri" | "commands"
   > {
+  /** The preset has no `read` request, so the endpoint has no source. */
+  readonly isTargetOnly?: boolean;
   /** Converts the endpoint's configuration to that of `http_bulk`. */
   expand(config: Config, route: string): Api;
 }
 
 /** Defines `http_bulk` or one of its presets. */
-export function bulkConnector<Config>({ expand, ...options }: Options<Config>): Connector {
+export function bulkConnector<Config>({ expand, isTargetOnly, ...options }: Options<Config>): Connector {
   const adapt = <Capabilities, End>(
     select: (api: Api) => Role<Api, HttpClient, Capabilities, End>,
   ): Role<Config, HttpClient, Capabilities, End> => ({
@@ -58,14 +59,13 @@ export function bulkConnector<Config>({ expand, ...options }: Options<Config>): 
       return [...check(api, side), ...toDiagnostics(["", isTemplate && "an input cannot read from a template"])];
     },
     sink: adapt((api) => (api.query ? query : sink)),
-    // An input that can resume reads pages from a position. Any other is an export.
-    source: options.commands?.resume
-      ? {
-          ...adapt(() => source),
-          readOnly: (config) => isReadOnly(expand(config, "index")),
-          checkpoint: (config, context, connect) => source.checkpoint!(expand(config, context.route), context, connect),
-        }
-      : { ...adapt(() => exportSource), readOnly: true },
+    ...(!isTargetOnly && {
+      source: {
+        ...adapt(() => source),
+        readOnly: (config) => isReadOnly(expand(config, "index")),
+        checkpoint: (config, context, connect) => source.checkpoint!(expand(config, context.route), context, connect),
+      },
+    }),
   });
   const endpoint = endpoints[options.name]!;
   const commands: EndpointCommands = {

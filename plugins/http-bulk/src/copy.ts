@@ -20,20 +20,29 @@ export const apiCopy: CopyDefinition = {
   },
 };
 
+/** The option that names the index. */
+type IndexOption = "index" | "collection";
+
+/** A copy writes to the index that its URI names. */
+export function indexTargetCopy(option: IndexOption): CopyDefinition {
+  return {
+    target(config, { uri, isSourceStored }) {
+      // A collection has a schema, so only an index gets these defaults.
+      const defaults = { infer_types: true, ...(isSourceStored && config["mode"] == null && { protect_fields: true }) };
+      return { config: { ...(option === "index" && defaults), ...requireName(config, option, uri.scheme) } };
+    },
+  };
+}
+
 /**
- * A copy reads a whole index and ends.
- * @param option The option that names the index. A route defaults it to its own name, which a copy does not have.
+ * Like `indexTargetCopy`, for an index that is also a source. A copy reads all of it and ends.
  * @param canFollow Whether reading on from the last document finds the new ones.
  */
-export function indexCopy(option: "index" | "collection", canFollow = false): CopyDefinition {
-  const named = (config: RawConfig, scheme: string): RawConfig => {
-    if (config[option] != null) return config;
-    const hint = `write ${scheme}://HOST:PORT/${option.toUpperCase()}`;
-    throw errors.INVALID_CONFIG({ target: scheme, reason: `the URI names no ${option}` }, { hint });
-  };
+export function indexCopy(option: IndexOption, canFollow = false): CopyDefinition {
   return {
+    ...indexTargetCopy(option),
     source: (config, { uri }) => ({
-      config: named(config, uri.scheme),
+      config: requireName(config, option, uri.scheme),
       starts: "the first document",
       ends: "the last document",
       endsByDefault: true,
@@ -41,12 +50,14 @@ export function indexCopy(option: "index" | "collection", canFollow = false): Co
       effect: STORES_POSITION,
       ...(!canFollow && { cannotFollow: `to read the ${option} regularly, use a route with a schedule` }),
     }),
-    // A collection has a schema.
-    target(config, { uri, isSourceStored }) {
-      const defaults = { infer_types: true, ...(isSourceStored && config["mode"] == null && { protect_fields: true }) };
-      return { config: { ...(option === "index" && defaults), ...named(config, uri.scheme) } };
-    },
   };
+}
+
+/** Rejects a URI without an index. A route defaults the index to its own name, which a copy does not have. */
+function requireName(config: RawConfig, option: IndexOption, scheme: string): RawConfig {
+  if (config[option] != null) return config;
+  const hint = `write ${scheme}://HOST:PORT/${option.toUpperCase()}`;
+  throw errors.INVALID_CONFIG({ target: scheme, reason: `the URI names no ${option}` }, { hint });
 }
 
 export function indexTraits(): EndpointTraits {

@@ -3,7 +3,6 @@ import type { HttpClient } from "@mqb/net/http-client";
 import { type ConnectorContext, describeError, errors, type Outcome } from "@mqb/sdk";
 import { type Api, MAX_INDEXES } from "./api.ts";
 import type { Location, Write } from "./convert.ts";
-import { RoutingGuard } from "./routing.ts";
 import type { Completed } from "./stored.ts";
 
 type Post = (writes: readonly Write[], signal: AbortSignal) => Promise<readonly Outcome[] | undefined>;
@@ -17,7 +16,6 @@ const ONLY_CREATE = /only write ops with an op_type of create/;
 export class BulkActions {
   private readonly context: ConnectorContext<Api, HttpClient>;
   private readonly post: Post;
-  private readonly routings: RoutingGuard;
   private readonly dataStreams = new Set<string>();
   /** The targets that `isDataStream` found to be something else. */
   private readonly indexes = new Set<string>();
@@ -25,7 +23,6 @@ export class BulkActions {
   constructor(context: ConnectorContext<Api, HttpClient>, post: Post) {
     this.context = context;
     this.post = post;
-    this.routings = new RoutingGuard(context);
   }
 
   isKnownDataStream(index: string): boolean {
@@ -57,7 +54,6 @@ export class BulkActions {
   async send(writes: readonly Completed[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const { index } = writes[0]!;
     if (!this.dataStreams.has(index)) {
-      await this.routings.check(writes, signal);
       try {
         const outcomes = await this.post(writes.map(this.forIndex), signal);
         const isStream = outcomes?.every((one) => one.type === "failed" && ONLY_CREATE.test(describeError(one.error)));

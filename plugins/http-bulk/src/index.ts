@@ -5,7 +5,7 @@ import { CHANGE_CONTROL_KEYS } from "@mqb/sdk/tables";
 import type * as z from "zod";
 import { type HttpBulkConfig, schema } from "./config.ts";
 import { bulkConnector, resumeCursor } from "./connector.ts";
-import { apiCopy, indexCopy, indexTraits } from "./copy.ts";
+import { apiCopy, indexCopy, indexTargetCopy, indexTraits } from "./copy.ts";
 import {
   elasticsearch,
   elasticsearchSchema,
@@ -74,14 +74,12 @@ const connectors: readonly Connector[] = [
     schema: elasticsearchSchema,
     uri: { schemes: apiSchemes("elasticsearch", "opensearch"), path: "index" },
     expand: elasticsearch,
+    isTargetOnly: true,
     commands: {
       traits: indexTraits,
       identity: ({ url, index }) => ({ ...addressOf(url, 9200, 443), index }),
-      copy: indexCopy("index"),
-      examples: [
-        { description: "Index a file", command: 'mqb copy books.jsonl "$ES/books"' },
-        { description: "Export the matching documents", command: 'mqb copy "$ES/books?query=year:>2000" recent.csv' },
-      ],
+      copy: indexTargetCopy("index"),
+      examples: [{ description: "Index a file", command: 'mqb copy books.jsonl "$ES/books"' }],
     },
   }),
   bulkConnector({
@@ -90,14 +88,12 @@ const connectors: readonly Connector[] = [
     schema: typesenseSchema,
     uri: { schemes: apiSchemes("typesense"), path: "collection" },
     expand: typesense,
+    isTargetOnly: true,
     commands: {
       traits: indexTraits,
       identity: ({ url, collection }) => ({ ...addressOf(url, 8108, 443), collection }),
-      copy: indexCopy("collection"),
-      examples: [
-        { description: "Index a file", command: 'mqb copy books.jsonl "$TYPESENSE/books?api_key=$KEY"' },
-        { description: "Export a collection", command: 'mqb copy "$TYPESENSE/books?api_key=$KEY" typesense.jsonl' },
-      ],
+      copy: indexTargetCopy("collection"),
+      examples: [{ description: "Index a file", command: 'mqb copy books.jsonl "$TYPESENSE/books?api_key=$KEY"' }],
     },
   }),
   bulkConnector({

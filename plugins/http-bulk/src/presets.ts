@@ -194,15 +194,6 @@ const elasticsearchOptions = z.strictObject({
   id_field: idField("the field `_id` or `id`, or else a generated id"),
   infer_types: inferTypes(),
   ...modeFields,
-  query: z
-    .string()
-    .min(1)
-    .nullish()
-    .meta({
-      description: "The documents to read, as a query string or as a JSON query. Default: all.",
-      examples: ["status:open"],
-      ...INPUT,
-    }),
   auth,
 });
 
@@ -241,8 +232,6 @@ export function elasticsearch(config: z.output<typeof elasticsearchSchema>): Api
     index: { option: "index", template: index },
     idField: id_field,
     infersTypes: config.infer_types,
-    exports: true,
-    filter: config.query,
     merges: config.mode === "update",
     protectsFields: config.protect_fields,
     // The update action parses the document and writes it again.
@@ -278,11 +267,6 @@ const typesenseOptions = z.strictObject({
   ...presetFields,
   collection: name("An existing collection."),
   id_field: idField("the field `id`"),
-  filter_by: z
-    .string()
-    .min(1)
-    .nullish()
-    .meta({ description: "The documents to read. Default: all.", ...INPUT }),
 });
 
 export const typesenseSchema = typesenseOptions.meta({
@@ -306,8 +290,6 @@ export function typesense(config: z.output<typeof typesenseSchema>): Api {
     name: "typesense",
     index: { option: "collection", template: collection },
     idField: config.id_field,
-    exports: true,
-    filter: config.filter_by,
     target: `Typesense collection "${collection}"`,
     probePath: `/collections/${collection}`,
     documentPath: "/collections/{index}/documents/{id}",

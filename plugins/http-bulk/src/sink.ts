@@ -78,8 +78,8 @@ class BulkWriter implements Writer<Entry> {
   private readonly converted = new WeakMap<MessageBatch, readonly (Write | Error)[]>();
   private isGuarding: boolean;
   private run = { number: 0, kind: "", remaining: 0 };
-  /** With `mode: update` or Elasticsearch: the ids of the current run, each with its routing. */
-  private readonly ids = new Map<string | undefined, string | undefined>();
+  /** With `mode: update`: the ids of the current run. */
+  private readonly ids = new Set<string | undefined>();
 
   constructor(context: ConnectorContext<Api, HttpClient>) {
     const { upsert, update, delete: remove, max_request_bytes: maxBytes } = context.config;
@@ -115,14 +115,12 @@ class BulkWriter implements Writer<Entry> {
     if (write instanceof Error) throw write;
     const kind = write.remove ? "move" : write.kind;
     // A merge is conditional on the version that was read, which an earlier entry of the same request would change.
-    // Likewise, `RoutingGuard` sees only the documents of earlier requests.
-    const isRerouted = write.id !== undefined && this.ids.get(write.id) !== write.routing;
-    const conflicts = this.ids.has(write.id) && (write.keep?.fields === "all" || isRerouted);
+    const conflicts = this.ids.has(write.id) && write.keep?.fields === "all";
     if (kind !== this.run.kind || this.run.remaining === 0 || conflicts) {
       this.run = { number: this.run.number + 1, kind, remaining: this.maxPerRequest(kind) ?? Infinity };
       this.ids.clear();
     }
-    if (this.actions || this.context.config.product?.merges) this.ids.set(write.id, write.routing);
+    if (this.context.config.product?.merges) this.ids.add(write.id);
     this.run.remaining -= 1;
     return { write, run: this.run.number };
   }

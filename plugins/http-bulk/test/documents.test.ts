@@ -99,7 +99,6 @@ describe("elasticsearch", () => {
     const { send, sent } = await open("elasticsearch", { index: "a" });
     await send({ _id: "x", _routing: 'r","_index":"b' }, { _id: "y", _routing: null });
     expect(sent()).toEqual([
-      'POST /a/_mget?stored_fields=_routing {"docs":[{"_id":"x","routing":"r\\",\\"_index\\":\\"b"},{"_id":"y"}]}',
       'POST /a/_bulk {"index":{"_id":"x","routing":"r\\",\\"_index\\":\\"b"}}\n{}\n{"index":{"_id":"y"}}\n{}',
     ]);
     const routed = { _id: "x", id: 1, _routing: "r" };

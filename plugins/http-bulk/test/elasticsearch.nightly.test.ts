@@ -1,8 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { Message } from "@mqb/sdk";
-import { recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { CHANGES, change, input, output, probe, readAll, SWAP } from "./support.ts";
+import { CHANGES, change, output, probe, SWAP } from "./support.ts";
 
 const ELASTICSEARCH = process.env["MQB_TEST_ELASTICSEARCH_URL"] ?? "http://127.0.0.1:29210";
 const OPENSEARCH = process.env["MQB_TEST_OPENSEARCH_URL"] ?? "http://127.0.0.1:29200";
@@ -40,26 +39,10 @@ async function createIndex(url: string, mappings: object): Promise<string> {
   return index;
 }
 
-async function exportIndex(url: string, index: string, log = recordingLogger()): Promise<string[]> {
-  await call("POST", `${url}/${index}/_refresh`);
-  return readAll(await input("elasticsearch", { url, index }, { log }));
-}
-
 describe.each([
   ["Elasticsearch", ELASTICSEARCH],
   ["OpenSearch", OPENSEARCH],
 ])("%s", (_, url) => {
-  it("exports more documents than one search can return, with their ids", async () => {
-    const { index, documents } = freshIndex(url);
-    const send = await output("elasticsearch", { url, index });
-    await send(...Array.from({ length: 10_500 }, (_, id) => ({ id })));
-    await documents();
-    const ids = async (query?: string) => new Set(await readAll(await input("elasticsearch", { url, index, query })));
-    expect((await ids()).size).toBe(10_500);
-    expect([...(await ids("id:>10498"))]).toEqual(['{"_id":"10499","id":10499}']);
-    expect((await ids('{"term":{"id":-1}}')).size).toBe(0);
-  });
-
   it("maps CSV columns by their inferred types, and stops at a cell that does not fit", async () => {
     const { index, documents } = freshIndex(url);
     const send = await output("elasticsearch", { url, index, infer_types: true }, FROM_CSV);
@@ -223,39 +206,17 @@ describe.each([
     expect(await search(url, index, "size=1")).toEqual([]);
   });
 
-  it("names the fields that an export cannot read", async () => {
-    const index = await createIndex(url, { _source: { excludes: ["secret"] } });
-    await (await output("elasticsearch", { url, index }))({ id: 1, secret: "x" });
-    const log = recordingLogger();
-    expect(await exportIndex(url, index, log)).toEqual(['{"_id":"1","id":1}']);
-    expect(log.at("warn").join()).toMatch(/does not keep secret in _source/);
-  });
-
-  it.each(["index", "update"])("copies the routing of documents with mode %s", async (mode) => {
-    const [from, to] = [await createIndex(url, {}), await createIndex(url, { _routing: { required: true } })];
+  it.each(["index", "update"])("writes and deletes documents by their routing with mode %s", async (mode) => {
+    const index = await createIndex(url, { _routing: { required: true } });
     const routings = ["acme", "acme", "acme", "007", 'a"b', "é"];
-    for (const [id, routing] of routings.entries())
-      await call("PUT", `${url}/${from}/_doc/${id}?routing=${encodeURIComponent(routing)}`, { id });
-    const send = await output("elasticsearch", { url, index: to, mode, operation: "${payload:op}" });
-    const exported = await exportIndex(url, from);
-    for (let runs = 0; runs < 2; runs++) expect(new Set(await send(...exported))).toEqual(new Set(["accepted"]));
-    const copied = async () => (await search(url, to, "sort=id")).map((hit) => [hit._routing, hit._source]);
-    expect(await copied()).toEqual(routings.map((routing, id) => [routing, { id }]));
+    const documents = routings.map((_routing, id) => ({ _id: `${id}`, _routing, id }));
+    const send = await output("elasticsearch", { url, index, mode, operation: "${payload:op}" });
+    for (let runs = 0; runs < 2; runs++) expect(new Set(await send(...documents))).toEqual(new Set(["accepted"]));
+    const stored = async () => (await search(url, index, "sort=id")).map((hit) => [hit._routing, hit._source]);
+    expect(await stored()).toEqual(routings.map((routing, id) => [routing, { id }]));
 
     expect(await send({ _id: "0", _routing: "acme", op: "delete" })).toEqual(["accepted"]);
-    expect(await copied()).toHaveLength(5);
-  });
-
-  it.each([
-    ["a", "b"],
-    ["a", undefined],
-    [undefined, "b"],
-  ])("does not let one id with the routings %s and %s merge in one shard", async (first, second) => {
-    const { index } = freshIndex(url);
-    const send = await output("elasticsearch", { url, index });
-    const outcomes = await send({ _id: "1", _routing: first, n: 1 }, { _id: "1", _routing: second, n: 2 });
-    expect(outcomes).toEqual(["accepted", "config"]);
-    expect(await search(url, index, "size=2")).toMatchObject([{ _source: { n: 1 } }]);
+    expect(await stored()).toHaveLength(5);
   });
 
   it("stores all events with one id in a data stream, and a redelivered one once", async () => {
@@ -287,28 +248,26 @@ describe.each([
   });
 });
 
-it("copies the vectors of Elasticsearch, on every page", async () => {
+it("writes dense and sparse vectors to Elasticsearch", async () => {
   const url = ELASTICSEARCH;
   const vector = { type: "dense_vector", dims: 2, similarity: "l2_norm" };
   const mappings = { properties: { v: vector, part: { properties: { words: { type: "sparse_vector" } } } } };
-  const [from, to] = [await createIndex(url, mappings), await createIndex(url, mappings)];
-  const documents = Array.from({ length: 1100 }, (_, id) => ({ id, v: [id, 0.5], part: { words: { a: 2 } } }));
-  await (await output("elasticsearch", { url, index: from }))(...documents);
-  await (await output("elasticsearch", { url, index: to }))(...(await exportIndex(url, from)));
-  const hits = await search(url, to, "sort=id&size=2000&_source_exclude_vectors=false");
+  const index = await createIndex(url, mappings);
+  const documents = Array.from({ length: 3 }, (_, id) => ({ id, v: [id, 0.5], part: { words: { a: 2 } } }));
+  await (await output("elasticsearch", { url, index }))(...documents);
+  const hits = await search(url, index, "sort=id&_source_exclude_vectors=false");
   expect(hits.map((hit) => hit._source)).toEqual(documents);
 });
 
 // The test server of Elasticsearch lacks the module with join fields.
-it("copies parents and their children in OpenSearch", async () => {
+it("writes parents and their children to OpenSearch", async () => {
   const url = OPENSEARCH;
   const mappings = { properties: { link: { type: "join", relations: { question: "answer" } } } };
-  const [from, to] = [await createIndex(url, mappings), await createIndex(url, mappings)];
-  await call("PUT", `${url}/${from}/_doc/q`, { link: "question" });
-  for (const id of [1, 2, 3])
-    await call("PUT", `${url}/${from}/_doc/${id}?routing=q`, { link: { name: "answer", parent: "q" } });
-  await (await output("elasticsearch", { url, index: to }))(...(await exportIndex(url, from)));
-  await call("POST", `${url}/${to}/_refresh`);
+  const index = await createIndex(url, mappings);
+  const answers = ["1", "2", "3"].map((_id) => ({ _id, _routing: "q", link: { name: "answer", parent: "q" } }));
+  const send = await output("elasticsearch", { url, index });
+  await send({ _id: "q", link: "question" }, ...answers);
+  await call("POST", `${url}/${index}/_refresh`);
   const query = { has_parent: { parent_type: "question", query: { match_all: {} } } };
-  expect(await call("POST", `${url}/${to}/_count`, { query })).toMatchObject({ count: 3 });
+  expect(await call("POST", `${url}/${index}/_count`, { query })).toMatchObject({ count: 3 });
 });

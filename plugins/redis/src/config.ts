@@ -4,8 +4,6 @@ import { headersField, messageField } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { parseUrl } from "./url.ts";
 
-export const MIGRATE_KEYS = "to copy keys between servers, use the Redis command MIGRATE with COPY";
-
 const INPUT = { "x-mqb-side": "input" } as const;
 const OUTPUT = { "x-mqb-side": "output" } as const;
 const KEY_TEMPLATE = { ...OUTPUT, "x-mqb-template": "required", "x-mqb-literal-braces": true } as const;
@@ -47,11 +45,6 @@ const options = z.strictObject({
     description:
       "A Pub/Sub channel instead of a stream: at most once. An input accepts a pattern such as `news.*`, and an output a template.",
     "x-mqb-template": "required",
-  }),
-  keys: name.meta({
-    ...INPUT,
-    description:
-      "A key, or a pattern such as `user:*`, instead of a stream. Reads each matching key once, as an object with `redis_key` and the fields of a hash, or the `value` of another type.",
   }),
   key: name.meta({
     ...KEY_TEMPLATE,
@@ -161,16 +154,15 @@ const options = z.strictObject({
 export const schema = options.meta({
   "x-mqb-examples": [{ url: "redis://localhost:6379", stream: "orders" }],
   "x-mqb-groups": {
-    common: "url stream list channel keys key hash group start_from format maxlen",
+    common: "url stream list channel key hash group start_from format maxlen",
     "source with a consumer group": "consumer_name redelivery_timeout_ms delete_acked peek",
   },
   "x-mqb-option-hints": {
-    "dump restore": MIGRATE_KEYS,
+    "dump restore": "to copy keys between servers, use the Redis command MIGRATE with COPY",
     "topic queue": "write stream=NAME, list=NAME or channel=NAME",
-    "key hash set zset":
-      "a source reads keys with keys=PATTERN; a target writes strings with key=TEMPLATE and hashes with hash=TEMPLATE",
+    "key hash set zset": "a target writes strings with key=TEMPLATE and hashes with hash=TEMPLATE",
   },
-  "x-mqb-source": { identifiedBy: ["url", "stream", "list", "channel", "keys"] },
+  "x-mqb-source": { identifiedBy: ["url", "stream", "list", "channel"] },
 });
 
 /** The configuration of `redis_streams` as a user writes it. */
@@ -189,29 +181,22 @@ export function joinsGroup({ subscriber_mode, peek }: Config): boolean {
   return !subscriber_mode && !peek;
 }
 
-export type Kind = "stream" | "list" | "channel" | "keys" | "key" | "hash";
+export type Kind = "stream" | "list" | "channel" | "key" | "hash";
 
 export function kindOf(config: Config): Kind {
-  return (["list", "channel", "keys", "key", "hash"] as const).find((kind) => config[kind] != null) ?? "stream";
+  return (["list", "channel", "key", "hash"] as const).find((kind) => config[kind] != null) ?? "stream";
 }
 
-export const WRITE_KEYS =
-  "for one key per message, write key=user:${payload:id} or hash=user:${payload:id} in single quotes";
+const WRITE_KEYS = "for one key per message, write key=user:${payload:id} or hash=user:${payload:id} in single quotes";
 const OPTIONS_OF: Partial<Record<Kind, readonly string[]>> = {
   list: ["delete_acked"],
-  keys: [],
   key: ["value", "ttl"],
   hash: ["ttl"],
 };
 
 /** The other kinds have none of the options of streams. */
-function checkWithoutStream(
-  config: Config,
-  { side, route, routeInput }: CheckContext,
-  report: Diagnostics,
-): Diagnostic[] {
+function checkWithoutStream(config: Config, { route, routeInput }: CheckContext, report: Diagnostics): Diagnostic[] {
   const kind = kindOf(config);
-  if (kind === "keys" && side === "output") report.error("keys", "keys can only be read", WRITE_KEYS);
   if ((kind === "key" || kind === "hash") && !isTemplate(config[kind]!))
     report.error(
       kind,

@@ -45,7 +45,7 @@ const ESCAPE = "mqb.redis.metadata.";
 /** Keys that look escaped are escaped again, so that the mapping is reversible. */
 const NEEDS_ESCAPE = /^(?:mqb\.redis\.metadata\.)*(?:payload|mqb_message_id)$/;
 
-export const textOrBytes = (bytes: Buffer): Value => (isUtf8(bytes) ? bytes.toString() : bytes);
+const textOrBytes = (bytes: Buffer): Value => (isUtf8(bytes) ? bytes.toString() : bytes);
 
 /** The field names of an entry, and the index of the last field with each name. */
 interface Layout {
@@ -182,7 +182,7 @@ export function toFields(batch: MessageBatch, index: number): Value[] {
   return fields;
 }
 
-export function valueToJson(value: Value): string {
+function valueToJson(value: Value): string {
   return JSON.stringify(typeof value === "string" ? value : { base64: value.toString("base64") });
 }
 
@@ -191,7 +191,7 @@ function pairsToJson(pairs: readonly Pair[]): string {
 }
 
 /** An object if the names allow it, otherwise an array of pairs. */
-export function fieldsToJson(pairs: readonly Pair[], typed?: ReadonlySet<unknown>): string {
+function fieldsToJson(pairs: readonly Pair[], typed?: ReadonlySet<unknown>): string {
   const names = new Set(pairs.map(([name]) => name).filter((name) => typeof name === "string"));
   if (names.size < pairs.length) return pairsToJson(pairs);
   const member = ([name, value]: Pair): string =>

@@ -7,7 +7,6 @@ import {
   type RawConfig,
   withAbsoluteTimes,
 } from "@mqb/sdk/commands";
-import { MIGRATE_KEYS, WRITE_KEYS } from "./config.ts";
 
 const ENDS = "the last entry that existed at the start";
 
@@ -15,7 +14,6 @@ export const copy: CopyDefinition = {
   source(raw, request) {
     if (raw["channel"] != null) return channelSource(raw, request);
     if (raw["list"] != null) return listSource(raw);
-    if (raw["keys"] != null) return keysSource(raw);
     const written = withAbsoluteTimes(raw);
     const { peek, last } = request;
     const stream = requireStream(written);
@@ -48,12 +46,9 @@ export const copy: CopyDefinition = {
     };
   },
   target(written, { sameType, drain }) {
-    if (written["keys"] != null) throw invalid("keys can only be read", `${WRITE_KEYS}; ${MIGRATE_KEYS}`);
     if ((written["list"] ?? written["key"] ?? written["hash"]) != null) return { config: written };
     if (written["channel"] != null) return { config: { ...(drain && { require_subscriber: true }), ...written } };
 
-    const readsKeys = sameType?.["keys"] != null;
-    if (readsKeys && written["stream"] == null) throw invalid("it names no stream", MIGRATE_KEYS);
     requireStream(written);
     if (written["keep_entry_ids"] === true && !sameType)
       throw invalid("keep_entry_ids needs a Redis stream as the source", "remove it");
@@ -93,11 +88,6 @@ function listSource(config: RawConfig): CopySource {
   return { ...range, endsByDefault: true, honorsLast: "scan", cannotFollow, notice };
 }
 
-function keysSource(config: RawConfig): CopySource {
-  const cannotFollow = "omit --follow to read the keys once";
-  return { config, starts: "the first matching key", ends: "the last matching key", endsByDefault: true, cannotFollow };
-}
-
 function wantsGroup(written: RawConfig, { resume }: CopyRequest): boolean {
   if (typeof written["subscriber_mode"] === "boolean") return !written["subscriber_mode"];
   const isNamed = written["group"] != null || written["consumer_name"] != null;
@@ -109,7 +99,7 @@ function requireStream({ stream }: RawConfig): unknown {
   if (stream != null) return stream;
   throw invalid(
     "it names no stream",
-    "add ?stream=NAME, ?list=NAME or ?channel=NAME; a source also takes ?keys=PATTERN, and a target ?key=TEMPLATE or ?hash=TEMPLATE",
+    "add ?stream=NAME, ?list=NAME or ?channel=NAME; a target also takes ?key=TEMPLATE or ?hash=TEMPLATE",
   );
 }
 

@@ -13,8 +13,6 @@ export function identity({ url, stream, list, channel, key, hash }: Config): End
 export function restartWarning(written: RawConfig): string | undefined {
   if (written["channel"] != null)
     return "a channel retains no messages, so the route misses those that are published while it is stopped; use a stream to keep them";
-  if (written["keys"] != null)
-    return "keys have no position, so each start reads all of them again; add a deduplication step to omit known ones";
   if (written["list"] != null && written["delete_acked"] !== true)
     return "a list has no position, so each start reads all of it again; set delete_acked=true to take its elements as they arrive";
 

@@ -28,7 +28,6 @@ import { copy, examples } from "./copy.ts";
 import { classify } from "./errors.ts";
 import { identity, restartWarning } from "./identity.ts";
 import { keySink } from "./key-sink.ts";
-import { keysSource } from "./keys.ts";
 import { listSink, listSource } from "./list.ts";
 import { probe } from "./probe.ts";
 import { sink } from "./sink.ts";
@@ -62,7 +61,6 @@ declare module "@mqb/core/plugin" {
 const SOURCES: Partial<Record<Kind, Source<Config, Client>>> = {
   list: listSource,
   channel: channelSource,
-  keys: keysSource,
 };
 const SINKS: Partial<Record<Kind, Sink<Config, Client>>> = {
   list: listSink,

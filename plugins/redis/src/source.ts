@@ -51,7 +51,7 @@ export const source: Source<Config, Client> = {
       const exists = await streamExists(context, draining || (!joinsGroup(config) && !session.has(RANGE_KEY)));
       // Outside a drain a stream may be missing: it has no settings, and a server without persistence loses it in a restart.
       if (draining && !exists) {
-        const hint = "check the stream's name and the database number; to read keys by a pattern, write keys=PATTERN";
+        const hint = "check the stream's name and the database number";
         throw errors.NOT_FOUND({ target, reason: "the key does not exist, and a drain does not create it" }, { hint });
       }
       if (joinsGroup(config) && !context.readOnly) return openGroup(context);

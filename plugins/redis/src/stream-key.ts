@@ -19,7 +19,7 @@ export async function streamExists(context: ConnectorContext<Config, Client>, is
     if (!String((error as Error).message).startsWith("WRONGTYPE")) return ignore("ERR no such key")(error) ?? false;
     const type = await client.type(stream).catch(ignore("NOPERM"));
     const reason = `the key holds a ${type ?? "value of another type"}, not a stream (WRONGTYPE)`;
-    const hint = type === "list" ? `write list=${stream}` : `name another key, or read this one with keys=${stream}`;
+    const hint = type === "list" ? `write list=${stream}` : "name another key";
     throw errors[isFinal ? "INVALID_CONFIG" : "UNAVAILABLE"]({ target, reason }, { hint });
   }
 }

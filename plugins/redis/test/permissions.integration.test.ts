@@ -39,8 +39,6 @@ it.each([
   ],
   ["list target", "list source", { list: "" }, { list: "" }],
   ["list target", "list source with `delete_acked`", { list: "" }, { list: "", delete_acked: true }],
-  ["`key` target", "`keys` source", { key: "${payload:n}" }, { keys: "*" }],
-  ["`hash` target", "`keys` source", { hash: "${payload:n}" }, { keys: "*" }],
 ])("a %s and a %s work with the documented permissions", async (sinkRow, sourceRow, output, input) => {
   const name = uniqueName();
   const named = (options: object) =>
@@ -53,6 +51,17 @@ it.each([
   await drain({ input: { redis: source }, drain_end: "backlog" });
 
   expect(texts()).toHaveLength(ROWS.length);
+  expect(log.at("error")).toEqual([]);
+});
+
+it.each(["key", "hash"])("a %s target works with the documented permissions", async (option) => {
+  const name = uniqueName();
+  const url = await userFor(`\`${option}\` target`, name);
+  const { drain, log } = testBridge();
+
+  await drain({ input: await rowsInput(), output: { redis: { url, [option]: `${name}\${payload:n}` } } });
+
+  expect(await admin.exists(`${name}1`, `${name}2`)).toBe(2);
   expect(log.at("error")).toEqual([]);
 });
 

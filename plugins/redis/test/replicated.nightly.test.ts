@@ -8,6 +8,7 @@ import { describeError, systemClock } from "@mqb/sdk";
 import { Cluster, Redis } from "ioredis";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../src/client.ts";
+import { schema } from "../src/config.ts";
 import { classify } from "../src/errors.ts";
 import { parseUrl } from "../src/url.ts";
 import { adminClient, REDIS_URL, testBridge, uniqueName } from "./servers.ts";
@@ -80,16 +81,15 @@ describe.each([
     expect(texts()).toEqual(rows.filter((row) => row.endsWith(":3}")));
   });
 
-  it.each(["key", "hash"])("writes each %s, and reads the keys of all shards", async (option) => {
+  it.each(["key", "hash"])("writes each %s", async (option) => {
     const name = uniqueName();
-    const { drain, texts } = testBridge();
+    const { drain } = testBridge();
     await drain({ input: await rowsInput(rows), output: { redis: { ...server, [option]: `${name}\${payload:n}` } } });
-    await drain({ input: { redis: { ...server, keys: `${name}*` } } });
-    expect(
-      texts()
-        .map((text) => JSON.parse(text).redis_key)
-        .sort(),
-    ).toEqual(rows.map((_, n) => name + n).sort());
+
+    const options = { baseDir: ".", clock: systemClock, path: "input" };
+    const client = quiet(await connect(parseUrl(url), schema.parse(server), options));
+    const types = await Promise.all(rows.map((_, n) => client.type(name + n)));
+    expect(new Set(types)).toEqual(new Set([option === "key" ? "string" : "hash"]));
   });
 
   it("publishes to a subscriber of any node", async () => {
@@ -147,21 +147,6 @@ async function moveSlot(cluster: Cluster, key: string, during: () => Promise<unk
   await during();
   for (const node of [to, from]) await node.cluster("SETSLOT", slot, "NODE", next[2]);
 }
-
-it("a scan of keys waits for a migration and misses no key", async () => {
-  const name = uniqueName();
-  const cluster = clusterClient();
-  await Promise.all(numbers(50).map((row, n) => cluster.set(name + n, row)));
-  const { drain, texts, log } = testBridge();
-
-  let drained: Promise<void> | undefined;
-  await moveSlot(cluster, `${name}0`, () => {
-    drained = drain({ input: { redis: { url: CLUSTER_URL, keys: `${name}*` } } });
-    return log.logged("warn", /slots of .* are moving/);
-  });
-  await drained;
-  expect(texts()).toHaveLength(50);
-});
 
 it("the documented permissions are enough for a cluster", async () => {
   const user = uniqueName();

@@ -158,46 +158,6 @@ it("does the same in the files and dead letters of a route, and a replay restore
   expect(await dir.read("chosen.txt")).toBe("x\n");
 });
 
-it("exports the keys that match a pattern, of every type", async () => {
-  const { stream: name, redis, dir, run } = await setUp(0);
-  const key = (suffix: string) => `${name}-${suffix}`;
-  const many = Array.from({ length: 2500 }, (_, n) => key(`many:${n}`));
-  onTestFinished(async () => void (await redis.del(await redis.keys(key("*")))));
-  await Promise.all([
-    redis.mset(many.flatMap((one) => [one, "v"])),
-    redis.hset(key("user:1"), "name", "Ada", "key", "k"),
-    redis.set(key("t:1"), Buffer.of(0xff)),
-    redis.rpush(key("t:2"), "b", "a"),
-    redis.sadd(key("t:3"), "a"),
-    redis.zadd(key("t:4"), 1.5, "a", "inf", "b"),
-    redis.xadd(key("t:5"), "1-0", "a", "b"),
-    redis.hset(key("t:6"), "redis_key", "own"),
-    redis.hset(key("t:7"), Buffer.of(0xff), "v"),
-  ]);
-  const print = (pattern: string, flags = "") => run(`mqb copy "$REDIS?keys=${key(pattern)}" - ${flags}`);
-  const [limited, types, pages, none] = await Promise.all([
-    print("many:*", "--limit 1"),
-    print("t:*"),
-    print("many:*"),
-    print("none:*"),
-    run(command("keys=user").replace("user:", key("user:"))),
-  ]);
-  expect(await dir.read("users.csv")).toBe(`redis_key,name,key\n${key("user:1")},Ada,k\n`);
-  const values = [
-    '{"base64":"/w=="}',
-    '["b","a"]',
-    '["a"]',
-    '[{"member":"a","score":1.5},{"member":"b","score":"inf"}]',
-    '[{"id":"1-0","fields":{"a":"b"}}]',
-    '{"redis_key":"own"}',
-    '[[{"base64":"/w=="},"v"]]',
-  ];
-  expect(types.lines.toSorted()).toEqual(values.map((one, n) => `{"redis_key":"${key(`t:${n + 1}`)}","value":${one}}`));
-  expect(pages.lines.toSorted()).toEqual(many.map((one) => `{"redis_key":"${one}","value":"v"}`).toSorted());
-  expect([limited.code, limited.lines.length]).toEqual([0, 1]);
-  expect(none).toMatchObject({ code: 1, stderr: expect.stringContaining("no key matches") });
-});
-
 it("loads rows as hashes and strings, and leaves a key of another type unchanged", async () => {
   const { stream: name, redis, dir, run } = await setUp(0);
   const key = (suffix: string) => `${name}-${suffix}`;

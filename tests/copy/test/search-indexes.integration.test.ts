@@ -113,38 +113,27 @@ it("updates some fields of documents, and removes the others only on request", a
 });
 
 /** The responses of the other systems, from their API references. The nightly tests use a real Elasticsearch and OpenSearch. */
-function respond({ method, path }: StubRequest): StubResponse {
-  const hits = (_id: string) => ({
-    _scroll_id: "s",
-    hits: { total: { value: 2 }, hits: [{ _id, _source: { year: 2001 } }] },
-  });
+function respond({ path }: StubRequest): StubResponse {
   if (path.endsWith("/_bulk")) return { json: { items: [{ index: { status: 201 } }] } };
-  if (path.startsWith("/books/_search")) return { json: hits("a") };
-  if (path === "/_search/scroll" && method === "POST") return { json: hits("b") };
   if (path.includes("/import")) return { body: '{"success":true}' };
-  if (path.endsWith("/export")) return { body: '{"id":"1"}\n{"id":"2"}' };
   if (path.endsWith("/scroll"))
     return { json: { result: { points: [{ id: 1, vector: [1] }], next_page_offset: null } } };
   return { json: {} };
 }
 
-it("loads and exports Elasticsearch, Typesense and Qdrant", async () => {
+it("loads Elasticsearch, Typesense and Qdrant, and exports Qdrant", async () => {
   await using server = await httpStub(respond);
   const at = (scheme: string) => server.url.replace("http", scheme);
   const shell = await prepare({ ES: at("elasticsearch"), TYPESENSE: at("typesense"), QDRANT: at("qdrant") }, [
     { id: "1" },
   ]);
-  const names = ['books.jsonl "$ES', 'books.jsonl "$TYPESENSE', "recent.csv", "typesense.jsonl", '"$QDRANT/books"'];
+  const names = ['books.jsonl "$ES', 'books.jsonl "$TYPESENSE', '"$QDRANT/books"'];
   await Promise.all(names.map((name) => shell.succeed(command(name))));
   await shell.succeed(command("restored"));
-  expect(shell.read("recent.csv")).toBe("_id,year\na,2001\nb,2001\n");
-  expect(shell.read("typesense.jsonl")).toBe('{"id":"1"}\n{"id":"2"}\n');
   expect(server.requests.map(({ method, path, text }) => `${method} ${path} ${text.trim()}`)).toEqual(
     expect.arrayContaining([
       'POST /books/_bulk {"index":{"_id":"1"}}\n{"id":"1"}',
       'POST /collections/books/documents/import?action=upsert {"id":"1"}',
-      expect.stringContaining('"query":{"query_string":{"query":"year:>2000"}}'),
-      'DELETE /_search/scroll {"scroll_id":"s"}',
       'PUT /collections/restored/points?wait=true {"points":[{"id":1,"vector":[1]}]}',
     ]),
   );

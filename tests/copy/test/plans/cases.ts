@@ -19,8 +19,6 @@ const BOTH_SIDES = {
   mysql: "mysql://u@HOST/shop?table=orders",
   clickhouse: "clickhouse://HOST:8123?table=orders",
   mongo: "mongodb://HOST/shop?collection=orders",
-  elastic: "elasticsearch://HOST:9200/orders",
-  typesense: "typesense://HOST:8108/orders",
   kafka: "kafka://HOST:9092/orders",
   nats: "nats://HOST?stream=orders",
   nats_core: "nats://HOST/orders.new?no_jetstream=true",
@@ -56,11 +54,12 @@ export const SOURCES: Readonly<Record<string, string>> = {
   mysql_cdc: "mysql-cdc://u@a/shop?tables=*",
   mongo_queue: "mongodb://a/shop?collection=orders&consume=delete",
   kafka_group: "kafka://a:9092/orders?group_id=g",
-  redis_keys: "redis://a?keys=user:*",
 };
 
 export const TARGETS: Readonly<Record<string, string>> = {
   ...onHost("b"),
+  elastic: "elasticsearch://b:9200/orders",
+  typesense: "typesense://b:8108/orders",
   null: "null:",
   response: "response:",
   csv_columns: "b/orders.csv?csv.columns=id",
