@@ -2,7 +2,7 @@ export { stateErrors } from "./errors.ts";
 export { checkStateFileFormat } from "./file/document.ts";
 export { locateStateFile } from "./file/location.ts";
 export { nearestDirectory } from "./file/probe.ts";
-export { syncDirectory } from "./file/replace.ts";
+export { replaceFile, syncDirectory } from "./file/replace.ts";
 export { fileStore } from "./file/store.ts";
 export { GroupCommit } from "./group-commit.ts";
 export type { KeyDirectories, StateReport } from "./key-directories.ts";

@@ -1,4 +1,4 @@
-import { rename, symlink, truncate, unlink } from "node:fs/promises";
+import { chmod, rename, stat, symlink, truncate, unlink } from "node:fs/promises";
 import { ACK, NACK } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { lines, Workspace } from "./support.ts";
@@ -146,6 +146,18 @@ describe("two readers of one group", () => {
     await expect(draining()).rejects.toMatchObject({ code: "MQB_FILE_NOT_READABLE" });
     await workspace.dir.write("a.log", "a\n");
     expect(await (await draining()).drain()).toEqual(["a"]);
+  });
+
+  it.skipIf(process.platform === "win32")("are private, also if they replace a readable file", async () => {
+    await using workspace = await Workspace.create();
+    await workspace.dir.write("a.log", "a\n");
+    await workspace.dir.write("a.log.g.offset", "0");
+    await chmod(workspace.dir.file("a.log.g.offset"), 0o644);
+
+    await run(workspace);
+
+    for (const name of ["a.log.g.offset", "a.log.g.offset.id"])
+      expect((await stat(workspace.dir.file(name))).mode & 0o777, name).toBe(0o600);
   });
 
   it("do not follow a symbolic link at the temporary identity path", async () => {

@@ -1,4 +1,4 @@
-import { appendFile, copyFile, readdir, readFile, rm, truncate } from "node:fs/promises";
+import { appendFile, chmod, copyFile, readdir, readFile, rm, stat, truncate } from "node:fs/promises";
 import { createBridge, createRegistry, silentLogger } from "@mqb/core";
 import { batchOf, describeError, Message } from "@mqb/core/plugin";
 import { TempDir } from "@mqb/testkit";
@@ -48,6 +48,20 @@ async function setUp() {
 }
 
 describe("format: parquet", () => {
+  it.skipIf(process.platform === "win32")("gives the journal the permissions of its file", async () => {
+    const { dir, bridge, write } = await setUp();
+    await write('{"id":1}');
+    // This mode is no default, and no usual umask changes it.
+    await chmod(dir.file("out.parquet"), 0o700);
+
+    const publisher = await bridge.openPublisher({ file: PARQUET });
+    await publisher.send(batchOf([new Message('{"id":2}')]), signal);
+    const { mode } = await stat(dir.file("out.parquet.pending"));
+    await publisher.close();
+
+    expect(mode & 0o777).toBe(0o700);
+  });
+
   it("copies CSV to Parquet and back, and leaves no other file", async () => {
     const { dir, copy } = await setUp();
     const csv = 'id,name,zip\n1,"Müller, A",01234\n2,,\n3,"",9\n';

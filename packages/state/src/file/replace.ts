@@ -2,12 +2,16 @@ import { randomBytes } from "node:crypto";
 import { open, readdir, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 
-/** Replaces a file atomically and syncs it to disk. The directory must exist. */
-export async function replaceFile(path: string, text: string): Promise<void> {
+/**
+ * Creates or replaces a file atomically, and syncs it to disk. The directory must exist.
+ * @param mode The permissions, before the umask applies. Default: those of the replaced file, or 0o600 for a new one.
+ */
+export async function replaceFile(path: string, text: string, mode?: number): Promise<void> {
   const directory = dirname(path);
+  // A random name prevents symbolic link attacks and collisions.
   const temporary = `${path}.${process.pid}.${randomBytes(8).toString("hex")}.tmp`;
   try {
-    const file = await open(temporary, "wx", await modeOf(path));
+    const file = await open(temporary, "wx", mode ?? (await modeOf(path)));
     try {
       await file.writeFile(text);
       await file.sync();

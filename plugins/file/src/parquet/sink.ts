@@ -33,6 +33,7 @@ import {
   type Publisher,
 } from "@mqb/sdk";
 import { DEFAULT_MODES, fileModes, StoredFormat, storeErrors } from "@mqb/sdk/unstable";
+import { replaceFile } from "@mqb/state";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, isDirectoryError, notRegularError, reasonOf } from "../errors.ts";
 import {
@@ -49,7 +50,6 @@ import {
 } from "../fs-calls.ts";
 import { lockOutput } from "../paths.ts";
 import { isStdout } from "../sink/stream-publisher.ts";
-import { writeAtomically } from "../write-atomically.ts";
 import { journalOf, openParquetFile } from "./source.ts";
 
 const JOURNAL_FORMAT = new StoredFormat(1);
@@ -287,7 +287,7 @@ class JournaledParquet {
     const stats = await statIfExists(this.path);
     const path = journalOf(this.path);
     const mode = stats ? Number(stats.mode) & 0o777 : this.mode;
-    if (!(await checkJournal(path))) await writeAtomically(path, JOURNAL_HEADER, mode);
+    if (!(await checkJournal(path))) await replaceFile(path, JOURNAL_HEADER, mode);
 
     const fd = await open(path, "a+");
     try {

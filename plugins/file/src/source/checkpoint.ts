@@ -2,8 +2,8 @@ import { rm, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { type Checkpoint, type CheckpointContext, errors } from "@mqb/sdk";
 import { PRIVATE_MODES } from "@mqb/sdk/unstable";
+import { replaceFile } from "@mqb/state";
 import { type FileConfig, modeOf } from "../config.ts";
-import { writeAtomically } from "../write-atomically.ts";
 import { OffsetFile } from "./offset-file.ts";
 import { checkpointInStore } from "./stored-offset.ts";
 
@@ -34,7 +34,7 @@ export function groupCheckpoint(config: FileConfig, context: CheckpointContext):
       assertWritable?.(position);
       // Without the identity file, the offset applies to the current file.
       await rm(`${position}.id`, { force: true });
-      await writeAtomically(position, BigInt(digits).toString().padStart(DIGITS, "0"), PRIVATE_MODES.file);
+      await replaceFile(position, BigInt(digits).toString().padStart(DIGITS, "0"), PRIVATE_MODES.file);
     },
     async clear() {
       await rm(position, { force: true });

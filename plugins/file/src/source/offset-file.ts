@@ -3,10 +3,9 @@ import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Logger } from "@mqb/sdk";
 import { PRIVATE_MODES, StoredFormat, storeErrors } from "@mqb/sdk/unstable";
-import { GroupCommit } from "@mqb/state";
+import { GroupCommit, replaceFile } from "@mqb/state";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, sync, write } from "../fs-calls.ts";
-import { writeAtomically } from "../write-atomically.ts";
 import type { FileIdentity, Predecessor } from "./identity.ts";
 
 /** Covers both files. It is stored in the second, because mq-bridge reads the first. */
@@ -119,7 +118,7 @@ export class OffsetFile {
     if (identity !== this.stored) {
       // A crash between these steps leaves offset 0, so either file is read from its start.
       if (file !== this.file) await this.writeOffset(0);
-      await writeAtomically(this.idPath, identity, PRIVATE_MODES.file);
+      await replaceFile(this.idPath, identity, PRIVATE_MODES.file);
       this.stored = identity;
     }
     this.file = file;
@@ -130,7 +129,7 @@ export class OffsetFile {
     const digits = Buffer.from(offset.toString().padStart(20, "0"));
     if (this.fd === undefined) {
       const hasFullLength = (await readIfExists(this.path))?.length === digits.length;
-      if (!hasFullLength) await writeAtomically(this.path, digits.toString(), PRIVATE_MODES.file);
+      if (!hasFullLength) await replaceFile(this.path, digits.toString(), PRIVATE_MODES.file);
       this.fd = await open(this.path, constants.O_RDWR);
     }
     const count = await write(this.fd, [digits], 0);
