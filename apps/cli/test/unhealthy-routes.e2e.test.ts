@@ -82,12 +82,13 @@ it("a copy to an unreachable sink times out and reports the cause", async () => 
     "file:in.txt",
     "late:",
     "--startup-timeout",
-    "4",
+    "1",
     "--plugin",
     fixture("late"),
     "--drain",
   ]);
   expect([code, stderr]).toEqual([1, expect.stringMatching(/copy failed after 0 rows: .*ECONNREFUSED/)]);
+  expect(stderr.match(/retrying in/g)).toHaveLength(1);
 });
 
 it("a reloaded route keeps trying an unreachable sink, and can be replaced again", async () => {

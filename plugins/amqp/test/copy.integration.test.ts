@@ -78,7 +78,12 @@ describe("a peek", () => {
   it("explains an exclusive queue", () =>
     withChannel(async (channel) => {
       const { name: queue } = await channel.queueDeclare("", { exclusive: true });
-      await expect(read({ queue, peek: true })).rejects.toThrow("exclusive to another connection");
+      const { route, log } = createRoute({ input: amqp({ queue, peek: true }), exit_on_empty: true });
+      const starting = expect(route.start()).rejects.toMatchObject({ code: "MQB_CORE_STOPPED" });
+
+      await log.logged("warn", /exclusive to another connection/);
+      await route.stop();
+      await starting;
     }));
 
   it("rejects a queue above peek_limit before reading, unless the route has a limit", async () => {

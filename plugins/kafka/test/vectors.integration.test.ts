@@ -162,7 +162,8 @@ class Run {
     this.dir = dir;
     this.unique = unique;
     this.bridge = createBridge({ registry: createRegistry([plugin, file, standard]), baseDir: dir.path });
-    this.route = this.bridge.route(name, unreachable ? config : { startup_timeout_ms: 30_000, ...(config as object) });
+    const timeout = { startup_timeout_ms: unreachable ? 100 : 30_000 };
+    this.route = this.bridge.route(name, { ...timeout, ...(config as object) });
   }
 
   async start(): Promise<void> {

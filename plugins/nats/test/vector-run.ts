@@ -101,10 +101,10 @@ class VectorRun {
     const text = readText(this.name, "config.yaml")!.replaceAll("@NATS@", address);
     const config = parse(text.replaceAll("127.0.0.1:24224", this.servers.authServer)) as Record<string, never>;
     const bridge = createBridge({ registry, baseDir: this.dir });
-    const patience = this.vector.observed.exit_code === 0 && { startup_timeout_ms: 60_000 };
+    const timeout = { startup_timeout_ms: this.name.includes("no-server") ? 100 : 60_000 };
     for (const route of this.vector.routes) {
       try {
-        const started = bridge.route(route, { ...patience, ...(config[route]! as object) });
+        const started = bridge.route(route, { ...timeout, ...(config[route]! as object) });
         this.routes.push(started);
         await started.start();
       } catch {

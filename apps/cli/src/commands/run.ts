@@ -27,7 +27,7 @@ const DEFAULT_UI_ADDRESS = "127.0.0.1:9091";
 export const run = defineCommand<RunOptions>({
   name: "run",
   summary: "Run the routes of a configuration",
-  description: `Name the configuration with -c, or pass a .yaml or .yml file as the first argument. The whole configuration is validated before anything is opened. A route whose plugin is not installed fails on its own. A route that cannot connect keeps trying, unless it is a drain. Relative paths are resolved against the working directory, except for those under \`plugins\`, which are relative to the file.
+  description: `Name the configuration with -c, or pass a .yaml or .yml file as the first argument. The whole configuration is validated before anything is opened. A route whose plugin is not installed fails on its own. A route that cannot connect keeps trying; a drain fails after startup_timeout_ms. Relative paths are resolved against the working directory, except for those under \`plugins\`, which are relative to the file.
 
 mqb exits when all routes have ended; until then, a route that fails is restarted with backoff. SIGINT or SIGTERM stops reading and finishes the batches in flight. After --shutdown-timeout it abandons them, closes the endpoints within 5 s and exits with 1. A second signal exits immediately.
 

@@ -8,7 +8,7 @@ import type { Injection } from "./injector.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { maskSecrets } from "../errors/mask-secrets.ts";
-import { codeOf, describeError, findMqbError } from "../errors/mqb-error.ts";
+import { codeOf, describeError, findMqbError, outageOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { Accounting } from "./accounting.ts";
@@ -42,7 +42,7 @@ export interface RouteRunOptions extends Omit<RouteCode, "handler" | "handlerKey
   readonly limit?: number;
   /**
    * If an endpoint is unreachable for `startup_timeout_ms`, `fail` (default) ends the route and `keep` continues to
-   * connect in the background. Configuration errors always fail.
+   * connect in the background. A drain always ends, and configuration errors always fail.
    */
   readonly unreachable?: "fail" | "keep";
   /** A route whose source is `finite` fails like a drain if an endpoint stays unavailable. By default it keeps retrying. */
@@ -79,6 +79,13 @@ const START_BACKOFF_MS = { min: 10, max: 250 };
 const DEFAULT_GRACE_MS = 5000;
 /** A connection that ends sooner is followed by the backoff, however short `reconnect_interval_ms` is. */
 const MIN_STABLE_CONNECTION_MS = 1000;
+/** The codes of the SDK's errors for a server that is down, starting or slow. */
+const UNAVAILABLE_CODES: ReadonlySet<unknown> = new Set([
+  "MQB_CONNECT_FAILED",
+  "MQB_CONNECTION_LOST",
+  "MQB_TIMEOUT",
+  "MQB_UNAVAILABLE",
+]);
 
 /**
  * A route outlives the call that starts it. In that call's async context, every handler would see its active span or its
@@ -110,6 +117,8 @@ export class RouteRun {
   private resolveDone: (result: RouteResult) => void = () => {};
   private current: RouteState = "idle";
   private connection: Connection | undefined;
+  /** `start` has no result yet, so the startup timeout limits the attempts to connect. */
+  private isStarting = true;
   private wasConnected = false;
   /** The monotonic time at which the latest attempt connected, or `undefined` if it has not. */
   private connectedAt: number | undefined;
@@ -127,7 +136,7 @@ export class RouteRun {
     this.name = plan.name;
     this.plan = plan;
     this.bridge = bridge;
-    this.unreachable = run.unreachable ?? "fail";
+    this.unreachable = plan.options.exitOnEmpty ? "fail" : (run.unreachable ?? "fail");
     this.failIfStuck = run.failIfStuck ?? false;
     this.limitsRetries = plan.options.exitOnEmpty;
     this.drops = new Drops(bridge.log);
@@ -346,20 +355,19 @@ export class RouteRun {
     log.info(`route ${this.name}: ${guarantee.level} (${guarantee.reason})`);
     const deadline = clock.monotonic() + startupTimeoutMs;
     const openTimeout = new OpenTimeout(startupTimeoutMs);
-    let starting = true;
     const reportOnce = (startOutcome: StartOutcome): void => {
-      starting = false;
+      this.isStarting = false;
       reportStart(startOutcome);
     };
     let end: PumpEnd = { reason: "stopped" };
     while (!this.stopping.signal.aborted) {
       const remainingMs = deadline - clock.monotonic();
-      if (starting && remainingMs <= 0 && this.lastError !== undefined) {
+      if (this.isStarting && remainingMs <= 0 && this.lastError !== undefined) {
         end = { reason: "failed", error: this.lastError };
         if (this.unreachable !== "keep") break;
         reportOnce("connecting");
       }
-      end = await this.connectOnce(starting ? remainingMs : openTimeout.ms, reportOnce);
+      end = await this.connectOnce(this.isStarting ? remainingMs : openTimeout.ms, reportOnce);
       if (end.reason !== "connection") break;
       const { error } = end;
       openTimeout.failed(error);
@@ -371,7 +379,7 @@ export class RouteRun {
         break;
       }
       const startDelayMs = Math.max(0, Math.min(startPause, deadline - clock.monotonic()));
-      await this.waitToReconnect(error, starting ? startDelayMs : this.nextReconnectDelayMs());
+      await this.waitToReconnect(error, this.isStarting ? startDelayMs : this.nextReconnectDelayMs());
     }
     if (this.plan.load && end.reason === "stopped")
       end = { reason: "failed", error: coreErrors.LOAD_DISCARDED({ reason: "the route was stopped" }) };
@@ -379,7 +387,7 @@ export class RouteRun {
     await disposeSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });
     this.finish(end, reportStart);
     // A startup failure is reported to the caller of `start` instead.
-    if (end.reason === "failed" && !starting) this.logFailure(end.error);
+    if (end.reason === "failed" && !this.isStarting) this.logFailure(end.error);
   }
 
   /**
@@ -398,6 +406,7 @@ export class RouteRun {
 
   private async waitToReconnect(error: unknown, delayMs: number): Promise<void> {
     const { clock, log } = this.bridge;
+    const isRepeated = this.lastError !== undefined && describeError(this.lastError) === describeError(error);
     this.lastError = error;
     this.settings.health.failures.retriesIn(delayMs);
     if (this.wasConnected) this.reconnects += 1;
@@ -405,7 +414,9 @@ export class RouteRun {
 
     const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
     const text = `route ${this.name}: ${describeError(error)}; retrying in ${Math.round(delayMs)} ms`;
-    log.warn(text, hint === undefined ? { error } : { hint, error });
+    // Warn once per cause during startup, which makes several attempts a second.
+    const level = this.isStarting && isRepeated ? "debug" : "warn";
+    log[level](text, hint === undefined ? { error } : { hint, error });
     await sleep(clock, delayMs, this.stopping.signal);
   }
 
@@ -456,6 +467,11 @@ export class RouteRun {
 
   /** Returns the error that fails a drain after a connection error, or `undefined` to reconnect. */
   private drainFailure(error: unknown): unknown {
+    // Wait for an unavailable server until the startup timeout. Waiting would not correct a wrong
+    // password or a misspelled name, and repeated logins can lock an account.
+    const isUnavailable = UNAVAILABLE_CODES.has(codeOf(error)) || outageOf(error) === "unreachable";
+    if (this.isStarting && isUnavailable) return undefined;
+
     if (this.delivered() === 0 && this.accounting.get("deadLettered") === 0) return error;
     if (this.reconnects < MAX_DRAIN_RECONNECTS) return undefined;
     return coreErrors.DRAIN_GAVE_UP({ route: this.name, reconnects: this.reconnects }, { cause: error });

@@ -324,23 +324,64 @@ describe("a drain of a source that ignores its signal", () => {
   });
 });
 
+describe("a drain whose first connection fails", () => {
+  const coded = (code: string) => new MqbError(code, "connection", code);
+  const refused = coded("MQB_CONNECT_FAILED");
+
+  it.each([
+    refused,
+    coded("MQB_CONNECTION_LOST"),
+    coded("MQB_TIMEOUT"),
+    coded("MQB_UNAVAILABLE"),
+    Object.assign(new Error("a client's own error"), { code: "ECONNREFUSED" }),
+  ])("completes if the server comes up after $message", async (error) => {
+    // These attempts do not count toward the limit of ten reconnects.
+    let attempts = 0;
+    const consumer = () => (++attempts < 15 ? Promise.reject(error) : new FakeConsumer([["a"]], { ends: true }));
+    const h = harness({ consumer, route: drain });
+
+    expect(await h.clock.run(h.route.start())).toBe("running");
+    expect(await h.clock.run(h.route.done)).toMatchObject({ outcome: "completed", accounting: { delivered: 1 } });
+  });
+
+  it.each(["fail", "keep"] as const)(
+    "warns once, and fails with the cause at the timeout (%s)",
+    async (unreachable) => {
+      const route = { ...drain, startup_timeout_ms: 3000 };
+      const h = harness({ publisher: () => Promise.reject(refused), route, run: { unreachable } });
+
+      await expect(h.clock.run(h.route.start())).rejects.toBe(refused);
+      expect([h.route.state, h.clock.time]).toEqual(["failed", 3000]);
+      expect(h.log.at("warn")).toEqual(["route r: MQB_CONNECT_FAILED; retrying in 250 ms"]);
+    },
+  );
+
+  it("reports the cause also if the timeout interrupts an attempt", async () => {
+    let attempts = 0;
+    const consumer = () => (++attempts === 1 ? Promise.reject(refused) : never<FakeConsumer>());
+    const h = harness({ consumer, route: drain });
+
+    await expect(h.clock.run(h.route.start())).rejects.toMatchObject({
+      code: "MQB_CORE_START_TIMEOUT",
+      cause: refused,
+    });
+  });
+
+  it.each(["MQB_AUTH_FAILED", "MQB_PERMISSION_DENIED", "MQB_NOT_FOUND"])("fails at once with %s", async (code) => {
+    const h = harness({ consumer: () => Promise.reject(coded(code)), route: drain });
+
+    await expect(h.clock.run(h.route.start())).rejects.toMatchObject({ code });
+    expect([h.route.state, h.clock.time]).toEqual(["failed", 0]);
+  });
+});
+
 describe("a drain whose connection fails", () => {
-  const outage = new MqbError("X", "connection", "away");
+  const outage = new MqbError("MQB_CONNECTION_LOST", "connection", "away");
 
   it("fails at once when nothing was delivered", async () => {
     const h = harness({ consumer: new FakeConsumer([outage]), route: drain });
     await h.route.start();
     expect(await h.route.done).toMatchObject({ outcome: "failed", error: outage });
-    expect(h.clock.time).toBe(0);
-  });
-
-  it("fails immediately if an endpoint cannot be opened, and start reports why", async () => {
-    const consumer = (): never => {
-      throw outage;
-    };
-    const h = harness({ consumer, route: drain });
-    await expect(h.route.start()).rejects.toBe(outage);
-    expect(h.route.state).toBe("failed");
     expect(h.clock.time).toBe(0);
   });
 

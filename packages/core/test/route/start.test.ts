@@ -191,8 +191,8 @@ describe("a start that may keep an unreachable route", () => {
     await starting;
     await clock.advance(60_000);
     const pauses = log.at("warn").map((line) => Number(/retrying in (\d+) ms/.exec(line)?.[1]));
-    expect(Math.max(...pauses.slice(0, 20))).toBe(250);
-    expect(pauses[20]).toBeGreaterThanOrEqual(4000);
+    expect(pauses[0]).toBe(250);
+    expect(pauses[1]).toBeGreaterThanOrEqual(4000);
     expect(Math.max(...pauses)).toBeLessThanOrEqual(10_000);
     await clock.run(route.stop());
   });

@@ -340,9 +340,8 @@ export class RouteSet {
 
       const files = new RouteFiles({ ...configured, config: configured.written }, this.endpoints, this.context.cwd);
       const inputSession = plan.options.exitOnEmpty ? undefined : (inherited ?? new Session());
-      // A continuous route waits for an unreachable server, but a drain fails promptly.
       const route = this.bridge.route(name, config, {
-        unreachable: plan.options.exitOnEmpty ? "fail" : "keep",
+        unreachable: "keep",
         interactive: true,
         runOnce: this.options.drain === true,
         inputSession,
