@@ -4,12 +4,15 @@ import standard from "@mqb/standard";
 import { eventually } from "@mqb/testkit";
 import pg from "pg";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { lockServer } from "../../../scripts/testing/server-control.ts";
 import plugin from "../src/index.ts";
-import { freshDatabase, sql } from "./server.ts";
+import { freshDatabase, SPARE, sql } from "./server.ts";
+
+lockServer("postgres-spare");
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 beforeAll(async () => {
-  database = await freshDatabase();
+  database = await freshDatabase(SPARE);
 });
 afterAll(() => database.drop());
 

@@ -59,6 +59,22 @@ describe.each(["sqlite", "postgres", "mysql"] as const)("a second copy of a data
   });
 });
 
+it("checks a MATCH FULL foreign key of a partition, whose columns have another collation", async () => {
+  const { run } = await createShell();
+  const schema = `CREATE TABLE p (a varchar(9) COLLATE "C", b int, PRIMARY KEY (a, b));
+    CREATE TABLE c (id int PRIMARY KEY, a text COLLATE "POSIX", b bigint) PARTITION BY HASH (id);
+    CREATE TABLE c0 PARTITION OF c FOR VALUES WITH (MODULUS 1, REMAINDER 0)`;
+  await source.run(
+    `${schema}; INSERT INTO p VALUES ('x', 1); INSERT INTO c VALUES (1, 'x', 1), (2, NULL, NULL), (3, 'x', NULL)`,
+  );
+  await pg.run(`${schema}; ALTER TABLE c0 ADD CONSTRAINT whole FOREIGN KEY (a, b) REFERENCES p MATCH FULL`);
+
+  expect(await run(`mqb copy '${source.url}?tables=p,c' '${pg.url}' --overwrite`)).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/foreign key whole .* is violated: 1 of its rows/),
+  });
+});
+
 it("creates MySQL tables with a computed column, although a load cannot contain DDL", async () => {
   const { succeed } = await createShell();
   await source.run(`CREATE TABLE one (id int PRIMARY KEY); CREATE TABLE two (a int);

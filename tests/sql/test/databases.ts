@@ -17,7 +17,15 @@ import { expect, onTestFinished } from "vitest";
 
 export const registry = createRegistry([standard, file, transform, postgresPlugin, mysqlPlugin, sqlitePlugin]);
 
-export type Server = "postgres" | "postgres18" | "postgres_primary" | "mariadb" | "mysql8" | "mysql9" | "sqlite";
+export type Server =
+  | "postgres"
+  | "postgres_spare"
+  | "postgres18"
+  | "postgres_primary"
+  | "mariadb"
+  | "mysql8"
+  | "mysql9"
+  | "sqlite";
 
 export const isPostgres = (server: Server): boolean => server.startsWith("postgres");
 

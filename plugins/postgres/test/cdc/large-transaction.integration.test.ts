@@ -1,6 +1,8 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
+import { lockServer } from "../../../../scripts/testing/server-control.ts";
+import { SPARE } from "../server.ts";
 import { openCapture } from "./capture.ts";
 import { createSlotDatabase } from "./slots.ts";
 
@@ -22,8 +24,10 @@ async function retainedBytes(): Promise<number> {
   return min;
 }
 
+lockServer("postgres-spare");
+
 it("reads a transaction of any size in bounded memory", async () => {
-  const db = await createSlotDatabase();
+  const db = await createSlotDatabase(SPARE);
   try {
     await db.sql("CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR TABLE t");
     const capture = await openCapture({ url: db.url, publication: "p", slot_name: db.slot });

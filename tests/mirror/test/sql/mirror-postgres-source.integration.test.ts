@@ -1,6 +1,7 @@
 import { createBridge } from "@mqb/core";
 import { recordingLogger } from "@mqb/testkit";
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { lockServer } from "../../../../scripts/testing/server-control.ts";
 import { createDatabase, registry } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 
@@ -17,28 +18,32 @@ async function run(route: object, options: object = {}) {
   return { running, copies: () => log.entries.map(({ message }) => message).filter((line) => / again: /.test(line)) };
 }
 
-it("streams the other tables while the snapshot of a new one waits for an open transaction", TIMEOUT, async () => {
-  const mirror = await createMirror("postgres", "postgres", "CREATE TABLE t (id int PRIMARY KEY)");
-  const other = await createDatabase("postgres");
-  await mirror.expectMirrored("t");
-  await run(mirror.route);
-  await other.query("BEGIN");
-  await other.query("SELECT txid_current()");
-  await mirror.write("CREATE TABLE later (n int)", "INSERT INTO later VALUES (0)");
-  const waiting = "SELECT 1 FROM pg_replication_slots WHERE temporary AND database = current_database()";
-  await expect.poll(() => mirror.source.query(waiting), POLL).toHaveLength(1);
-  await mirror.write("INSERT INTO later VALUES (1)", "INSERT INTO t VALUES (1)");
-  await expect.poll(() => mirror.targetRows("t"), POLL).toEqual(["1"]);
-  // These rows are committed before, while and after the snapshot begins.
-  for (let n = 2; n < 400; n++) {
-    if (n === 50) await other.query("COMMIT");
-    await mirror.write(`INSERT INTO later VALUES (${n})`);
-  }
-  await mirror.write("INSERT INTO t VALUES (2)");
-  await expect.poll(() => mirror.targetRows("t"), POLL).toEqual(["1", "2"]);
-  await expect
-    .poll(() => mirror.target.query("SELECT count(*), count(DISTINCT n) FROM later"), POLL)
-    .toEqual(["400|400"]);
+describe("with a long transaction", () => {
+  lockServer("postgres-spare");
+
+  it("streams the other tables while the snapshot of a new one waits for an open transaction", TIMEOUT, async () => {
+    const mirror = await createMirror("postgres_spare", "postgres_spare", "CREATE TABLE t (id int PRIMARY KEY)");
+    const other = await createDatabase("postgres_spare");
+    await mirror.expectMirrored("t");
+    await run(mirror.route);
+    await other.query("BEGIN");
+    await other.query("SELECT txid_current()");
+    await mirror.write("CREATE TABLE later (n int)", "INSERT INTO later VALUES (0)");
+    const waiting = "SELECT 1 FROM pg_replication_slots WHERE temporary AND database = current_database()";
+    await expect.poll(() => mirror.source.query(waiting), POLL).toHaveLength(1);
+    await mirror.write("INSERT INTO later VALUES (1)", "INSERT INTO t VALUES (1)");
+    await expect.poll(() => mirror.targetRows("t"), POLL).toEqual(["1"]);
+    // These rows are committed before, while and after the snapshot begins.
+    for (let n = 2; n < 400; n++) {
+      if (n === 50) await other.query("COMMIT");
+      await mirror.write(`INSERT INTO later VALUES (${n})`);
+    }
+    await mirror.write("INSERT INTO t VALUES (2)");
+    await expect.poll(() => mirror.targetRows("t"), POLL).toEqual(["1", "2"]);
+    await expect
+      .poll(() => mirror.target.query("SELECT count(*), count(DISTINCT n) FROM later"), POLL)
+      .toEqual(["400|400"]);
+  });
 });
 
 it("follows migrations that cancel out between two reads of the catalog", TIMEOUT, async () => {

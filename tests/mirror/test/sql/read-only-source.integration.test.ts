@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { lockServer } from "../../../../scripts/testing/server-control.ts";
 import { createDatabase, type Database } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 import { mirrorsMysqlWithReadOnlyUser, mirrorsPartitions, noticesEmptiedPartitions } from "./read-only-source-suite.ts";
@@ -245,18 +246,22 @@ describe("a first start that fails", TIMEOUT, () => {
     expect(await objectsOf(mirror.source)).toHaveLength(3);
   });
 
-  it("removes a slot whose creation still waits for a transaction", async () => {
-    const { source, route: config } = await createMirror("postgres", "postgres", table("t"));
-    const other = await createDatabase("postgres");
-    await other.query("BEGIN");
-    await other.query("SELECT txid_current()");
-    const { route } = prepareRoute(config);
-    route.start().catch(() => {});
-    await expect.poll(() => objectsOf(source), POLL).toHaveLength(3);
+  describe("with a long transaction", () => {
+    lockServer("postgres-spare");
 
-    await route.stop();
-    await expect.poll(() => objectsOf(source), POLL).toEqual([]);
-    await other.query("COMMIT");
+    it("removes a slot whose creation still waits for a transaction", async () => {
+      const { source, route: config } = await createMirror("postgres_spare", "postgres_spare", table("t"));
+      const other = await createDatabase("postgres_spare");
+      await other.query("BEGIN");
+      await other.query("SELECT txid_current()");
+      const { route } = prepareRoute(config);
+      route.start().catch(() => {});
+      await expect.poll(() => objectsOf(source), POLL).toHaveLength(3);
+
+      await route.stop();
+      await expect.poll(() => objectsOf(source), POLL).toEqual([]);
+      await other.query("COMMIT");
+    });
   });
 });
 

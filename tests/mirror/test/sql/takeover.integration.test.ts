@@ -1,10 +1,15 @@
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
+import { lockServer } from "../../../../scripts/testing/server-control.ts";
 import { createDatabase, openSink } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 import { suspendInTransaction } from "./takeover.ts";
 
-it("a leader that is suspended in a transaction neither blocks its successor nor commits afterwards", () =>
-  suspendInTransaction("postgres", { kind: "table", endsLease: true }));
+describe("with a long transaction", () => {
+  lockServer("postgres-spare");
+
+  it("a leader that is suspended in a transaction neither blocks its successor nor commits afterwards", () =>
+    suspendInTransaction("postgres_spare", { kind: "table", endsLease: true }));
+});
 
 it("a mirror stores its position instead of a journal", async () => {
   const { target, write, expectMirrored } = await createMirror(
