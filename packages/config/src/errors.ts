@@ -125,10 +125,6 @@ export const configErrors = defineErrors("MQB_CONFIG", {
     message: () => "the target's list of columns omits all other fields, which are then deleted from the source",
     hint: "use --fields or the step edit with keep instead, which checks that no field is lost",
   }),
-  LOAD_MODE: errorRow<Record<string, never>>({
-    kind: "config",
-    message: () => "--load-mode requires a target that is a SQL table or a collection",
-  }),
   RESUME_UNSUPPORTED: errorRow<{ source: string }>({
     kind: "config",
     message: (p) => `source \`${p.source}\` does not support resumable copy`,

@@ -143,24 +143,13 @@ export const sqlxSchema = z
         "When the output closes, move the sequence of each unique serial or identity column forward to the greatest stored value. PostgreSQL only. On in a copy from a file, a table, a collection or a download.",
     }),
     load_mode: z
-      .enum(["atomic_append", "replace"])
+      .enum(["replace"])
       .nullish()
       .meta({
         ...output,
         description:
-          "Write all rows of a drain as one unit, which readers see only when it is complete. `atomic_append` adds them; `replace` also removes the old rows. A failed or interrupted load leaves the table unchanged. In a mirror, `replace` allows the first copy to remove rows that the target already has. Default: each batch is committed on its own.",
+          "`replace`: the rows of a drain replace those of the table in one step. A failed or interrupted load leaves the table unchanged. In a mirror, `replace` allows the first copy to remove rows that the target already has. Default: each batch is committed on its own.",
       }),
-    before_load: text.meta({
-      ...output,
-      description:
-        "With `load_mode`: statements, separated by semicolons, that run in the load's transaction before its first row, and after `replace` has deleted the old ones.",
-      examples: ["DELETE FROM sales WHERE day = CURRENT_DATE"],
-    }),
-    after_load: text.meta({
-      ...output,
-      description:
-        "With `load_mode`: statements that run in the load's transaction after its last row. If one fails, the load is rolled back.",
-    }),
     lookup_query: text.meta({
       ...output,
       "x-mqb-template": true,

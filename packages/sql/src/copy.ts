@@ -68,7 +68,7 @@ function withTable({ schema, ...written }: RawConfig, table: string): RawConfig 
 
 function columnDefaults(config: RawConfig, { peer, sameType, overwrite, isSourceStored }: CopyRequest): RawConfig {
   if (config["columns"] !== "detect") return {};
-  const replaces = (overwrite || config["load_mode"] === "replace") && config["before_load"] == null;
+  const replaces = overwrite || config["load_mode"] === "replace";
   // ALTER TABLE would wait for a query that reads the same table.
   const mayReadTarget = sameType?.["query"] != null && isSameDatabase(config, peer);
   const addsColumns = replaces && isSourceStored && config["auto_create_table"] === true && !mayReadTarget;

@@ -1,7 +1,7 @@
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
 import { withLogin } from "@mqb/net";
 import { codeOf, resumeCursor } from "@mqb/sdk";
-import { isRoutePosition, type RawConfig, type RetainedLog, withLoadMode } from "@mqb/sdk/commands";
+import { isRoutePosition, type RawConfig, type RetainedLog, withOverwrite } from "@mqb/sdk/commands";
 import { CHANGE_METADATA, JSON_NULLS } from "@mqb/sdk/tables";
 import { changeCapabilities, changesOf, slotFor } from "./change-capture.ts";
 import { check } from "./check/check.ts";
@@ -76,7 +76,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     },
     stateStore,
     deadLetterStore,
-    withLoadMode,
+    withOverwrite,
     identity,
     restartWarning,
     resume(options, id, store) {
@@ -161,7 +161,7 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
   const appliesChanges = changeModeOf(config, context) === "apply";
   const storesPositions = storedPositionsOf(config, context);
   const load = isLoad(config, context)
-    ? { setting: `load_mode: ${config.load_mode}`, replaces: config.load_mode === "replace" }
+    ? { setting: "load_mode: replace", replaces: true }
     : undefined;
   const overwrites = OVERWRITES.test(config.insert_query ?? "") || config.on_conflict === "update";
   // With `exactly_once`, `idempotent` names the position, and so does not reveal that rows are replaced.

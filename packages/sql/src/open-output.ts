@@ -161,7 +161,6 @@ function loadOfTables(
   open: (table: TableName, connection: SqlDatabase) => SqlPublisher,
 ): Publisher {
   const load = new DatabaseLoad({
-    config,
     database,
     tables: async () => (await routing.expected()).map(([table]) => table),
     createTables: () => new RoutingPublisher(routing).flush(),

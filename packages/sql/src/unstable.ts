@@ -25,7 +25,6 @@ export { ColumnMap, UNNAMED_COLUMN } from "./sink/column-map.ts";
 export type { ForeignKey, LoadPlan, TableChanges, TableLoad } from "./sink/load/contract.ts";
 export type { ListedForeignKey } from "./sink/load/foreign-keys.ts";
 export type { LoadJob } from "./sink/load/load-job.ts";
-export type { ScriptSyntax } from "./sink/load/script.ts";
 export { beginLoad } from "./sink/load/table-load.ts";
 export type { ManagedTable } from "./sink/managed-table.ts";
 export { followsSourceTables } from "./sink/mode.ts";

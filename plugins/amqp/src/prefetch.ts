@@ -5,7 +5,6 @@ import type { Config } from "./config.ts";
 import { returnCount } from "./redelivery.ts";
 import { QUEUE_TYPE } from "./topology.ts";
 
-export const MAX_PREFETCH = 65_535;
 /** One return is normal after a restart. More suggest that the route fails at this message in every run. */
 const SUSPECT_RETURNS = 2;
 /** The longest time for which messages are taken one by one, because a middleware may wait for several. */
@@ -63,9 +62,8 @@ export class PrefetchWindow {
 
   /** The limit after probing. */
   get limit(): number {
-    const { load, session, config } = this.context;
-    // A load acknowledges nothing before its end.
-    return load ? MAX_PREFETCH : (session.get(REDUCED_PREFETCH) ?? config.prefetch_count);
+    const { session, config } = this.context;
+    return session.get(REDUCED_PREFETCH) ?? config.prefetch_count;
   }
 
   get isStopped(): boolean {
@@ -73,8 +71,8 @@ export class PrefetchWindow {
   }
 
   async start(hasBacklog: boolean): Promise<void> {
-    const { load, session, clock } = this.context;
-    const probes = hasBacklog && this.limit > 1 && !load && session.get(QUEUE_TYPE) !== "classic";
+    const { session, clock } = this.context;
+    const probes = hasBacklog && this.limit > 1 && session.get(QUEUE_TYPE) !== "classic";
     if (!probes) return await this.consume(this.limit);
 
     this.state = "probing";

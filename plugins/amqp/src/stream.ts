@@ -17,11 +17,11 @@ import type { Channel, ConsumeMessage } from "amqplib";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
 import { type Config, INTERVAL } from "./config.ts";
-import { MAX_PREFETCH } from "./prefetch.ts";
 import { toMessage } from "./convert.ts";
 import { replier } from "./reply.ts";
 import { namesOf, withChannel } from "./topology.ts";
 
+const MAX_PREFETCH = 65_535;
 type Context = ConnectorContext<Config, Client>;
 /** A value of the consumer argument `x-stream-offset`. */
 type Start = string | { readonly "!": "long" | "timestamp"; readonly value: number };

@@ -145,8 +145,7 @@ class QueuePoller implements Poller<SqsMessage> {
     };
 
     this.maxReceives = client.maxReceiveCount ?? (client.isPolicyUnknown ? ASSUMED_MAX_RECEIVES : 0);
-    const holdsAcks = context.load || context.deferredAcks;
-    if (this.maxReceives > 0 && !holdsAcks) this.slowStart = new SlowStart(this.maxReceives, context.clock);
+    if (this.maxReceives > 0 && !context.deferredAcks) this.slowStart = new SlowStart(this.maxReceives, context.clock);
   }
 
   async poll(max: number, signal: AbortSignal): Promise<SqsMessage[]> {

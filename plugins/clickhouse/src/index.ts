@@ -1,5 +1,5 @@
 import { API_VERSION, defineConnector, definePlugin, errors, findMqbError, hasTokens, type Plugin } from "@mqb/sdk";
-import { type RetainedLog, withLoadMode } from "@mqb/sdk/commands";
+import { type RetainedLog, withOverwrite } from "@mqb/sdk/commands";
 import { CHANGE_CONTROL_KEYS, JSON_NULLS_CONTROL_KEY } from "@mqb/sdk/tables";
 import { Client } from "./client.ts";
 import { type ClickHouseConfig, type Config, check, schema, targetOf } from "./config.ts";
@@ -87,7 +87,7 @@ const plugin: Plugin = definePlugin({
         { description: "Replace the rows of a table", command: 'mqb copy events.csv "$CH?table=events" --overwrite' },
         { description: "Export a table", command: 'mqb copy "$CH?table=events" events.parquet' },
       ],
-      withLoadMode,
+      withOverwrite,
       openTables,
       deadLetterStore,
       async probe({ client, config, side, signal, target }) {

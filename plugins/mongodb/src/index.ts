@@ -8,7 +8,7 @@ import {
   hasTokens,
   type Plugin,
 } from "@mqb/sdk";
-import { type ProbeContext, type ProbeResult, type RetainedLog, withLoadMode } from "@mqb/sdk/commands";
+import { type ProbeContext, type ProbeResult, type RetainedLog, withOverwrite } from "@mqb/sdk/commands";
 import { CHANGE_CONTROL_KEYS } from "@mqb/sdk/tables";
 import { acquireClient, type ClientDefinition } from "@mqb/sdk/unstable";
 import type { MongoClient } from "mongodb";
@@ -100,7 +100,7 @@ const plugin: Plugin = definePlugin({
       ],
       stateStore,
       deadLetterStore,
-      withLoadMode,
+      withOverwrite,
       identity,
       restartWarning,
     },

@@ -31,20 +31,18 @@ export class Drain {
   private received = 0;
   private acked = 0;
   private retained = 0;
-  private peak: number;
+  private peak = 1;
   private hasNewer = false;
   private lastBacklogAt: number;
   private lastActivityAt: number;
   /** Cleared by the first message that the route receives. */
   waitsUntil: number | undefined;
 
-  /** @param assumedWindow Applies if the route acks nothing before the end, so that the window cannot be observed. */
-  constructor(context: ConnectorContext<Config, Client>, assumedWindow: number) {
-    const { client, clock, load } = context;
+  constructor(context: ConnectorContext<Config, Client>) {
+    const { client, clock } = context;
     this.context = context;
     this.waitsUntil = context.drainWaitsUntil;
     this.subscriptionId = client.hasSubscriptionIds ? randomInt(1, MAX_SUBSCRIPTION_ID) : undefined;
-    this.peak = load?.holdsAcks ? assumedWindow : 1;
     this.lastActivityAt = this.lastBacklogAt = clock.monotonic();
     client.mqtt.on("packetsend", ({ cmd }) => {
       if (cmd !== "puback" && cmd !== "pubcomp") return;

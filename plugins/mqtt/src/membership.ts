@@ -53,7 +53,7 @@ export class Membership implements AsyncDisposable {
 
   /** Resolves when the broker has no further message for the session. */
   async leave(): Promise<void> {
-    const { client, clock, load } = this.context;
+    const { client, clock } = this.context;
     const { signal } = this.closing;
     this.isLeaving = true;
     await this.unsubscribe();
@@ -62,8 +62,7 @@ export class Membership implements AsyncDisposable {
     // MQTT does not report the length of a queue. It is empty if nothing arrives although nothing is in flight.
     let received: number;
     do {
-      // A load acknowledges nothing before its end.
-      if (!load?.holdsAcks) await this.changed.until(() => this.unacked() === 0, signal);
+      await this.changed.until(() => this.unacked() === 0, signal);
       received = client.counts.received;
       // With QoS 2, the first exchange completes the acks.
       const isOpen = (await client.roundTrip()) && (await sleep(clock, QUIET_MS, signal)) && (await client.roundTrip());

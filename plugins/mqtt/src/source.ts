@@ -85,7 +85,7 @@ export const source = pushSource<Config, Client, Received>({
       log.warn(`the broker no longer has the session for ${target}; messages queued in it may be lost`);
     // A broker does not announce how many messages it leaves in flight, and discards those that overflow its queue.
     const window = config.max_inflight ?? Math.min(client.window, USUAL_BROKER_WINDOW);
-    const drain = context.draining ? new Drain(context, window) : undefined;
+    const drain = context.draining ? new Drain(context) : undefined;
     const membership = isShared(filter) ? new Membership(context, () => unacked.size) : undefined;
     const trails = new TrailReader(context);
     client.mqtt.once("close", () => trails.close());

@@ -58,10 +58,9 @@ export const copy: CopyDefinition = {
   },
 };
 
-export const withLoadMode: NonNullable<EndpointCommands["withLoadMode"]> = (written, mode) => {
-  if (mode === undefined) return written;
-  if (mode === "replace" && written["single_object"] != null) return { ...written, single_object: "replace" };
-  const reason = mode === "replace" ? "only a single object can be replaced" : "objects cannot be appended to";
+export const withOverwrite: NonNullable<EndpointCommands["withOverwrite"]> = (written) => {
+  if (written["single_object"] != null) return { ...written, single_object: "replace" };
+  const reason = "only a single object can be replaced";
   const hint = `name one object, such as s3://bucket/orders.csv, or write to a new folder; to replace a folder, first delete all of it, including ${STATE_FOLDER}`;
   throw errors.INVALID_CONFIG({ target: "object_store", reason }, { hint });
 };

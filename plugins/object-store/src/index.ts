@@ -12,7 +12,7 @@ import {
 import { check } from "./check.ts";
 import { type Client, connect } from "./client.ts";
 import { type Config, type ObjectStoreConfig, schema } from "./config.ts";
-import { copy, traits, withLoadMode } from "./copy.ts";
+import { copy, traits, withOverwrite } from "./copy.ts";
 import { deadLetterStore } from "./dead-letters.ts";
 import { classify } from "./errors.ts";
 import { constantPrefix, directoryOf, PROVIDERS, parseLocation } from "./location.ts";
@@ -83,7 +83,7 @@ const plugin: Plugin = definePlugin({
       identity,
       copy,
       traits,
-      withLoadMode,
+      withOverwrite,
       examples: [
         { description: "Upload a file as one object", command: 'mqb copy orders.csv "$S3/orders.parquet"' },
         { description: "Add records to a folder", command: 'mqb copy orders.csv "$S3/archive/?extension=jsonl"' },

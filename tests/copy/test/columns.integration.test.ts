@@ -118,14 +118,14 @@ it.each(["add_columns=true", "columns=auto", "extra_column=b"])(
   },
 );
 
-it.each(["' --overwrite", "&key=id' --load-mode atomic_append"])(
+it.each(["", "&insert_query=INSERT INTO u (id, a) VALUES (${payload:id}, ${payload:a})"])(
   "a load that exceeds SQLite's page cache reads the same file: %s",
   async (rest) => {
     const { source, succeed } = await setUp();
     await source.run(
       "CREATE TABLE u (id INTEGER PRIMARY KEY, a TEXT, b TEXT); WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < 100000) INSERT INTO t SELECT i, printf('%.300c', 'x'), 'y' FROM n",
     );
-    await succeed(`mqb copy 'sqlite:s.db?table=t' 'sqlite:./s.db?table=u${rest}`);
+    await succeed(`mqb copy 'sqlite:s.db?table=t' 'sqlite:./s.db?table=u${rest}' --overwrite`);
     expect(await source.run("SELECT count(*) FROM u")).toEqual(["100000"]);
   },
 );

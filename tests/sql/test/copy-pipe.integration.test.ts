@@ -148,7 +148,7 @@ it("stores only whole rows of a scan that fails, and nothing of a load", async (
   expect(await target.query(DIGEST)).toEqual(await source.query(DIGEST));
   expect(await pipedRows(target)).toBe(accounting.delivered);
   await reset(TABLE);
-  expect((await run({ input, output: into(target, { load_mode: "atomic_append" }) })).outcome).toBe("failed");
+  expect((await run({ input, output: into(target, { load_mode: "replace" }) })).outcome).toBe("failed");
   expect(await target.query("SELECT count(*) FROM t")).toEqual(["0"]);
 });
 

@@ -113,25 +113,17 @@ export function loadSuite(server: Server): void {
     expect(await rowsOf(db)).toEqual(["5|new"]);
   });
 
-  it("creates a missing table only at the end, and runs the scripts in the same transaction", async () => {
-    const { db, load, begin } = await createLoads(server, "CREATE TABLE log (n int, note varchar(9))");
+  it("creates a missing table only at the end, and replaces its rows through an insert_query", async () => {
+    const { db, load, begin } = await createLoads(server);
     const creates = { auto_create_table: true };
-    const scripts = {
-      before_load: "INSERT INTO log VALUES (0, 'a;b'); -- comment;",
-      after_load: "INSERT INTO log SELECT count(*), 'after' FROM t",
-    };
-    const failing = { ...creates, ...scripts, after_load: `${scripts.after_load}; DELETE FROM missing` };
-    expect(await load(newRows(1), failing)).toContain("after_load failed");
+    expect(await load(newRows(1, 2), creates, {}, { limit: 1 })).toContain("the limit was reached");
     const running = await begin([...newRows(1), { id: 2, v: "new", late: 1 }], creates);
     await expect(rowsOf(db)).rejects.toThrow();
     expect(await running.finish()).toBe("completed");
     expect(await db.query("SELECT id, late FROM t ORDER BY id")).toEqual(["1|NULL", "2|1"]);
-    expect(await load(newRows(3), failing)).toContain("after_load failed");
     const insert_query = "INSERT INTO t (id, v) VALUES (${payload:id}, 'query')";
-    const append = { ...scripts, load_mode: "atomic_append", columns: null, insert_query };
-    expect(await load(newRows(4), append)).toBe("completed");
-    expect(await rowsOf(db)).toEqual(["1|new", "2|new", "4|query"]);
-    expect(await db.query("SELECT * FROM log ORDER BY n")).toEqual(["0|a;b", "3|after"]);
+    expect(await load(newRows(4), { columns: null, insert_query })).toBe("completed");
+    expect(await rowsOf(db)).toEqual(["4|query"]);
     expect(await stagingTables(db)).toEqual([]);
   });
 
@@ -157,26 +149,5 @@ export function loadSuite(server: Server): void {
     if (server !== "sqlite") await expect.poll(() => JSON.stringify(log.entries), WAIT).toContain("another load");
     expect(await Promise.all([first.finish(), second])).toEqual(["completed", "completed"]);
     expect(await rowsOf(db)).toEqual(["3|new", "4|new"]);
-  });
-
-  it("stores a cursor's position only after an append is committed", async () => {
-    const { db, load, begin } = await createLoads(
-      server,
-      TABLE,
-      OLD_ROWS,
-      "CREATE TABLE s (id int PRIMARY KEY)",
-      "INSERT INTO s VALUES (3), (4)",
-    );
-    const cursor = { sqlx: { url: db.url, table: "s", cursor_column: "id", cursor_id: "c", cursor_safety: "none" } };
-    const append = { load_mode: "atomic_append" };
-    const stopped = await begin(cursor, append);
-    // On SQLite too, other writers such as the cursor's lease can proceed.
-    await db.query("INSERT INTO s VALUES (5)");
-    await stopped.route.stop();
-    expect(await rowsOf(db)).toEqual(OLD);
-    for (let run = 0; run < 2; run++) expect(await load(cursor, append)).toBe("completed");
-    expect(await rowsOf(db)).toEqual([...OLD, "3|default", "4|default", "5|default"]);
-    expect(await stagingTables(db)).toEqual([]);
-    await expect(load(cursor)).rejects.toThrow("resumes from a position");
   });
 }

@@ -69,20 +69,18 @@ describe("a load into PostgreSQL", () => {
     expect(await rowsOf(db)).toEqual(OLD);
   });
 
-  it("deletes the rows of a queue only after the commit", async () => {
-    const { db, load, begin } = await createLoads(
+  it("rejects a queue as its source, and changes neither table", async () => {
+    const { db, load } = await createLoads(
       "postgres",
       TABLE,
+      OLD_ROWS,
       "CREATE TABLE q (id serial PRIMARY KEY, payload bytea NOT NULL, locked_until timestamptz)",
       `INSERT INTO q (payload) VALUES ('{"id":1}'), ('{"id":2}'), ('{"id":3}')`,
     );
     const queue = { sqlx: { url: db.url, table: "q", delete_after_read: true } };
-    const append = { load_mode: "atomic_append" };
-    expect(await load(queue, { ...append, after_load: "SELECT 1 / 0" })).toContain("after_load failed");
-    const running = await begin(queue, append, { commit_concurrency_limit: 1, max_in_flight_bytes: 1 });
-    expect(await db.query("SELECT count(*) FROM q")).toEqual(["3"]);
-    expect(await running.finish()).toBe("completed");
-    expect(await db.query("SELECT (SELECT count(*) FROM q), count(*) FROM t")).toEqual(["0|3"]);
+    await expect(load(queue)).rejects.toThrow("it consumes its messages");
+    expect(await db.query("SELECT count(*) FROM q WHERE locked_until IS NULL")).toEqual(["3"]);
+    expect(await rowsOf(db)).toEqual(OLD);
   });
 });
 
@@ -98,22 +96,9 @@ it("rejects settings with which a load would not be atomic or complete", async (
   await expect(load([], {}, { exit_on_empty: false })).rejects.toThrow("needs a drain");
   await expect(load(tail)).rejects.toThrow("not the whole data set");
   await expect(load([], { table: "${payload:t}" })).rejects.toThrow("a load writes one table");
-  await expect(load([], { after_load: "SELECT ';'; /**/ commit" })).rejects.toThrow("COMMIT in after_load");
-  await expect(load([], { url: "mysql://h/d", before_load: "truncate u" })).rejects.toThrow("TRUNCATE in before_load");
-  await expect(load([], { load_mode: null, before_load: "SELECT 1" })).rejects.toThrow("before_load needs load_mode");
   const dlq = { dlq: { endpoint: { sqlx: { url: "sqlite://x", table: "d", load_mode: "replace" } } } };
   await expect(load([], { load_mode: null, middlewares: [dlq] })).rejects.toThrow("dead letters");
   expect(await load([])).toContain("there is no table");
-});
-
-it("reads scripts by MySQL's rules, and rejects a before_load that could commit", async () => {
-  const { db, load } = await createLoads("mariadb", TABLE, OLD_ROWS);
-  for (const before_load of ["CALL p()", "EXECUTE IMMEDIATE 'TRUNCATE t'", "# note\nTRUNCATE t", "/*!TRUNCATE t*/"])
-    await expect(load(newRows(3), { before_load })).rejects.toThrow("in before_load is not supported");
-  expect(
-    await load(newRows(3), { after_load: "# it's a note\nUPDATE t SET v = 'a\\';b'; /*!UPDATE t SET id = 4*/" }),
-  ).toBe("completed");
-  expect(await rowsOf(db)).toEqual(["4|a';b"]);
 });
 
 describe("mqb copy --overwrite", () => {

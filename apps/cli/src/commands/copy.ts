@@ -21,7 +21,6 @@ interface CopyOptions {
   readonly routeDefaults?: true;
   readonly overwrite?: true;
   readonly append?: true;
-  readonly loadMode?: "atomic_append" | "replace";
   readonly wait?: number;
   readonly concurrency?: number;
   readonly batchSize?: number;
@@ -68,10 +67,6 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
       "replace the target file or object, or atomically the rows of a table or collection",
     ).conflicts("append"),
     new Option("--append", "add to the target file; the default for a file: URI"),
-    new Option("--load-mode <mode>", "write to a table or collection as one unit; implies --drain").choices([
-      "atomic_append",
-      "replace",
-    ]),
     integerOption("--concurrency <n>", "batches in flight (default: 4)", 1, 1_000_000),
     integerOption("--batch-size <n>", "messages per batch (default: the target's preference, or 1024)", 1, 100_000_000),
     new Option("--resume", "continue the previous copy with the same source, target and filter; not for local files"),
@@ -121,7 +116,6 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
       route_defaults: options.routeDefaults,
       drain: options.follow ? false : options.drain,
       if_exists: (["overwrite", "append"] as const).find((mode) => options[mode]),
-      load_mode: options.loadMode,
       batch_size: options.batchSize,
       on_error: options.onError,
       startup_timeout: options.startupTimeout,

@@ -16,10 +16,10 @@ import {
 import {
   type CopyOptions,
   flagsOfCopy,
-  isLoad,
+  replacesContent,
   withFields,
   withFilter,
-  withLoadMode,
+  withOverwrite,
   withSourceFlags,
 } from "./flags.ts";
 import { copyId } from "./identity.ts";
@@ -147,7 +147,7 @@ function runStages(
 
   // Flags and lifecycle.
   tree = withSourceFlags(tree, described, flags, scope);
-  if (copy) tree = { ...tree, target: withLoadMode(tree.target, copy) };
+  if (copy?.overwrite) tree = { ...tree, target: withOverwrite(tree.target) };
   const { source, resume } = located(tree.source.path, () => withPosition(tree, written, flags, baseDir, scope));
   if (described && source.config !== tree.source.config && described.endpoint === undefined)
     described = sourceDefaults({ ...written, source }, flags, scope).described;
@@ -155,8 +155,9 @@ function runStages(
 
   // The remaining defaults depend on what the finished source can do. An invalid one fails validation anyway.
   const endsByItself = flags.peek || described?.endsByDefault === true;
-  const input = capabilitiesOf(source, flags.drain ?? (endsByItself || isLoad(tree.target)), scope);
-  const draining = flags.drain ?? (isLoad(tree.target) ? !input?.mirrors : endsByItself);
+  const isRefresh = replacesContent(tree.target);
+  const input = capabilitiesOf(source, flags.drain ?? (endsByItself || isRefresh), scope);
+  const draining = flags.drain ?? (isRefresh ? !input?.mirrors : endsByItself);
   if (input && !routeDefaults) {
     tree = withRowSplit(tree, described, input, scope);
     tree = withLastStep(tree, described, scope);

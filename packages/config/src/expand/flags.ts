@@ -3,9 +3,10 @@
  * @module
  */
 
+import { isMqbError } from "@mqb/core/plugin";
 import type { CopyRequest, CopySource } from "@mqb/sdk/commands";
-import { configErrors } from "../errors.ts";
 import { effectsOf } from "./declarations.ts";
+import { canonicalJson } from "./identity.ts";
 import {
   addedStep,
   type Endpoint,
@@ -33,14 +34,12 @@ export interface CopyOptions extends Partial<Pick<Flags, "drain" | "peek" | "las
   readonly fields?: string | undefined;
   /** Replaces the content of a target that supports loads. The caller empties a file. */
   readonly overwrite?: boolean | undefined;
-  readonly loadMode?: "atomic_append" | "replace" | undefined;
   /** Applies mq-bridge's defaults and its order of `|`. */
   readonly routeDefaults?: boolean | undefined;
 }
 
 export function flagsOfCopy(copy: CopyOptions): Flags {
-  const { drain, peek = false, last, limit, resume } = copy;
-  const overwrite = copy.overwrite === true || copy.loadMode === "replace";
+  const { drain, peek = false, last, limit, resume, overwrite = false } = copy;
   return { drain, peek, last, limit, resume, overwrite, filtered: copy.filter !== undefined };
 }
 
@@ -92,22 +91,26 @@ export function withSourceFlags(tree: RouteTree, described: CopySource | undefin
 }
 
 /**
- * Applies `--load-mode` or `--overwrite` to a target that supports loads.
- * @throws A `config` error if the target does not support the requested mode.
+ * Applies `--overwrite` to a target that supports loads.
+ * @throws A `config` error if the target cannot be replaced with its options.
  */
-export function withLoadMode(target: Endpoint, { loadMode, overwrite }: CopyOptions): Endpoint {
-  const apply = target.definition?.commands?.withLoadMode;
-  if (loadMode !== undefined && !apply) throw configErrors.LOAD_MODE({});
-
-  const mode = overwrite ? "replace" : loadMode;
-  if (!apply || mode === undefined) return target;
-  return { ...target, config: located(target.configPath, () => apply(optionsOf(target), mode)) };
+export function withOverwrite(target: Endpoint): Endpoint {
+  const apply = target.definition?.commands?.withOverwrite;
+  if (!apply) return target;
+  return { ...target, config: located(target.configPath, () => apply(optionsOf(target))) };
 }
 
-/** Whether the target writes all messages as one unit, by a flag or by its own option. */
-export function isLoad(target: Endpoint): boolean {
-  if (target.children.some(({ endpoint }) => isLoad(endpoint))) return true;
+/** Whether a load replaces the content of the target, by `--overwrite` or by the target's own option. */
+export function replacesContent(target: Endpoint): boolean {
+  if (target.children.some(({ endpoint }) => replacesContent(endpoint))) return true;
 
   const options = optionsOf(target);
-  return (target.definition?.commands?.withLoadMode?.(options, undefined) ?? options) !== options;
+  try {
+    const replacing = target.definition?.commands?.withOverwrite?.(options);
+    return canonicalJson(replacing) === canonicalJson(options);
+  } catch (error) {
+    // The target cannot be replaced with these options.
+    if (isMqbError(error)) return false;
+    throw error;
+  }
 }

@@ -5,13 +5,13 @@
 
 import { hash } from "node:crypto";
 import type { Problem } from "@mqb/core";
-import { type InputCapabilities, isMqbError, jsonSchemaOf } from "@mqb/core/plugin";
+import { type InputCapabilities, jsonSchemaOf } from "@mqb/core/plugin";
 import { storeScheme } from "@mqb/sdk";
 import type { CopySource, RawConfig, StepRequest } from "@mqb/sdk/commands";
 import { routeFolder, routePositionName } from "@mqb/sdk/unstable";
 import { configErrors } from "../errors.ts";
 import { capabilitiesOf, effectsOf, onlyReplies } from "./declarations.ts";
-import { type Flags, isLoad } from "./flags.ts";
+import { type Flags, replacesContent } from "./flags.ts";
 import { canonicalJson, copyId } from "./identity.ts";
 import { type Endpoint, optionsOf, type RouteTree, type Scope, type Step, stepsOf } from "./tree.ts";
 
@@ -32,24 +32,10 @@ export function flagsOfRoute({ source, target }: RouteTree, options: RawConfig, 
   const resume = canResume && !overwrite ? true : undefined;
 
   // A source without a position ends as it does in a copy, so that a table is not read in a loop.
-  let drain = resume && !isLoad(target) ? false : undefined;
+  let drain = resume ? false : undefined;
   if (options["exit_on_empty"] === true || options["schedule"] != null) drain = true;
 
   return { route, drain, resume, overwrite, peek: false, last: undefined, limit: undefined };
-}
-
-function replacesContent(target: Endpoint): boolean {
-  if (target.children.some(({ endpoint }) => replacesContent(endpoint))) return true;
-
-  const options = optionsOf(target);
-  try {
-    const replacing = target.definition?.commands?.withLoadMode?.(options, "replace");
-    return canonicalJson(replacing) === canonicalJson(options);
-  } catch (error) {
-    // The target cannot be replaced with these options.
-    if (isMqbError(error)) return false;
-    throw error;
-  }
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import type { ReachedSink } from "../route/guarantee.ts";
 import type { Problems } from "./problem.ts";
-import type { ResolvedEndpoint } from "./resolve.ts";
+import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
 import { withDescendants } from "./stored-positions.ts";
 
 type Load = NonNullable<OutputCapabilities["load"]>;
@@ -19,7 +19,7 @@ export function checkLoad(
     if (!load || endpoint.definition.structural) continue;
     const report = (reason: string, hint: string): void =>
       problems.at(...endpoint.configPath).error("MQB_CONFIG_LOAD", `${load.setting} ${reason}`, hint);
-    const unsuitable = checkSource(input.input!, load);
+    const unsuitable = checkSource(input, load);
     if (!sinks.some((sink) => sink.endpoint === endpoint))
       report("cannot be used for dead letters or requests", "remove that setting here");
     else if (found) report("can be set for only one output of a route", "use one route per table");
@@ -30,18 +30,36 @@ export function checkLoad(
   return found;
 }
 
-function checkSource(input: InputCapabilities, { replaces }: Load): [reason: string, hint: string] | undefined {
-  const { advances, redelivery, bounded, isPipe, awaitsAcks } = input;
-  if (replaces && advances && !isPipe)
+/**
+ * Returns why a source cannot be loaded, if it cannot. The route acknowledges each batch before the load is committed, so an
+ * ack must not hide a message from the next run. A pipe is exempt, because its writer sends the whole data set each time.
+ */
+function checkSource(source: ResolvedEndpoint, load: Load): [reason: string, hint: string] | undefined {
+  const { advances, redelivery, bounded, isPipe } = source.input!;
+  const { replaces, alternative = "append instead" } = load;
+
+  const step = withDescendants(source)
+    .flatMap(({ input, middlewares }) => (input ? middlewares : []))
+    .find(storesAcks);
+  if (step)
     return [
-      "it consumes its messages or resumes from a position, so it does not read the whole data set",
-      "read it without a stored position (mqb copy --no-resume), or append instead",
+      `its step "${step.name}" remembers messages between runs, so those of a failed run would be lost`,
+      `${alternative}, or keep the state of that step in memory`,
     ];
-  if (replaces && !isPipe && (!bounded || redelivery !== "durable"))
-    return ["it reads only new messages, not the whole data set", "append instead"];
-  if (advances && redelivery === "none")
-    return ["it cannot redeliver the messages of a load that fails", "remove that setting"];
-  if (advances && awaitsAcks)
-    return ["it waits for acknowledgments, which a load withholds until its end", "remove that setting"];
+
+  if (isPipe) return undefined;
+  if (advances)
+    return [
+      "it consumes its messages or resumes from a position, so those of a failed run would be lost",
+      `${alternative}, or read the source without a stored position (mqb copy ${replaces ? "--no-resume" : "--peek"})`,
+    ];
+  if (replaces && (!bounded || redelivery !== "durable"))
+    return ["it reads only new messages, not the whole data set", alternative];
   return undefined;
+}
+
+/** Whether a middleware makes any source advance, as `deduplication` does with a durable store. */
+function storesAcks({ definition, below, config }: ResolvedMiddleware): boolean {
+  const source = { ...(below as InputCapabilities), advances: false };
+  return definition.inputCapabilities?.(source, config).advances === true;
 }

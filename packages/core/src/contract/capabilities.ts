@@ -150,10 +150,19 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
    */
   readonly requiresPositions?: string;
   /**
-   * Set if the sink writes all messages of a drain as one unit, through `OpenContext.load`. `setting` appears in errors.
-   * With `replaces`, the unit takes the place of everything that the target holds, so the input must be a whole data set.
+   * Set if the sink writes all messages of a drain as one unit, through `OpenContext.load`. The source is acknowledged before
+   * that unit is committed, so one that `advances` is a configuration error, unless it is a pipe.
    */
-  readonly load?: { readonly setting: string; readonly replaces: boolean } | undefined;
+  readonly load?:
+    | {
+        /** Names the responsible setting in errors, such as `load_mode: replace`. */
+        readonly setting: string;
+        /** The unit takes the place of everything that the target holds, so the input must be a whole data set. */
+        readonly replaces: boolean;
+        /** The hint for a source that cannot be loaded. Default: `append instead`. */
+        readonly alternative?: string;
+      }
+    | undefined;
   /** The sink collects many batches before it stores them, as in a rolling file. See `OpenContext.deferredAcks`. */
   readonly defersAcks?: boolean;
   /**

@@ -71,10 +71,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
   LOAD_DISCARDED: permanent<{ reason: string }>(
     (p) => `the load was discarded, and its target is unchanged: ${p.reason}`,
   ),
-  LOAD_NOT_CONFIRMED: permanent<object>(() => "the load failed at its commit, and the source was not acknowledged"),
-  LOAD_NOT_ACKED: permanent<object>(
-    () => "the load was committed, but the source was not acknowledged, so the next run repeats its messages",
-  ),
+  LOAD_NOT_CONFIRMED: permanent<object>(() => "the load failed at its commit"),
   ROUTE_EXISTS: config<{ route: string }>(
     (p) => `there is a route named "${p.route}" already`,
     "stop it first, or choose another name",

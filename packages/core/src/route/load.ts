@@ -1,6 +1,5 @@
 import type { RoutePlan } from "../config/check-route.ts";
 import { orAborted } from "../contract/abort.ts";
-import type { InputCapabilities } from "../contract/capabilities.ts";
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
 import type { LoadLink } from "../contract/load.ts";
 import { coreErrors } from "../errors/errors.ts";
@@ -9,14 +8,12 @@ import type { Accounting } from "./accounting.ts";
 import type { PumpEnd } from "./pump.ts";
 
 /**
- * The load of one connection: open → committed or discarded. While it is open, no ack has an effect outside the process.
- * The pump still sees each commit complete at once, so none of its limits waits for the end of the load.
+ * The load of one connection: open → committed or discarded. Acks reach the source while the load is still open, which is safe
+ * because `checkLoad` admits only sources that the next run reads from the start.
  */
 export class RouteLoad implements LoadLink {
   private readonly plan: RoutePlan;
   private readonly accounting: Accounting;
-  private readonly held: (() => Promise<void>)[] = [];
-  private readonly positionStores: (() => Promise<void>)[] = [];
   private commitSink: ((signal: AbortSignal) => Promise<void>) | undefined;
   private source: Consumer | undefined;
   private nack: { readonly error: unknown } | undefined;
@@ -30,42 +27,24 @@ export class RouteLoad implements LoadLink {
     this.commitSink = commit;
   }
 
-  deferPosition(store: () => Promise<void>): void {
-    this.positionStores.push(store);
-  }
-
-  get holdsAcks(): boolean {
-    const { input, definition, middlewares } = this.plan.input;
-    if (!input!.advances) return false;
-    if (definition.structural || !(input!.isPipe || this.positionStores.length > 0)) return true;
-    // A middleware such as `deduplication` records acks too.
-    return middlewares.some(
-      (one) =>
-        one.definition.inputCapabilities?.({ ...(one.below as InputCapabilities), advances: false }, one.config)
-          .advances,
-    );
-  }
-
-  /** Returns the consumer that the pump reads. */
+  /** Returns the consumer that the pump reads. Its first nack fails the load. */
   wrap(consumer: Consumer): Consumer {
-    const { holdsAcks } = this;
     this.source = consumer;
-    const defer = (delivery: Delivery): Delivery => ({
+    const failOnNack = (delivery: Delivery): Delivery => ({
       batch: delivery.batch,
-      ...(!holdsAcks && { unsafeRecycle: () => delivery.unsafeRecycle?.() }),
+      unsafeRecycle: () => delivery.unsafeRecycle?.(),
       commit: async (dispositions) => {
         // A source that rewinds would repeat messages that the load already has.
         const nack = dispositions?.find((disposition) => disposition.type === "nack");
         if (nack) this.nack ??= { error: nack.error };
         if (this.nack) throw this.nack.error ?? coreErrors.STOPPED({ route: this.plan.name });
-        if (holdsAcks) this.held.push(() => delivery.commit(dispositions));
-        else await delivery.commit(dispositions);
+        await delivery.commit(dispositions);
       },
     });
-    return { receive: (max, signal) => consumer.receive(max, signal).then(defer), close: () => consumer.close() };
+    return { receive: (max, signal) => consumer.receive(max, signal).then(failOnNack), close: () => consumer.close() };
   }
 
-  /** Commits the load if the whole input was written, and then acknowledges the source. Never rejects. */
+  /** Commits the load if the whole input was written. Never rejects. */
   async finish(end: PumpEnd, signal: AbortSignal): Promise<PumpEnd> {
     if (end.reason === "stopped") return end;
     const failure = this.failureAt(end) ?? (await this.emptyInputFailure());
@@ -75,12 +54,7 @@ export class RouteLoad implements LoadLink {
     } catch (cause) {
       return { reason: "failed", error: coreErrors.LOAD_NOT_CONFIRMED({}, { cause }) };
     }
-    try {
-      for (const settle of [...this.held.splice(0), ...this.positionStores]) await orAborted(settle(), signal);
-      return end;
-    } catch (cause) {
-      return { reason: "failed", error: coreErrors.LOAD_NOT_ACKED({}, { cause }) };
-    }
+    return end;
   }
 
   /** An empty file or response is more often a failed export than an empty data set. A table without rows is not. */

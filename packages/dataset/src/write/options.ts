@@ -133,7 +133,8 @@ export function writeCapabilities(
   const byPosition = { key: ["position" as const] };
   if (mode === "single") {
     const load = {
-      setting: "a single object (a URL that ends with / is a folder)",
+      setting: "a single object",
+      alternative: "end the URL with / to write a folder of objects",
       replaces: options.single_object === "replace",
     };
     return { confirms: true, ordered: true, load };

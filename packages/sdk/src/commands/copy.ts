@@ -34,7 +34,7 @@ export interface CopyRequest {
   readonly limit: number | undefined;
   /** `--filter`: the copy wants only some of the messages. See `CopySource.keepsRejected`. */
   readonly filtered?: boolean;
-  /** `--overwrite` or `--load-mode replace`. */
+  /** `--overwrite`, or a route whose target is replaced. */
   readonly overwrite?: boolean;
   /** `true` with `--resume`, `false` with `--no-resume`. `EndpointCommands.resume` is applied afterward. */
   readonly resume: boolean | undefined;

@@ -43,13 +43,11 @@ export interface EndpointCommands<C = unknown> {
     store?: string,
   ): Readonly<Record<string, unknown>>;
   /**
-   * For an output, implements `mqb copy --load-mode` and `--overwrite`: returns the raw configuration with that mode, or
-   * without any if it is `undefined`. Return the same object if nothing changes.
+   * For an output, implements `mqb copy --overwrite`: returns the raw configuration that replaces the target's content. A route
+   * whose configuration already equals that result is a full refresh, which ends and stores no position.
+   * @throws A `config` error if this target cannot be replaced.
    */
-  withLoadMode?(
-    rawConfig: Readonly<Record<string, unknown>>,
-    mode: "atomic_append" | "replace" | undefined,
-  ): Readonly<Record<string, unknown>>;
+  withOverwrite?(rawConfig: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>>;
   /**
    * What this endpoint reads or writes, from which a copy derives the name of its position. Leave out credentials and
    * tuning, and never change the result for a configuration, or its copies start over.

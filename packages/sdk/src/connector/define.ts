@@ -214,7 +214,7 @@ function rejectMisplacedHooks(options: { readonly name: string }): void {
     traits: true,
     examples: true,
     resume: true,
-    withLoadMode: true,
+    withOverwrite: true,
     identity: true,
     restartWarning: true,
     resumesByDefault: true,

@@ -119,8 +119,6 @@ interface OpenDelivery<Item> {
 
 /** In a drain, the wait for new messages after which unsettled ones are assumed to block the prefetch window. */
 const WINDOW_IDLE_MS = 1000;
-/** The same wait in a load, which then fails. */
-const LOAD_IDLE_MS = 5000;
 const SESSION_KEY = sessionKey<AsyncDisposable>("retained source");
 
 /**
@@ -330,7 +328,8 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
         if (!isWaiting()) break;
         this.endIsTentative = this.unsettled.size > 0;
         if (drained) throw endOfInput();
-        if (this.endIsTentative) this.checkWindow(clock.monotonic() - startedAt);
+        // The end of input makes the route settle its messages, which frees the prefetch window.
+        if (this.endIsTentative && clock.monotonic() - startedAt >= WINDOW_IDLE_MS) throw endOfInput();
       }
       await this.idle(signal);
     }
@@ -389,17 +388,6 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     this.backlog = undefined;
     this.unsubscribing = undefined;
     this.isUnsubscribed = false;
-  }
-
-  /** The end of input makes the route settle its messages, which a load must not do before it has read everything. */
-  private checkWindow(idleMs: number): void {
-    const holdsAcks = this.context.load?.holdsAcks;
-    if (idleMs < (holdsAcks ? LOAD_IDLE_MS : WINDOW_IDLE_MS)) return;
-    if (!holdsAcks) throw endOfInput();
-    const count = this.unsettledEntries().length;
-    const reason = `it delivers no more messages while ${count} are unacknowledged, and a load acknowledges them only at its end`;
-    const hint = "raise its limit of unacknowledged messages, such as prefetch_count, above the size of the backlog";
-    throw errors.INVALID_CONFIG({ target: this.connection.target, reason }, { hint });
   }
 
   private async checkDrained(signal: AbortSignal): Promise<boolean> {

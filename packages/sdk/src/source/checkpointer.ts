@@ -12,7 +12,7 @@ const BACKGROUND_RETRY_MS = 5000;
 const SAVE_DELAY_MS = 100;
 const SESSION_KEY = sessionKey<Checkpointer>("checkpointer");
 
-type Context = Pick<OpenContext, "session" | "log" | "load"> & Omit<LeaseContext, "onLost">;
+type Context = Pick<OpenContext, "session" | "log"> & Omit<LeaseContext, "onLost">;
 
 /** Stored values can contain any text, but never end in this way. */
 const DETAIL = /\0detail=([\da-z,:]*)$/;
@@ -50,9 +50,6 @@ export class Checkpointer {
   constructor(checkpoint: Checkpoint | undefined, context: Context) {
     this.checkpoint = checkpoint;
     this.context = context;
-    context.load?.deferPosition(async () => {
-      if (this.acked !== undefined && this.acked !== this.saved) await this.write(this.acked);
-    });
   }
 
   /** Set while the checkpoint cannot be written. It makes the source unhealthy. */
@@ -84,14 +81,14 @@ export class Checkpointer {
 
   /**
    * Records a position. A transient write failure is retried for ten seconds, and after that in the background:
-   * a stale checkpoint causes duplicates after a restart, but no loss. In a load, only the last position is written.
+   * a stale checkpoint causes duplicates after a restart, but no loss.
    * @throws `MQB_CHECKPOINT_LEASE_LOST`.
    */
   async save(position: string): Promise<void> {
     this.acked = position;
     this.cancelDelay?.();
     this.cancelDelay = undefined;
-    if (!this.context.load) await this.writes.run(() => this.write(position));
+    await this.writes.run(() => this.write(position));
   }
 
   /** Records a position that a later one is about to replace. If none does, it is written shortly, or by `close`. */

@@ -5,7 +5,6 @@ import { keyNames, type SqlxConfig } from "../config.ts";
 import type { Dialect, SqlDriver } from "../contract.ts";
 import { errors, notImplemented } from "../errors.ts";
 import { loadedTable } from "../sink/load/load-publisher.ts";
-import { splitScript } from "../sink/load/script.ts";
 import { CONVERSION_OPTIONS } from "../sink/unstorable.ts";
 import { insertedColumns, plainColumns, tailOf } from "../statement/insert.ts";
 import { checkLookup } from "../statement/lookup.ts";
@@ -24,8 +23,6 @@ const WRITE_OPTIONS = [
   "load_mode",
   "advance_sequences",
 ] as const;
-
-const ENDS_TRANSACTION = /^(?:begin|start|commit|end|abort|rollback(?!\s+to\b)|prepare\s+transaction)\b/i;
 
 export function checkOutput(
   mode: OutputMode,
@@ -53,7 +50,7 @@ export function checkOutput(
   }
 
   checkDuplicates(mode, config, report, context);
-  checkLoad(mode, config, driver, report, context);
+  if (mode.isLoad) checkLoad(mode, config, report, context);
 
   if (driver) checkFeatures(mode, config, driver.dialect, report);
   if (mode.type !== "lookup")
@@ -182,36 +179,11 @@ function checkDuplicates(mode: OutputMode, config: SqlxConfig, report: Report, c
     report.conflict("on_conflict", "an input of changes", "they update rows; set apply_changes: false to insert them");
 }
 
-function checkLoad(
-  mode: OutputMode,
-  config: SqlxConfig,
-  driver: SqlDriver | undefined,
-  report: Report,
-  context: CheckContext,
-): void {
-  const scripts = report.enabled(["before_load", "after_load"]);
-  if (!mode.isLoad) {
-    for (const option of scripts)
-      report.needs(option, config.load_mode ? "an input that is not a mirror" : "load_mode");
-    return;
-  }
+function checkLoad(mode: OutputMode, config: SqlxConfig, report: Report, context: CheckContext): void {
   if (config.exactly_once) report.conflict("load_mode", "exactly_once", "a load stores no positions in its table");
   if (mode.table === "template") report.conflict("load_mode", "a templated table", "a load writes one table");
   else if (mode.table === "source") {
     if (!isOneTimeCopy(context)) report.needs("load_mode", "table, or an input that reads several tables once");
-    for (const option of scripts) report.needs(option, "table");
   } else if (mode.type !== "lookup" && report.attempt("load_mode", () => loadedTable(config) === undefined))
     report.needs("load_mode", "table");
-
-  const { endsTransaction = ENDS_TRANSACTION, mayCommit } = driver?.dialect.scripts ?? {};
-  for (const option of scripts) {
-    const statements = splitScript(config[option] as string, driver?.dialect);
-    const reject = (pattern: RegExp, reason: string): void => {
-      const verb = statements.find(({ outline }) => pattern.test(outline))?.outline.split(/\s/)[0];
-      if (verb !== undefined) report.unsupported(option, reason, `${verb.toUpperCase()} in ${option}`);
-    };
-    reject(endsTransaction, "it would end the load's transaction");
-    if (mayCommit && option === "before_load")
-      reject(mayCommit, "it could commit the load before its rows are written; list the statements instead");
-  }
 }

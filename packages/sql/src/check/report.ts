@@ -48,8 +48,8 @@ export class Report {
     this.error(option, invalidConfig(`${first} cannot be combined with ${second}: ${reason}`));
   }
 
-  unsupported(option: Option, reason: string, field: string = option): void {
-    this.error(option, invalidConfig(`${field} is not supported: ${reason}`));
+  unsupported(option: Option, reason: string): void {
+    this.error(option, invalidConfig(`${option} is not supported: ${reason}`));
   }
 
   unused(option: Option, cause: string): void {

@@ -30,8 +30,6 @@ const UNSUPPORTED_OPTIONS = [
   "outbox_order",
   "insert_query",
   "lookup_query",
-  "before_load",
-  "after_load",
   "advance_sequences",
 ] as const;
 

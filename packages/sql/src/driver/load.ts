@@ -7,16 +7,15 @@ import type { Session } from "./session.ts";
 /**
  * Collects the rows in a staging table, and moves them in one transaction. A single long transaction would need savepoints to
  * survive a rejected row, and not every database has them.
+ *
+ * The load always replaces the rows: only the copies of a change source append, and these drivers cannot be their target.
  */
 export async function startLoad(session: Session, job: LoadJob): Promise<LoadPlan> {
   const { quote } = session;
   const { schema } = job.table;
-  const replaces = job.options.mode === "replace";
-  if (job.updatesRows)
-    throw job.error("the driver does not support atomic_append with a key", "remove load_mode or key");
 
   const existing = await describe(session, job.table);
-  if (replaces && existing?.isReferenced)
+  if (existing?.isReferenced)
     throw job.error("a foreign key references it", "set key to update its rows instead of replacing them");
 
   // A killed load leaves its staging table behind.
@@ -40,7 +39,7 @@ export async function startLoad(session: Session, job: LoadJob): Promise<LoadPla
       const columns = (await job.transferredColumns(staged)).join(", ");
       await session.transaction(async (connection) => {
         if (existing) {
-          if (replaces) await connection.execute(`DELETE FROM ${existing.sql}`, []);
+          await connection.execute(`DELETE FROM ${existing.sql}`, []);
           await connection.execute(`INSERT INTO ${existing.sql} (${columns}) SELECT ${columns} FROM ${staging}`, []);
         } else {
           await connection.execute(`ALTER TABLE ${staging} RENAME TO ${quote(job.table.table)}`, []);

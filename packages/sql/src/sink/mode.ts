@@ -25,7 +25,7 @@ export function changeModeOf(config: SqlxConfig, context: Parameters<typeof chan
 /** Whether the sink writes a drain as one unit. In a mirror, `replace` only concerns the first copy of each table. */
 export function isLoad(config: SqlxConfig, context: Parameters<typeof changeMode>[1]): boolean {
   const isMirrored = context.routeInput?.mirrors === true && changeModeOf(config, context) === "apply";
-  return config.load_mode != null && !(isMirrored && config.load_mode === "replace");
+  return config.load_mode != null && !isMirrored;
 }
 
 /** The sink stores positions on request, and always if it applies the events of a change source. */

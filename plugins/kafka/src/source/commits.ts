@@ -1,4 +1,4 @@
-import type { Clock, OpenContext } from "@mqb/sdk";
+import type { Clock } from "@mqb/sdk";
 import { bestEffort } from "@mqb/sdk/unstable";
 import type { CommittedOffset, GenerationEnd, GroupMember } from "./group.ts";
 import { offsetTag } from "./incarnation.ts";
@@ -7,8 +7,6 @@ import type { Partition } from "./partition.ts";
 export interface CommitHost {
   readonly member: Pick<GroupMember, "commit">;
   readonly clock: Clock;
-  /** No offset is committed before the load is. */
-  readonly load?: OpenContext["load"];
   failed(error: unknown): void;
   /** The group is rebalancing or has evicted this member. */
   onGenerationEnd(reason: GenerationEnd): void;
@@ -33,16 +31,9 @@ export class MemberCommits implements Commits {
   private readonly dirty = new Set<Partition>();
   private running: Promise<void> | undefined;
   private held = false;
-  private awaitsLoad: boolean;
 
   constructor(host: CommitHost) {
     this.host = host;
-    this.awaitsLoad = host.load !== undefined;
-    host.load?.deferPosition(async () => {
-      this.awaitsLoad = false;
-      this.start();
-      await this.running;
-    });
   }
 
   add(partition: Partition): void {
@@ -65,7 +56,6 @@ export class MemberCommits implements Commits {
   }
 
   private start(): void {
-    if (this.awaitsLoad) return;
     this.running ??= this.run().finally(() => {
       this.running = undefined;
     });

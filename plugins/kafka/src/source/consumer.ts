@@ -119,7 +119,6 @@ export class KafkaConsumer implements Consumer, FetchHost {
       this.commits = new MemberCommits({
         member,
         clock: client.clock,
-        load: context.load,
         failed,
         onGenerationEnd: (reason) => this.membership.end(reason),
       });
@@ -162,9 +161,6 @@ export class KafkaConsumer implements Consumer, FetchHost {
       },
       onAssigned: () => this.begin(),
       onRebalance: () => {
-        // The partitions would be read again from their committed offsets, which a load has not advanced.
-        if (context.load && context.accounting.get("received") > 0)
-          failed(errors.UNAVAILABLE({ target: client.target, reason: "the group was rebalanced during the load" }));
         this.paused = true;
         this.fetcher?.stop();
         // The partitions are released once their deliveries are settled.
@@ -176,8 +172,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
   /** Checks the topics and starts to join. A subscriber waits for its assignment, so that it misses no later record. */
   async open(signal: AbortSignal): Promise<void> {
     await this.subscription.open();
-    // A load and a transactional output decide themselves when offsets are committed.
-    if (this.commits instanceof MemberCommits && !this.context.load) await this.generations.commitStart();
+    // A transactional output decides itself when offsets are committed.
+    if (this.commits instanceof MemberCommits) await this.generations.commitStart();
     const running = this.settings.isReadOnly ? this.generations.observe() : this.generations.run();
     running.catch((error: unknown) => this.failed(error));
     const staleAfterMs = 2 * this.options.maxWaitMs;

@@ -19,12 +19,6 @@ export const dialect: Dialect = {
   // The digits of decimal(65,30).
   decimalLimit: { integerDigits: 35, scale: 30 },
   dateRange: (type) => (type.kind === "timestamp" && type.utc ? TIMESTAMP_RANGE : DATETIME_RANGE),
-  scripts: {
-    quoting: { ansiQuotes: false, backslashEscapes: true },
-    endsTransaction:
-      /^(?:begin|start|commit|rollback(?!\s+to\b)|lock|alter|rename|truncate|(?:create|drop)(?!\s+temporary\b))\b/i,
-    mayCommit: /^(?:call|execute|set\s+statement)\b/i,
-  },
   rejections: {
     duplicate: /Duplicate entry /,
     missingValue: /Field '(\w+)' doesn't have a default/,

@@ -42,29 +42,18 @@ async function inPlace(job: LoadJob, info: TableInfo | undefined): Promise<LoadP
     await job.run(`DELETE FROM ${info.sql}`);
     if (keys.length > 0) await job.run("SET foreign_key_checks = 1");
   }
-  await job.runScript("before_load");
   return { into: table, commit: () => job.commit(() => job.rejectOrphans(keys)) };
 }
 
 async function installNewTable(job: LoadJob): Promise<void> {
   const staged = await job.staged();
-  const name = nameOf(job.table);
-  if (staged && !job.hasScripts) {
-    await rename(job, `${staged.sql} TO ${name}`);
+  if (staged) {
+    await rename(job, `${staged.sql} TO ${nameOf(job.table)}`);
     if (job.options.definition) job.logCreation();
-    return;
-  }
-  // The scripts must share a transaction with the rows.
-  const columns = staged && (await job.transferredColumns(staged)).join(", ");
-  if (staged) await job.run(`CREATE TABLE ${name} LIKE ${staged.sql}`);
-  try {
+  } else {
+    // No row has defined a table, but a mirror still records its copy in the commit.
     await job.begin();
-    await job.runScript("before_load");
-    if (staged) await job.run(`INSERT INTO ${name} (${columns}) SELECT ${columns} FROM ${staged.sql}`);
     await job.commit();
-  } catch (error) {
-    if (staged) job.cleanups.push(() => job.run(`DROP TABLE ${name}`));
-    throw error;
   }
 }
 

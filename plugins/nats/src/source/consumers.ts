@@ -3,7 +3,7 @@ import { isRoutePosition } from "@mqb/sdk/commands";
 import { logStart } from "@mqb/sdk/unstable";
 import type { AckPolicy, ConsumerConfig, ConsumerInfo, DeliverPolicy, NatsError, StreamInfo } from "nats";
 import type { NatsClient } from "../client.ts";
-import { DEFAULTS, type NatsConfig, required, UNLIMITED } from "../config.ts";
+import { DEFAULTS, type NatsConfig, required } from "../config.ts";
 import { API_CODES, apiCode } from "../errors.ts";
 import type { Streams } from "../streams.ts";
 import { ALL_SUBJECTS, covers, durableName, hasWildcard } from "../subjects.ts";
@@ -126,8 +126,6 @@ export class EphemeralPosition {
     this.settings ??= await newConsumer(streams, context, snapshot ?? info);
     const created = await addConsumer(streams, context, {
       ...this.settings,
-      // A load acknowledges nothing before it has read everything.
-      ...(context.load?.holdsAcks && config.prefetch_count == null && { max_ack_pending: UNLIMITED }),
       ...(this.highest !== undefined && {
         deliver_policy: "by_start_sequence" as DeliverPolicy,
         opt_start_seq: this.highest + 1,

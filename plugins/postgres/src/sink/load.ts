@@ -29,9 +29,7 @@ export async function startLoad(job: LoadJob): Promise<LoadPlan> {
     `SELECT pg_try_advisory_xact_lock(hashtext('mqb loads a table'), hashtext(lower(${schema} || '.' || ${quoteString(table.table)})))`,
   );
   const info = await job.describe();
-  const plan = info ? await intoExistingTable(job, info) : await intoNewTable(job);
-  await job.runScript("before_load");
-  return plan;
+  return info ? await intoExistingTable(job, info) : await intoNewTable(job);
 }
 
 async function intoExistingTable(job: LoadJob, info: TableInfo): Promise<LoadPlan> {
@@ -40,7 +38,7 @@ async function intoExistingTable(job: LoadJob, info: TableInfo): Promise<LoadPla
   if (options.mode === "replace" && (await job.run(`SELECT 1 WHERE row_security_active(${oidOf(info)})`)).length > 0)
     throw job.error(
       "row-level security may keep the user from deleting its rows",
-      "connect as a user with BYPASSRLS, or use load_mode: atomic_append with a DELETE in before_load",
+      "connect as a user with BYPASSRLS",
     );
   if (options.definition) {
     await job.create(staging, { withKey: false });
@@ -160,7 +158,7 @@ async function mergingRows(
   if (!job.canStage)
     throw job.error(
       `${keys[0]!.child} references it, and insert_query cannot preserve the referenced rows`,
-      "use columns: auto, or load another table and update this one in after_load",
+      "use columns: auto, or load a staging table and update this one from it",
     );
   const name = qualifiedName(staging);
   await job.run(`CREATE TABLE ${name} (LIKE ${info.sql} INCLUDING ALL EXCLUDING IDENTITY)`);

@@ -31,13 +31,12 @@ export async function startLoad(job: LoadJob): Promise<LoadPlan> {
   if (keys.length > 0) await job.connection.actAsReplica();
   const commit = (): Promise<void> => job.commit(() => job.rejectOrphans(keys));
   const blocksSource = await wouldBlockSource(job);
-  const prefersStaging = (job.hasState || blocksSource) && job.canStage && !job.hasScripts && !job.updatesRows;
+  const prefersStaging = (job.mayShareDatabase || blocksSource) && job.canStage && !job.updatesRows;
   if (!options.definition && !prefersStaging) {
     // The changed pages stay in memory, because writing one takes the exclusive lock.
     if (blocksSource) await job.run("PRAGMA cache_spill = OFF");
     await job.begin();
     await deleteRows(job, await job.describe());
-    await job.runScript("before_load");
     return { into: job.table, commit };
   }
 

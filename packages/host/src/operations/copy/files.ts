@@ -55,7 +55,7 @@ export function checkFiles(
     );
   if (to !== undefined && target.bare && flag === undefined && !plan.input.input!.advances)
     rejectEarlierExport(to, cwd);
-  if (flag === "overwrite" && plan.output.definition.commands?.withLoadMode) return undefined;
+  if (flag === "overwrite" && plan.output.definition.commands?.withOverwrite) return undefined;
   const { requiresPositions, defersAcks } = plan.output.output ?? {};
   const isFolder = requiresPositions !== undefined || (defersAcks === true && flag === "overwrite");
   if (flag === "overwrite" && to !== undefined && isFolder)

@@ -16,11 +16,7 @@ export const copyInput = z.strictObject({
   if_exists: z
     .enum(["overwrite", "append"])
     .optional()
-    .describe("What to do if the target file has content. For a table, overwrite is the load mode replace."),
-  load_mode: z
-    .enum(["atomic_append", "replace"])
-    .optional()
-    .describe("Write a drain to a table or collection as one unit"),
+    .describe("What to do if the target file has content. For a table, overwrite replaces its rows atomically."),
   concurrency: z.int().min(1).max(1_000_000).optional().describe("Batches in flight. Default: 4."),
   batch_size: z.int().min(1).max(100_000_000).optional().describe("Default: the target's preference, or 1024"),
   resume: z.boolean().optional().describe("true continues the previous copy; false ignores any stored position"),

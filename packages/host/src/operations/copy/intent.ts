@@ -23,8 +23,6 @@ export function flagsOf(options: CopyInput): CopyOptions {
     throw hostErrors.INVALID_INPUT({ message: "--last cannot be used with --route-defaults" });
   if (peek && options.consume)
     throw hostErrors.INVALID_INPUT({ message: `--consume cannot be used with ${peekFlag(options)}` });
-  if (options.if_exists === "overwrite" && options.load_mode === "atomic_append")
-    throw hostErrors.INVALID_INPUT({ message: "--overwrite cannot be used with --load-mode atomic_append" });
 
   return {
     drain: wait === undefined ? drain : true,
@@ -35,7 +33,6 @@ export function flagsOf(options: CopyInput): CopyOptions {
     filter: options.filter,
     fields: options.fields,
     overwrite: options.if_exists === "overwrite",
-    loadMode: options.load_mode,
     routeDefaults: options.route_defaults,
   };
 }

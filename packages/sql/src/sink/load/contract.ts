@@ -4,7 +4,7 @@ import type { SqlConnection, TableInfo } from "../../contract.ts";
 import type { TableName } from "../../table-name.ts";
 
 export interface LoadOptions {
-  /** `replace` removes the rows that the table had. `append` keeps them. */
+  /** `replace` removes the rows that the table had. `append`, which only the copies of a change source use, keeps them. */
   readonly mode: "replace" | "append";
   /**
    * Gives the table this definition, whether it is missing or has other columns or another key. Indexes, grants and

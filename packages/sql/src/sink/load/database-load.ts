@@ -1,5 +1,4 @@
 import { describeError, kindOf, type MessageBatch, type Outcome, type Publisher } from "@mqb/sdk";
-import type { SqlxConfig } from "../../config.ts";
 import type { SqlConnection, SqlDatabase, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
@@ -7,7 +6,6 @@ import type { TableLoad } from "./contract.ts";
 import { findForeignKeyViolation, foreignKeysOf } from "./foreign-keys.ts";
 
 interface DatabaseLoadSetup {
-  readonly config: SqlxConfig;
   readonly database: SqlDatabase;
   /** The target of each table of the input, also of those without rows. */
   readonly tables: () => Promise<readonly TableName[]>;
@@ -100,7 +98,6 @@ export class DatabaseLoad implements TableLoad {
         `its engine ${info.nonTransactionalEngine} has no transactions`,
         `run ALTER TABLE ${info.sql} ENGINE = InnoDB`,
       );
-    if (this.setup.config.load_mode !== "replace") return;
     if ((await connection.traits(table))?.hidesRows)
       throw refusal("row-level security may keep the user from deleting its rows", "connect as a user with BYPASSRLS");
 

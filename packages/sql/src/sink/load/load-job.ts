@@ -1,5 +1,5 @@
 import { hash, randomBytes } from "node:crypto";
-import { describeError, kindOf, sleep } from "@mqb/sdk";
+import { kindOf, sleep } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import { creationLog } from "@mqb/sdk/unstable";
 import type { SqlConnection, TableInfo } from "../../contract.ts";
@@ -11,7 +11,6 @@ import type { TableSetup } from "../open-table.ts";
 import { TableDdl } from "../schema/ddl.ts";
 import { allowingNulls } from "../unstorable.ts";
 import type { ForeignKey, LoadOptions, LoadPlan, TableChanges } from "./contract.ts";
-import { splitScript } from "./script.ts";
 
 declare module "../../contract.ts" {
   interface SqlDatabase {
@@ -58,11 +57,6 @@ export class LoadJob {
     return this.setup.config.insert_query == null;
   }
 
-  get hasScripts(): boolean {
-    const { config } = this.setup;
-    return !this.options.guard && (config.before_load ?? config.after_load) != null;
-  }
-
   /** Whether rows may update those that the table has. */
   get updatesRows(): boolean {
     return this.options.mode === "append" && this.setup.config.key != null;
@@ -73,9 +67,9 @@ export class LoadJob {
     return { target: this.setup.config.url, source: ROUTE_SOURCE.of(this.setup.context).url };
   }
 
-  /** Whether the route renews a lease or stores a position meanwhile, possibly in this database. */
-  get hasState(): boolean {
-    return this.options.guard !== undefined || this.setup.context.routeInput?.advances === true;
+  /** Whether the source may need this database meanwhile: a mirror renews its lease, and the writer of a pipe may query it. */
+  get mayShareDatabase(): boolean {
+    return this.options.guard !== undefined || this.setup.context.routeInput?.isPipe === true;
   }
 
   /** Runs statements without parameters in order, and returns the rows of the last one as strings. */
@@ -109,7 +103,6 @@ export class LoadJob {
 
   /** Ends the transaction that makes the rows visible. */
   async commit(check?: () => Promise<void>): Promise<void> {
-    await this.runScript("after_load");
     await check?.();
     await this.options.beforeCommit?.(this.connection);
     this.signal.throwIfAborted();
@@ -133,14 +126,6 @@ export class LoadJob {
     await this.begin();
     await this.connection.rollback();
     await this.run(...tables.map((table) => `DROP TABLE IF EXISTS ${table}`));
-  }
-
-  async runScript(option: "before_load" | "after_load"): Promise<void> {
-    for (const { sql } of this.hasScripts ? splitScript(this.setup.config[option] ?? "", this.setup.dialect) : []) {
-      await this.run(sql).catch((cause: unknown) => {
-        throw this.error(`${option} failed: ${describeError(cause)}`, `correct ${option}`, cause);
-      });
-    }
   }
 
   /** Creates a table with `LoadOptions.definition`. */

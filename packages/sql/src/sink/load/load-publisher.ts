@@ -7,14 +7,12 @@ import {
   type OpenContext,
   type Publisher,
 } from "@mqb/sdk";
-import { declareEmptiness } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../../config.ts";
 import { driverFor, openDatabase } from "../../database.ts";
 import { errors, invalidConfig } from "../../errors.ts";
 import { insertedColumns } from "../../statement/insert.ts";
 import { parseStatement } from "../../statement/parse.ts";
 import { parseTableName } from "../../table-name.ts";
-import { lacksRows } from "../emptiness.ts";
 import { reportingLockWaits } from "../lock-status.ts";
 import { openTable, type TableSetup } from "../open-table.ts";
 import type { TableLoad } from "./contract.ts";
@@ -35,17 +33,10 @@ export async function openLoad(config: SqlxConfig, context: OpenContext): Promis
   const shared = await openDatabase(driver, config, context);
   const release = (): Promise<void> => shared.release();
   try {
-    const mayCreate = config.auto_create_table || config.before_load != null;
-    if (!mayCreate && !(await shared.value.describe(table, context.signal)))
+    if (!config.auto_create_table && !(await shared.value.describe(table, context.signal)))
       throw errors.NO_TABLE({ target }, { hint: "create it first, or set auto_create_table: true" });
-    if (config.load_mode === "atomic_append" && context.routeInput?.rereadsRows) {
-      // The load may lock the table.
-      const isEmpty = await lacksRows(shared.value, table, config, context);
-      declareEmptiness(context, target, async () => isEmpty);
-    }
     const setup = { config, context, database: shared.value, dialect: driver.dialect, table, target, release };
-    const mode = config.load_mode === "replace" ? "replace" : "append";
-    const load = await beginLoad({ ...setup, config: { ...config, add_columns: false } }, { mode });
+    const load = await beginLoad({ ...setup, config: { ...config, add_columns: false } }, { mode: "replace" });
     const publisher = loadPublisher(load, {
       ...setup,
       prepare: (batch) => addColumns(setup, batch),
@@ -70,7 +61,6 @@ export function loadPublisher(load: TableLoad, setup: PublisherSetup): Publisher
   const { config, context, target } = setup;
   if (!context.load) throw invalidConfig(`load_mode needs the output of a drain, so it cannot write to ${target} here`);
 
-  const replaces = config.load_mode === "replace";
   let isEmpty = true;
   let failure: unknown;
   const fail = (cause: unknown): unknown =>
@@ -80,8 +70,7 @@ export function loadPublisher(load: TableLoad, setup: PublisherSetup): Publisher
         : cause);
   context.load.onCommit(async (signal) => {
     if (failure) throw failure;
-    if (isEmpty && !replaces && (config.before_load ?? config.after_load) != null) return;
-    if (isEmpty && replaces) context.log.warn(`the input has no rows, so all rows of ${target} are removed`);
+    if (isEmpty) context.log.warn(`the input has no rows, so all rows of ${target} are removed`);
     await load.commit(signal);
     await setup.finish();
   });
