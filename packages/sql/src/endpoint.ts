@@ -160,9 +160,7 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
   const replies = config.lookup_query != null;
   const appliesChanges = changeModeOf(config, context) === "apply";
   const storesPositions = storedPositionsOf(config, context);
-  const load = isLoad(config, context)
-    ? { setting: "load_mode: replace", replaces: true }
-    : undefined;
+  const load = isLoad(config, context) ? { setting: "load_mode: replace", replaces: true } : undefined;
   const overwrites = OVERWRITES.test(config.insert_query ?? "") || config.on_conflict === "update";
   // With `exactly_once`, `idempotent` names the position, and so does not reveal that rows are replaced.
   const hidesKey = config.exactly_once && isUpsert(config);

@@ -21,7 +21,6 @@ import { toMessage } from "./convert.ts";
 import { replier } from "./reply.ts";
 import { namesOf, withChannel } from "./topology.ts";
 
-const MAX_PREFETCH = 65_535;
 type Context = ConnectorContext<Config, Client>;
 /** A value of the consumer argument `x-stream-offset`. */
 type Start = string | { readonly "!": "long" | "timestamp"; readonly value: number };
@@ -36,6 +35,7 @@ interface Range {
 const SILENCE_MS = 500;
 /** The same limit if the broker reports that the stream has messages. */
 const DELIVERY_TIMEOUT_MS = 10_000;
+const MAX_PREFETCH = 65_535;
 const RANGE = sessionKey<Range>("stream range");
 
 const offsetOf = ({ properties }: ConsumeMessage): number => Number(properties.headers?.["x-stream-offset"]);

@@ -58,7 +58,10 @@ describe.each([
   });
 });
 
-it.each(["kafka_group", "nats", "amqp", "sqs"])("writes %s to a folder, or with --peek to one object", async (source) => {
-  expect(await planDrain(source, "s3://b/orders/")).toContain('output.object_store.url = "s3://b/orders/"');
-  expect(await planDrain(source, OBJECT, { peek: true })).toContain('single_object = "create"');
-});
+it.each(["kafka_group", "nats", "amqp", "sqs"])(
+  "writes %s to a folder, or with --peek to one object",
+  async (source) => {
+    expect(await planDrain(source, "s3://b/orders/")).toContain('output.object_store.url = "s3://b/orders/"');
+    expect(await planDrain(source, OBJECT, { peek: true })).toContain('single_object = "create"');
+  },
+);

@@ -36,10 +36,7 @@ async function intoExistingTable(job: LoadJob, info: TableInfo): Promise<LoadPla
   const { table, options } = job;
   const staging = { ...job.staging, schema: "pg_temp" };
   if (options.mode === "replace" && (await job.run(`SELECT 1 WHERE row_security_active(${oidOf(info)})`)).length > 0)
-    throw job.error(
-      "row-level security may keep the user from deleting its rows",
-      "connect as a user with BYPASSRLS",
-    );
+    throw job.error("row-level security may keep the user from deleting its rows", "connect as a user with BYPASSRLS");
   if (options.definition) {
     await job.create(staging, { withKey: false });
     const changes = await job.compare(info, staging);

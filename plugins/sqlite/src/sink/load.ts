@@ -16,7 +16,7 @@ const USER_CLAUSE = /\b(?:CHECK|REFERENCES|UNIQUE|DEFAULT|COLLATE|AS|AUTOINCREME
 const QUOTED = /"(?:[^"]|"")*"|'(?:[^']|'')*'|--.*|\/\*[\s\S]*?\*\//g;
 
 /**
- * A load is one transaction, which blocks every other writer of the file. If the route renews a lease or reads the file
+ * A load is one transaction, which blocks every other writer of the file. If the source may use the file
  * meanwhile, or the table needs another definition, the rows are collected in a staging table, and only the last step is a
  * transaction.
  */
