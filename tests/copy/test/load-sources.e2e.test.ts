@@ -1,6 +1,6 @@
-import { beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { SOURCES } from "./plans/cases.ts";
-import { createPlanner, type Planner } from "./plans/planner.ts";
+import { createPlanner } from "./plans/planner.ts";
 
 const ADVANCES = "it consumes its messages or resumes from a position";
 const REMEMBERS = 'its step "deduplication" remembers messages between runs';
@@ -10,13 +10,9 @@ const OBJECT = "s3://b/orders.jsonl";
 const FOLDER_HINT = "end the URL with / to write a folder";
 const OVERWRITE = { if_exists: "overwrite" };
 
-let plan: Planner;
-beforeAll(async () => {
-  plan = await createPlanner();
-});
-
 /** Planning opens no endpoint, so its errors come before the source is read or the target is changed. */
 async function planDrain(source: string, target: string, flags: object = {}): Promise<string> {
+  const plan = await createPlanner();
   return (await plan(SOURCES[source] ?? source, target, { drain: true, ...flags })).join("\n");
 }
 
