@@ -37,7 +37,9 @@ export default defineConfig({
     // Overwrite recycled buffers, so that code that still references one fails.
     // Test servers are on loopback, which a developer's proxy cannot reach.
     // Tests that give the CLI a temporary home directory still share its code cache.
+    // Files run in parallel, so their routes cannot share the default metrics port.
     env: {
+      MQB__METRICS_ADDR: "127.0.0.1:0",
       MQB_BUFFER_REUSE: "poison",
       no_proxy: "localhost,127.0.0.0/8,::1",
       XDG_CACHE_HOME: process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),

@@ -17,8 +17,7 @@ function createShell() {
   const folder = mkdtempSync(join(tmpdir(), "mqb-readme-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const name of ["mqb", "examples"]) symlinkSync(join(root, name), join(folder, name));
-  // Tests run in parallel, so they cannot share the default metrics port.
-  const env = { ...process.env, PATH: `${root}:${process.env["PATH"]}`, MQB__METRICS_ADDR: "127.0.0.1:0" };
+  const env = { ...process.env, PATH: `${root}:${process.env["PATH"]}` };
 
   return async (script: string) => {
     const { code, output } = await capture("sh", ["-ec", script], folder, env);

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { runCli, startCli } from "./support/cli.ts";
+import { runCommand } from "./support/command.ts";
 import { folderPerTest } from "./support/folder.ts";
 
 const CSV = 'id,name\n1,"Ada, Countess"\n2,Grace\n';
@@ -11,7 +12,7 @@ const JSONL = '{"id":"1","name":"Ada, Countess"}\n{"id":"2","name":"Grace"}\n';
 const folder = folderPerTest();
 const at = (name: string) => join(folder.path, name);
 const read = (name: string) => readFileSync(at(name), "utf8");
-const copy = (...args: string[]) => folder.mqb(["copy", ...args]);
+const copy = (...args: string[]) => runCommand(["copy", ...args], { cwd: folder.path });
 
 describe("a bare path", () => {
   it("converts CSV to one JSON object per row and exits", async () => {

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { runCli } from "./support/cli.ts";
+import { runCommand } from "./support/command.ts";
 import { folderPerTest } from "./support/folder.ts";
 
 const scratch = folderPerTest();
 
 const file = (name: string): string => join(scratch.path, name);
-const copy = (...args: string[]) => runCli(["copy", ...args], { cwd: scratch.path });
+const copy = (...args: string[]) => runCommand(["copy", ...args], { cwd: scratch.path });
 
 describe("the messages of a copy", () => {
   it("report a missing file once, with a hint", async () => {

@@ -2,12 +2,13 @@ import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } f
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { runCli, startCli } from "./support/cli.ts";
+import { runCommand } from "./support/command.ts";
 import { folderPerTest } from "./support/folder.ts";
 
 const scratch = folderPerTest();
 
 const file = (name: string): string => join(scratch.path, name);
-const copy = (...args: string[]) => runCli(["copy", ...args], { cwd: scratch.path });
+const copy = (...args: string[]) => runCommand(["copy", ...args], { cwd: scratch.path });
 const numbers = (count: number): string[] => Array.from({ length: count }, (_, i) => `row ${i}`);
 const lines = (name: string): string[] => readFileSync(file(name), "utf8").split("\n").slice(0, -1);
 

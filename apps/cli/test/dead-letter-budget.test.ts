@@ -21,7 +21,7 @@ it("exceeding the dead-letter budget exits with 1 and leaves the remaining messa
   const bad = Array.from({ length: 10_000 }, (_, i) => `no object ${i}`);
   writeFileSync(join(scratch.path, "in.jsonl"), `${bad.join("\n")}\n`);
   writeFileSync(join(scratch.path, "config.yml"), CONFIG);
-  const first = await runMain([], { cwd: scratch.path });
+  const first = await runMain(["run"], { cwd: scratch.path });
   expect(first).toMatchObject({ code: 1, stderr: expect.stringMatching(/more than 20 of the last 100 messages/) });
   const dead = lines("dead.jsonl");
   expect(dead.length).toBeLessThanOrEqual(100);
@@ -30,7 +30,7 @@ it("exceeding the dead-letter budget exits with 1 and leaves the remaining messa
   const good = Array.from({ length: 10_000 }, (_, i) => (i % 2000 === 7 ? `no object ${i}` : `{"id":${i}}`));
   writeFileSync(join(scratch.path, "in.jsonl"), `${good.join("\n")}\n`);
   writeFileSync(join(scratch.path, "dead.jsonl"), "");
-  const second = await runMain([], { cwd: scratch.path });
+  const second = await runMain(["run"], { cwd: scratch.path });
   expect(second).toMatchObject({ code: 0 });
   expect(lines("dead.jsonl")).toEqual(good.filter((line) => line.startsWith("no")));
   expect(lines("out.csv")).toEqual([

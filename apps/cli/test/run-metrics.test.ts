@@ -74,7 +74,7 @@ describe("metrics of a run", () => {
     const { port } = other.address() as { port: number };
     folder.write("in.txt", "a\n");
     folder.write("config.yml", `metrics_addr: 127.0.0.1:${port}\n${FOLLOW}`);
-    const { code, stderr } = await folder.mqb(["run"]);
+    const { code, stderr } = await folder.mqb(["run"], { MQB__METRICS_ADDR: "" });
     other.close();
     expect(code).toBe(1);
     expect(stderr).toMatch(new RegExp(`MQB_HOST_METRICS_ADDRESS.*127\\.0\\.0\\.1:${port} is already in use`));

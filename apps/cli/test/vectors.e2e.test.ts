@@ -2,6 +2,7 @@ import { existsSync, readFileSync, watch } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { type Running, runCli, scratchFolder, startCli } from "./support/cli.ts";
+import { needsProcess } from "./support/command.ts";
 import { runMain } from "./support/main.ts";
 import {
   compareOutputs,
@@ -51,8 +52,7 @@ async function finish(vector: Vector, cwd: string): Promise<{ code: unknown; std
     ...(vector.stdin === null ? {} : { stdin: readFileSync(join(vector.folder, vector.stdin)) }),
   };
   const args = vector.argv.slice(1).map((argument) => argument.replaceAll("${W}", cwd));
-  if (vector.signal === null && !vector.timed_out)
-    return await (needsProcess(vector) ? runCli : runMain)(args, options);
+  if (vector.signal === null && !vector.timed_out) return await (usesProcess(vector) ? runCli : runMain)(args, options);
   const running = startCli(args, options);
   if (vector.timed_out) await running.stderr(/nothing to run/);
   else await filesWritten(vector, cwd, running);
@@ -60,11 +60,10 @@ async function finish(vector: Vector, cwd: string): Promise<{ code: unknown; std
   return await running.done;
 }
 
-/** Endpoints access the standard streams and `${env:…}` through the process, not through `main`. */
-function needsProcess({ stdin, stdout, argv, env, folder }: Vector): boolean {
+function usesProcess({ stdin, stdout, argv, env, folder }: Vector): boolean {
   const config = join(folder, "config.yaml");
   const text = [...argv, existsSync(config) ? readFileSync(config, "utf8") : ""].join("\n");
-  return stdin !== null || stdout === "exact" || Object.keys(env).length > 0 || /^-(?:[?|]|$)|\/dev\/|env:/m.test(text);
+  return stdin !== null || stdout === "exact" || Object.keys(env).length > 0 || needsProcess(text);
 }
 
 /** Waits until every expected file has its full length. */

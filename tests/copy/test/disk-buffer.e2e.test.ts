@@ -12,7 +12,7 @@ it("accepts readings during an outage, and delivers them after a crash", async (
   await using unavailable = await httpStub(() => ({ status: 503 }));
   await using recovered = await httpStub(() => ({ status: 200 }));
   const port = await freePort();
-  const { dir, start, run } = await createShell({ MQB__METRICS_ADDR: "127.0.0.1:0" });
+  const { dir, start, run } = await createShell();
   const backlog = async () => (await run(COUNT_BACKLOG)).stdout.trim();
 
   async function startWith(target: string) {

@@ -5,8 +5,6 @@ import { kafkaTopic, URLS } from "./clients.ts";
 import { postgresDatabase, uniqueName } from "./databases.ts";
 import { commandsOf, createShell, ROOT } from "./shell.ts";
 
-/** Test files run in parallel, so they cannot share the default metrics port. */
-const ANY_PORT = { MQB__METRICS_ADDR: "127.0.0.1:0" };
 const postgres = await postgresDatabase();
 
 const routeOf = (page: string) => /^```yaml\n(.*?)^```/ms.exec(readFileSync(`${ROOT}/${page}`, "utf8"))?.[1] ?? "";
@@ -14,7 +12,7 @@ const routeOf = (page: string) => /^```yaml\n(.*?)^```/ms.exec(readFileSync(`${R
 it("the README's route keeps the last version of each paid order", async () => {
   const name = uniqueName();
   const topic = await kafkaTopic(name);
-  const { dir, start, succeed } = await createShell({ ...ANY_PORT, DATABASE_URL: postgres.url });
+  const { dir, start, succeed } = await createShell({ DATABASE_URL: postgres.url });
   const route = routeOf("README.md").replace("kafka://localhost:9092/orders", `${URLS.KAFKA}/${name}`);
   await dir.write("mqb.yaml", route.replace("paid_orders", name));
   const rows = () => postgres.run("SELECT id, total FROM orders");
@@ -34,7 +32,7 @@ it("the route of Getting started stores a payment and keeps an invalid message",
   const stream = `${URLS.REDIS}?stream=${uniqueName()}`;
   const adapt = (text: string) => text.replace("redis://localhost:6379?stream=payments", stream);
   const [run = "", send = "", print = "", listLetters = ""] = commandsOf(page).slice(-4).map(adapt);
-  const { dir, start, succeed } = await createShell(ANY_PORT);
+  const { dir, start, succeed } = await createShell();
   await dir.write("payments.yaml", adapt(routeOf(page)));
 
   const mqb = start(run);

@@ -142,7 +142,7 @@ describe("the requests to a target", () => {
     "are rejected by a response that reports a failure in the branches of %s",
     async (target) => {
       await using api = await httpStub(() => ({ json: { ok: false, error: "channel_not_found" } }));
-      const shell = await createShell({ API: api.url, MQB__METRICS_ADDR: "127.0.0.1:0" });
+      const shell = await createShell({ API: api.url });
       await shell.dir.write("orders.jsonl", LINES);
       await shell.dir.write("mqb.yaml", `routes: { chat: { from: orders.jsonl, to: ${target} } }`);
 
@@ -155,7 +155,7 @@ describe("the requests to a target", () => {
 
   it("are rejected by such a response if they carry a dead letter or a forwarded reply", async () => {
     await using api = await httpStub(({ path }) => ({ json: { ok: path === "/ok", error: `failure of ${path}` } }));
-    const shell = await createShell({ API: api.url, MQB__METRICS_ADDR: "127.0.0.1:0" });
+    const shell = await createShell({ API: api.url });
     const routes = {
       letter: { to: "${API}/first", dead_letter: "${API}/letter" },
       dlq: { to: "${API}/first", steps: [{ dlq: { endpoint: ["${API}/dlq"] } }] },

@@ -276,7 +276,7 @@ it("knows the key, the position and the headers of a record by their short names
 });
 
 it("relays an outbox with its key, topic and headers", async () => {
-  const { shell, name, succeed } = await setUp({ MQB__METRICS_ADDR: "127.0.0.1:0" });
+  const { shell, name, succeed } = await setUp();
   const page = readFileSync(`${ROOT}/docs/routes/outbox.md`, "utf8");
   const [sql = "", yaml = ""] = page.match(/(?<=^```(?:sql|yaml)\n).*?(?=^```)/gms) ?? [];
   const placeOrder = () =>

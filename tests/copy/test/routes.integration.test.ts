@@ -46,8 +46,6 @@ async function setUp(heading: string, variables: Record<string, string> = {}, ad
     ...URLS,
     PG: postgres.url,
     CH: clickhouse.url,
-    // Test files run in parallel, so they cannot share the default metrics port.
-    MQB__METRICS_ADDR: "127.0.0.1:0",
     ...variables,
   });
   await dir.write("mqb.yaml", adapt(yaml).replace(SHARED_NAME, prefix));

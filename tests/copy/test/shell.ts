@@ -1,15 +1,23 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { runProcess, TempDir } from "@mqb/testkit";
-import { afterAll, expect, onTestFinished } from "vitest";
+import { afterAll, expect, onTestFinished, vi } from "vitest";
+import { runCommand, splitWords, userEnvironment } from "../../../apps/cli/test/support/command.ts";
 
 export const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
 /** `exec`, so that a signal reaches the CLI. */
 const MQB = `mqb() { exec "${process.execPath}" "${ROOT}/apps/cli/dist/mqb.cjs" "$@"; }`;
 
+/**
+ * The commands that the current test has taken from a recipe, but has not yet run as written. While there are any, all
+ * commands go through bash and the built CLI, so that a documented command does even if the test has edited it.
+ */
+const documented = new Set<string>();
+
 export interface Finished {
-  readonly code: number | null;
+  /** The exit code, or the signal that ended the command. */
+  readonly code: number | NodeJS.Signals | null;
   readonly stdout: string;
   readonly stderr: string;
   /** The lines of `stdout`. */
@@ -21,6 +29,7 @@ export interface Shell {
   readonly dir: TempDir;
   /** Starts one command or pipeline. It is killed when the test ends. */
   start(command: string): ReturnType<typeof runProcess>;
+  /** Runs a command to its end. A plain `mqb` command that is not from a recipe runs in this process. */
   run(command: string): Promise<Finished>;
   /** Like `run`, but fails the test unless the exit code is 0. */
   succeed(command: string): Promise<Finished>;
@@ -30,18 +39,27 @@ export interface Shell {
 export async function createShell(variables: Readonly<Record<string, string>> = {}): Promise<Shell> {
   const dir = await TempDir.create();
   onTestFinished(() => dir[Symbol.asyncDispose]());
-  const env = { ...variables, HOME: dir.path, MQB_PLUGIN_DIR: `${ROOT}/plugins` };
+  const env = { ...userEnvironment(dir.path), ...variables };
+  // The AWS SDK reads the variables of the process.
+  for (const [name, value] of Object.entries(variables)) if (name.startsWith("AWS_")) vi.stubEnv(name, value);
+
   const start: Shell["start"] = (command) => {
+    documented.delete(command);
     const started = runProcess({ command: "bash", args: ["-c", `${MQB}\n${command}`], cwd: dir.path, env });
     onTestFinished(() => started[Symbol.asyncDispose]());
     return started;
   };
-  const run: Shell["run"] = async (command) => {
+  const runInBash = async (command: string) => {
     const started = start(command);
     const { code, signal } = await started.ended;
-    const { stdout } = started;
-    const stderr = signal ? `${started.stderr}\nterminated by ${signal}` : started.stderr;
-    return { code, stdout, stderr, lines: stdout.split("\n").slice(0, -1) };
+    return { code: code ?? signal, stdout: started.stdout, stderr: started.stderr };
+  };
+  const run: Shell["run"] = async (command) => {
+    // The routes of `mqb run` may write to standard output, which its arguments do not show.
+    const isPlain = documented.size === 0 && /^mqb (?!run\b|-)/.test(command);
+    const args = isPlain ? splitWords(command, env)?.slice(1) : undefined;
+    const finished = await (args ? runCommand(args, { cwd: dir.path, env }) : runInBash(command));
+    return { ...finished, lines: finished.stdout.split("\n").slice(0, -1) };
   };
   const succeed: Shell["succeed"] = async (command) => {
     const finished = await run(command);
@@ -60,7 +78,7 @@ export function commandsOf(path: string): string[] {
 
 /**
  * Reads `docs/NAME.md`. Call it at the top level of a test file, which then fails unless its tests take every command.
- * @returns A function that returns the one command that contains `text`.
+ * @returns A function that returns the one command that contains `text`. Call it in a test.
  */
 export function recipe(name: string): (text: string) => string {
   const commands = commandsOf(`docs/${name}.md`);
@@ -69,8 +87,12 @@ export function recipe(name: string): (text: string) => string {
   return (text) => {
     const matches = commands.includes(text) ? [text] : commands.filter((command) => command.includes(text));
     expect(matches, `commands of the recipe ${name} that contain ${text}`).toHaveLength(1);
-    untested.delete(matches[0]!);
-    return matches[0]!;
+
+    const command = matches[0]!;
+    untested.delete(command);
+    documented.add(command);
+    onTestFinished(() => documented.clear());
+    return command;
   };
 }
 

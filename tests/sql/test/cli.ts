@@ -1,5 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { runProcess } from "@mqb/testkit";
+import { runCommand, userEnvironment } from "../../../apps/cli/test/support/command.ts";
 import type { Database } from "./databases.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
@@ -9,14 +10,12 @@ export const WAIT_FOR_SLOT = "--startup-timeout=120";
 
 /** Starts the built CLI with the plugins of this checkout. */
 export function startCli(home: string, ...args: string[]): ReturnType<typeof runProcess> {
-  const env = { HOME: home, MQB_PLUGIN_DIR: `${ROOT}/plugins` };
-  return runProcess({ args: [`${ROOT}/apps/cli/dist/mqb.cjs`, ...args], cwd: home, env });
+  return runProcess({ args: [`${ROOT}/apps/cli/dist/mqb.cjs`, ...args], cwd: home, env: userEnvironment(home) });
 }
 
-export async function runCli(home: string, ...args: string[]) {
-  await using process = startCli(home, ...args);
-  const { code } = await process.ended;
-  return { code, stdout: process.stdout, stderr: process.stderr };
+/** Runs a command to its end, in this process if possible. */
+export function runCli(home: string, ...args: string[]): ReturnType<typeof runCommand> {
+  return runCommand(args, { cwd: home, env: userEnvironment(home) });
 }
 
 /** The schema of a database's tables: `public`, or the MySQL database. */

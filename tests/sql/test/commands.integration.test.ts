@@ -1,19 +1,15 @@
 import { mkdir, writeFile } from "node:fs/promises";
-import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
-import { runProcess, TempDir } from "@mqb/testkit";
+import { TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
+import { runCli } from "./cli.ts";
 import { createDatabase } from "./databases.ts";
-
-const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
-const PLUGINS = ["postgres", "mysql", "sqlite"].flatMap((name) => ["--plugin", `${ROOT}/plugins/${name}`]);
 
 /** Runs `mqb copy` and returns its standard output. Rejects with its log if it fails. */
 async function copy(dir: TempDir, source: string, target: string): Promise<string> {
-  const args = [`${ROOT}/apps/cli/dist/mqb.cjs`, "copy", source, target, ...PLUGINS];
-  await using mqb = runProcess({ args, cwd: dir.path, env: { HOME: dir.path } });
-  if ((await mqb.ended).code !== 0) throw new Error(mqb.stderr);
-  return mqb.stdout;
+  const { code, stdout, stderr } = await runCli(dir.path, "copy", source, target);
+  if (code !== 0) throw new Error(stderr);
+  return stdout;
 }
 
 it("loads a CSV file into a new table, exports it to Parquet and queries it", async () => {

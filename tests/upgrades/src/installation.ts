@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { runProcess } from "@mqb/testkit";
+import { runCommand, splitWords } from "../../../apps/cli/test/support/command.ts";
 import { Folder } from "./folder.ts";
 import { SERVERS, type Servers } from "./servers.ts";
 import { type Entries, mqttUrl, type System } from "./system.ts";
@@ -15,9 +16,13 @@ export const STARTUP_TIMEOUT_SECS = 120;
 export type Snapshot = Entries;
 
 interface Finished {
-  readonly code: number | null;
+  readonly code: number | NodeJS.Signals | null;
   readonly stdout: string;
   readonly stderr: string;
+}
+
+function withTimeout(args: string): string {
+  return args.startsWith("copy ") ? `${args} --startup-timeout ${STARTUP_TIMEOUT_SECS}` : args;
 }
 
 /**
@@ -64,17 +69,19 @@ export class Installation {
 
   /** Starts the built CLI. A shell expands the arguments, in which `$NAME` is the name of the route. */
   start(args: string): ReturnType<typeof runProcess> {
-    const env = { NAME: this.name, MQTT: mqttUrl(), MQB_PLUGIN_DIR: `${ROOT}/plugins` };
-    for (const system of this.systems.values()) Object.assign(env, system.env);
-
-    const timeout = args.startsWith("copy ") ? `--startup-timeout ${STARTUP_TIMEOUT_SECS}` : "";
-    const command = `exec "${process.execPath}" "${ROOT}/apps/cli/dist/mqb.cjs" ${args} ${timeout}`;
+    const env = this.environment();
+    const command = `exec "${process.execPath}" "${ROOT}/apps/cli/dist/mqb.cjs" ${withTimeout(args)}`;
     const started = runProcess({ command: "bash", args: ["-c", command], cwd: this.files.path, env });
     this.processes.push(started);
     return started;
   }
 
+  /** Runs a command to its end, in this process if possible. */
   async run(args: string): Promise<Finished> {
+    const env = this.environment();
+    const words = splitWords(withTimeout(args), env);
+    if (words) return await runCommand(words, { cwd: this.files.path, env });
+
     const started = this.start(args);
     const { code } = await started.ended;
     return { code, stdout: started.stdout, stderr: started.stderr };
@@ -99,6 +106,12 @@ export class Installation {
   async close(): Promise<void> {
     await this.killAll();
     for (const system of this.systems.values()) await system.close();
+  }
+
+  private environment(): NodeJS.ProcessEnv {
+    const env = { ...process.env, NAME: this.name, MQTT: mqttUrl(), MQB_PLUGIN_DIR: `${ROOT}/plugins` };
+    for (const system of this.systems.values()) Object.assign(env, system.env);
+    return env;
   }
 
   private async killAll(): Promise<void> {

@@ -14,7 +14,7 @@ export function scratchFolder(): { readonly path: string; remove(): void } {
 
 export interface CliOptions {
   readonly cwd: string;
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: NodeJS.ProcessEnv;
   /** Written to standard input, which is then closed. Default: empty. */
   readonly stdin?: Uint8Array | string;
   /** Standard input is not closed. */
@@ -39,12 +39,20 @@ export interface Running {
   text(): string;
 }
 
+/** Passes on the free metrics port of vitest.config.ts, but only to `mqb run`: other commands would print the setting. */
+export function metricsEnvironment(args: readonly string[]): NodeJS.ProcessEnv {
+  const [command = ""] = args;
+  const servesMetrics = (command === "run" || command.startsWith("-")) && !args.includes("--no-metrics");
+  return servesMetrics ? { MQB__METRICS_ADDR: process.env["MQB__METRICS_ADDR"] } : {};
+}
+
 export function startCli(args: readonly string[], options: CliOptions): Running {
   // The environment of the test runner must not affect the command. Only the code cache is shared.
   const env = {
     PATH: process.env["PATH"],
     HOME: options.cwd,
     XDG_CACHE_HOME: process.env["XDG_CACHE_HOME"],
+    ...metricsEnvironment(args),
     ...options.env,
   };
   const child = spawn(process.execPath, [BIN, ...args], { cwd: options.cwd, env, stdio: ["pipe", "pipe", "pipe"] });

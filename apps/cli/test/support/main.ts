@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import { Writable } from "node:stream";
 import { main, type Process } from "../../src/main.ts";
+import { metricsEnvironment } from "./cli.ts";
 
 export interface MainOptions extends Partial<Pick<Process, "stop" | "ask">> {
   readonly cwd: string;
@@ -36,7 +37,8 @@ export function startMain(argv: readonly string[], { env = {}, ...options }: Mai
   const [stdout, stderr] = [capture("stdout"), capture("stderr")];
   const controller = new AbortController();
   const streams = { stdout: () => stdout, stderr: () => stderr, terminal: false };
-  const done = main({ argv, environment: env, stop: controller.signal, ...streams, ...options }).then((code) => ({
+  const environment = { ...metricsEnvironment(argv), ...env };
+  const done = main({ argv, environment, stop: controller.signal, ...streams, ...options }).then((code) => ({
     code,
     ...text,
   }));

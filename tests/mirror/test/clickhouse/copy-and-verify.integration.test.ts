@@ -1,12 +1,9 @@
 import { randomUUID } from "node:crypto";
-import { fileURLToPath } from "node:url";
-import { runProcess, TempDir } from "@mqb/testkit";
+import { TempDir } from "@mqb/testkit";
 import pg from "pg";
 import { expect, it, onTestFinished } from "vitest";
-import { WAIT_FOR_SLOT } from "../../../sql/test/cli.ts";
+import { runCli, WAIT_FOR_SLOT } from "../../../sql/test/cli.ts";
 import { CLICKHOUSE_URL, POSTGRES_URL, queryClickHouse } from "./servers.ts";
-
-const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
 
 async function setUp(...statements: string[]) {
   const name = `mqb_test_${randomUUID().slice(-12)}`;
@@ -27,11 +24,7 @@ async function setUp(...statements: string[]) {
     await queryClickHouse(`DROP DATABASE ${name} SYNC`);
   });
   for (const statement of statements) await source.query(statement);
-  async function run(...args: string[]) {
-    const env = { HOME: dir.path, MQB_PLUGIN_DIR: `${ROOT}/plugins` };
-    await using cli = runProcess({ args: [`${ROOT}/apps/cli/dist/mqb.cjs`, ...args], cwd: dir.path, env });
-    return { code: (await cli.ended).code, stdout: cli.stdout, stderr: cli.stderr };
-  }
+  const run = (...args: string[]) => runCli(dir.path, ...args);
   const clickhouse = `${CLICKHOUSE_URL.replace(/^http/, "clickhouse")}/${name}`;
   return { name, dir, source, postgres, clickhouse, run };
 }

@@ -1,12 +1,12 @@
-import { EventEmitter } from "node:events";
 import { copyFile, symlink } from "node:fs/promises";
-import { Writable } from "node:stream";
 import { fileURLToPath } from "node:url";
-import { main } from "@mqb/cli";
 import { TempDir } from "@mqb/testkit";
 import { onTestFinished } from "vitest";
+import { type MainResult, startMain } from "../../../../apps/cli/test/support/main.ts";
 
 const inPackage = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url));
+
+const joinOutput = ({ code, stdout, stderr }: MainResult) => ({ code, output: stdout + stderr });
 
 /** A temporary project that has the plugins of this package, and runs the CLI in this process. */
 export async function createWorkspace() {
@@ -22,37 +22,11 @@ export async function createWorkspace() {
   });
 
   const start = (argv: readonly string[], variables: Readonly<Record<string, string>> = {}) => {
-    let output = "";
-    const events = new EventEmitter();
-    const stream = new Writable({
-      write(chunk, _encoding, callback) {
-        output += String(chunk);
-        events.emit("write");
-        callback();
-      },
-    });
-    const controller = new AbortController();
-    const environment = { ...variables, XDG_RUNTIME_DIR: folder.path, XDG_STATE_HOME: folder.path, RUST_LOG: "debug" };
-    const streams = { stdout: () => stream, stderr: () => stream, terminal: false };
-    const done = main({ argv, environment, cwd: folder.path, stop: controller.signal, ...streams }).then((code) => ({
-      code,
-      output,
-    }));
-    const stop = () => {
-      controller.abort();
-      return done;
-    };
+    const env = { ...variables, XDG_RUNTIME_DIR: folder.path, XDG_STATE_HOME: folder.path, RUST_LOG: "debug" };
+    const command = startMain(argv, { cwd: folder.path, env });
+    const stop = () => command.stop().then(joinOutput);
     running.push(stop);
-
-    /** Rejects if the command ends first. */
-    const waitFor = (pattern: RegExp): Promise<void> =>
-      new Promise((resolve, reject) => {
-        const check = (): void => void (pattern.test(output) && resolve());
-        events.on("write", check);
-        check();
-        void done.then(() => reject(new Error(`ended before ${pattern} appeared:\n${output}`)));
-      });
-    return { done, stop, waitFor };
+    return { ...command, done: command.done.then(joinOutput), stop };
   };
   return { folder, start, run: (...parameters: Parameters<typeof start>) => start(...parameters).done };
 }
