@@ -4,11 +4,9 @@ import { runProcess, TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { openFile } from "../src/file/store.ts";
 
-const WRITER = fileURLToPath(new URL("counting-writer.ts", import.meta.url));
-const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
+const WRITER = fileURLToPath(new URL("counting-writer.mjs", import.meta.url));
 const ROUNDS = process.env["MQB_TEST_NIGHTLY"] ? 16 : 4;
-const writer = (path: string, name: string) =>
-  runProcess({ args: ["--import", "tsx", WRITER, path, name], cwd: WORKSPACE });
+const writer = (path: string, name: string) => runProcess({ args: [WRITER, path, name] });
 
 /** The last number that a writer reported as written. */
 const lastReported = (stdout: string): number => Number(/(\d+)\n$/.exec(stdout)?.[1] ?? 0);

@@ -3,8 +3,7 @@ import { fileURLToPath } from "node:url";
 import { runProcess, TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 
-const PROGRAM = fileURLToPath(new URL("counting-route.ts", import.meta.url));
-const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
+const PROGRAM = fileURLToPath(new URL("counting-route.mjs", import.meta.url));
 const KEYS = 7;
 const NIGHTLY = Boolean(process.env["MQB_TEST_NIGHTLY"]);
 /** MQB_KILLS=50 is the long form. */
@@ -39,12 +38,12 @@ describe.each(["shared", "single_writer"])("states on disk, %s, after a kill -9 
       await using dir = await TempDir.create();
       const rows = Array.from({ length: COUNT }, (_, id) => `{"id":${id},"k":${id % KEYS},"all":"all"}\n`);
       await dir.write("in.jsonl", rows.join(""));
-      const args = ["--import", "tsx", PROGRAM, dir.path, consistency, side];
+      const args = [PROGRAM, dir.path, consistency, side];
       for (let run = 0; run < KILLS; run++) {
-        await using child = runProcess({ args: [...args, String(randomInt(LATEST_KILL))], cwd: WORKSPACE });
+        await using child = runProcess({ args: [...args, String(randomInt(LATEST_KILL))] });
         expect(await child.ended, child.stderr).toMatchObject({ signal: "SIGKILL" });
       }
-      await using last = runProcess({ args, cwd: WORKSPACE });
+      await using last = runProcess({ args });
       await last.ended;
       expect([last.stdout, last.stderr]).toEqual(["completed\n", ""]);
 

@@ -3,17 +3,15 @@ import { fileURLToPath } from "node:url";
 import { runProcess, TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
 
-const HOLDER = fileURLToPath(new URL("lock-holder.ts", import.meta.url));
-const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
-const NODE_ARGS = ["--import", "tsx", HOLDER];
+const HOLDER = fileURLToPath(new URL("lock-holder.mjs", import.meta.url));
 const OTHER_HOST = ["-u", "sh", "-c", 'echo other > /proc/sys/kernel/hostname && exec "$@"', "sh"];
 const OTHER_PIDS = ["-pf", "--kill-child", "--mount-proc"];
 const RESULT = /^(opened|MQB_\w+)$/;
 
 const permitted = (flags: readonly string[]): boolean => spawnSync("unshare", [...flags, "true"]).status === 0;
-const onHost = (path: string) => runProcess({ args: [...NODE_ARGS, path], cwd: WORKSPACE });
+const onHost = (path: string) => runProcess({ args: [HOLDER, path] });
 const inContainer = (flags: readonly string[], path: string) =>
-  runProcess({ command: "unshare", args: [...flags, process.execPath, ...NODE_ARGS, path], cwd: WORKSPACE });
+  runProcess({ command: "unshare", args: [...flags, process.execPath, HOLDER, path] });
 
 it.runIf(permitted(OTHER_HOST))("opens the store of a killed process under another host name", async () => {
   await using dir = await TempDir.create();

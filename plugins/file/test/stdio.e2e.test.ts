@@ -6,16 +6,13 @@ import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
 import { lines, Workspace } from "./support.ts";
 
-const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
-const FIXTURE = fileURLToPath(new URL("./fixtures/route.ts", import.meta.url));
-const NODE = ["--import", "tsx", FIXTURE];
+const FIXTURE = fileURLToPath(new URL("./fixtures/route.mjs", import.meta.url));
 
 const stdin = { file: { path: "/dev/stdin", format: "raw" } };
 const stdout = { file: { path: "/dev/stdout", format: "raw" } };
 
 function start(route: unknown) {
-  const child = spawn(process.execPath, [...NODE, JSON.stringify(route)], {
-    cwd: ROOT,
+  const child = spawn(process.execPath, [FIXTURE, JSON.stringify(route)], {
     stdio: ["pipe", "pipe", "pipe"],
   });
   child.stdin.on("error", () => {});
@@ -57,7 +54,7 @@ describe("standard input and output", () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", lines(0, 3));
     const route = JSON.stringify({ input: stdin, output: stdout });
-    const command = `cd "${ROOT}" && { read line; "${process.execPath}" ${NODE.map((one) => `"${one}"`).join(" ")} '${route}' 2>/dev/null; } < "$0/in.txt" > "$0/out.txt"`;
+    const command = `{ read line; "${process.execPath}" "${FIXTURE}" '${route}' 2>/dev/null; } < "$0/in.txt" > "$0/out.txt"`;
     await promisify(execFile)("sh", ["-c", command, workspace.dir.path]);
     expect(await workspace.dir.read("out.txt")).toBe(lines(1, 3));
   });

@@ -8,8 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { freshDatabase, sql } from "./server.ts";
 
-const PROGRAM = fileURLToPath(new URL("stateful-route.ts", import.meta.url));
-const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
+const PROGRAM = fileURLToPath(new URL("stateful-route.mjs", import.meta.url));
 const COUNT = 1500;
 const KEYS = 7;
 const KILLS = 2;
@@ -40,8 +39,8 @@ const stores: Readonly<Record<string, () => string>> = {
 };
 
 function start(store: string, middleware: string, name: string): RunningProcess {
-  const args = ["--import", "tsx", PROGRAM, dir.path, store, middleware, name];
-  return runProcess({ args, cwd: WORKSPACE });
+  const args = [PROGRAM, dir.path, store, middleware, name];
+  return runProcess({ args });
 }
 
 async function write(name: string): Promise<void> {

@@ -5,8 +5,7 @@ import { runProcess, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { TestPeer } from "./support.ts";
 
-const PROGRAM = fileURLToPath(new URL("serving-routes.ts", import.meta.url));
-const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
+const PROGRAM = fileURLToPath(new URL("serving-routes.mjs", import.meta.url));
 
 async function openSocket(port: number, ...written: readonly string[]): Promise<Socket> {
   const socket = connect(port, "127.0.0.1");
@@ -19,8 +18,7 @@ async function openSocket(port: number, ...written: readonly string[]): Promise<
 it("SIGTERM ends a process with open connections: requests complete and WebSockets get 1001", {
   timeout: 120_000,
 }, async () => {
-  const args = ["--import", "tsx", PROGRAM];
-  await using child = runProcess({ args, cwd: WORKSPACE });
+  await using child = runProcess({ args: [PROGRAM] });
   const [, wsPort, httpPort] = /serving .*:(\d+) .*:(\d+)$/.exec(await child.line(/^serving /))!;
   const url = `ws://127.0.0.1:${wsPort}`;
   const client = await TestPeer.connect(url);

@@ -9,11 +9,10 @@ import { expect, it } from "vitest";
 import standard from "../../../src/index.ts";
 import { NEVER } from "../../setup.ts";
 
-const CONSUMER = fileURLToPath(new URL("ipc-consumer.ts", import.meta.url));
-const WORKSPACE = fileURLToPath(new URL("../../../../..", import.meta.url));
+const CONSUMER = fileURLToPath(new URL("ipc-consumer.mjs", import.meta.url));
 
 const consumer = (url: string, out: string, mode: "stay" | "drain"): RunningProcess =>
-  runProcess({ args: ["--import", "tsx", CONSUMER, url, out, mode], cwd: WORKSPACE });
+  runProcess({ args: [CONSUMER, url, out, mode] });
 
 const lines = (path: string): number[] =>
   existsSync(path) ? readFileSync(path, "utf8").split("\n").slice(0, -1).map(Number) : [];

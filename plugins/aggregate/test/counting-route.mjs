@@ -2,7 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import expression from "@mqb/expression";
 import file from "@mqb/file";
 import standard from "@mqb/standard";
-import plugin from "../src/index.ts";
+import plugin from "@mqb/aggregate";
 
 // Copies in.jsonl to out.jsonl with counts, resuming from its checkpoint. With `killAfter`, it kills itself
 // once that many messages are delivered; a signal from the test could arrive after the end.
@@ -30,7 +30,7 @@ const route = bridge.route("r", {
     file: { path: "out.jsonl", format: "raw" },
     middlewares: [{ delay: { delay_ms: 3 } }, ...(middlewares["output"] ?? [])],
   },
-} as never);
+});
 await route.start();
 if (killAfter !== undefined)
   setInterval(() => {

@@ -2,19 +2,19 @@
 // Its timers fire only after SIGUSR2, so that a stall ends neither a drain nor the grace period of a connection.
 import { appendFileSync } from "node:fs";
 import { createBridge, createRegistry } from "@mqb/core";
-import { type Clock, systemClock } from "@mqb/core/plugin";
-import standard from "../../../src/index.ts";
+import { systemClock } from "@mqb/core/plugin";
+import standard from "@mqb/standard";
 
-const [url, out, mode] = process.argv.slice(2) as [string, string, "stay" | "drain"];
-const print = (message: string): void => void process.stderr.write(`${message}\n`);
+const [url, out, mode] = process.argv.slice(2);
+const print = (message) => void process.stderr.write(`${message}\n`);
 const log = { debug: () => {}, info: () => {}, warn: print, error: print };
 let isHeld = true;
 process.on("SIGUSR2", () => (isHeld = false));
-const clock: Clock = {
+const clock = {
   now: () => systemClock.now(),
   monotonic: () => systemClock.monotonic(),
   timer(ms, fn) {
-    const arm = (): (() => void) => systemClock.timer(ms, () => (isHeld ? (cancel = arm()) : fn()));
+    const arm = () => systemClock.timer(ms, () => (isHeld ? (cancel = arm()) : fn()));
     let cancel = arm();
     return () => cancel();
   },

@@ -1,14 +1,13 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import type { Message } from "@mqb/core/plugin";
 import http from "@mqb/http";
 import standard from "@mqb/standard";
-import plugin from "../src/index.ts";
+import plugin from "@mqb/websocket";
 
 // Replies slowly over HTTP and WebSocket. After SIGTERM, the process exits once no handle is open.
 const bridge = createBridge({ registry: createRegistry([plugin, http, standard]) });
 const output = { response: {}, middlewares: [{ delay: { delay_ms: 100 } }] };
 const url = "127.0.0.1:0";
-const handler = (message: Message): Message => {
+const handler = (message) => {
   console.log(`received ${message.text()}`);
   return message;
 };

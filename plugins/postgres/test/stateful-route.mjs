@@ -5,7 +5,7 @@ import dedup from "@mqb/dedup";
 import file from "@mqb/file";
 import sqlite from "@mqb/sqlite";
 import standard from "@mqb/standard";
-import plugin from "../src/index.ts";
+import plugin from "@mqb/postgres";
 
 // A resumable copy of <name>.in.jsonl to <name>.out.jsonl with its state in a database. The test runs and kills it.
 const [baseDir = "", store = "", middleware = "", name = ""] = process.argv.slice(2);
@@ -25,10 +25,10 @@ const route = bridge.route("r", {
   commit_concurrency_limit: 4,
   input: {
     file: { path: `${name}.in.jsonl`, format: "raw", mode: "group_subscribe", group_id: name },
-    middlewares: [middlewares[middleware as keyof typeof middlewares]],
+    middlewares: [middlewares[middleware]],
   },
   output: { file: { path: `${name}.out.jsonl`, format: "raw" } },
-} as never);
+});
 await route.start();
 process.stdout.write("started\n");
 const { outcome, error } = await route.done;
