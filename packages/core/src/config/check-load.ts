@@ -48,10 +48,12 @@ function checkSource(source: ResolvedEndpoint, load: Load): [reason: string, hin
     ];
 
   if (isPipe) return undefined;
+
+  const flags = replaces ? "--no-resume" : "--no-resume or --peek";
   if (advances)
     return [
       "it consumes its messages or resumes from a position, so those of a failed run would be lost",
-      `${alternative}, or read the source without a stored position (mqb copy ${replaces ? "--no-resume" : "--peek"})`,
+      `${alternative}, or read the source without a stored position (mqb copy ${flags})`,
     ];
   if (replaces && (!bounded || redelivery !== "durable"))
     return ["it reads only new messages, not the whole data set", alternative];
