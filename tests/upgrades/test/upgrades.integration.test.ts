@@ -81,7 +81,11 @@ describe("an emptied SQLite store", () => {
 
   it("counts as new, with a warning", async () => {
     await installation.restore(files);
-    expect((await installation.succeed(command)).stderr).toContain("state.db is empty");
+
+    // Start a new process, because mqb warns only about a file that is older than its process.
+    const mqb = installation.start(command);
+    expect(await mqb.ended, mqb.stderr).toMatchObject({ code: 0 });
+    expect(mqb.stderr).toContain("state.db is empty");
   });
 
   it("is rejected if it has a log, which SQLite would delete", async () => {
