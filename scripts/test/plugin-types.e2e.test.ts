@@ -15,7 +15,7 @@ const COMPILERS = {
 
 /** Includes the templates, which stand for third-party plugins. */
 const plugins = pluginPackages(workspacePackages());
-const modules = ["@mqb/core", "@mqb/core/unstable", ...plugins.map(({ name }) => name)];
+const modules = ["@mqb/core", "@mqb/core/unstable", "@mqb/sql/unstable", ...plugins.map(({ name }) => name)];
 
 const definitions = await Promise.all(
   plugins.map(async ({ folder }): Promise<Plugin> => (await import(join(root, folder, "src/index.ts"))).default),

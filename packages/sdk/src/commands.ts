@@ -26,7 +26,7 @@ export type { ReadableColumn, ReadableTable, TableReader } from "./commands/tabl
 export { type EndpointTraits, type StepTraits, tableTraits } from "./commands/traits.ts";
 export type { ConnectorCommands } from "./connector/define.ts";
 export { withAbsoluteTimes } from "./relative-times.ts";
-export { withOverwrite } from "./sink/load-mode.ts";
+export { withOverwrite } from "./sink/overwrite.ts";
 export { restartDefault } from "./source/restart.ts";
 
 // The names of positions.

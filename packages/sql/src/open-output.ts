@@ -95,6 +95,10 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
       states,
     );
   };
+  const chooseRouting = (validate: ReturnType<typeof tableValidator>) =>
+    followsSourceTables(config)
+      ? bySourceTable(config, context, TableRegistry.forWrites(database, shared.value), dialect, target, validate)
+      : byTemplate(config, context, shared.value, validate);
   try {
     const mode = changeModeOf(config, context);
     let tableFor = (_source: string): TableName =>
@@ -105,9 +109,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     if (hasSeveralTables(config)) {
       const stopsAtFailure = context.stopsAtFailure === true;
       const validate = tableValidator(await shared.value.schemaDialect());
-      const routing = followsSourceTables(config)
-        ? bySourceTable(config, context, TableRegistry.forWrites(database, shared.value), dialect, target, validate)
-        : byTemplate(config, context, shared.value, validate);
+      const routing = chooseRouting(validate);
       const isRepeatable = mode === "apply" || config.key != null;
       const expected: Routing["expected"] = async () => {
         // A controller creates the tables itself.

@@ -61,7 +61,7 @@ export const copy: CopyDefinition = {
 export const withOverwrite: NonNullable<EndpointCommands["withOverwrite"]> = (written) => {
   if (written["single_object"] != null) return { ...written, single_object: "replace" };
   const reason = "only a single object can be replaced";
-  const hint = `name one object, such as s3://bucket/orders.csv, or write to a new folder; to replace a folder, first delete all of it, including ${STATE_FOLDER}`;
+  const hint = `name one object, such as s3://bucket/orders.csv, and use --drain, or write to a new folder; to replace a folder, first delete all of it, including ${STATE_FOLDER}`;
   throw errors.INVALID_CONFIG({ target: "object_store", reason }, { hint });
 };
 

@@ -40,7 +40,9 @@ function optionsOfName(name: string, side: Side, params: EndpointUri["params"]):
   const options = params.some(([key]) => key === "format") ? undefined : EXTENSIONS.get(formatExtension(name));
   // Objects of raw records would otherwise be named `.bin`.
   const extension = options?.format === "raw" &&
-    side === "output" && { extension: name.slice(name.toLowerCase().lastIndexOf(formatExtension(name)) + 1) };
+    side === "output" && {
+      extension: name.slice(name.toLowerCase().lastIndexOf(formatExtension(name)) + 1).replace(/\/+$/, ""),
+    };
   const csv = side === "input" && csvOfUri(options ?? {}, params, side);
   return { ...options, ...csv, ...extension, ...(compression && { compression }) };
 }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { SOURCES } from "./plans/cases.ts";
 import { createPlanner } from "./plans/planner.ts";
+import { createShell } from "./shell.ts";
 
 const ADVANCES = "it consumes its messages or resumes from a position";
 const REMEMBERS = 'its step "deduplication" remembers messages between runs';
@@ -17,7 +18,7 @@ async function planDrain(source: string, target: string, flags: object = {}): Pr
 }
 
 describe.each([
-  ["a table", "sqlite://b.db?table=orders", OVERWRITE, 'load_mode = "replace"', "append instead"],
+  ["a table", "sqlite://b.db?table=orders", OVERWRITE, 'load_mode = "replace"', "without replacing it"],
   ["a new object", OBJECT, {}, 'single_object = "create"', FOLDER_HINT],
   ["an existing object", OBJECT, OVERWRITE, 'single_object = "replace"', FOLDER_HINT],
 ])("a load of %s", (_, target, flags, setting, hint) => {
@@ -52,6 +53,15 @@ describe.each([
   ])("rejects the source %s", async (source, reason) => {
     expect(await planDrain(source, target, flags)).toMatch(new RegExp(`^error: .*${reason}.*${hint}`));
   });
+});
+
+it("writes a folder if the object's URL ends with /, as the hint says", async () => {
+  expect(await planDrain("kafka_group", "s3://b/orders.jsonl/")).toContain('object_store.extension = "jsonl"');
+});
+
+it("suggests --drain for a pipe that should replace an object", async () => {
+  const { run } = await createShell();
+  expect((await run(`echo '{}' | mqb copy - ${OBJECT} --overwrite`)).stderr).toContain("and use --drain");
 });
 
 it.each(["kafka_group", "nats", "amqp", "sqs"])(

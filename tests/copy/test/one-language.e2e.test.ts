@@ -100,6 +100,8 @@ it("expands random commands alike in copy, init and the library, and metrics cha
       problems.some(({ code, level }) => code === "MQB_CONFIG_CHANGES" && level === "error")
     )
       continue;
+    // Only changes have this metadata, so the copy adds a check for it that the route does not need.
+    if (from.startsWith("mongodb") && to.includes("mqb.change.")) continue;
     // A route keeps the keys of `deduplication` on disk, so it cannot write a single object.
     if (problems.some(({ code, message }) => code === "MQB_CONFIG_LOAD" && message.includes("deduplication"))) continue;
     counts.compared++;

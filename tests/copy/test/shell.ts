@@ -10,8 +10,8 @@ export const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const MQB = `mqb() { exec "${process.execPath}" "${ROOT}/apps/cli/dist/mqb.cjs" "$@"; }`;
 
 /**
- * The commands that the current test has taken from a recipe, but has not yet run as written. While there are any, all
- * commands go through bash and the built CLI, so that a documented command does even if the test has edited it.
+ * Commands that the current test has taken from the docs and has not run yet. While the set is not empty, `run` uses bash and
+ * the built CLI for every command, because a test may edit a documented command before it runs it.
  */
 const documented = new Set<string>();
 

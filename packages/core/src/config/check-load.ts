@@ -36,7 +36,7 @@ export function checkLoad(
  */
 function checkSource(source: ResolvedEndpoint, load: Load): [reason: string, hint: string] | undefined {
   const { advances, redelivery, bounded, isPipe } = source.input!;
-  const { replaces, alternative = "append instead" } = load;
+  const { replaces, alternative = "write to the target without replacing it, and set a key to update its rows" } = load;
 
   const step = withDescendants(source)
     .flatMap(({ input, middlewares }) => (input ? middlewares : []))
@@ -49,12 +49,8 @@ function checkSource(source: ResolvedEndpoint, load: Load): [reason: string, hin
 
   if (isPipe) return undefined;
 
-  const flags = replaces ? "--no-resume" : "--no-resume or --peek";
   if (advances)
-    return [
-      "it consumes its messages or resumes from a position, so those of a failed run would be lost",
-      `${alternative}, or read the source without a stored position (mqb copy ${flags})`,
-    ];
+    return ["it consumes its messages or resumes from a position, so those of a failed run would be lost", alternative];
   if (replaces && (!bounded || redelivery !== "durable"))
     return ["it reads only new messages, not the whole data set", alternative];
   return undefined;

@@ -159,7 +159,7 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
         readonly setting: string;
         /** The unit takes the place of everything that the target holds, so the input must be a whole data set. */
         readonly replaces: boolean;
-        /** The hint for a source that cannot be loaded. Default: `append instead`. */
+        /** The hint for a source that cannot be loaded. By default, it suggests writing with a key. */
         readonly alternative?: string;
       }
     | undefined;
