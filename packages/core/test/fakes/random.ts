@@ -19,6 +19,10 @@ export class Random {
     return from + Math.floor(this.next() * (to - from + 1));
   }
 
+  pick<const T>(...values: T[]): T {
+    return values[this.int(0, values.length - 1)]!;
+  }
+
   chance(probability: number): boolean {
     return this.next() < probability;
   }

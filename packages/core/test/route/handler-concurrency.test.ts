@@ -4,7 +4,7 @@ import { FakeConsumer } from "../fakes/consumer.ts";
 import { harness, runToEnd } from "../fakes/harness.ts";
 import { sink } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
-import { LogSource } from "../fakes/redelivering-source.ts";
+import { FakePartition } from "../fakes/partition.ts";
 
 const handlerKey = (message: Message) => message.text()[0];
 
@@ -91,7 +91,7 @@ describe("handlerKey", () => {
     "never lets a %s handler see a message before its predecessor has succeeded",
     async (mode) => {
       const [count, keys] = [120, 5];
-      const source = new LogSource(count, () => 7);
+      const source = new FakePartition(count);
       const succeeded = new Set<number>();
       const overtakers: number[] = [];
       const attempts = new Map<number, number>();
@@ -108,20 +108,17 @@ describe("handlerKey", () => {
         for (const n of numbers) succeeded.add(n);
       };
       const h = harness({
-        consumer: () => source.open(),
+        consumer: (context) => source.open(context),
         input: { orderedCommit: true },
-        route: { concurrency: 4, reconnect_interval_ms: 10 },
+        route: { concurrency: 4, batch_size: 7, reconnect_interval_ms: 10 },
         run: {
           handler: mode === "batch" ? { batch: apply } : (message) => apply([message]),
           handlerConcurrency: 3,
           handlerKey: (message) => Number(message.text()) % keys,
         },
       });
-      const allAcked = new Promise<void>((resolve) => {
-        source.onAck = (text) => Number(text) === count - 1 && resolve();
-      });
       await h.route.start();
-      await h.clock.run(allAcked);
+      while (source.committed < count && h.clock.time < 600_000) await h.clock.advance(1000);
       await h.clock.run(h.route.stop());
       expect([overtakers, succeeded.size]).toEqual([[], count]);
       expect(h.route.status().reconnects).toBeGreaterThan(1);

@@ -1,0 +1,3 @@
+import { simulateSeeds } from "../simulation/simulation.ts";
+
+simulateSeeds(1, 200);

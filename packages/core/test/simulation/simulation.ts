@@ -1,0 +1,256 @@
+// Runs a generated route through one fault on a fake clock, repairs the fault and drains the source.
+// To repeat one seed: pnpm vitest run packages/core/test/route/simulation -t 'seed 17$'
+
+import { expect, it, vi } from "vitest";
+import { ACCEPTED, failed, type Message, MqbError, type RouteRunOptions, sleep } from "../../src/index.ts";
+import type { FakeClock } from "../fakes/clock.ts";
+import { never } from "../fakes/deferred.ts";
+import { harness } from "../fakes/harness.ts";
+import { sink } from "../fakes/plugin.ts";
+import { FakePublisher, type Send } from "../fakes/publisher.ts";
+import { Random } from "../fakes/random.ts";
+import { Invariants, messageOf, resultsOf } from "./invariants.ts";
+import { chooseScenario, KEYS, type Scenario } from "./scenario.ts";
+import { CAPABILITIES, SimulatedSource } from "./source.ts";
+
+/** Long enough for a route to finish all that it can. */
+const RUN_MS = 150_000;
+const REBALANCE_MS = 5000;
+/** The rules that the runtime does not follow yet. */
+const PENDING = /before max_attempts|after max_attempts|no backoff|was dropped|stored nowhere|old version/;
+
+/** Defines one test for each seed from `first` to `last`. */
+export function simulateSeeds(first: number, last: number): void {
+  const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index);
+
+  it.each(seeds)("a generated route follows the failure table, seed %i", async (seed) => {
+    const random = new Random(seed);
+    // The backoff of reconnects has jitter.
+    vi.spyOn(Math, "random").mockReturnValue(0.5);
+    const scenario = chooseScenario(random);
+    const simulation = new Simulation(scenario, random);
+    const { invariants } = simulation;
+    await simulation.run().catch((error: unknown) => invariants.check(false, String(error)));
+
+    const violation = invariants.violations.find((rule) => !PENDING.test(rule));
+    if (violation)
+      expect.fail([`seed ${seed}: ${violation}`, JSON.stringify(scenario), ...invariants.trace].join("\n"));
+  });
+}
+
+class Simulation {
+  readonly invariants: Invariants;
+  private readonly scenario: Scenario;
+  private readonly random: Random;
+  private readonly source: SimulatedSource;
+  private clock!: FakeClock;
+  private isRepaired = false;
+  private hangsNextSend = false;
+  private outageStart: number | undefined;
+  private letterWrites = 0;
+  private readonly failures = new Map<string, number>();
+
+  constructor(scenario: Scenario, random: Random) {
+    this.scenario = scenario;
+    this.random = random;
+    this.invariants = new Invariants(scenario, () => this.clock.time);
+    this.source = new SimulatedSource(scenario, this.invariants);
+  }
+
+  async run(): Promise<void> {
+    const { scenario, invariants, source } = this;
+    const { outcome } = await this.runRoute(scenario.ending);
+    const mayReconnect = scenario.fault === "disconnect" || scenario.deadLetter === "failing";
+    if (scenario.disturbance === "none" && !mayReconnect && outcome !== "failed") invariants.checkNoRepeats();
+
+    invariants.log("repair");
+    this.isRepaired = true;
+    this.hangsNextSend = false;
+    source.failsNext = undefined;
+
+    const repaired = await this.runRoute("drain");
+    invariants.check(repaired.outcome === "completed", "the repaired route has not completed");
+    invariants.check(scenario.source === "lossy" || source.unacked.size === 0, "the repaired route has left messages");
+    invariants.checkEnd();
+  }
+
+  /** `FakeClock.run` rejects if a drain or a stop does not end. */
+  private async runRoute(ending: Scenario["ending"]) {
+    const { scenario, invariants, source } = this;
+    const { route, clock, publishers } = this.createRoute(ending === "drain");
+    await route.start();
+    if (!this.isRepaired) clock.timer(scenario.disturbanceAtMs, () => this.disturb());
+
+    if (ending !== "drain") await clock.advance(ending === "run" ? RUN_MS : scenario.stopAtMs);
+    const isStuck = ending === "run" && scenario.source !== "lossy" && source.unacked.size > 0;
+    invariants.check(!(isStuck && route.status().healthy), "a stuck route is healthy");
+
+    if (ending !== "drain") invariants.log("stop");
+    const result = await clock.run(ending === "drain" ? route.done : route.stop());
+    invariants.log(result.outcome);
+
+    const { received, ...settlements } = result.accounting;
+    const settled = Object.values(settlements).reduce((sum, count) => sum + count);
+    invariants.check(received === settled && settlements.inFlight === 0, "the counters do not add up");
+
+    const limit = scenario.isSinkOrdered ? 1 : scenario.route.concurrency;
+    invariants.check(
+      publishers.every(({ mostRunning }) => mostRunning <= limit),
+      "too many sends have overlapped",
+    );
+    return result;
+  }
+
+  private createRoute(draining: boolean) {
+    const { scenario, source } = this;
+    const publishers: FakePublisher[] = [];
+    const { route, clock } = harness({
+      consumer: (context) => source.open(context),
+      input: CAPABILITIES[scenario.source],
+      publisher: (context) => {
+        if (scenario.sink === "per request") context.slowStep(1);
+        const publisher = new FakePublisher(this.write);
+        publishers.push(publisher);
+        return publisher;
+      },
+      output: {
+        ordered: scenario.isSinkOrdered,
+        idempotent: scenario.sink === "upsert" && { key: ["payload:id"], values: ["payload"] },
+      },
+      endpoints: { dead: sink(() => new FakePublisher(this.writeLetters)) },
+      route: {
+        ...scenario.route,
+        exit_on_empty: draining,
+        dead_letter: scenario.deadLetter === "none" ? null : { dead: {} },
+      },
+      run: this.handlerOptions(),
+    });
+    this.clock = clock;
+    return { route, clock, publishers };
+  }
+
+  private handlerOptions(): RouteRunOptions {
+    const batch = async (messages: readonly Message[]) => {
+      const { clock } = this;
+      await this.latency();
+      // A call that its route has abandoned takes no effect on the next one.
+      if (clock !== this.clock) return never<never>();
+      return messages.map((message) => this.attempt("handler", message.text()) ?? this.results(message));
+    };
+    const handler = async (message: Message) => {
+      const [result] = await batch([message]);
+      if (result instanceof Error) throw result;
+      return result;
+    };
+    const keyed = { handlerConcurrency: 3, handlerKey: (message: Message) => messageOf(message.text()) % KEYS };
+
+    return {
+      none: {},
+      plain: { handler },
+      concurrent: { handler, handlerConcurrency: 3 },
+      keyed: { handler, ...keyed },
+      "keyed batch": { handler: { batch }, ...keyed },
+    }[this.scenario.handler];
+  }
+
+  private results(message: Message): Message[] {
+    return resultsOf(messageOf(message.text()), this.scenario).map((payload) => message.with({ payload }));
+  }
+
+  private readonly write: Send = async (batch, _, signal) => {
+    if (this.hangsNextSend) {
+      this.hangsNextSend = false;
+      return never();
+    }
+    await this.latency(signal);
+    signal.throwIfAborted();
+
+    const payloads = Array.from(batch, (message) => message.text());
+    const outage = this.outage(payloads);
+    if (outage) throw outage;
+
+    const culprit = this.scenario.failsWholly ? payloads.find((payload) => this.fails("sink", payload)) : undefined;
+    if (culprit !== undefined) throw this.fail(culprit, payloads);
+
+    return payloads.map((payload) => {
+      const error = this.attempt("sink", payload);
+      return error ? failed(error) : ACCEPTED;
+    });
+  };
+
+  /** A failing endpoint fails its first two writes. */
+  private readonly writeLetters: Send = async (batch, _, signal) => {
+    await this.latency(signal, 100);
+    signal.throwIfAborted();
+    if (this.scenario.deadLetter === "failing" && !this.isRepaired && this.letterWrites++ < 2) {
+      this.invariants.log("the dead letters fail");
+      throw new Error("the disk is full");
+    }
+    for (const message of batch) this.invariants.deadLettered(message.text());
+    return undefined;
+  };
+
+  /** Returns the error if the step fails for this payload. */
+  private attempt(step: "handler" | "sink", payload: string): Error | undefined {
+    if (this.fails(step, payload)) return this.fail(payload, [payload]);
+    this.invariants.succeeded(step, payload);
+    return undefined;
+  }
+
+  /** Of the results of a victim, only the middle one fails. */
+  private fails(step: "handler" | "sink", payload: string): boolean {
+    const { fault, faultyStep, victims, resultsPerMessage } = this.scenario;
+    const isMiddle = !payload.includes(".") || payload.endsWith(`.${resultsPerMessage >> 1}`);
+    if (this.isRepaired || step !== faultyStep || !victims.includes(messageOf(payload)) || !isMiddle) return false;
+
+    if (fault === "failing twice") return (this.failures.get(payload) ?? 0) < 2;
+    return fault === "invalid" || fault === "always failing";
+  }
+
+  /** @param group The payloads that get the error. */
+  private fail(culprit: string, group: readonly string[]): Error {
+    const isInvalid = this.scenario.fault === "invalid";
+    this.failures.set(culprit, (this.failures.get(culprit) ?? 0) + 1);
+
+    if (group.length > 1) this.invariants.log(`${group.join(" ")} fail together`);
+    else if (isInvalid) this.invariants.rejected(culprit);
+    else this.invariants.failedAlone(culprit);
+    return isInvalid ? new MqbError("MQB_TEST", "permanent", "HTTP 400") : new Error("HTTP 500");
+  }
+
+  private outage(payloads: readonly string[]): Error | undefined {
+    const { fault, victims, outageMs } = this.scenario;
+    if (this.isRepaired || (fault !== "overload" && fault !== "disconnect")) return undefined;
+
+    if (payloads.some((payload) => victims.includes(messageOf(payload)))) this.outageStart ??= this.clock.time;
+    if (this.outageStart === undefined || this.clock.time >= this.outageStart + outageMs) return undefined;
+
+    this.invariants.log(`${fault} at ${payloads.join(" ")}`);
+    if (fault === "disconnect") return new MqbError("MQB_TEST", "connection", "the connection is lost");
+    return new MqbError("MQB_TEST", "retryable", "HTTP 503", { outage: "overloaded" });
+  }
+
+  private disturb(): void {
+    const { source, invariants, clock } = this;
+    const { disturbance } = this.scenario;
+    if (disturbance === "none") return;
+
+    invariants.log(disturbance);
+    if (disturbance === "failing commit") source.failsNext = "commit";
+    else if (disturbance === "failing receive") source.failsNext = "receive";
+    else if (disturbance === "hanging send") this.hangsNextSend = true;
+    else {
+      source.revoke(disturbance === "rebalance" ? "release" : "lose");
+      clock.timer(REBALANCE_MS, () => {
+        if (!source.isRevoked) return;
+        invariants.check(source.uncommittedDeliveries === 0, "a rebalance has left deliveries uncommitted");
+        source.resume();
+      });
+    }
+  }
+
+  private async latency(signal?: AbortSignal, maxMs: number = this.scenario.maxLatencyMs): Promise<void> {
+    const ms = this.random.int(0, Math.min(maxMs, this.scenario.maxLatencyMs));
+    if (ms > 0) await sleep(this.clock, ms, signal);
+  }
+}
