@@ -11,6 +11,7 @@ export * from "./contract/clock.ts";
 export * from "./contract/config-types.ts";
 export * from "./contract/context.ts";
 export * from "./contract/definition.ts";
+export type * from "./contract/delivery-policy.ts";
 export type * from "./contract/diagnostic.ts";
 export * from "./contract/disposition.ts";
 export * from "./contract/effects.ts";

@@ -1,4 +1,5 @@
 import type { OutputCapabilities } from "../contract/capabilities.ts";
+import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { OnError } from "../contract/disposition.ts";
 import type { References } from "../contract/definition.ts";
 import { handlerEffects } from "../contract/effects.ts";
@@ -10,6 +11,7 @@ import { checkChanges } from "./check-changes.ts";
 import { checkDeadLetter } from "./check-dead-letter.ts";
 import { checkLoad } from "./check-load.ts";
 import { checkSchedule, checkScheduledInput, type SchedulePlan } from "./check-schedule.ts";
+import { deliveryPolicy } from "./delivery-policy.ts";
 import { followMessages, HANDLER_REMEDY, type Stage } from "./message-flow.ts";
 import { checkMetadataReferences, referencesSourceMetadata } from "./metadata-references.ts";
 import { type Problem, Problems } from "./problem.ts";
@@ -39,6 +41,7 @@ export interface RoutePlan {
   /** The failure policy: `options.onError`, or the default for this output. */
   readonly onError: OnError;
   readonly schedule: SchedulePlan | undefined;
+  readonly delivery: DeliveryPolicy;
 }
 
 export interface CheckedRoute {
@@ -143,7 +146,7 @@ function planOf(
   const onError = options.onError ?? (needsEveryMessage ? "fail" : "drop");
   const positions = output.output!.requiresPositions !== undefined || endpoints.some(referencesSourceMetadata);
   const hasResponse = output.output!.replies && sinks.some(({ endpoint }) => endpoint.output!.replyOnly);
-  return {
+  const route = {
     name,
     options: { ...options, batchSize },
     input,
@@ -158,6 +161,7 @@ function planOf(
     onError,
     schedule,
   };
+  return { ...route, delivery: deliveryPolicy(route, code.handler) };
 }
 
 /** Reports a sink that requires positions from a source that has none. */

@@ -13,7 +13,6 @@ import type { Dispatcher, Turn } from "./dispatcher.ts";
 import { type FailurePolicy, stopError } from "./failure-policy.ts";
 import { type FinishedWork, recordOf, nackKey } from "./finished-work.ts";
 import { handlerFailure, isHandlerFailure, keysOf, type RouteHandler } from "./handler.ts";
-import { repliesOvertake } from "./order.ts";
 import { type Pacer, SLICE_MS } from "./pacer.ts";
 import { failedRequest, isFailedRequest } from "./publish.ts";
 import type { RetryPolicy } from "./retries.ts";
@@ -163,7 +162,8 @@ export class BatchRun {
   /** Whether a message must still be handled at a stop, as soon as an earlier batch has finished its key. */
   private get awaitsKey(): boolean {
     const { assignment } = this;
-    if (!this.keys || assignment.interrupted.signal.aborted || !repliesOvertake(this.context.plan)) return false;
+    if (!this.keys || assignment.interrupted.signal.aborted || !this.context.plan.delivery.repliesOvertake)
+      return false;
 
     return this.unfinished.some(({ key }) => {
       const owner = assignment.ownerOf(key);
@@ -195,7 +195,7 @@ export class BatchRun {
   }
 
   private async finishTasks(): Promise<void> {
-    const { clock, pacer, plan } = this.context;
+    const { clock, plan } = this.context;
     const { turn } = this.owner;
     void turn.pending?.then(() => this.wake());
 
@@ -205,7 +205,7 @@ export class BatchRun {
       if (this.unfinished.length === 0 || this.assignment.aborted.signal.aborted) break;
 
       const letters = this.unfinished.filter(({ state }) => state === "letter");
-      const isDeferred = turn.pending || (this.isCalling && pacer.keepsBatches && this.assignment.isActive);
+      const isDeferred = turn.pending || (this.isCalling && plan.delivery.keepsBatches && this.assignment.isActive);
       const sends = isDeferred ? [] : this.nextSends();
       const hasNews = this.unreported.length > 0;
 
@@ -271,7 +271,7 @@ export class BatchRun {
 
     // Earlier batches have some of its keys.
     const isIncomplete = this.owner.turn.pending && selected.length < this.unfinished.length;
-    if (pacer.keepsBatches && isIncomplete) return false;
+    if (plan.delivery.keepsBatches && isIncomplete) return false;
 
     for (const task of selected) task.state = "handling";
     this.isCalling = true;
@@ -369,7 +369,7 @@ export class BatchRun {
       isDue: (task) => this.isDue(task, now),
       isExpected: (task) => {
         // A call that hangs must not keep the results after it from being published at a stop.
-        if (task.failure || this.assignment.halted.signal.aborted || repliesOvertake(plan)) return false;
+        if (task.failure || this.assignment.halted.signal.aborted || plan.delivery.repliesOvertake) return false;
         return task.state === "handling" || (task.state === "new" && this.mayCall(task, now));
       },
     });
@@ -530,8 +530,8 @@ export class BatchRun {
 
   /** A failed message goes back to its broker, whose delivery limit or redrive policy can then set it aside. */
   private get usesRedrive(): boolean {
-    const { plan, policy } = this.context;
-    return policy.redelivers && !plan.input.input!.orderedCommit && plan.order.scope === "none" && !plan.deadLetter;
+    const { afterLastAttempt, hasDeadLetter } = this.context.plan.delivery;
+    return afterLastAttempt === "nack" && !hasDeadLetter;
   }
 
   private nackKey({ index }: Task): string {

@@ -6,9 +6,11 @@ import { GuardedKeys } from "../bridge/provenance.ts";
 import { type Reentry, shareForReplay } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
 import { writesLetterRecords } from "../config/check-dead-letter.ts";
+import { afterOpen } from "../config/delivery-policy.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
+import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
@@ -33,7 +35,7 @@ const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoin
 export interface ConnectionSettings
   extends Omit<
     PumpSettings,
-    "recycleBuffers" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector" | "handlerWrappers"
+    "delivery" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector" | "handlerWrappers"
   > {
   readonly bridge: BridgeScope;
   /** See `RouteRunOptions.interactive`. */
@@ -42,12 +44,16 @@ export interface ConnectionSettings
   readonly stopRequest: OpenScope["stopRequest"];
   /** See `RouteRunOptions.requireColumns`. */
   readonly requireColumns: boolean;
+  /** See `RouteRunOptions.failIfStuck`. */
+  readonly failIfStuck: boolean;
   /** By path; outlives the connection. */
   readonly sessions: Map<string, Session>;
 }
 
 /** A single connection attempt: opens the endpoints, runs a pump and closes the endpoints. */
 export class Connection {
+  /** Final once `open` has resolved. */
+  policy: DeliveryPolicy;
   readonly injector: Injector | undefined;
   readonly reentries: Map<string, Reentry> | undefined;
   private readonly settings: ConnectionSettings;
@@ -71,6 +77,7 @@ export class Connection {
 
   constructor(settings: ConnectionSettings) {
     this.settings = settings;
+    this.policy = settings.plan.delivery;
     const requests = sendsErrorReplies(settings.plan) ? new RouteRequests(settings.plan, settings.bridge) : undefined;
     // Separate counters, so that late updates from an aborted connection can be ignored.
     const accounting = new Accounting(settings.accounting, { requests });
@@ -141,10 +148,6 @@ export class Connection {
     return this.pump?.unsettled ?? 0;
   }
 
-  get hasFiniteInput(): boolean {
-    return this.consumer?.finite === true;
-  }
-
   get problem(): string | undefined {
     return this.pump?.problem;
   }
@@ -212,6 +215,7 @@ export class Connection {
       step = "input";
       const inputScope = { ...this.scope, keepsOrder: plan.order.scope !== "none", deadLetters: this.deadLetters };
       this.consumer = await openConsumer(plan.input, inputScope, this.injector);
+      this.policy = this.policyFor(this.consumer);
     } catch (error) {
       const middleware = this.failedMiddlewares.get(error);
       if (codeOf(error) !== coreErrors.STOPPED.code)
@@ -223,6 +227,13 @@ export class Connection {
     }
   }
 
+  private policyFor({ finite, acksIndividually, stopReceiving }: Consumer): DeliveryPolicy {
+    const { plan, bridge, failIfStuck } = this.settings;
+    const canUnsubscribe = stopReceiving !== undefined;
+    const policy = afterOpen(plan, { finite, acksIndividually, canUnsubscribe, failIfStuck });
+    return bridge.reuseBuffers ? policy : { ...policy, recyclesBuffers: false };
+  }
+
   /** Moves messages until something ends it, then flushes and commits a load. Never rejects. */
   async run(): Promise<PumpEnd> {
     const error = this.scope.columnChecks?.size ? await this.checkColumns() : undefined;
@@ -232,12 +243,9 @@ export class Connection {
     return end;
   }
 
-  /** A queue would count a delivery for each message that is read ahead, and a change stream mixes several tables. */
+  /** Reads ahead, so that a sink can infer column types before its first write. */
   private async peek(messages: number, bytes: number): Promise<readonly MessageBatch[]> {
-    const { orderedCommit, redelivery, changes, listener, awaitsAcks } = this.settings.plan.input.input!;
-    const ends = this.scope.draining || this.hasFiniteInput;
-    const mayReadAhead = ends && orderedCommit && redelivery !== "none" && !changes && !listener && !awaitsAcks;
-    return mayReadAhead && this.pump ? await this.pump.peek(messages, bytes) : [];
+    return this.policy.mayReadAhead && this.pump ? await this.pump.peek(messages, bytes) : [];
   }
 
   /** Ignores a stop and a failure of the input, which the pump then reports. */
@@ -250,18 +258,12 @@ export class Connection {
   }
 
   private async pumpAndFlush(): Promise<PumpEnd> {
-    const { plan, handler, bridge } = this.settings;
-    const ends = [plan.input, plan.output];
-    const retainsBatches = (end: (typeof ends)[number]): boolean =>
-      end.children.length > 0 || end.middlewares.some(({ definition }) => !definition.unsafeBufferReuse);
-    const recycleBuffers =
-      bridge.reuseBuffers && plan.output.output!.unsafeBufferReuse === true && !ends.some(retainsBatches) && !handler;
     const { accounting, deferredAcks: gate, handlerWrappers } = this.scope;
     const { injector, dispatcher, pacer, deadLetters } = this;
     const settings = {
       ...this.settings,
       accounting,
-      recycleBuffers,
+      delivery: this.policy,
       gate,
       injector,
       dispatcher,
@@ -312,7 +314,7 @@ export class Connection {
     this.dispatcher.cancelTimer();
     this.settings.retries.disconnected();
     const { name: route, input } = this.settings.plan;
-    const redelivers = input.input!.redelivery !== "none";
+    const redelivers = this.policy.afterNack !== "lost";
     const inFlightCount = this.scope.accounting.get("inFlight");
     const lost = `route ${route}: ${inFlightCount} messages were read and not delivered; the input "${input.type}" cannot redeliver`;
     if (inFlightCount > 0 && !redelivers) this.settings.bridge.log.error(lost);

@@ -1,10 +1,9 @@
 import type { RoutePlan } from "../config/check-route.ts";
 import type { Clock } from "../contract/clock.ts";
+import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { Ownership } from "../contract/ownership.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { Assignment } from "./assignment.ts";
-import { repliesOvertake } from "./order.ts";
-import { countsMessages } from "./pacer.ts";
 import { Semaphore } from "./semaphore.ts";
 import { Sequencer } from "./sequencer.ts";
 
@@ -24,7 +23,7 @@ export class Dispatcher implements Ownership {
   concurrency: number;
   slots: Semaphore;
   readonly parked = { batches: 0, messages: 0 };
-  private readonly plan: RoutePlan;
+  private readonly policy: DeliveryPolicy;
   private readonly clock: Clock;
   private readonly turns = new Sequencer();
   private readonly next = { turn: 0, message: 0 };
@@ -32,7 +31,7 @@ export class Dispatcher implements Ownership {
   private isStopped = false;
 
   constructor(plan: RoutePlan, clock: Clock) {
-    this.plan = plan;
+    this.policy = plan.delivery;
     this.clock = clock;
     this.concurrency = plan.options.concurrency;
     this.slots = new Semaphore(this.concurrency);
@@ -53,10 +52,7 @@ export class Dispatcher implements Ownership {
 
   /** Call it in the order of receipt. */
   takeTurn(): Turn {
-    const hasOrder = this.plan.output.output!.ordered || this.plan.order.scope !== "none";
-    return hasOrder && !repliesOvertake(this.plan)
-      ? new Turn(this.turns, this.next.turn++)
-      : new Turn(new Sequencer(), 0);
+    return this.policy.writesInTurn ? new Turn(this.turns, this.next.turn++) : new Turn(new Sequencer(), 0);
   }
 
   /** @param messages The unfinished messages of the batch. */
@@ -109,18 +105,16 @@ export class Dispatcher implements Ownership {
   }
 
   private finish(finishMs: number, finishesAll: boolean): void {
-    const { assignment, plan } = this;
+    const { assignment } = this;
     if (!assignment.isActive) return;
 
-    const { redelivery, listener, isPipe = false } = plan.input.input!;
-    const isLossy = redelivery !== "durable" || listener || isPipe;
-
-    assignment.finish(finishesAll || isLossy || countsMessages(plan.input));
-    if (!isLossy) this.cancelHalt = this.clock.timer(finishMs, () => assignment.halt());
+    const { finishesReceivedAtStop, countsMessages } = this.policy;
+    assignment.finish(finishesAll || finishesReceivedAtStop || countsMessages);
+    if (!finishesReceivedAtStop) this.cancelHalt = this.clock.timer(finishMs, () => assignment.halt());
   }
 
   private createAssignment(): Assignment {
-    return new Assignment(this.plan.input.input!.orderedCommit || this.plan.order.scope === "all");
+    return new Assignment(this.policy.acksCumulatively);
   }
 }
 

@@ -7,7 +7,6 @@ import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { HandlerCaller, type HandlerCallerOptions } from "./handler-caller.ts";
 import { HandlerQueue } from "./handler-queue.ts";
-import { repliesOvertake } from "./order.ts";
 
 /** The options of `Bridge.route` that concern its handler. */
 export interface HandlerOptions {
@@ -66,7 +65,8 @@ export function toRouteHandler(
 
   // Two requests must not wait for each other only because they share a batch.
   const { concurrency } = plan.options;
-  const needsQueue = limit !== undefined || handlerKey !== undefined || (concurrency > 1 && repliesOvertake(plan));
+  const needsQueue =
+    limit !== undefined || handlerKey !== undefined || (concurrency > 1 && plan.delivery.repliesOvertake);
   const queue = needsQueue ? new HandlerQueue(limit ?? concurrency) : undefined;
 
   const caller = new HandlerCaller({

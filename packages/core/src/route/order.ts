@@ -52,17 +52,6 @@ export function inferOrder(input: ResolvedEndpoint, output: ResolvedEndpoint, ha
   return { scope: "none", reason: obstacle ?? `the output "${output.type}" does not replace records by key` };
 }
 
-/** Whether a responder sends a reply while earlier requests are still being handled. */
-export function repliesOvertake(plan: {
-  readonly responds: boolean;
-  readonly order: RouteOrder;
-  readonly input: ResolvedEndpoint;
-  readonly output: ResolvedEndpoint;
-}): boolean {
-  const needsOrder = plan.order.scope === "all" || plan.output.output!.ordered || plan.input.input!.orderedReplies;
-  return plan.responds && !needsOrder;
-}
-
 /** Why an output, or one nested in it, needs the order. The endpoints of middlewares receive other messages. */
 function requirementOf({ type, output, children, middlewares }: ResolvedEndpoint): string | undefined {
   if (!output) return undefined;

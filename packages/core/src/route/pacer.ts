@@ -1,12 +1,11 @@
 import type { RoutePlan } from "../config/check-route.ts";
+import { isOneToOne } from "../config/delivery-policy.ts";
 import { formatPath } from "../config/path.ts";
-import type { ResolvedEndpoint, ResolvedMiddleware } from "../config/resolve.ts";
+import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import type { Clock } from "../contract/clock.ts";
 import type { Slice, SlowStep } from "../contract/slow-step.ts";
-import { SOURCE_PART } from "../message/origin.ts";
 import type { RouteHandler } from "./handler.ts";
-import { repliesOvertake } from "./order.ts";
 
 /** The time after which finished work is published and acknowledged. */
 export const SLICE_MS = 1000;
@@ -33,8 +32,6 @@ interface RegisteredStep {
  * small slices, and sizes them by recent timing.
  */
 export class Pacer {
-  /** A component treats each batch as a unit. */
-  readonly keepsBatches: boolean;
   /** The total time of the slow output steps, in milliseconds. */
   busyMs = 0;
   /** The total time that the slow output steps have reserved, in milliseconds. See `Slice.end`. */
@@ -43,6 +40,7 @@ export class Pacer {
   stopping: () => AbortSignal | undefined = () => undefined;
   private readonly clock: Clock;
   private readonly hasHandler: boolean;
+  private readonly keepsBatches: boolean;
   /** A stop may have to finish whole batches, so even the first ones must fit into the grace period. */
   private readonly finishesAtStop: boolean;
   /** The output components above which nothing is harmed by receiving a message twice. */
@@ -62,14 +60,11 @@ export class Pacer {
   private sliceMs = SLICE_MS;
 
   constructor(plan: RoutePlan, handler: RouteHandler | undefined, clock: Clock) {
-    const hasBatchHandler = handler !== undefined && typeof handler.handler !== "function";
-    const endpoints = [plan.input, plan.output].flatMap(withDescendants);
-
     this.clock = clock;
     this.hasHandler = handler !== undefined;
-    this.finishesAtStop = countsMessages(plan.input) || leavesGaps(plan, handler);
+    this.finishesAtStop = plan.delivery.countsMessages || leavesGaps(plan, handler);
     this.concurrency = handler?.queue?.limit ?? 1;
-    this.keepsBatches = hasBatchHandler || plan.load !== undefined || endpoints.some(keepsBatches);
+    this.keepsBatches = plan.delivery.keepsBatches;
     this.interruptible = interruptiblePaths(plan.output);
     this.plan = plan;
     this.handlerPaths = handlerPaths(plan.output);
@@ -78,7 +73,7 @@ export class Pacer {
 
   /** The number of batches that must be in flight to keep a responder's handler busy, because each may have one request. */
   get concurrentRequests(): number {
-    return repliesOvertake(this.plan) ? this.handlerConcurrency : 1;
+    return this.plan.delivery.repliesOvertake ? this.handlerConcurrency : 1;
   }
 
   get isInHandlerMiddleware(): boolean {
@@ -149,7 +144,7 @@ export class Pacer {
    */
   private get readsSingleRequests(): boolean {
     const { plan } = this;
-    if (this.handlerPaths.size === 0 || !repliesOvertake(plan)) return false;
+    if (this.handlerPaths.size === 0 || !plan.delivery.repliesOvertake) return false;
     return plan.output.output!.replyOnly === true || Math.max(plan.options.concurrency, this.handlerConcurrency) > 1;
   }
 
@@ -190,23 +185,10 @@ export class Pacer {
   }
 }
 
-/** Whether an input has a middleware such as `aggregate`, which counts a message again if it returns to the source. */
-export function countsMessages(input: ResolvedEndpoint): boolean {
-  return withDescendants(input).some(({ middlewares }) => middlewares.some(({ effects }) => effects?.hazard));
-}
-
 /** Whether messages finish far out of order, although they can only be acknowledged in order. */
-function leavesGaps({ input, order, options }: RoutePlan, handler: RouteHandler | undefined): boolean {
-  const isCumulative = input.input!.orderedCommit || order.scope === "all";
+function leavesGaps({ input, delivery, options }: RoutePlan, handler: RouteHandler | undefined): boolean {
   const runsKeysAhead = handler?.handlerKey !== undefined && (handler.queue?.limit ?? 1) > 1;
-  return isCumulative && !input.input!.listener && (options.concurrency > 1 || runsKeysAhead);
-}
-
-function keepsBatches({ middlewares, output }: ResolvedEndpoint): boolean {
-  // Such a sink writes one transaction, or one object, per batch.
-  const key = output?.idempotent ? output.idempotent.key : undefined;
-  const isKeyedByPosition = key?.includes("position") && !output?.storesPositions;
-  return isKeyedByPosition || middlewares.some(({ effects }) => effects?.keepsBatches);
+  return delivery.acksCumulatively && !input.input!.listener && (options.concurrency > 1 || runsKeysAhead);
 }
 
 function handlerPaths(output: ResolvedEndpoint): Set<string> {
@@ -221,9 +203,4 @@ function interruptiblePaths(output: ResolvedEndpoint): Set<string> {
     if (!isOneToOne(middleware)) return paths;
   }
   return paths.add(formatPath(output.path));
-}
-
-/** Whether a middleware neither splits nor merges messages, and has no state that a repeated message changes. */
-export function isOneToOne({ effects }: ResolvedMiddleware): boolean {
-  return !!effects && !effects.hazard && !effects.losesPositions && !effects.writes?.[`metadata:${SOURCE_PART}`];
 }

@@ -1,6 +1,7 @@
 import { DEFAULT_MAX_ATTEMPTS, type RouteOptions } from "../config/route-options.ts";
 import { sleep, within } from "../contract/abort.ts";
 import type { Clock } from "../contract/clock.ts";
+import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import { ACK, type Disposition, failed, type Outcome } from "../contract/disposition.ts";
 import { isEndOfInput } from "../contract/end-of-input.ts";
 import type { Consumer, Delivery, Publisher } from "../contract/endpoint.ts";
@@ -16,8 +17,7 @@ import type { HealthMonitor } from "./health.ts";
 import type { Injector } from "./injector.ts";
 import type { LagTracker, TrackedBatch } from "./lag.ts";
 import { Lookahead } from "./lookahead.ts";
-import { repliesOvertake } from "./order.ts";
-import { isOneToOne, SLICE_MS } from "./pacer.ts";
+import { SLICE_MS } from "./pacer.ts";
 import { ProgressTracker } from "./progress.ts";
 import { type BatchResult, classifyOutcomes, nackAll, PartialResult, publishUpTo } from "./publish.ts";
 import { Sequencer } from "./sequencer.ts";
@@ -44,16 +44,14 @@ type PumpState =
 
 export interface PumpSettings extends Omit<RunContext, "clock" | "policy" | "requests" | "send"> {
   readonly bridge: { readonly clock: Clock; readonly log: Logger };
-  /** Whether the buffers of a fully acked batch may be recycled. */
-  readonly recycleBuffers: boolean;
+  /** The policy of the open connection. */
+  readonly delivery: DeliveryPolicy;
   /** Set if a sink may accept messages before they are durable. */
   readonly gate?: AckGate | undefined;
   /** Returns how many more messages the route's `limit` allows. */
   readonly remaining: () => number;
   /** While this returns `true`, no further batch is requested. Call `wake` when it changes. */
   readonly isPaused?: () => boolean;
-  /** Whether the route fails instead of retrying indefinitely. */
-  readonly limitsRetries: () => boolean;
   /** Called with each non-empty batch that the input delivers. Must not throw. */
   readonly onBatch?: (batch: MessageBatch) => void;
   /** Called after a commit advances the source. */
@@ -116,7 +114,6 @@ export class Pump {
   private readonly consumer: Consumer;
   private readonly publisher: Publisher;
   private readonly runContext: RunContext;
-  private readonly orderedCommit: boolean;
   private readonly commitOrder = new Sequencer();
   private readonly lookahead: Lookahead;
   private readonly yielder = new Yielder();
@@ -144,8 +141,7 @@ export class Pump {
     this.clock = settings.bridge.clock;
     this.options = settings.plan.options;
     this.lookahead = new Lookahead(this.clock);
-    this.orderedCommit = needsOrderedCommit(settings.plan, consumer);
-    this.progress = new ProgressTracker(this.orderedCommit);
+    this.progress = new ProgressTracker(settings.delivery.commitsInOrder);
     settings.accounting.source.onHeld = (isHeld) => this.trackHeld(isHeld);
 
     const { accounting, dispatcher, handler, pacer } = settings;
@@ -213,11 +209,9 @@ export class Pump {
     const { consumer, settings } = this;
     const handsOver = successor !== undefined && consumer.handOver !== undefined;
     if (handsOver) consumer.handOver!(successor);
-    const { redelivery, finishesAtStop } = settings.plan.input.input!;
-    const isLossy = consumer.stopReceiving !== undefined && (redelivery !== "durable" || finishesAtStop);
     const canDeliver =
       ms > 0 && !settings.isPaused?.() && this.progress.backoffMs === 0 && !settings.retries.isRetrying;
-    if (!(isLossy || handsOver) || !canDeliver || this.state.end) {
+    if (!(settings.delivery.readsBufferAtStop || handsOver) || !canDeliver || this.state.end) {
       this.stop({ reason: "stopped" }, ms);
       return;
     }
@@ -435,7 +429,7 @@ export class Pump {
     whole?: { readonly delivery: Delivery; readonly receipt: Receipt },
   ): Promise<BatchResult | undefined> {
     const { accounting, plan, retries, injector, gate } = this.settings;
-    const redelivers = plan.input.input!.redelivery !== "none";
+    const redelivers = plan.delivery.afterNack !== "lost";
     let partial: PartialResult | undefined;
     let stopWatchdog = (): void => {};
 
@@ -524,9 +518,9 @@ export class Pump {
   private async commit(unsettled: Unsettled): Promise<void> {
     const { sequence } = unsettled;
     const { plan, health } = this.settings;
-    const { orderedCommit } = this;
+    const { commitsInOrder } = this.settings.delivery;
     const isStored = !unsettled.stored || (await this.untilStored(unsettled));
-    const queued = orderedCommit ? this.commitOrder.enter(sequence) : undefined;
+    const queued = commitsInOrder ? this.commitOrder.enter(sequence) : undefined;
     if (queued) {
       // An earlier batch may wait for long, and its failed message holds back only its own partition.
       const { delivery, result, length } = unsettled;
@@ -540,12 +534,12 @@ export class Pump {
     try {
       if (!isStored) this.commitFailed = true;
       // After a failed commit, a later cumulative position would cover the failed batch too.
-      const skip = !isStored || this.state.phase === "done" || (orderedCommit && this.commitFailed);
+      const skip = !isStored || this.state.phase === "done" || (commitsInOrder && this.commitFailed);
       if (!skip) await this.commitAndTrack(unsettled);
     } catch (error) {
       this.failCommit(error);
     }
-    if (orderedCommit) this.commitOrder.leave(sequence);
+    if (commitsInOrder) this.commitOrder.leave(sequence);
     this.inFlight.batches -= 1;
     this.inFlight.bytes -= unsettled.bytes;
     this.inFlight.messages -= unsettled.length - unsettled.settledEarly;
@@ -570,13 +564,9 @@ export class Pump {
 
   /** A log delivers everything after a nack again, including the messages that have passed the failed one. */
   private rememberSettled(batch: MessageBatch, dispositions: BatchResult["dispositions"]): void {
-    const { plan, finishedWork, pacer } = this.settings;
-    const { positions, stableIds, changes } = plan.input.input!;
-    const isIdentified =
-      positions === "replayable" && stableIds && batch.locate && plan.input.middlewares.every(isOneToOne);
-    const needsReplay = plan.order.scope === "all" || changes || plan.storedPositions || pacer.keepsBatches;
+    const { delivery, finishedWork } = this.settings;
     const readsAgain = !this.state.end || this.state.end.reason === "connection";
-    if (!isIdentified || needsReplay || !readsAgain) return;
+    if (!delivery.remembersSettled || !batch.locate || !readsAgain) return;
 
     for (let index = 0; index < batch.length; index++) {
       if (dispositions?.[index]?.type !== "nack") finishedWork?.remember(batch, index, "settled");
@@ -601,7 +591,7 @@ export class Pump {
   }
 
   private async commitAndTrack({ delivery, sequence, length, result, tracked }: Unsettled): Promise<void> {
-    const { accounting, health, lag, recycleBuffers, onProgress } = this.settings;
+    const { accounting, health, lag, onProgress } = this.settings;
     const published = length > 0;
     const { acks } = accounting.source;
     // Recorded before the commit, so that the reader already backs off while the nack is in flight.
@@ -609,7 +599,8 @@ export class Pump {
     if (tracked) lag.settled(tracked, result?.delivered ?? length, result?.nacked ?? 0);
     if (delivery.batch && this.progress.isRewound(sequence)) this.rememberSettled(delivery.batch, result?.dispositions);
     await delivery.commit(result?.dispositions);
-    if (recycleBuffers && !result?.dispositions && !result?.hadFailures) delivery.unsafeRecycle?.();
+    const { recyclesBuffers } = this.settings.delivery;
+    if (recyclesBuffers && !result?.dispositions && !result?.hadFailures) delivery.unsafeRecycle?.();
     // An empty batch is progress only if its commit acked messages that a middleware removed.
     if (!published && accounting.source.acks > acks) advances = this.recordResult(sequence, undefined);
     if (!advances || (result?.fatal && result.delivered === 0)) return;
@@ -628,7 +619,7 @@ export class Pump {
 
     const maxAttempts = Math.max(DEFAULT_MAX_ATTEMPTS, this.options.maxAttempts);
     if (attempts >= UNHEALTHY_ATTEMPTS) this.settings.health.deliveryFailed(error);
-    if (attempts >= maxAttempts && this.settings.limitsRetries()) this.failSink({ error, kind: "config" });
+    if (attempts >= maxAttempts && this.settings.delivery.givesUp) this.failSink({ error, kind: "config" });
     return advances;
   }
 
@@ -688,12 +679,6 @@ export class Pump {
     this.timers.add(cancel);
     return cancel;
   }
-}
-
-/** Commits that queue behind one slow request would reach their limit and stop a responder, so it avoids them if it can. */
-function needsOrderedCommit(plan: PumpSettings["plan"], consumer: Consumer): boolean {
-  const mayOvertake = consumer.acksIndividually && repliesOvertake(plan) && plan.input.middlewares.every(isOneToOne);
-  return plan.input.input!.orderedCommit && !mayOvertake;
 }
 
 function heldBytes(batch: MessageBatch): number {

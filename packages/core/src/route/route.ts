@@ -5,6 +5,7 @@ import type { BridgeScope } from "../bridge/scope.ts";
 import type { RouteCode, RoutePlan } from "../config/check-route.ts";
 import { sleep } from "../contract/abort.ts";
 import type { Injection } from "./injector.ts";
+import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { maskSecrets } from "../errors/mask-secrets.ts";
@@ -122,8 +123,8 @@ export class RouteRun {
   private wasConnected = false;
   /** The monotonic time at which the latest attempt connected, or `undefined` if it has not. */
   private connectedAt: number | undefined;
-  private readonly failIfStuck: boolean;
-  private limitsRetries: boolean;
+  /** That of the latest connection. */
+  private policy: DeliveryPolicy;
   private isPaused = false;
   private reconnects = 0;
   private startedAt: number | undefined;
@@ -137,8 +138,7 @@ export class RouteRun {
     this.plan = plan;
     this.bridge = bridge;
     this.unreachable = plan.options.exitOnEmpty ? "fail" : (run.unreachable ?? "fail");
-    this.failIfStuck = run.failIfStuck ?? false;
-    this.limitsRetries = plan.options.exitOnEmpty;
+    this.policy = plan.delivery;
     this.drops = new Drops(bridge.log);
     const policy = new FailurePolicy(plan.input.input!, plan.onError, plan.options.onError === "drop");
     this.accounting = new Accounting(undefined, { drops: this.drops, policy });
@@ -149,9 +149,9 @@ export class RouteRun {
     // Only progress resets the backoff; a successful open does not.
     const onProgress = (): void => backoff.reset();
     const health = new HealthMonitor(bridge.clock, accounting);
-    const { redelivery, listener } = plan.input.input!;
-    const lag = new LagTracker(bridge.clock, redelivery !== "none" && !listener);
-    const limitsRetries = (): boolean => this.limitsRetries;
+    const redelivers = plan.delivery.afterNack === "redelivered";
+    const lag = new LagTracker(bridge.clock, redelivers);
+    const limitsRetries = (): boolean => this.policy.givesUp;
     this.settings = {
       plan,
       bridge,
@@ -166,7 +166,7 @@ export class RouteRun {
       remaining,
       isPaused: () => this.isPaused,
       stopRequest: () => this.stopRequest,
-      limitsRetries,
+      failIfStuck: run.failIfStuck ?? false,
       retries: new RetryPolicy({
         plan,
         clock: bridge.clock,
@@ -174,7 +174,7 @@ export class RouteRun {
         limitsRetries,
         onUnhealthy: (step, error) => health.failures.record(error, { step }),
       }),
-      finishedWork: policy.redelivers ? new FinishedWork(bridge.clock, plan.options.maxInFlightBytes) : undefined,
+      finishedWork: redelivers ? new FinishedWork(bridge.clock, plan.options.maxInFlightBytes) : undefined,
       onBatch: (batch) => this.notifyObservers(batch),
       onProgress,
     };
@@ -373,7 +373,7 @@ export class RouteRun {
       openTimeout.failed(error);
       end = { reason: "stopped" };
       if (this.stopping.signal.aborted) break;
-      const final = this.limitsRetries ? this.drainFailure(error) : undefined;
+      const final = this.policy.givesUp ? this.drainFailure(error) : undefined;
       if (final !== undefined) {
         end = { reason: "failed", error: final };
         break;
@@ -400,7 +400,7 @@ export class RouteRun {
     const wasStable = uptimeMs >= Math.max(MIN_STABLE_CONNECTION_MS, options.reconnectIntervalMs);
 
     // The attempts of a drain are limited, and an immediate one would use up one of them.
-    if (wasStable && input.input!.redelivery !== "durable" && !this.limitsRetries) return 0;
+    if (wasStable && input.input!.redelivery !== "durable" && !this.policy.givesUp) return 0;
     return this.backoff.next();
   }
 
@@ -446,7 +446,7 @@ export class RouteRun {
       if (this.current === "standby") this.bridge.log.info(`route ${this.name} has taken over`);
       this.wasConnected = true;
       this.connectedAt = this.bridge.clock.monotonic();
-      this.limitsRetries ||= this.failIfStuck && connection.hasFiniteInput;
+      this.policy = connection.policy;
       this.settings.health.connected();
       this.lastError = undefined;
       if (!this.stopping.signal.aborted) this.current = "running";
@@ -456,10 +456,10 @@ export class RouteRun {
     } catch (error) {
       end = this.stopping.signal.aborted ? { reason: "stopped" } : toPumpEnd(error);
       // This configuration has worked before, so the environment changed (a dropped table, a rotated password).
-      if (end.reason === "failed" && this.wasConnected && !this.limitsRetries) end = { ...end, reason: "connection" };
+      if (end.reason === "failed" && this.wasConnected && !this.policy.givesUp) end = { ...end, reason: "connection" };
     }
     this.settings.lag.disconnected();
-    const retries = end.reason === "connection" && !(this.limitsRetries && this.drainFailure(end.error));
+    const retries = end.reason === "connection" && !(this.policy.givesUp && this.drainFailure(end.error));
     await connection.close(() => retries && !this.stopping.signal.aborted);
     this.connection = undefined;
     return end;

@@ -1,6 +1,5 @@
 import type { RoutePlan } from "../config/check-route.ts";
 import { DEFAULT_MAX_ATTEMPTS } from "../config/route-options.ts";
-import { withDescendants } from "../config/stored-positions.ts";
 import { backoffDelay } from "../contract/backoff.ts";
 import type { Clock } from "../contract/clock.ts";
 import type { FailingMessage, Retries, RetryDecision, RouteStep } from "../contract/failures.ts";
@@ -78,7 +77,7 @@ export class RetryPolicy implements Retries {
 
   constructor(settings: RetrySettings) {
     this.settings = settings;
-    this.isEnabled = retriesMessages(settings.plan);
+    this.isEnabled = settings.plan.delivery.retries;
   }
 
   get isRetrying(): boolean {
@@ -191,7 +190,7 @@ export class RetryPolicy implements Retries {
 
     if (failure.attempts >= plan.options.maxAttempts) {
       if (plan.deadLetter && this.admitLetter(failure)) return { action: "dead_letter" };
-      const isLossy = plan.input.input!.redelivery === "none" && !plan.deadLetter;
+      const isLossy = plan.delivery.afterLastAttempt === "drop" && !plan.deadLetter;
       if (limitsRetries() || isLossy) return { action: "give_up" };
     }
     return retry(failure.error, failure.attempts - 1);
@@ -237,20 +236,4 @@ export class RetryPolicy implements Retries {
 function retry(error: unknown, earlierRetries: number): RetryDecision {
   const requestedMs = Math.min(requestedDelay(error), MAX_REQUESTED_DELAY_MS);
   return { action: "retry", delayMs: Math.max(requestedMs, backoffDelay(BACKOFF, earlierRetries)) };
-}
-
-/**
- * A listener's caller retries by itself, and a load fails as a whole. A source without redelivery drops a failed message, as in
- * mq-bridge, unless the route is configured to keep it.
- */
-function retriesMessages({ input, output, load, deadLetter, order, onError, options }: RoutePlan): boolean {
-  const { listener, redelivery } = input.input!;
-  if (listener || load) return false;
-  if (redelivery !== "none") return true;
-
-  // A `dlq` takes nothing while the server is unreachable, so the route has to hold those messages.
-  const middlewares = withDescendants(output).flatMap((endpoint) => endpoint.middlewares);
-  if (middlewares.some(({ definition }) => definition.deadLetters)) return true;
-
-  return !!deadLetter || order.scope !== "none" || onError === "fail" || options.maxAttempts !== DEFAULT_MAX_ATTEMPTS;
 }

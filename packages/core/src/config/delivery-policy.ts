@@ -1,0 +1,140 @@
+import type { InputCapabilities } from "../contract/capabilities.ts";
+import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
+import type { OnError } from "../contract/disposition.ts";
+import { SOURCE_PART } from "../message/origin.ts";
+import type { RouteOrder } from "../route/order.ts";
+import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
+import { DEFAULT_MAX_ATTEMPTS, type RouteOptions } from "./route-options.ts";
+import { withDescendants } from "./stored-positions.ts";
+
+/** The members of a `RoutePlan` from which its policy is derived. */
+interface PlannedRoute {
+  readonly options: RouteOptions;
+  readonly input: ResolvedEndpoint;
+  readonly output: ResolvedEndpoint;
+  readonly deadLetter: ResolvedEndpoint | undefined;
+  readonly order: RouteOrder;
+  readonly responds: boolean;
+  readonly storedPositions: object | undefined;
+  readonly load: object | undefined;
+  readonly onError: OnError;
+}
+
+/** What a source reveals only when it is open. See the members of `Consumer`. */
+export interface OpenFacts {
+  readonly finite?: boolean | undefined;
+  readonly acksIndividually?: boolean | undefined;
+  /** It implements `stopReceiving`. */
+  readonly canUnsubscribe?: boolean;
+  /** See `RouteRunOptions.failIfStuck`. */
+  readonly failIfStuck?: boolean;
+}
+
+/** @param handler The route's handler, if it has one. An object is a batch handler. */
+export function deliveryPolicy(route: PlannedRoute, handler: unknown): DeliveryPolicy {
+  const { options, input, output, order } = route;
+  const source = input.input!;
+  const sink = output.output!;
+
+  const afterNack = afterNackOf(source);
+  const isOrdered = order.scope !== "none";
+  const isQueue = afterNack === "redelivered" && !source.orderedCommit;
+  // A nack would rewind a log over finished messages, and put a queue's message behind newer ones.
+  const giveBack = isQueue && !isOrdered ? "nack" : "retry";
+
+  const hasBatchHandler = handler !== undefined && typeof handler !== "function";
+  const endpoints = [input, output].flatMap(withDescendants);
+  const keepsBatches = hasBatchHandler || route.load !== undefined || endpoints.some(needsWholeBatches);
+
+  const isIdentified = source.positions === "replayable" && source.stableIds && input.middlewares.every(isOneToOne);
+  const needsReplay = order.scope === "all" || source.changes || route.storedPositions !== undefined || keepsBatches;
+
+  return {
+    afterNack,
+    retries: retriesMessages(route),
+    maxAttempts: options.maxAttempts,
+    hasDeadLetter: route.deadLetter !== undefined,
+    afterLastAttempt: afterNack === "lost" ? "drop" : giveBack,
+    onInvalid: options.onError === "drop" ? "tolerate" : route.onError,
+    writesInTurn: (sink.ordered || isOrdered) && !repliesOvertake(route),
+    repliesOvertake: repliesOvertake(route),
+    acksCumulatively: source.orderedCommit || order.scope === "all",
+    keepsBatches,
+    finishesReceivedAtStop: source.redelivery !== "durable" || source.listener || source.isPipe === true,
+    countsMessages: withDescendants(input).some(({ middlewares }) =>
+      middlewares.some(({ effects }) => effects?.hazard),
+    ),
+    remembersSettled: isIdentified && !needsReplay,
+    recyclesBuffers: !handler && sink.unsafeBufferReuse === true && ![input, output].some(retainsBatches),
+    ...dependingOnSource(route, {}),
+  };
+}
+
+/** Returns the final policy of a connection. */
+export function afterOpen(
+  plan: PlannedRoute & { readonly delivery: DeliveryPolicy },
+  facts: OpenFacts,
+): DeliveryPolicy {
+  return { ...plan.delivery, ...dependingOnSource(plan, facts) };
+}
+
+function dependingOnSource(route: PlannedRoute, facts: OpenFacts) {
+  const { finite = false, acksIndividually = false, canUnsubscribe = false, failIfStuck = false } = facts;
+  const source = route.input.input!;
+  const isDrain = route.options.exitOnEmpty;
+
+  // Commits that queue behind one slow request would reach their limit and stop a responder, so it avoids them if it can.
+  const commitsOvertake = acksIndividually && repliesOvertake(route) && route.input.middlewares.every(isOneToOne);
+
+  // On a queue, reading ahead would use up deliveries. On a change stream, the sample would mix tables.
+  const isRereadable = source.orderedCommit && afterNackOf(source) === "redelivered";
+
+  return {
+    givesUp: isDrain || (failIfStuck && finite),
+    commitsInOrder: source.orderedCommit && !commitsOvertake,
+    readsBufferAtStop: canUnsubscribe && (source.redelivery !== "durable" || source.finishesAtStop === true),
+    mayReadAhead: (isDrain || finite) && isRereadable && !source.changes && !source.awaitsAcks,
+  };
+}
+
+function afterNackOf({ redelivery, listener }: InputCapabilities): DeliveryPolicy["afterNack"] {
+  if (redelivery === "none") return "lost";
+  return listener ? "returned" : "redelivered";
+}
+
+/**
+ * A listener's caller retries by itself, and a load fails as a whole. A source without redelivery drops a failed message, as in
+ * mq-bridge, unless the route is configured to keep it.
+ */
+function retriesMessages({ input, output, load, deadLetter, order, onError, options }: PlannedRoute): boolean {
+  const { listener, redelivery } = input.input!;
+  if (listener || load) return false;
+  if (redelivery !== "none") return true;
+
+  // A `dlq` takes nothing while the server is unreachable, so the route has to hold those messages.
+  const middlewares = withDescendants(output).flatMap((endpoint) => endpoint.middlewares);
+  if (middlewares.some(({ definition }) => definition.deadLetters)) return true;
+
+  return !!deadLetter || order.scope !== "none" || onError === "fail" || options.maxAttempts !== DEFAULT_MAX_ATTEMPTS;
+}
+
+function repliesOvertake({ responds, order, input, output }: PlannedRoute): boolean {
+  const needsOrder = order.scope === "all" || output.output!.ordered || input.input!.orderedReplies;
+  return responds && !needsOrder;
+}
+
+function needsWholeBatches({ middlewares, output }: ResolvedEndpoint): boolean {
+  // Such a sink writes one transaction, or one object, per batch.
+  const key = output?.idempotent ? output.idempotent.key : undefined;
+  const isKeyedByPosition = key?.includes("position") && !output?.storesPositions;
+  return isKeyedByPosition || middlewares.some(({ effects }) => effects?.keepsBatches);
+}
+
+function retainsBatches({ children, middlewares }: ResolvedEndpoint): boolean {
+  return children.length > 0 || middlewares.some(({ definition }) => !definition.unsafeBufferReuse);
+}
+
+/** Whether a middleware neither splits nor merges messages, and has no state that a repeated message changes. */
+export function isOneToOne({ effects }: ResolvedMiddleware): boolean {
+  return !!effects && !effects.hazard && !effects.losesPositions && !effects.writes?.[`metadata:${SOURCE_PART}`];
+}

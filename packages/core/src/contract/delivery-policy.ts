@@ -1,0 +1,44 @@
+/**
+ * What a route may do with its messages, derived once from its options and the capabilities of its endpoints. The members that
+ * are marked "at open" also depend on the open source, and assume nothing about it until then.
+ */
+export interface DeliveryPolicy {
+  /** What becomes of a nacked message: the source delivers it again, a listener returns the error to its caller, or neither. */
+  readonly afterNack: "redelivered" | "returned" | "lost";
+  /** Transient failures and outages are retried in memory. Otherwise the first one goes back to the source. */
+  readonly retries: boolean;
+  /** The route's `max_attempts`. */
+  readonly maxAttempts: number;
+  readonly hasDeadLetter: boolean;
+  /** How a message is given back after `maxAttempts`, if the route has no `dead_letter`. */
+  readonly afterLastAttempt: "nack" | "retry" | "drop";
+  /** The route's `on_error`. `tolerate` is a `drop` that the configuration asks for, so it does not fail a drain. */
+  readonly onInvalid: "fail" | "drop" | "tolerate";
+  /** At open: the route is a drain, so it fails where another one would keep retrying. */
+  readonly givesUp: boolean;
+
+  /** Batches are written one after another, in the order of receipt. */
+  readonly writesInTurn: boolean;
+  /** A responder sends a reply while earlier requests are still being handled. */
+  readonly repliesOvertake: boolean;
+  /** A finished message can be acknowledged only together with all earlier ones. */
+  readonly acksCumulatively: boolean;
+  /** At open: batches are committed in the order of receipt. */
+  readonly commitsInOrder: boolean;
+  /** A component treats each batch as a unit, so the route does not divide it into slices. */
+  readonly keepsBatches: boolean;
+
+  /** At open: a stop first reads the messages in the client's buffer, because no other reader would get them. */
+  readonly readsBufferAtStop: boolean;
+  /** A stop finishes all received messages, because giving one back would lose it or fail its caller. */
+  readonly finishesReceivedAtStop: boolean;
+  /** An input middleware, such as `aggregate`, counts a message again if it returns to the source. */
+  readonly countsMessages: boolean;
+
+  /** At open: a sink may read ahead to infer column types. See `OpenContext.peekInput`. */
+  readonly mayReadAhead: boolean;
+  /** The route skips the settled messages that a log delivers again after a nack. */
+  readonly remembersSettled: boolean;
+  /** No component references a batch after its commit, so the source may reuse its memory. */
+  readonly recyclesBuffers: boolean;
+}
