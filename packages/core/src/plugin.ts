@@ -54,7 +54,6 @@ export {
 export { PartIdentity, partPosition } from "./message/parts.ts";
 export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.ts";
 export { Accounting, type AccountingSnapshot, type RejectOptions, type Settlement } from "./route/accounting.ts";
-export { type FailureAction, FailurePolicy } from "./route/failure-policy.ts";
 export { callWrapped } from "./route/handler-call.ts";
 export { HandlerCaller, type HandlerCallerOptions, type HandlerCalls } from "./route/handler-caller.ts";
 export { HandlerQueue } from "./route/handler-queue.ts";

@@ -1,14 +1,6 @@
 import type { Bridge } from "@mqb/core";
-import {
-  AbortScope,
-  isExhausted,
-  kindOf,
-  type MessageBatch,
-  type Outcome,
-  orAborted,
-  systemClock,
-  within,
-} from "@mqb/core/plugin";
+import { AbortScope, type MessageBatch, type Outcome, orAborted, systemClock, within } from "@mqb/core/plugin";
+import { classify } from "@mqb/core/unstable";
 import { errors } from "./errors.ts";
 
 type Sink = Awaited<ReturnType<Bridge["openPublisher"]>>;
@@ -129,7 +121,5 @@ export class SenderConnection {
 
 /** A transient failure does not count, or a queue of sends that time out one by one would delay a shutdown. */
 function isCompleted(outcome: Outcome): boolean {
-  return (
-    outcome.type !== "failed" || (kindOf(outcome.error, "retryable") === "permanent" && !isExhausted(outcome.error))
-  );
+  return outcome.type !== "failed" || classify(outcome.error) === "invalid";
 }

@@ -1,4 +1,5 @@
-import { codeOf, type Diagnostic, isExhausted, kindOf, SOURCE_PREFIX, stripCredentials } from "@mqb/core/plugin";
+import { codeOf, type Diagnostic, SOURCE_PREFIX, stripCredentials } from "@mqb/core/plugin";
+import { classify } from "@mqb/core/unstable";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 import { type FieldMeta, field } from "./fields.ts";
@@ -71,6 +72,6 @@ export const REJECTION_PREFIX = "Message rejected: ";
  * which describes the target system. Returns `undefined` if sending the message again may succeed.
  */
 export function rejectionText(error: unknown): string | undefined {
-  if (error === undefined || kindOf(error, "retryable") !== "permanent" || isExhausted(error)) return undefined;
+  if (classify(error) !== "invalid") return undefined;
   return REJECTION_PREFIX + (codeOf(error) ?? errors.REJECTED.code);
 }

@@ -79,6 +79,7 @@ export {
 // Error replies, for transports that have an error form of their own.
 export {
   BufferPool,
+  classify,
   coreErrors,
   createBackoff,
   DeadLetterWriter,

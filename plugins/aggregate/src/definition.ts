@@ -63,8 +63,8 @@ export const aggregate = defineMiddleware({
     const skips = settings.on_error === "skip";
     const onError = settings.on_error === "skip" ? undefined : (settings.on_error ?? undefined);
     const continues = skips || context.deadLetters !== undefined || requeuesInvalid(onError, context);
-    const { policy, requests } = context.accounting;
-    const stops = !continues && !requests?.responds && policy.action(onError) === "stop";
+    const { accounting } = context;
+    const stops = !continues && !accounting.requests?.responds && accounting.stopsAtInvalid(onError);
     return new AggregateInput(await open(settings, context, stops), onError, context);
   }),
   output: outputStage(async (settings: AggregateSettings, context) => {

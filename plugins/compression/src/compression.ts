@@ -108,7 +108,7 @@ async function decompress(settings: Settings, { deadLetters, accounting }: OpenC
       maxRatio: settings.max_ratio ?? MAX_RATIO,
     },
     onError,
-    stopsAtInvalid: !deadLetters && !accounting.requests?.responds && accounting.policy.action(onError) === "stop",
+    stopsAtInvalid: !deadLetters && !accounting.requests?.responds && accounting.stopsAtInvalid(onError),
   };
   return { process: (batch, { max }) => decompressPortion({ batch, payloads: payloadsOf(batch), options }, 0, max) };
 }

@@ -4,7 +4,6 @@ import {
   type EndpointStatus,
   errors as commonErrors,
   failed,
-  kindOf,
   type MessageBatch,
   orAborted,
   type Outcome,
@@ -13,7 +12,15 @@ import {
   type Side,
 } from "@mqb/sdk";
 import type { ProbeResult } from "@mqb/sdk/commands";
-import { type FieldMeta, isNotAttempted, openAll, type ResolvedChild, settleAll, within } from "@mqb/sdk/unstable";
+import {
+  classify,
+  type FieldMeta,
+  isNotAttempted,
+  openAll,
+  type ResolvedChild,
+  settleAll,
+  within,
+} from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 
@@ -163,5 +170,5 @@ export function isSkipped(outcome: Outcome): boolean {
 
 /** Whether the message may be sent again. On a route that keeps an order, nothing may overtake it. */
 export function isUnfinished(outcome: Outcome): boolean {
-  return outcome.type === "failed" && kindOf(outcome.error, "retryable") !== "permanent";
+  return outcome.type === "failed" && classify(outcome.error) !== "invalid";
 }

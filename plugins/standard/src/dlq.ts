@@ -17,7 +17,7 @@ import {
   sessionKey,
 } from "@mqb/sdk";
 import { outputDigest } from "@mqb/sdk/commands";
-import { DeadLetterWriter, isExhausted, outageOf } from "@mqb/sdk/unstable";
+import { classify, DeadLetterWriter, isExhausted } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { allFailed, endpointField, statusWith } from "./composite.ts";
 import { errors } from "./errors.ts";
@@ -149,7 +149,7 @@ export const dlq = defineMiddleware({
       state: context.session.ensure(STATE, () => ({ budget: new Budget(limits) })),
       limits,
       requests: context.accounting.requests,
-      keepsOrder: context.keepsOrder === true && context.accounting.policy.redelivers,
+      keepsOrder: context.keepsOrder === true && context.accounting.policy.afterNack === "redelivered",
     });
   },
   children: ({ endpoint }) => [{ path: "endpoint", side: "output", endpoint }],
@@ -266,7 +266,7 @@ class DlqPublisher implements Publisher {
 
     const { requests, step } = this.setup;
     if (!requests?.responds || step !== "output") return false;
-    return kindOf(error, "retryable") === "retryable" && !outageOf(error) && requests.isFinal(batch.id(index), error);
+    return classify(error) === "transient" && requests.isFinal(batch.id(index), error);
   }
 
   private async capture(

@@ -23,6 +23,7 @@ import {
   type Part,
   probeComposite,
   sendParts,
+  isUnfinished,
 } from "./composite.ts";
 
 const fanoutSchema = z
@@ -161,7 +162,7 @@ class FanoutPublisher implements Publisher {
     const outcomes = Array.from({ length: batch.length }, (_, index) => {
       const legs = byLeg.map((item) => item?.[index] ?? ACCEPTED);
       const outcome = combine(legs);
-      if (mayBeRedelivered(outcome)) {
+      if (isUnfinished(outcome)) {
         const succeeded = legs.map((item) => (item.type === "failed" ? undefined : item));
         if (this.setup.keepsOrder || succeeded.some((item) => item !== undefined))
           accepted.set(redeliveryKey(batch.at(index)), succeeded, clock.monotonic());
@@ -212,13 +213,6 @@ function combine(outcomes: readonly Outcome[]): Outcome {
     if (severity > worst) [failure, worst] = [outcome, severity];
   }
   return failure ?? success(outcomes);
-}
-
-/** Whether a message with this outcome may be redelivered. */
-function mayBeRedelivered(outcome: Outcome): boolean {
-  return (
-    outcome.type === "failed" && (kindOf(outcome.error, "retryable") !== "permanent" || isExhausted(outcome.error))
-  );
 }
 
 function success(outcomes: readonly Outcome[]): Outcome {

@@ -210,8 +210,7 @@ class Attempts {
       "output",
       batch.locate?.(message.index) ?? `message ${batch.id(message.index)}`,
     );
-    // Reported as shared, because the limit of this middleware applies and not that of the route.
-    message.report?.failed(message.error, true);
+    message.report?.retrying(message.error);
   }
 
   private fail(message: Pending, error: unknown): void {

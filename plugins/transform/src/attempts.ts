@@ -21,7 +21,8 @@ export class Attempts {
     keepsOrder,
     below,
   }: MiddlewareContext<OutputCapabilities>) {
-    const nacksFailures = accounting.policy.redelivers && failsToRoute === true && !keepsOrder && !below.replyOnly;
+    const nacksFailures =
+      accounting.policy.afterNack === "redelivered" && failsToRoute === true && !keepsOrder && !below.replyOnly;
     this.clock = clock;
     this.ignoresIds = nacksFailures && routeInput?.orderedCommit === false && !routeInput.stableIds;
   }

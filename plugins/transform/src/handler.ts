@@ -30,6 +30,7 @@ import {
   HandlerCaller,
   handlerEffects,
   HandlerQueue,
+  classify,
   isExhausted,
   isNotAttempted,
   redeliveryKey,
@@ -306,7 +307,7 @@ function endsConnection(outcome: Outcome | undefined): boolean {
 }
 
 function isInvalid(error: unknown): boolean {
-  return kindOf(error, "retryable") === "permanent";
+  return classify(error) === "invalid";
 }
 
 /** A module may be unable to import mqb's packages, so the obvious `message.json()` must not round 64-bit ids. */

@@ -2,7 +2,6 @@ import {
   ACCEPTED,
   errors,
   failed,
-  kindOf,
   type Message,
   type MessageBatch,
   type OpenContext,
@@ -10,7 +9,7 @@ import {
   type Publisher,
   wrapPublisher,
 } from "@mqb/sdk";
-import { isExhausted } from "@mqb/sdk/unstable";
+import { classify } from "@mqb/sdk/unstable";
 
 export type MessageKeys = WeakMap<Message, string | undefined>;
 
@@ -21,7 +20,7 @@ export type MessageKeys = WeakMap<Message, string | undefined>;
 export function inKeyOrder(inner: Publisher, keys: MessageKeys, { path, stopsAtFailure }: OpenContext): Publisher {
   function blocksLater(outcome: Outcome): boolean {
     if (outcome.type !== "failed") return false;
-    return stopsAtFailure || isExhausted(outcome.error) || kindOf(outcome.error, "retryable") !== "permanent";
+    return stopsAtFailure || classify(outcome.error) !== "invalid";
   }
 
   return wrapPublisher(inner, {

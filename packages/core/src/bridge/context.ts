@@ -41,7 +41,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     ...visible,
     path,
     side,
-    stopsAtFailure: scope.failsToRoute && scope.accounting.policy.action() === "stop",
+    stopsAtFailure: scope.failsToRoute && scope.accounting.stopsAtInvalid(),
     describeInput: scope.describeInput ?? describeNothing,
     slowStep: (concurrency) =>
       (side === "output" && pacer?.register({ path, isSink: isEndpoint(component) }, concurrency)) || UNPACED,

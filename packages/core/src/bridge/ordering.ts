@@ -1,7 +1,8 @@
 import { orAborted } from "../contract/abort.ts";
 import { failed, type Outcome } from "../contract/disposition.ts";
 import type { Publisher } from "../contract/endpoint.ts";
-import { isExhausted, kindOf, MqbError } from "../errors/mqb-error.ts";
+import { classify } from "../errors/classify.ts";
+import { MqbError } from "../errors/mqb-error.ts";
 import { Semaphore } from "../route/semaphore.ts";
 
 /**
@@ -44,9 +45,7 @@ export function withoutOvertaking(inner: Publisher, type: string): Publisher {
 }
 
 function isTransientFailure(outcome: Outcome): boolean {
-  return (
-    outcome.type === "failed" && (kindOf(outcome.error, "retryable") !== "permanent" || isExhausted(outcome.error))
-  );
+  return outcome.type === "failed" && classify(outcome.error) !== "invalid";
 }
 
 export function withSend(inner: Publisher, send: Publisher["send"]): Publisher {

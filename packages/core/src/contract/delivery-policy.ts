@@ -1,22 +1,10 @@
+import type { FailurePolicy } from "./failures.ts";
+
 /**
  * What a route may do with its messages, derived once from its options and the capabilities of its endpoints. The members that
  * are marked "at open" also depend on the open source, and assume nothing about it until then.
  */
-export interface DeliveryPolicy {
-  /** What becomes of a nacked message: the source delivers it again, a listener returns the error to its caller, or neither. */
-  readonly afterNack: "redelivered" | "returned" | "lost";
-  /** Transient failures and outages are retried in memory. Otherwise the first one goes back to the source. */
-  readonly retries: boolean;
-  /** The route's `max_attempts`. */
-  readonly maxAttempts: number;
-  readonly hasDeadLetter: boolean;
-  /** How a message is given back after `maxAttempts`, if the route has no `dead_letter`. */
-  readonly afterLastAttempt: "nack" | "retry" | "drop";
-  /** The route's `on_error`. `tolerate` is a `drop` that the configuration asks for, so it does not fail a drain. */
-  readonly onInvalid: "fail" | "drop" | "tolerate";
-  /** At open: the route is a drain, so it fails where another one would keep retrying. */
-  readonly givesUp: boolean;
-
+export interface DeliveryPolicy extends FailurePolicy {
   /** Batches are written one after another, in the order of receipt. */
   readonly writesInTurn: boolean;
   /** A responder sends a reply while earlier requests are still being handled. */

@@ -1,5 +1,5 @@
 import type { Message } from "../message/message.ts";
-import type { Disposition, Outcome } from "./disposition.ts";
+import type { Disposition, OnError, Outcome } from "./disposition.ts";
 
 /** A part of a route in which a message can fail. `input` and `output` include their middlewares. */
 export type RouteStep = "input" | "handler" | "output";
@@ -23,29 +23,70 @@ export interface DeadLetters {
   write(step: RouteStep, failures: readonly FailedMessage[], signal: AbortSignal): Promise<readonly Outcome[]>;
 }
 
-/**
- * What follows a transient failure.
- * - `retry`: try again after `delayMs` milliseconds.
- * - `dead_letter`: write the message to the route's `dead_letter`.
- * - `give_up`: fail the route, because it is a drain. If the source cannot redeliver, drop the message instead.
- */
-export type RetryDecision =
-  | { readonly action: "retry"; readonly delayMs: number }
-  | { readonly action: "dead_letter" | "give_up" };
+/** The part of a `DeliveryPolicy` that verdicts depend on. */
+export interface FailurePolicy {
+  /** What becomes of a nacked message: the source delivers it again, a listener returns the error to its caller, or neither. */
+  readonly afterNack: "redelivered" | "returned" | "lost";
+  /** Transient failures and outages are retried in memory. Otherwise the first one goes back to the source. */
+  readonly retries: boolean;
+  /** The route's `max_attempts`. */
+  readonly maxAttempts: number;
+  readonly hasDeadLetter: boolean;
+  /** How a message is given back after `maxAttempts`, if the route has no `dead_letter`. */
+  readonly afterLastAttempt: "nack" | "retry" | "drop";
+  /** The route's `on_error`. `tolerate` is a `drop` that the configuration asks for, so it does not fail a drain. */
+  readonly onInvalid: "fail" | "drop" | "tolerate";
+  /** At open: the route is a drain, so it fails where another one would keep retrying. */
+  readonly givesUp: boolean;
+}
 
-/** A message from its first transient failure until it is settled. The route's log and health report it meanwhile. */
+/** What becomes of a failed message, and of its route. */
+export interface Verdict {
+  /**
+   * - `retry`: try it again.
+   * - `dead_letter`: write it to the route's `dead_letter`.
+   * - `reject`: discard it as invalid. A broker may move it to its own dead-letter queue.
+   * - `return`: give the error to the caller who waits for it.
+   * - `nack`: give it back to the source.
+   * - `drop`: like `nack`, but the source cannot redeliver it, so it counts as dropped.
+   */
+  readonly message: "retry" | "dead_letter" | "reject" | "return" | "nack" | "drop";
+  readonly route: "continue" | "reconnect" | "fail" | "end";
+  /** Milliseconds to wait before a `retry` or a `nack`. Default: 0. */
+  readonly delayMs?: number;
+  /** With `reject` and `return`: the message is a request, whose sender gets an error reply. */
+  readonly sendsErrorReply?: boolean | undefined;
+  /** The configuration asks to drop such messages, so this one does not make a drain exit with 1. */
+  readonly isTolerated?: boolean;
+}
+
+/** What a verdict depends on, in addition to the error. */
+export interface FailureCircumstances {
+  /** Other messages have failed with the same error, so this one may not be the cause. It uses no attempt. */
+  readonly isShared?: boolean;
+  /** The `on_error` of the component in which the message has failed. Default: the route's. */
+  readonly onError?: OnError | undefined;
+  /** The message is a request for which `Requests.isFinal` holds. */
+  readonly hasRequester?: boolean;
+  /** The message was injected, and its sender waits for the first result. */
+  readonly hasCaller?: boolean;
+}
+
+/** A message from its first failure until it is settled. The route's log and health report it meanwhile. */
 export interface FailingMessage {
   /** All of its failures. */
   readonly failures: number;
   /** Those that count toward `max_attempts`. */
   readonly attempts: number;
-  /** @param isShared Other messages failed with the same error, so this one may not be the cause. It uses no attempt. */
-  failed(error: unknown, isShared?: boolean): RetryDecision;
+  /** Counts a failure and decides what follows. */
+  failed(error: unknown, circumstances?: FailureCircumstances): Verdict;
+  /** Reports a failure that the caller retries by its own rules, as the `retry` middleware does. */
+  retrying(error: unknown): void;
   /** Call it when the message has succeeded or is no longer retried. Idempotent. */
   settled(): void;
 }
 
-/** The route's policy for transient failures. */
+/** Counts the attempts of a route's failing messages. */
 export interface Retries {
   /** @param record Names the message, such as `offset 5 of partition 0 of orders`. */
   track(step: RouteStep, record: string): FailingMessage;

@@ -29,6 +29,7 @@ const DLQ_OR_DROP =
 const WAYS_FORWARD = {
   attempts:
     "fix the cause, raise the route's max_attempts, or set such records aside with its dead_letter (mqb copy: append '|retry|dlq?endpoint=file:dead.jsonl' to the target)",
+  outage: "run it again when the server is available",
   letters: "fix the handler or the target: so many records have failed in a row that they are probably not at fault",
   output: `correct the record, add a dead_letter to the route ${DLQ_OR_DROP}`,
   input: `correct the record, add a dead_letter to the route, or move the middleware to the output, unless it decodes the input, and add a dlq ${DLQ_OR_DROP}`,
@@ -64,8 +65,13 @@ export const coreErrors = defineErrors("MQB_CORE", {
   INVALID_ENDPOINT: config<{ problems: readonly ProblemSummary[] }>(
     (p) => `the endpoint cannot be opened: ${formatProblems(p.problems)}`,
   ),
-  MESSAGE_FAILED: permanent<{ record: string; side: keyof typeof WAYS_FORWARD; remedy?: string | undefined }>(
-    (p) => `${p.record} failed and stays at the source`,
+  MESSAGE_FAILED: permanent<{
+    record: string;
+    isLost: boolean;
+    side: keyof typeof WAYS_FORWARD;
+    remedy?: string | undefined;
+  }>(
+    (p) => (p.isLost ? `${p.record} failed` : `${p.record} failed and stays at the source`),
     (p) => (p.remedy === undefined ? "" : `${p.remedy}. Otherwise `) + WAYS_FORWARD[p.side],
   ),
   LOAD_DISCARDED: permanent<{ reason: string }>(
@@ -112,6 +118,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
     "return nothing, or an array with one entry per message; null publishes nothing for its message",
   ),
   RETURNED: connection<object>(() => "the message was returned to the source before it was finished"),
+  SKIPPED_ALL: connection<object>(() => "the output has attempted none of the messages"),
   UNREADABLE: connection<object>(() => "a received message cannot be read", "this is a bug in the connector"),
   REFUSED_ALONE: retryable<object>(() => "the target accepts other messages, but not this one"),
   KEEPS_FAILING: retryable<{ record: string }>((p) => `${p.record} keeps failing`),

@@ -1,7 +1,8 @@
 import { tryParseJson } from "../contract/util.ts";
 import { asBuffer, Message } from "../message/message.ts";
+import { classify } from "./classify.ts";
 import { coreErrors } from "./errors.ts";
-import { findMqbError, isExhausted, kindOf } from "./mqb-error.ts";
+import { findMqbError } from "./mqb-error.ts";
 import { chain } from "./chain.ts";
 
 /** The metadata that marks a reply as an error. Its value is the code. */
@@ -65,11 +66,6 @@ function isCode(code: unknown): code is string {
   return typeof code === "string" && CODE.test(code);
 }
 
-/** Whether sending the message again cannot succeed. */
-export function isInvalid(error: unknown): boolean {
-  return kindOf(error, "retryable") === "permanent" && !isExhausted(error);
-}
-
 /** Returns the reply that the application has chosen for an error, if any. */
 export function chosenReply(error: unknown): ErrorReply | undefined {
   for (const link of chain(error)) {
@@ -84,7 +80,7 @@ export function errorReplyFor(error: unknown): ErrorReply {
   const chosen = chosenReply(error);
   if (chosen) return chosen;
 
-  if (isInvalid(error)) {
+  if (classify(error) === "invalid") {
     const isMalformed = findMqbError(error, ({ code }) => INVALID_PAYLOAD_CODES.includes(code));
     return isMalformed ? ERROR_REPLIES.invalid : ERROR_REPLIES.rejected;
   }

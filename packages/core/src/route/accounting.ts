@@ -1,8 +1,9 @@
 import { type Disposition, nack, type OnError, reject } from "../contract/disposition.ts";
-import type { Requests } from "../contract/failures.ts";
-import { isInvalid } from "../errors/reply-error.ts";
+import type { FailurePolicy, Requests, Verdict } from "../contract/failures.ts";
+import { classify } from "../errors/classify.ts";
 import type { DropOptions, Drops } from "./drops.ts";
-import { type FailureAction, FailurePolicy, stopError } from "./failure-policy.ts";
+import { decide, type Failure, failureOf } from "./failure/decide.ts";
+import { stopError } from "./failure/stop-error.ts";
 
 const SETTLEMENTS = [
   "delivered",
@@ -55,6 +56,8 @@ export function retainedBytes({
 export interface RejectOptions extends Omit<DropOptions, "tolerated"> {
   /** The component's own `on_error`. Default: the route's policy. */
   readonly onError?: OnError | undefined;
+  /** The result of `Accounting.decide` or `FailingMessage.failed`, if the caller has one. Not `retry` or `dead_letter`. */
+  readonly verdict?: Verdict | undefined;
 }
 
 /** The parts of an `Accounting` that default to those of its parent. */
@@ -67,7 +70,15 @@ interface AccountingParts {
 }
 
 /** Outside a route, failed messages are dropped unless the component's `on_error` is `fail`. */
-const STANDALONE_POLICY = new FailurePolicy({ redelivery: "durable", listener: false }, "drop");
+const STANDALONE_POLICY: FailurePolicy = {
+  afterNack: "redelivered",
+  retries: false,
+  maxAttempts: 1,
+  hasDeadLetter: false,
+  afterLastAttempt: "nack",
+  onInvalid: "drop",
+  givesUp: false,
+};
 
 /**
  * A route's message counters. `received` always equals `inFlight` plus the sum of all settlements. `inFlight` is
@@ -115,6 +126,25 @@ export class Accounting {
   }
 
   /**
+   * Decides about a message that an input or input middleware cannot process and does not retry.
+   * @param hasDeadLetter Whether the caller can write it to the route's `dead_letter`.
+   */
+  decide(id: string, error: unknown, onError?: OnError, hasDeadLetter = false): Verdict {
+    const hasRequester = this.requests?.isFinal(id, error) === true;
+    const failure = failureOf(error, "input", { onError, hasRequester });
+    return decide({ ...this.policy, hasDeadLetter }, hasRequester ? failure : { ...failure, class: "invalid" });
+  }
+
+  /**
+   * Whether an invalid message that does not become a dead letter fails the route. A request may get an error reply instead.
+   * @param onError The component's own `on_error`.
+   */
+  stopsAtInvalid(onError?: OnError): boolean {
+    const failure: Failure = { class: "invalid", step: "output", onError };
+    return decide({ ...this.policy, hasDeadLetter: false }, failure).route === "fail";
+  }
+
+  /**
    * Applies the failure policy to invalid messages that an input or input middleware removes, and settles them. Unlike
    * `filtered`, this is a failure: it appears in the route's status and can make a drain exit with 1. A request whose
    * failure is final gets an error reply instead, whatever the policy.
@@ -122,32 +152,35 @@ export class Accounting {
    * @returns The disposition with which the caller must commit them.
    * @throws `MQB_CORE_MESSAGE_FAILED` (permanent) if the route must stop. Let it reject `receive`, and commit nothing.
    */
-  reject(count: number, id: string, error: unknown, { onError, ...options }: RejectOptions = {}): Disposition {
-    const action = this.policy.action(onError);
-    if (this.requests?.isFinal(id, error)) return this.failRequest(count, id, error, action);
-    if (action === "stop") throw stopError(options.location ?? `message ${id}`, onError ? "component" : "input", error);
-    const records = !this.closed && count > 0;
-    if (action === "return") {
-      if (records) this.drops?.logNack(count, id, error);
+  reject(count: number, id: string, error: unknown, options: RejectOptions = {}): Disposition {
+    const { onError, verdict = this.decide(id, error, onError), ...dropOptions } = options;
+    if (verdict.sendsErrorReply) return this.failRequest(count, id, error, verdict);
+    if (verdict.route === "fail") {
+      const failure = { class: options.verdict ? classify(error) : "invalid", step: "input", onError } as const;
+      throw stopError(options.location ?? `message ${id}`, error, failure, this.policy);
+    }
+
+    const drops = !this.closed && count > 0 ? this.drops : undefined;
+    if (verdict.message === "nack" || verdict.message === "return") {
+      if (error !== undefined) drops?.logNack(count, id, error);
       this.settle("nacked", count);
       return nack(error);
     }
-    if (records) this.drops?.add(id, error, count, { ...options, tolerated: action === "tolerate" });
+
+    drops?.add(id, error, count, { ...dropOptions, tolerated: verdict.isTolerated === true });
     this.settle("rejected", count);
     return reject(error);
   }
 
-  /** Settles a request for which `Requests.isFinal` holds. `action` is what the policy does with an invalid message. */
-  failRequest(count: number, id: string, error: unknown, action: FailureAction): Disposition {
+  /** Settles a request whose verdict has `sendsErrorReply`. */
+  failRequest(count: number, id: string, error: unknown, verdict: Verdict): Disposition {
     if (!this.closed && count > 0) {
       this.requests?.report(id, error);
-      this.drops?.add(id, error, count, { log: false, tolerated: action === "tolerate" });
+      this.drops?.add(id, error, count, { log: false, tolerated: verdict.isTolerated === true });
       this.countFailedRequests(count);
     }
     this.settle("rejected", count);
-
-    const isDropped = isInvalid(error) && (action === "drop" || action === "tolerate");
-    return { type: "reject", error, failedRequest: isDropped ? "reject" : "nack" };
+    return { type: "reject", error, failedRequest: verdict.message === "reject" ? "reject" : "nack" };
   }
 
   private countFailedRequests(count: number): void {

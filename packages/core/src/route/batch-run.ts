@@ -1,7 +1,8 @@
 import type { RoutePlan } from "../config/check-route.ts";
 import type { Clock } from "../contract/clock.ts";
-import { ACCEPTED, DEDUPLICATED, failed, type Outcome } from "../contract/disposition.ts";
-import type { DeadLetters, Requests } from "../contract/failures.ts";
+import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
+import { ACCEPTED, DEDUPLICATED, type Outcome } from "../contract/disposition.ts";
+import type { DeadLetters, FailingMessage, Requests, Verdict } from "../contract/failures.ts";
 import type { HandlerWrapper } from "../contract/handler.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, isExhausted, isNotAttempted, kindOf, outageOf, rootCause } from "../errors/mqb-error.ts";
@@ -10,12 +11,13 @@ import type { Message } from "../message/message.ts";
 import { partPosition } from "../message/parts.ts";
 import type { Assignment } from "./assignment.ts";
 import type { Dispatcher, Turn } from "./dispatcher.ts";
-import { type FailurePolicy, stopError } from "./failure-policy.ts";
+import type { Attempts } from "./failure/attempts.ts";
+import { decide, failureOf } from "./failure/decide.ts";
+import { stopError } from "./failure/stop-error.ts";
 import { type FinishedWork, recordOf, nackKey } from "./finished-work.ts";
 import { handlerFailure, isHandlerFailure, keysOf, type RouteHandler } from "./handler.ts";
 import { type Pacer, SLICE_MS } from "./pacer.ts";
-import { failedRequest, isFailedRequest } from "./publish.ts";
-import type { RetryPolicy } from "./retries.ts";
+import type { Ending, FinalOutcome, Success } from "./publish.ts";
 import { combinedOutcome, inRotation, pauseForOutage, selectCalls, selectSends, Task } from "./worklist.ts";
 
 /** On a route without an order, a failed write holds back later ones for this many attempts, which take about a second. */
@@ -27,8 +29,8 @@ export interface RunContext {
   readonly clock: Clock;
   readonly handler: RouteHandler | undefined;
   readonly handlerWrappers: ReadonlyMap<string, HandlerWrapper>;
-  readonly policy: FailurePolicy;
-  readonly retries: RetryPolicy;
+  readonly policy: DeliveryPolicy;
+  readonly attempts: Attempts;
   readonly requests: Requests | undefined;
   readonly deadLetters: DeadLetters | undefined;
   readonly finishedWork: FinishedWork | undefined;
@@ -41,12 +43,12 @@ export interface RunContext {
 /** Connects a run to its delivery. */
 export interface RunOwner {
   readonly turn: Turn;
-  /** `false` if a transient failure goes back to the sender at once. */
-  readonly mayRetry: boolean;
+  /** See `FailureCircumstances.hasCaller`. */
+  readonly hasCaller: boolean;
   /** Whether `onFinished` reaches the source. */
   readonly acksEarly: boolean;
   /** Called with messages that are settled while others of the batch are not. Must not reject. */
-  onFinished(indices: readonly number[], outcomes: readonly Outcome[]): Promise<void>;
+  onFinished(indices: readonly number[], outcomes: readonly FinalOutcome[]): Promise<void>;
   /** Called when the run starts and stops to wait for a retry. */
   onWaiting(isWaiting: boolean): void;
 }
@@ -65,8 +67,8 @@ export interface RunOwner {
  * - The key of a returned message is never released, so no later batch of the assignment handles it.
  */
 export class BatchRun {
-  /** Set if a drain has given up on a message. */
-  gaveUp: { readonly error: unknown } | undefined;
+  /** Set if a verdict ends the connection or the route. */
+  ending: Ending | undefined;
   /** A send has failed. If it timed out, the sink may still be reading the batch. */
   hasFailures = false;
   /** The number of messages that were nacked only after their backoff. */
@@ -90,8 +92,6 @@ export class BatchRun {
   private hasSplit = false;
   private scheduledWake: NodeJS.Immediate | undefined;
   private haltAt = Number.POSITIVE_INFINITY;
-  /** The failure of the environment that ended the run. The unfinished messages get it too. */
-  private fatal: Outcome | undefined;
   private onWake: (() => void) | undefined;
 
   /** Create runs in the order of receipt. */
@@ -114,7 +114,7 @@ export class BatchRun {
    * @returns The outcome of each message, or `undefined` if all were accepted.
    * @throws If the sink returns malformed outcomes.
    */
-  async run(): Promise<readonly Outcome[] | undefined> {
+  async run(): Promise<readonly FinalOutcome[] | undefined> {
     const { batch, context, owner } = this;
     const { handler, pacer, dispatcher } = context;
     const earlierWork = context.finishedWork?.take(batch);
@@ -128,7 +128,7 @@ export class BatchRun {
       if (handler || earlierWork || pacer.sliceSize < batch.length || !this.mayWrite) this.createTasks(earlierWork);
       else {
         const outcomes = await this.write(batch);
-        if (!outcomes?.some(({ type }) => type === "failed")) {
+        if (!outcomes || outcomes.every(isSuccess)) {
           for (const outcome of outcomes ?? [ACCEPTED]) this.countSuccess(outcome);
           return outcomes;
         }
@@ -162,8 +162,7 @@ export class BatchRun {
   /** Whether a message must still be handled at a stop, as soon as an earlier batch has finished its key. */
   private get awaitsKey(): boolean {
     const { assignment } = this;
-    if (!this.keys || assignment.interrupted.signal.aborted || !this.context.plan.delivery.repliesOvertake)
-      return false;
+    if (!this.keys || assignment.interrupted.signal.aborted || !this.context.policy.repliesOvertake) return false;
 
     return this.unfinished.some(({ key }) => {
       const owner = assignment.ownerOf(key);
@@ -186,7 +185,7 @@ export class BatchRun {
     for (let index = 0; index < this.batch.length; index++) {
       const task = new Task(index, this.keys?.[index], state);
       const work = earlierWork?.[index];
-      if (work === "settled") this.finish(task, DEDUPLICATED);
+      if (work === "settled") this.finish(task, DEDUPLICATED as Success);
       else if (work) this.recordResult(task, work);
       tasks.push(task);
     }
@@ -195,7 +194,7 @@ export class BatchRun {
   }
 
   private async finishTasks(): Promise<void> {
-    const { clock, plan } = this.context;
+    const { clock, plan, policy } = this.context;
     const { turn } = this.owner;
     void turn.pending?.then(() => this.wake());
 
@@ -205,7 +204,7 @@ export class BatchRun {
       if (this.unfinished.length === 0 || this.assignment.aborted.signal.aborted) break;
 
       const letters = this.unfinished.filter(({ state }) => state === "letter");
-      const isDeferred = turn.pending || (this.isCalling && plan.delivery.keepsBatches && this.assignment.isActive);
+      const isDeferred = turn.pending || (this.isCalling && policy.keepsBatches && this.assignment.isActive);
       const sends = isDeferred ? [] : this.nextSends();
       const hasNews = this.unreported.length > 0;
 
@@ -265,13 +264,13 @@ export class BatchRun {
 
   /** Returns `false` if no message can be passed to the handler now. */
   private startCalls(): boolean {
-    const { handler, clock, pacer, retries, plan } = this.context;
+    const { handler, clock, pacer, attempts, plan, policy } = this.context;
     const selected = handler ? this.nextCalls() : [];
     if (!handler || selected.length === 0) return false;
 
     // Earlier batches have some of its keys.
     const isIncomplete = this.owner.turn.pending && selected.length < this.unfinished.length;
-    if (plan.delivery.keepsBatches && isIncomplete) return false;
+    if (policy.keepsBatches && isIncomplete) return false;
 
     for (const task of selected) task.state = "handling";
     this.isCalling = true;
@@ -297,7 +296,7 @@ export class BatchRun {
         return true;
       },
       onResult: (index, results) => {
-        retries.succeeded("handler");
+        attempts.succeeded("handler");
         this.onCallEnded();
         this.recordResult(this.tasks[index]!, results);
       },
@@ -308,8 +307,7 @@ export class BatchRun {
     });
 
     const onUnreadable = (cause: unknown): void => {
-      this.fatal = failed(coreErrors.UNREADABLE({}, { cause }));
-      this.haltAt = 0;
+      this.halt(0, { route: "reconnect", error: coreErrors.UNREADABLE({}, { cause }) });
     };
     void calls.catch(onUnreadable).then(() => {
       for (const task of selected) if (task.state === "handling") task.state = "new";
@@ -322,7 +320,7 @@ export class BatchRun {
   }
 
   private attemptOf(task: Task): number {
-    if (this.usesRedrive) task.failure ??= this.context.retries.takeNackedByHandler(() => this.nackKey(task));
+    if (this.usesRedrive) task.failure ??= this.context.attempts.takeNackedByHandler(() => this.nackKey(task));
     return (task.failure?.failures ?? 0) + 1;
   }
 
@@ -335,7 +333,7 @@ export class BatchRun {
     task.maxGroup = Number.POSITIVE_INFINITY;
     task.state = "ready";
 
-    if (results.length === 0) this.finish(task, ACCEPTED);
+    if (results.length === 0) this.finish(task, ACCEPTED as Success);
     else if (results.length === 1) task.result = results[0];
     else {
       task.split(results);
@@ -355,7 +353,7 @@ export class BatchRun {
   }
 
   private nextSends(): Task[] {
-    const { plan, clock, pacer, handler } = this.context;
+    const { plan, policy, clock, pacer, handler } = this.context;
     // The handler's results are finished work. Without a handler, another slice would be new work.
     const isNewWork = !handler && this.hasSent;
     if (!this.mayWrite || (isNewWork && this.assignment.interrupted.signal.aborted)) return [];
@@ -369,7 +367,7 @@ export class BatchRun {
       isDue: (task) => this.isDue(task, now),
       isExpected: (task) => {
         // A call that hangs must not keep the results after it from being published at a stop.
-        if (task.failure || this.assignment.halted.signal.aborted || plan.delivery.repliesOvertake) return false;
+        if (task.failure || this.assignment.halted.signal.aborted || policy.repliesOvertake) return false;
         return task.state === "handling" || (task.state === "new" && this.mayCall(task, now));
       },
     });
@@ -404,7 +402,7 @@ export class BatchRun {
     const { clock } = this.context;
     if (outcomes.length > 0 && outcomes.every(isSkipped)) {
       // Outside a stop, only a sink that has given up skips every message.
-      if (this.assignment.isActive) this.fatal ??= outcomes[0];
+      if (this.assignment.isActive) this.ending ??= { route: "reconnect", error: coreErrors.SKIPPED_ALL({}) };
       this.haltAt = 0;
       return;
     }
@@ -434,9 +432,9 @@ export class BatchRun {
 
   /** A filtered message says nothing about the sink. But it is how a `handler` middleware that returns nothing succeeds. */
   private countSuccess(outcome: Outcome): void {
-    const { retries, handler } = this.context;
-    if (isWritten(outcome)) retries.succeeded("output");
-    if (!handler && (isWritten(outcome) || outcome.type === "filtered")) retries.succeeded("handler");
+    const { attempts, handler } = this.context;
+    if (isWritten(outcome)) attempts.succeeded("output");
+    if (!handler && (isWritten(outcome) || outcome.type === "filtered")) attempts.succeeded("handler");
   }
 
   private failSend(task: Task, error: unknown, groupSize: number, wasOvertaken: boolean, now: number): void {
@@ -450,16 +448,16 @@ export class BatchRun {
   /** A response such as HTTP 403 or 404 is a fault of the environment, unless the server has accepted a later message. */
   private attribute(task: Task, error: unknown, wasOvertaken: boolean): unknown {
     const isRefusal = kindOf(error, "retryable") === "connection" && isExhausted(error) && !outageOf(error);
-    if (!isRefusal || !this.owner.mayRetry || !this.context.pacer.writesEachMessage) return error;
+    if (!isRefusal || !this.context.policy.retries || this.owner.hasCaller || !this.context.pacer.writesEachMessage)
+      return error;
 
     const wasRefusedAlone = codeOf(task.error) === coreErrors.REFUSED_ALONE.code;
     return wasOvertaken || wasRefusedAlone ? coreErrors.REFUSED_ALONE({}, { cause: error }) : error;
   }
 
   /** Whether a failed message will be written later, by this run or after a redelivery. */
-  private isRedone({ state, outcome }: Task): boolean {
-    if (outcome && isFailedRequest(outcome)) return false;
-    return state === "ready" || (outcome?.type === "failed" && this.context.policy.isRedelivered(outcome.error));
+  private isRedone({ state, verdict }: Task): boolean {
+    return state === "ready" || (verdict?.message === "nack" && this.context.policy.afterNack === "redelivered");
   }
 
   /** If a write failed because of the sink, letting later messages pass would only reorder them. */
@@ -469,68 +467,59 @@ export class BatchRun {
     return plan.input.input!.changes || outageOf(error) !== undefined || (failure?.attempts ?? 0) < BLOCKING_ATTEMPTS;
   }
 
-  /** @param groupSize The number of messages that have failed with this one error. */
+  /**
+   * Asks for the verdict on a failure, and carries it out.
+   * @param groupSize The number of messages that have failed with this one error.
+   */
   private fail(task: Task, error: unknown, groupSize: number, now: number): void {
-    const { policy, deadLetters } = this.context;
-    const kind = kindOf(error, "retryable");
-    const isInvalid = kind === "permanent" && !isExhausted(error);
+    // An aborted call or send says nothing about the message, which goes back unfinished.
+    if (this.assignment.aborted.signal.aborted) return;
+
+    const { requests, attempts } = this.context;
+    if (this.usesRedrive) task.failure ??= attempts.takeNacked(this.nackKey(task));
+    const failure = this.track(task, error);
+    const verdict = failure.failed(error, {
+      isShared: groupSize > 1,
+      hasCaller: this.owner.hasCaller,
+      hasRequester: requests?.isFinal(this.batch.id(task.index), error) === true,
+    });
+    this.carryOut(task, error, verdict);
+    if (verdict.message !== "retry") return;
+
+    const [isOutage, isShared, isFirst] = [outageOf(error) !== undefined, groupSize > 1, failure.failures === 1];
+    const isNacked = this.usesRedrive && !isOutage && (!isShared || (isFirst && !this.owner.acksEarly));
+    if (isNacked) task.state = "nack";
+    if (isShared && !isOutage && !isFirst) task.maxGroup = Math.ceil(groupSize / 2);
+    task.dueAt = isNacked && isFirst ? now : now + (verdict.delayMs ?? 0);
+  }
+
+  private track(task: Task, error: unknown): FailingMessage {
+    const step = isHandlerFailure(error) ? "handler" : this.stepOf(task);
+    return (task.failure ??= this.context.attempts.track(step, recordOf(this.batch, task.index)));
+  }
+
+  private carryOut(task: Task, error: unknown, verdict: Verdict): void {
+    const { message, route } = verdict;
     task.error = error;
+    task.verdict = verdict;
+    if (route !== "continue") this.halt(task.index, { route, error: this.routeError(task, error) });
 
-    if (isInvalid && deadLetters) task.state = "letter";
-    else if (this.isFinal(task, error)) this.failRequest(task, error);
-    else if (isInvalid && policy.actionFor(error) === "stop") this.halt(task, failed(error));
-    else if (isInvalid) this.finish(task, failed(error));
-    else if (kind !== "retryable" && kind !== "permanent") this.halt(task, (this.fatal = failed(error)));
-    else if (!this.owner.mayRetry) this.finish(task, failed(error));
-    else if (!this.assignment.aborted.signal.aborted) this.failTransiently(task, error, groupSize, now);
+    if (message === "retry") return;
+    if (message === "dead_letter") task.state = "letter";
+    else if (route !== "continue") this.returnToSource(task, { type: "failed", error, verdict });
+    else this.finish(task, { type: "failed", error, verdict });
   }
 
-  /** A request that a stop has aborted has not failed. It goes back to its source, where another process can answer it. */
-  private isFinal({ index }: Task, error: unknown): boolean {
-    return (
-      !this.assignment.aborted.signal.aborted && this.context.requests?.isFinal(this.batch.id(index), error) === true
-    );
-  }
-
-  private failRequest(task: Task, error: unknown): void {
-    const isConnectionError = kindOf(error, "retryable") === "connection";
-    const isOutage = isConnectionError || outageOf(error) !== undefined;
-
-    // Reopening the route's endpoints would not repair a connection that belongs to the handler.
-    if (isConnectionError && this.stepOf(task) === "output" && !isHandlerFailure(error)) {
-      this.fatal = failed(error);
-      this.halt(task, failedRequest(error, true));
-    } else if (this.context.deadLetters && !isOutage) task.state = "letter";
-    else this.finish(task, failedRequest(error, false));
-  }
-
-  private failTransiently(task: Task, error: unknown, groupSize: number, now: number): void {
-    const { plan, retries, policy } = this.context;
-    const isOutage = outageOf(error) !== undefined;
-    const isShared = groupSize > 1;
-    const record = recordOf(this.batch, task.index);
-
-    if (this.usesRedrive) task.failure ??= retries.takeNacked(this.nackKey(task));
-    task.failure ??= retries.track(isHandlerFailure(error) ? "handler" : this.stepOf(task), record);
-    const decision = task.failure.failed(error, isShared);
-    const isFirst = task.failure.failures === 1;
-
-    if (decision.action === "retry") {
-      const isNacked = this.usesRedrive && !isOutage && (!isShared || (isFirst && !this.owner.acksEarly));
-      if (isNacked) task.state = "nack";
-      if (isShared && !isOutage && !isFirst) task.maxGroup = Math.ceil(groupSize / 2);
-      task.dueAt = isNacked && isFirst ? now : now + decision.delayMs;
-    } else if (decision.action === "dead_letter") task.state = "letter";
-    else if (!policy.redelivers && !isOutage && !plan.deadLetter) this.finish(task, failed(error));
-    else {
-      this.gaveUp ??= { error: isOutage ? error : stopError(record, plan.deadLetter ? "letters" : "attempts", error) };
-      this.halt(task, failed(error));
-    }
+  /** Returns the error with which a message ends its connection or route. It names the record if that may be the cause. */
+  private routeError(task: Task, error: unknown): unknown {
+    const failure = failureOf(error, this.stepOf(task));
+    if (failure.class !== "invalid" && failure.class !== "transient") return error;
+    return stopError(recordOf(this.batch, task.index), error, failure, this.context.policy);
   }
 
   /** A failed message goes back to its broker, whose delivery limit or redrive policy can then set it aside. */
   private get usesRedrive(): boolean {
-    const { afterLastAttempt, hasDeadLetter } = this.context.plan.delivery;
+    const { afterLastAttempt, hasDeadLetter } = this.context.policy;
     return afterLastAttempt === "nack" && !hasDeadLetter;
   }
 
@@ -542,8 +531,8 @@ export class BatchRun {
 
   private nack(task: Task, now: number): void {
     if (task.dueAt <= now && (task.failure?.failures ?? 0) > 1) this.delayedNacks += 1;
-    if (task.failure) this.context.retries.rememberNacked(this.nackKey(task), task.failure, this.stepOf(task));
-    this.finish(task, failed(task.error));
+    if (task.failure) this.context.attempts.rememberNacked(this.nackKey(task), task.failure, this.stepOf(task));
+    this.finish(task, { type: "failed", error: task.error, verdict: { message: "nack", route: "continue" } });
   }
 
   private stepOf({ result }: Task): "handler" | "output" {
@@ -562,23 +551,28 @@ export class BatchRun {
     }));
 
     const outcomes = await this.context.deadLetters!.write(step, letters, this.assignment.aborted.signal);
+    const withoutLetters = { ...this.context.policy, hasDeadLetter: false };
     for (const [at, task] of tasks.entries()) {
       const outcome = outcomes[at]!;
-      if (outcome.type === "failed") this.halt(task, outcome);
-      else this.finish(task, outcome);
+      if (outcome.type !== "failed") this.finish(task, outcome);
+      else this.carryOut(task, outcome.error, decide(withoutLetters, failureOf(outcome.error, step)));
     }
   }
 
-  /** Finishes a message with a failure that ends the connection or the route. */
-  private halt(task: Task, outcome: Outcome): void {
-    this.haltAt = Math.min(this.haltAt, task.index);
-    this.returnToSource(task, outcome);
+  /** Starts nothing from `index` on. A failure of the route outranks other endings, which may be its consequences. */
+  private halt(index: number, ending: Ending): void {
+    this.haltAt = Math.min(this.haltAt, index);
+    if (!this.ending || (ending.route === "fail" && this.ending.route !== "fail")) this.ending = ending;
   }
 
   private returnUnfinished(): void {
     if (this.unfinished.length === 0) return;
 
-    const returned = this.fatal ?? failed(this.assignment.aborted.signal.reason ?? coreErrors.RETURNED({}));
+    const { policy } = this.context;
+    const hasEnded = this.ending?.route === "end";
+    const verdict = decide(policy, { class: hasEnded ? "end" : "skipped", step: "output" });
+    const error = verdict.message === "drop" ? (this.ending?.error ?? coreErrors.RETURNED({})) : undefined;
+    const returned = { type: "failed", error, verdict } as const;
     this.assignment.firstReturned = Math.min(
       this.assignment.firstReturned,
       this.firstSequence + this.unfinished[0]!.index,
@@ -586,7 +580,7 @@ export class BatchRun {
     for (const task of this.unfinished) this.returnToSource(task, returned);
   }
 
-  private returnToSource(task: Task, outcome: Outcome): void {
+  private returnToSource(task: Task, outcome: FinalOutcome): void {
     task.state = "finished";
     task.outcome = outcome;
     task.failure?.settled();
@@ -605,12 +599,12 @@ export class BatchRun {
     parent.unfinishedParts -= 1;
     if (parent.unfinishedParts > 0) return;
 
-    const outcome = combinedOutcome(parts, this.context.policy);
+    const outcome = combinedOutcome(parts);
     if (parts.some(({ isReturned }) => isReturned)) this.returnToSource(parent, outcome);
     else this.finish(parent, outcome);
   }
 
-  private finish(task: Task, outcome: Outcome): void {
+  private finish(task: Task, outcome: FinalOutcome): void {
     task.state = "finished";
     task.outcome = outcome;
     task.failure?.settled();
@@ -620,9 +614,7 @@ export class BatchRun {
     }
 
     // A nack waits for the commit of the whole delivery, unless it is an error reply.
-    const { policy } = this.context;
-    const isAnswer = isFailedRequest(outcome);
-    if (outcome.type !== "failed" || isAnswer || (policy.redelivers && !policy.isRedelivered(outcome.error)))
+    if (outcome.type !== "failed" || outcome.verdict.sendsErrorReply || outcome.verdict.message === "reject")
       this.unreported.push(task);
 
     if (!this.keys) return;
@@ -663,6 +655,10 @@ export class BatchRun {
       };
     });
   }
+}
+
+function isSuccess(outcome: Outcome): outcome is Success {
+  return outcome.type !== "failed";
 }
 
 function isWritten({ type }: Outcome): boolean {

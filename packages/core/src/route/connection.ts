@@ -35,7 +35,7 @@ const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoin
 export interface ConnectionSettings
   extends Omit<
     PumpSettings,
-    "delivery" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector" | "handlerWrappers"
+    "policy" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector" | "handlerWrappers"
   > {
   readonly bridge: BridgeScope;
   /** See `RouteRunOptions.interactive`. */
@@ -98,7 +98,7 @@ export class Connection {
       pacer: this.pacer,
       requests,
       handlerWrappers: new Map(),
-      retries: settings.retries.isEnabled ? settings.retries : undefined,
+      retries: plan.delivery.retries ? settings.attempts : undefined,
       load: this.load,
       deferredAcks: defersAcks ? new AckGate(bridge.clock, { listener, draining }) : undefined,
       reentries: this.reentries,
@@ -263,7 +263,7 @@ export class Connection {
     const settings = {
       ...this.settings,
       accounting,
-      delivery: this.policy,
+      policy: this.policy,
       gate,
       injector,
       dispatcher,
@@ -312,7 +312,7 @@ export class Connection {
     this.deadLetters?.flushLog();
     if (this.deadLetter) await closeEndpoint(this.deadLetter, "dead-letter endpoint", this.scope);
     this.dispatcher.cancelTimer();
-    this.settings.retries.disconnected();
+    this.settings.attempts.disconnected();
     const { name: route, input } = this.settings.plan;
     const redelivers = this.policy.afterNack !== "lost";
     const inFlightCount = this.scope.accounting.get("inFlight");

@@ -2,7 +2,7 @@ import type { RoutePlan } from "../config/check-route.ts";
 import { MAX_TIMER } from "../config/route-options.ts";
 import type { BatchHandler, Handler } from "../contract/handler.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { asError, findMqbError, kindOf } from "../errors/mqb-error.ts";
+import { asError, findMqbError, isNotAttempted, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { HandlerCaller, type HandlerCallerOptions } from "./handler-caller.ts";
@@ -88,8 +88,9 @@ export function toRouteHandler(
 export function handlerFailure(thrown: unknown, batch: MessageBatch, index: number, route: string): unknown {
   try {
     const cause = asError(thrown);
-    // The wrapper must not hide the kind that the handler's own error has.
-    if (kindOf(thrown, "retryable") !== "retryable") return cause;
+    // The wrapper must not hide the kind that the handler's own error has. But a message that the handler's own sender has
+    // skipped was attempted by this route.
+    if (kindOf(thrown, "retryable") !== "retryable" && !isNotAttempted(thrown)) return cause;
     return coreErrors.HANDLER_FAILED({ route, id: batch.id(index) }, { cause });
   } catch (unreadable) {
     return unreadable;

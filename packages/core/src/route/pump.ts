@@ -1,7 +1,6 @@
 import { DEFAULT_MAX_ATTEMPTS, type RouteOptions } from "../config/route-options.ts";
 import { sleep, within } from "../contract/abort.ts";
 import type { Clock } from "../contract/clock.ts";
-import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import { ACK, type Disposition, failed, type Outcome } from "../contract/disposition.ts";
 import { isEndOfInput } from "../contract/end-of-input.ts";
 import type { Consumer, Delivery, Publisher } from "../contract/endpoint.ts";
@@ -19,7 +18,14 @@ import type { LagTracker, TrackedBatch } from "./lag.ts";
 import { Lookahead } from "./lookahead.ts";
 import { SLICE_MS } from "./pacer.ts";
 import { ProgressTracker } from "./progress.ts";
-import { type BatchResult, classifyOutcomes, nackAll, PartialResult, publishUpTo } from "./publish.ts";
+import {
+  type BatchResult,
+  type Ending,
+  type FinalOutcome,
+  PartialResult,
+  publishUpTo,
+  settleOutcomes,
+} from "./publish.ts";
 import { Sequencer } from "./sequencer.ts";
 import { RECEIVE_GRACE_MS } from "./until-idle.ts";
 import { Yielder } from "./yielder.ts";
@@ -42,10 +48,8 @@ type PumpState =
   | { readonly phase: "running" | "flushing"; readonly end?: undefined }
   | { readonly phase: "stopping" | "settling" | "done"; readonly end: PumpEnd };
 
-export interface PumpSettings extends Omit<RunContext, "clock" | "policy" | "requests" | "send"> {
+export interface PumpSettings extends Omit<RunContext, "clock" | "requests" | "send"> {
   readonly bridge: { readonly clock: Clock; readonly log: Logger };
-  /** The policy of the open connection. */
-  readonly delivery: DeliveryPolicy;
   /** Set if a sink may accept messages before they are durable. */
   readonly gate?: AckGate | undefined;
   /** Returns how many more messages the route's `limit` allows. */
@@ -96,6 +100,7 @@ const RETRY_WINDOW = { waiting: 1000, unsettled: 100_000 };
 const FAILURE_GRACE_MS = 5000;
 /** Grace period for `send` to settle after its signal aborts. */
 const SEND_GRACE_MS = 250;
+const END_REASONS = { reconnect: "connection", fail: "failed", end: "end" } as const;
 const OVERDUE_MS = 60_000;
 const OVERDUE = {
   handler: `the handler has not returned for more than ${OVERDUE_MS / 1000} s; give it a timeout`,
@@ -141,7 +146,7 @@ export class Pump {
     this.clock = settings.bridge.clock;
     this.options = settings.plan.options;
     this.lookahead = new Lookahead(this.clock);
-    this.progress = new ProgressTracker(settings.delivery.commitsInOrder);
+    this.progress = new ProgressTracker(settings.policy.commitsInOrder);
     settings.accounting.source.onHeld = (isHeld) => this.trackHeld(isHeld);
 
     const { accounting, dispatcher, handler, pacer } = settings;
@@ -149,7 +154,6 @@ export class Pump {
     this.runContext = {
       ...settings,
       clock: this.clock,
-      policy: accounting.policy,
       requests: accounting.requests,
       send,
     };
@@ -210,8 +214,8 @@ export class Pump {
     const handsOver = successor !== undefined && consumer.handOver !== undefined;
     if (handsOver) consumer.handOver!(successor);
     const canDeliver =
-      ms > 0 && !settings.isPaused?.() && this.progress.backoffMs === 0 && !settings.retries.isRetrying;
-    if (!(settings.delivery.readsBufferAtStop || handsOver) || !canDeliver || this.state.end) {
+      ms > 0 && !settings.isPaused?.() && this.progress.backoffMs === 0 && !settings.attempts.isRetrying;
+    if (!(settings.policy.readsBufferAtStop || handsOver) || !canDeliver || this.state.end) {
       this.stop({ reason: "stopped" }, ms);
       return;
     }
@@ -276,8 +280,8 @@ export class Pump {
 
   private async read(allowed: number): Promise<void> {
     const { signal } = this.reading;
-    const { retries, pacer } = this.settings;
-    const backoffMs = Math.max(this.progress.backoffMs, retries.pausedUntil - this.clock.monotonic());
+    const { attempts, pacer } = this.settings;
+    const backoffMs = Math.max(this.progress.backoffMs, attempts.pausedUntil - this.clock.monotonic());
     if (backoffMs > 0 && !(await sleep(this.clock, backoffMs, signal))) return;
     const { source } = this.settings.accounting;
     const { reads, bytes } = source;
@@ -368,9 +372,9 @@ export class Pump {
       : publishUpTo(allowed, batch, accounting, (part) => this.publish(part, turn)));
 
     // Fail after the earlier batches have been sent and before the next one may, so that it cannot overtake the nacks.
-    if (result?.fatal) {
+    if (result?.ending) {
       if (turn.pending) await turn.pending;
-      this.failSink(result.fatal);
+      this.failSink(result.ending);
     }
     turn.leave();
     this.inFlight.publishing -= 1;
@@ -428,14 +432,13 @@ export class Pump {
     turn: Turn,
     whole?: { readonly delivery: Delivery; readonly receipt: Receipt },
   ): Promise<BatchResult | undefined> {
-    const { accounting, plan, retries, injector, gate } = this.settings;
-    const redelivers = plan.delivery.afterNack !== "lost";
+    const { accounting, injector, gate } = this.settings;
     let partial: PartialResult | undefined;
     let stopWatchdog = (): void => {};
 
     const owner: RunOwner = {
       turn,
-      mayRetry: retries.isEnabled && !injector?.isInjected(batch),
+      hasCaller: injector?.isInjected(batch) ?? false,
       acksEarly: !gate && whole?.delivery.commitPart !== undefined,
       onFinished: async (indices, outcomes) => {
         stopWatchdog();
@@ -443,7 +446,7 @@ export class Pump {
         // With deferred acks, the messages are not durable yet.
         if (!whole || gate) return;
 
-        partial ??= new PartialResult(batch, redelivers, accounting);
+        partial ??= new PartialResult(batch, accounting);
         accounting.settle("delivered", partial.add(indices, outcomes).accepted);
         whole.receipt.settledEarly += indices.length;
         this.inFlight.messages -= indices.length;
@@ -472,14 +475,14 @@ export class Pump {
       injector?.published(batch, outcomes);
       if (!outcomes) return undefined;
 
-      const result = partial?.complete(outcomes) ?? classifyOutcomes(batch, outcomes, redelivers, accounting);
-      if (run.gaveUp) return { ...result, fatal: { ...run.gaveUp, kind: "config" } };
-      return { ...result, hadFailures: run.hasFailures, delayedNacks: run.delayedNacks };
+      const result = partial?.complete(outcomes) ?? settleOutcomes(batch, outcomes, accounting);
+      return { ...result, ending: run.ending, hadFailures: run.hasFailures, delayedNacks: run.delayedNacks };
     } catch (error) {
       // The connector returned malformed outcomes.
-      const fatal = { error, kind: "connection" } as const;
-      if (!partial) return nackAll(batch, error, accounting);
-      return { ...partial.complete(new Array<Outcome>(batch.length).fill(failed(error))), fatal };
+      const verdict = { message: "nack", route: "reconnect" } as const;
+      const outcomes = new Array<FinalOutcome>(batch.length).fill({ type: "failed", error, verdict });
+      const result = partial?.complete(outcomes) ?? settleOutcomes(batch, outcomes, accounting);
+      return { ...result, ending: { route: verdict.route, error } };
     } finally {
       stopWatchdog();
     }
@@ -504,21 +507,21 @@ export class Pump {
     }
   }
 
-  private failSink({ error, kind }: NonNullable<BatchResult["fatal"]>): void {
+  private failSink({ route, error }: Ending): void {
     if (this.sinkFailure || this.state.phase === "done") return;
     this.sinkFailure = { error };
-    if (kind !== "end") this.settings.health.deliveryFailed(error);
+    if (route !== "end") this.settings.health.deliveryFailed(error);
     this.settings.dispatcher.assignment.halt();
     // The end of the source must not hide that its last messages have failed.
-    if (kind === "config" && this.state.end && this.state.end.reason === "end")
+    if (route === "fail" && this.state.end && this.state.end.reason === "end")
       this.state = { ...this.state, end: { reason: "failed", error } };
-    this.stop({ reason: kind === "config" ? "failed" : kind, error });
+    this.stop({ reason: END_REASONS[route], error });
   }
 
   private async commit(unsettled: Unsettled): Promise<void> {
     const { sequence } = unsettled;
     const { plan, health } = this.settings;
-    const { commitsInOrder } = this.settings.delivery;
+    const { commitsInOrder } = this.settings.policy;
     const isStored = !unsettled.stored || (await this.untilStored(unsettled));
     const queued = commitsInOrder ? this.commitOrder.enter(sequence) : undefined;
     if (queued) {
@@ -564,9 +567,9 @@ export class Pump {
 
   /** A log delivers everything after a nack again, including the messages that have passed the failed one. */
   private rememberSettled(batch: MessageBatch, dispositions: BatchResult["dispositions"]): void {
-    const { delivery, finishedWork } = this.settings;
+    const { policy, finishedWork } = this.settings;
     const readsAgain = !this.state.end || this.state.end.reason === "connection";
-    if (!delivery.remembersSettled || !batch.locate || !readsAgain) return;
+    if (!policy.remembersSettled || !batch.locate || !readsAgain) return;
 
     for (let index = 0; index < batch.length; index++) {
       if (dispositions?.[index]?.type !== "nack") finishedWork?.remember(batch, index, "settled");
@@ -582,11 +585,11 @@ export class Pump {
       return true;
     }
     const { error } = failure;
-    const kind = toPumpEnd(error).reason === "failed" ? "config" : "connection";
+    const route = toPumpEnd(error).reason === "failed" ? "fail" : "reconnect";
     // An orderly end must not hide it.
     if (this.state.end && this.state.phase !== "done" && !isFailure(this.state.end))
       this.state = { ...this.state, end: { reason: "failed", error } };
-    this.failSink({ error, kind });
+    this.failSink({ route, error });
     return false;
   }
 
@@ -599,11 +602,11 @@ export class Pump {
     if (tracked) lag.settled(tracked, result?.delivered ?? length, result?.nacked ?? 0);
     if (delivery.batch && this.progress.isRewound(sequence)) this.rememberSettled(delivery.batch, result?.dispositions);
     await delivery.commit(result?.dispositions);
-    const { recyclesBuffers } = this.settings.delivery;
+    const { recyclesBuffers } = this.settings.policy;
     if (recyclesBuffers && !result?.dispositions && !result?.hadFailures) delivery.unsafeRecycle?.();
     // An empty batch is progress only if its commit acked messages that a middleware removed.
     if (!published && accounting.source.acks > acks) advances = this.recordResult(sequence, undefined);
-    if (!advances || (result?.fatal && result.delivered === 0)) return;
+    if (!advances || (result?.ending && result.delivered === 0)) return;
     onProgress();
     // A batch that was in flight when the connection failed is no evidence of recovery.
     if (this.state.end) return;
@@ -619,7 +622,7 @@ export class Pump {
 
     const maxAttempts = Math.max(DEFAULT_MAX_ATTEMPTS, this.options.maxAttempts);
     if (attempts >= UNHEALTHY_ATTEMPTS) this.settings.health.deliveryFailed(error);
-    if (attempts >= maxAttempts && this.settings.delivery.givesUp) this.failSink({ error, kind: "config" });
+    if (attempts >= maxAttempts && this.settings.policy.givesUp) this.failSink({ route: "fail", error });
     return advances;
   }
 

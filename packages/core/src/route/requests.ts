@@ -6,15 +6,15 @@ import type { OpenContext } from "../contract/context.ts";
 import { ACK, type Disposition, NACK, reply } from "../contract/disposition.ts";
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
 import type { Requests } from "../contract/failures.ts";
+import { classify } from "../errors/classify.ts";
 import { maskSecrets } from "../errors/mask-secrets.ts";
-import { codeOf, describeError, isExhausted, isNotAttempted, kindOf } from "../errors/mqb-error.ts";
+import { codeOf, describeError, isExhausted } from "../errors/mqb-error.ts";
 import {
   chosenReply,
   ERROR_REPLY_KEY,
   encodeErrorReply,
   errorReplyFor,
   isForRequester,
-  isInvalid,
 } from "../errors/reply-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
@@ -68,8 +68,8 @@ export class RouteRequests implements Requests {
   }
 
   isFinal(id: string, error: unknown): boolean {
-    const kind = kindOf(error, "retryable");
-    if (kind === "config" || kind === "end" || isNotAttempted(error)) return false;
+    const failureClass = classify(error);
+    if (failureClass === "config" || failureClass === "end" || failureClass === "skipped") return false;
     return (this.responds || this.returnsToCaller(error)) && this.isRequest(id);
   }
 
@@ -79,7 +79,7 @@ export class RouteRequests implements Requests {
     if (!isAnswered) return ACK;
 
     // As in mq-bridge, the caller need not repeat a message that a `dlq` has taken after its retries.
-    const isTaken = isInvalid(error) || (isExhausted(error) && !this.plan.deadLetter);
+    const isTaken = classify(error) === "invalid" || (isExhausted(error) && !this.plan.deadLetter);
     return { type: "reject", error, failedRequest: listener && !isTaken ? "nack" : "ack" };
   }
 
@@ -133,7 +133,7 @@ export class RouteRequests implements Requests {
   /** A listener returns some errors whatever its output is, except transient ones after which it keeps the message itself. */
   private returnsToCaller(error: unknown): boolean {
     const { listener, redelivery } = this.input;
-    return listener && isForRequester(error) && (redelivery === "durable" || isInvalid(error));
+    return listener && isForRequester(error) && (redelivery === "durable" || classify(error) === "invalid");
   }
 
   /**

@@ -17,7 +17,7 @@ import { BacklogPoller } from "./backlog-poller.ts";
 import { createBackoff } from "./backoff.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
 import { Drops } from "./drops.ts";
-import { FailurePolicy } from "./failure-policy.ts";
+import { Attempts } from "./failure/attempts.ts";
 import { FinishedWork } from "./finished-work.ts";
 import { describeGuarantee } from "./guarantee.ts";
 import { type HandlerOptions, toRouteHandler } from "./handler.ts";
@@ -26,7 +26,6 @@ import { LagTracker } from "./lag.ts";
 import { OpenTimeout } from "./open-timeout.ts";
 import { type PumpEnd, toPumpEnd } from "./pump.ts";
 import { redactStatus } from "./redact-status.ts";
-import { RetryPolicy } from "./retries.ts";
 import {
   HEALTHY_STATES,
   type RouteLag,
@@ -140,8 +139,7 @@ export class RouteRun {
     this.unreachable = plan.options.exitOnEmpty ? "fail" : (run.unreachable ?? "fail");
     this.policy = plan.delivery;
     this.drops = new Drops(bridge.log);
-    const policy = new FailurePolicy(plan.input.input!, plan.onError, plan.options.onError === "drop");
-    this.accounting = new Accounting(undefined, { drops: this.drops, policy });
+    this.accounting = new Accounting(undefined, { drops: this.drops, policy: plan.delivery });
     this.backoff = createBackoff(plan.options.reconnectIntervalMs);
     const { limit = Number.POSITIVE_INFINITY } = run;
     const remaining = (): number => limit - this.delivered();
@@ -151,7 +149,6 @@ export class RouteRun {
     const health = new HealthMonitor(bridge.clock, accounting);
     const redelivers = plan.delivery.afterNack === "redelivered";
     const lag = new LagTracker(bridge.clock, redelivers);
-    const limitsRetries = (): boolean => this.policy.givesUp;
     this.settings = {
       plan,
       bridge,
@@ -167,11 +164,11 @@ export class RouteRun {
       isPaused: () => this.isPaused,
       stopRequest: () => this.stopRequest,
       failIfStuck: run.failIfStuck ?? false,
-      retries: new RetryPolicy({
-        plan,
+      attempts: new Attempts({
+        route: plan.name,
         clock: bridge.clock,
         log: bridge.log,
-        limitsRetries,
+        policy: () => this.policy,
         onUnhealthy: (step, error) => health.failures.record(error, { step }),
       }),
       finishedWork: redelivers ? new FinishedWork(bridge.clock, plan.options.maxInFlightBytes) : undefined,
@@ -303,7 +300,7 @@ export class RouteRun {
     const drops = this.drops.list();
     const ends = this.connection?.status() ?? { inFlight: NO_LOAD };
     const unhealthyEnd = [ends.input, ends.output].find((end) => end?.healthy === false);
-    const retried = this.settings.retries.problem;
+    const retried = this.settings.attempts.problem;
     let overdue = this.connection?.problem;
     // The sink may know why its send is pending.
     if (overdue !== undefined && ends.output?.healthy === false && ends.output.error)
@@ -332,7 +329,7 @@ export class RouteRun {
       accounting: this.accounting.snapshot(),
       drops,
       reconnects: this.reconnects,
-      retries: this.settings.retries.count,
+      retries: this.settings.attempts.retries,
       ...(this.startedAt === undefined ? {} : { startedAt: this.startedAt }),
       ...ends,
     };

@@ -1,10 +1,8 @@
-import type { Outcome } from "../contract/disposition.ts";
-import type { FailingMessage } from "../contract/failures.ts";
-import { coreErrors } from "../errors/errors.ts";
-import { codeOf, isExhausted, kindOf, outageOf } from "../errors/mqb-error.ts";
+import type { FailingMessage, Verdict } from "../contract/failures.ts";
+import { outageOf } from "../errors/mqb-error.ts";
 import type { Message } from "../message/message.ts";
-import type { FailurePolicy } from "./failure-policy.ts";
 import type { RouteOrder } from "./order.ts";
+import type { FinalOutcome } from "./publish.ts";
 
 /**
  * One message on its way through the handler and the output.
@@ -24,10 +22,12 @@ export class Task {
   /** What the handler returned. It is kept until it is published, so that a retry of the output does not call it again. */
   result: Message | undefined;
   /** Set in the state `finished`. */
-  outcome: Outcome | undefined;
-  /** Set from a transient failure until the message has passed that step. */
+  outcome: FinalOutcome | undefined;
+  /** Set from its first failure until the message has passed that step. */
   failure: FailingMessage | undefined;
+  /** Its latest error, and what was decided about it. */
   error: unknown;
+  verdict: Verdict | undefined;
   /** The monotonic time before which nothing is done with it. */
   dueAt = 0;
   /** It is handled or sent with at most this many messages, to find the one that fails a whole call or write. */
@@ -61,35 +61,30 @@ export class Task {
   }
 }
 
-/** An invalid part gets its message acked unless it stops the route, so a part that still has to be sent outranks it. */
+/** A rejected part gets its message acked, so a part that still has to be sent outranks it. */
 const PRECEDENCE = [
   "filtered",
   "deduplicated",
   "accepted",
   "replied",
   "dead_lettered",
-  "invalid",
-  "returned",
-  "transient",
-  "fatal",
-  "stop",
-] as const;
+  "reject",
+  "return",
+  "drop",
+  "skipped",
+  "nack",
+];
 
-/** Returns the outcome of a message whose parts are all finished. The first part wins a tie. */
-export function combinedOutcome(parts: readonly Task[], policy: FailurePolicy): Outcome {
-  const rank = (outcome: Outcome): number =>
-    PRECEDENCE.indexOf(outcome.type === "failed" ? severityOf(outcome.error, policy) : outcome.type);
-
+/** Returns the outcome of a message whose parts are all finished: the worst one. The first part wins a tie. */
+export function combinedOutcome(parts: readonly Task[]): FinalOutcome {
   return parts
     .flatMap(({ outcome }) => outcome ?? [])
-    .reduce((worst, next) => (rank(next) > rank(worst) ? next : worst));
+    .reduce((worst, next) => (rankOf(next) > rankOf(worst) ? next : worst));
 }
 
-function severityOf(error: unknown, policy: FailurePolicy): (typeof PRECEDENCE)[number] {
-  const kind = kindOf(error, "retryable");
-  if (codeOf(error) === coreErrors.RETURNED.code) return "returned";
-  if (kind === "permanent" && !isExhausted(error)) return policy.actionFor(error) === "stop" ? "stop" : "invalid";
-  return kind === "permanent" || kind === "retryable" ? "transient" : "fatal";
+function rankOf(outcome: FinalOutcome): number {
+  if (outcome.type !== "failed") return PRECEDENCE.indexOf(outcome.type);
+  return PRECEDENCE.indexOf(outcome.error === undefined ? "skipped" : outcome.verdict.message);
 }
 
 /** The rules for choosing the next messages of a batch. */

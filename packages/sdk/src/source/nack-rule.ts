@@ -1,4 +1,5 @@
-import { findMqbError, isExhausted, kindOf, type OpenContext, outageOf } from "@mqb/core/plugin";
+import { findMqbError, type OpenContext } from "@mqb/core/plugin";
+import { classify } from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
 
 /**
@@ -11,10 +12,9 @@ export function returnsToBroker(error: unknown, { keepsOrder, accounting }: Open
   if (error === undefined || keepsOrder || accounting.isClosing) return false;
 
   const wasAborted = findMqbError(error, ({ code }) => code === errors.ABORTED.code) !== undefined;
-  if (wasAborted || outageOf(error)) return false;
+  if (wasAborted) return false;
 
-  const kind = kindOf(error, "retryable");
-  // With `on_error: fail`, an invalid message stops the route, and closing the source returns it.
-  if (kind === "permanent") return isExhausted(error) || accounting.policy.actionFor(error) !== "stop";
-  return kind === "retryable";
+  // An input middleware may nack an invalid message. Under `on_error: fail`, a delivery limit must not discard it.
+  const failureClass = classify(error);
+  return failureClass === "transient" || (failureClass === "invalid" && !accounting.stopsAtInvalid());
 }

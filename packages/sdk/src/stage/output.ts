@@ -3,9 +3,7 @@ import {
   failed,
   FILTERED,
   findMqbError,
-  isExhausted,
   isNotAttempted,
-  kindOf,
   type MessageBatch,
   type MiddlewareContext,
   type OpenContext,
@@ -13,6 +11,7 @@ import {
   type OutputCapabilities,
   type Publisher,
 } from "@mqb/core/plugin";
+import { classify } from "@mqb/core/unstable";
 import { isPromise, once } from "../async.ts";
 import { errors } from "../errors.ts";
 import type {} from "./unsafe-members.ts";
@@ -157,8 +156,7 @@ function unsentOf({ batch, origins }: StageResult, sent: Sent, earlier: Earlier,
 
 /** Whether the message may be sent again. */
 function isUnfinished(outcome: Outcome): boolean {
-  if (outcome.type !== "failed") return false;
-  return kindOf(outcome.error, "retryable") !== "permanent" || isExhausted(outcome.error);
+  return outcome.type === "failed" && classify(outcome.error) !== "invalid";
 }
 
 function combine(soFar: Outcome | undefined, next: Outcome, context: OpenContext): Outcome {
@@ -167,12 +165,12 @@ function combine(soFar: Outcome | undefined, next: Outcome, context: OpenContext
 
 function blocksLater({ error, onError }: Rejection, context: OpenContext): boolean {
   if (isNotAttempted(error)) return true;
-  if (context.keepsOrder && onError !== "drop" && kindOf(error, "retryable") !== "permanent") return true;
+  if (context.keepsOrder && onError !== "drop" && classify(error) !== "invalid") return true;
   return stopsRoute(onError, context);
 }
 
 function stopsRoute(onError: Rejection["onError"], { failsToRoute, accounting }: OpenContext): boolean {
-  return failsToRoute === true && accounting.policy.action(onError) === "stop";
+  return failsToRoute === true && accounting.stopsAtInvalid(onError);
 }
 
 async function trySend(
@@ -246,7 +244,7 @@ const PRECEDENCE = {
 function precedence(outcome: Outcome, context: OpenContext): number {
   if (outcome.type !== "failed") return PRECEDENCE[outcome.type];
   if (isNotAttempted(outcome.error)) return PRECEDENCE.skipped;
-  if (kindOf(outcome.error, "retryable") !== "permanent") return PRECEDENCE.transient;
+  if (classify(outcome.error) !== "invalid") return PRECEDENCE.transient;
 
   const onError = findMqbError(outcome.error, (link) => link.onError !== undefined)?.onError;
   return stopsRoute(onError, context) ? PRECEDENCE.stopsRoute : PRECEDENCE.invalid;

@@ -8,13 +8,16 @@ import {
   type OpenContext,
   outageOf,
   type Retries,
+  type Verdict,
 } from "@mqb/core/plugin";
-import { errors } from "../errors.ts";
+import { classify } from "@mqb/core/unstable";
 import type { FinalRejection, Portion } from "./staged-delivery.ts";
 import type { StageResult } from "./types.ts";
 
 /** A message that a broker can redeliver by itself is nacked once its backoff is this long, in milliseconds. */
 const REQUEUE_BACKOFF_MS = 1000;
+
+const GIVE_BACK: Verdict = { message: "nack", route: "continue" };
 
 /** The latest result of one received message. */
 interface Entry {
@@ -27,14 +30,16 @@ interface Entry {
 }
 
 /** Makes the transient failures of requests final, because their senders get an error reply instead of waiting for a retry. */
-export function withFinalRequests(received: MessageBatch, result: StageResult, { accounting }: OpenContext): Portion {
+export function withFinalRequests(received: MessageBatch, result: StageResult, context: OpenContext): Portion {
+  const { accounting, deadLetters } = context;
   const { requests } = accounting;
   if (!requests || !result.rejected?.length) return result;
 
   const rejected = result.rejected.map((rejection) => {
-    const { index, error } = rejection;
-    const isFinal = kindOf(error, "retryable") === "retryable" && requests.isFinal(received.id(index), error);
-    return isFinal ? { ...rejection, attempts: 1 } : rejection;
+    const { index, error, onError } = rejection;
+    const id = received.id(index);
+    if (!isRetryable(error) || !requests.isFinal(id, error)) return rejection;
+    return { ...rejection, verdict: accounting.decide(id, error, onError, deadLetters !== undefined) };
   });
   return { ...result, rejected };
 }
@@ -42,8 +47,13 @@ export function withFinalRequests(received: MessageBatch, result: StageResult, {
 /** Whether single messages of a result failed transiently, and the stage keeps no state that ties them to their batch. */
 export function needsRetry({ rejected, rest, blocked, counted, onCommit }: Portion): boolean {
   if (!rejected || rest || blocked || counted || onCommit) return false;
-  const kinds = rejected.map(({ error, attempts }) => (attempts ? "permanent" : kindOf(error, "retryable")));
-  return kinds.includes("retryable") && kinds.every((kind) => kind === "retryable" || kind === "permanent");
+  const undecided = rejected.filter(({ error, verdict }) => !verdict && classify(error) !== "invalid");
+  return undecided.length > 0 && undecided.every(({ error }) => isRetryable(error));
+}
+
+/** Whether the stage may get the message again without a reconnect. */
+function isRetryable(error: unknown): boolean {
+  return classify(error) === "transient" || kindOf(error, "retryable") === "retryable";
 }
 
 /**
@@ -133,7 +143,7 @@ export class RetryingBatch {
     this.stopReporting();
     const rejected: FinalRejection[] = [];
     for (; this.head < this.entries.length; this.head++) {
-      rejected.push({ index: this.head, error: undefined, attempts: 1, requeues: true });
+      rejected.push({ index: this.head, error: undefined, verdict: GIVE_BACK });
     }
     return { batch: EMPTY_BATCH, origins: new Uint32Array(0), rejected };
   }
@@ -151,22 +161,17 @@ export class RetryingBatch {
     const index = this.head;
     const record = this.received.locate?.(index) ?? `message ${this.received.id(index)}`;
     this.failing ??= this.retries.track("input", record);
-    const decision = this.failing.failed(error, isShared);
-    const { failures: attempts } = this.failing;
+    let verdict = this.failing.failed(error, { isShared });
 
-    if (decision.action === "retry") {
-      if (decision.delayMs < REQUEUE_BACKOFF_MS || !this.canRequeue(error)) {
-        this.retryAt = failedAt + decision.delayMs;
+    if (verdict.message === "retry") {
+      const { delayMs = 0 } = verdict;
+      if (delayMs < REQUEUE_BACKOFF_MS || !this.canRequeue(error)) {
+        this.retryAt = failedAt + delayMs;
         return;
       }
-      entry.rejection = { index, error, attempts, requeues: true };
-    } else if (decision.action === "dead_letter") {
-      entry.rejection = { index, error, attempts };
-    } else {
-      const reason = `it still failed after ${attempts} attempts`;
-      const exhausted = errors.REJECTED({ target: this.context.path, reason }, { cause: error });
-      entry.rejection = { index, error: exhausted, attempts, onError: "fail" };
+      verdict = GIVE_BACK;
     }
+    entry.rejection = { index, error, verdict, attempts: this.failing.failures };
     entry.transient = undefined;
   }
 
@@ -174,7 +179,7 @@ export class RetryingBatch {
   private canRequeue(error: unknown): boolean {
     const { keepsOrder, deadLetters, draining, routeInput, accounting } = this.context;
     if (keepsOrder || deadLetters || draining || outageOf(error)) return false;
-    return routeInput?.orderedCommit === false && accounting.policy.redelivers;
+    return routeInput?.orderedCommit === false && accounting.policy.afterNack === "redelivered";
   }
 
   /** @param group The indices of the received messages that the stage has processed. */
@@ -190,7 +195,7 @@ export class RetryingBatch {
       const { error } = rejection;
       const index = group[rejection.index]!;
       const entry = this.entries[index]!;
-      if (rejection.attempts || kindOf(error, "retryable") !== "retryable") entry.rejection = { ...rejection, index };
+      if (rejection.verdict || !isRetryable(error)) entry.rejection = { ...rejection, index };
       else entry.transient = { error, failedAt, isShared: occurrences.get(error) !== 1 || isNotAttempted(error) };
     }
   }

@@ -2,15 +2,14 @@ import {
   ACK,
   type Delivery,
   type Disposition,
-  kindOf,
   type MaybePromise,
   mergeDispositions,
   NACK,
-  nack,
   type OpenContext,
-  outageOf,
   type Outcome,
+  type Verdict,
 } from "@mqb/core/plugin";
+import { classify } from "@mqb/core/unstable";
 import type {} from "./unsafe-members.ts";
 import { partsBefore } from "./runner.ts";
 import type { Rejection, Remainder, StageResult } from "./types.ts";
@@ -21,9 +20,9 @@ const PROGRESS_INTERVAL_MS = 1000;
 /** The failure of a message that the stage does not get again. */
 export interface FinalRejection extends Rejection {
   /** Set if it was retried, or is a request that gets an error reply instead. Only then may the error be transient. */
+  readonly verdict?: Verdict;
+  /** For its dead letter. Default: 1. */
   readonly attempts?: number;
-  /** It is nacked, and the route continues. */
-  readonly requeues?: boolean;
 }
 
 export interface Portion extends StageResult {
@@ -96,18 +95,14 @@ export class StagedDelivery {
     const { rejected, blocked } = result;
     if (!rejected?.length) return this.deliver(result);
 
-    const transient = rejected.find(({ error, attempts }) => !attempts && kindOf(error, "retryable") !== "permanent");
+    const transient = rejected.find(({ error, verdict }) => !verdict && classify(error) !== "invalid");
     // The route reconnects, and the source redelivers the uncommitted batch.
     if (transient) throw transient.error;
 
     const { deadLetters, signal } = this.context;
     const { batch } = this.delivery;
     const kept = rejected.filter(
-      ({ index, error, onError, requeues }) =>
-        !requeues &&
-        !this.isRequestInOutage(index, error) &&
-        onError !== "drop" &&
-        index < (blocked?.index ?? batch.length),
+      (rejection) => rejection.index < (blocked?.index ?? batch.length) && this.needsLetter(rejection),
     );
     if (!deadLetters || kept.length === 0) return this.deliver(result);
 
@@ -123,10 +118,12 @@ export class StagedDelivery {
       .then((outcomes) => this.deliver(result, new Map(kept.map(({ index }, at) => [index, outcomes[at]]))));
   }
 
-  /** An outage is not the message's fault, so such a request gets its error reply without a dead letter. */
-  private isRequestInOutage(index: number, error: unknown): boolean {
-    const { requests } = this.context.accounting;
-    return outageOf(error) !== undefined && requests?.isFinal(this.delivery.batch.id(index), error) === true;
+  private needsLetter({ index, error, onError, verdict }: FinalRejection): boolean {
+    const { accounting, deadLetters } = this.context;
+    if (!deadLetters) return false;
+
+    const { message, route } = verdict ?? accounting.decide(this.delivery.batch.id(index), error, onError, true);
+    return message === "dead_letter" && route === "continue";
   }
 
   private deliver(result: Portion, letters?: Letters): Delivery {
@@ -190,22 +187,18 @@ export class StagedDelivery {
   }
 
   /** @throws If the message must stay at the source, and no later one may pass it. */
-  private dispositionOf({ index, error, onError, requeues }: FinalRejection, letter: Outcome | undefined): Disposition {
+  private dispositionOf({ index, error, onError, verdict }: FinalRejection, letter: Outcome | undefined): Disposition {
     const { accounting } = this.context;
     const { batch } = this.delivery;
     const location = batch.locate?.(index);
 
-    if (requeues) {
-      accounting.settle("nacked", 1);
-      return nack(error);
-    }
-    if (!letter) return accounting.reject(1, batch.id(index), error, { onError, location });
+    if (!letter) return accounting.reject(1, batch.id(index), error, { onError, verdict, location });
     if (letter.type !== "failed") {
       accounting.settle("deadLettered", 1);
       return accounting.requests?.deadLettered(batch.id(index), error) ?? ACK;
     }
 
-    if (accounting.policy.redelivers) throw letter.error;
+    if (accounting.policy.afterNack === "redelivered") throw letter.error;
     // This source would not deliver the rest of the batch again, so the route reconnects only after it.
     this.letterError = letter.error;
     return accounting.reject(1, batch.id(index), letter.error, { onError: "fail", location });

@@ -1,30 +1,25 @@
-import type { RoutePlan } from "../config/check-route.ts";
-import { DEFAULT_MAX_ATTEMPTS } from "../config/route-options.ts";
-import { backoffDelay } from "../contract/backoff.ts";
-import type { Clock } from "../contract/clock.ts";
-import type { FailingMessage, Retries, RetryDecision, RouteStep } from "../contract/failures.ts";
-import type { Logger } from "../contract/log.ts";
-import { coreErrors } from "../errors/errors.ts";
-import { codeOf, describeError, findMqbError, outageOf, requestedDelay } from "../errors/mqb-error.ts";
+import type { Clock } from "../../contract/clock.ts";
+import type {
+  FailingMessage,
+  FailureCircumstances,
+  FailurePolicy,
+  Retries,
+  RouteStep,
+  Verdict,
+} from "../../contract/failures.ts";
+import type { Logger } from "../../contract/log.ts";
+import { coreErrors } from "../../errors/errors.ts";
+import { codeOf, describeError, findMqbError, outageOf } from "../../errors/mqb-error.ts";
+import { BROKEN_TARGET, decide, type Failure, failureOf, type History, MAX_REQUESTED_DELAY_MS } from "./decide.ts";
 
-/** Ten attempts take about ten seconds. */
-const BACKOFF = { initialMs: 20, maxMs: 10_000 };
-/** Each shared failure halves its group, so there are few of them, and a long delay would only slow that search. */
-const MAX_SHARED_DOUBLINGS = 3;
-const MAX_REQUESTED_DELAY_MS = 15 * 60_000;
-/** A drain waits this long for a throttled sink, which outlasts a rate limit per minute. */
-const THROTTLED_DRAIN_MS = 75_000;
 const UNHEALTHY_FAILURES = 3;
-/** So many dead letters in a row suggest that the step is broken, and not the messages. */
-const MAX_CONSECUTIVE_LETTERS = 3;
-const LETTER_INTERVAL_MS = 60_000;
 const LOG_INTERVAL_MS = { route: 5000, message: 30_000 };
 /** If a nacked message is not redelivered within this time, the broker has moved it, or another reader has it. */
 const REDELIVERY_TIMEOUT_MS = 60_000;
 const MAX_NACKED = 10_000;
 
 /** What is known about one failing message. */
-interface Failure extends FailingMessage {
+interface Tracked extends FailingMessage {
   readonly step: RouteStep;
   readonly record: string;
   /** The step's count of successes at the first failure. */
@@ -33,7 +28,6 @@ interface Failure extends FailingMessage {
   attempts: number;
   error: unknown;
   loggedAt: number;
-  outages: number;
   /** Its outages since the step last succeeded with any message. */
   outageRun?: { readonly successes: number; readonly since: number; count: number };
 }
@@ -42,42 +36,39 @@ interface Failure extends FailingMessage {
 interface LetterRun {
   readonly count: number;
   readonly at: number;
-  readonly failure: Failure;
+  readonly message: Tracked;
   readonly successes: number;
 }
 
-export interface RetrySettings {
-  readonly plan: RoutePlan;
+export interface AttemptsSettings {
+  readonly route: string;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Whether the route fails instead of retrying indefinitely. */
-  readonly limitsRetries: () => boolean;
+  /** Returns the policy of the current connection. */
+  readonly policy: () => FailurePolicy;
   /** Called with each failure of the oldest failing message, once that makes the route unhealthy. */
   readonly onUnhealthy: (step: RouteStep, error: unknown) => void;
 }
 
 /**
- * The one implementation of `max_attempts`: decides what follows a transient failure, and reports the failing messages.
- * It outlives connections. A failing message is either `held` by the route, or `nacked` until its broker redelivers it.
+ * Keeps the history of each failing message for `decide`, and reports those messages to the route's log and health. It outlives
+ * connections. A failing message is either `held` by the route, or `nacked` until its broker redelivers it.
  */
-export class RetryPolicy implements Retries {
-  /** Whether the route retries at all. Otherwise each transient failure is nacked at once. */
-  readonly isEnabled: boolean;
+export class Attempts implements Retries {
   /** The number of retries so far. */
-  count = 0;
+  retries = 0;
   /** The monotonic time until which an overloaded server has asked for no further requests. */
   pausedUntil = Number.NEGATIVE_INFINITY;
-  private readonly settings: RetrySettings;
-  private readonly held = new Set<Failure>();
+  private readonly settings: AttemptsSettings;
+  private readonly held = new Set<Tracked>();
   private readonly nacked = new Map<string, { failure: FailingMessage; step: RouteStep; at: number }>();
   private handlerNackedAt = Number.NEGATIVE_INFINITY;
   private readonly successes = { input: 0, handler: 0, output: 0 };
   private readonly letterRuns = new Map<RouteStep, LetterRun>();
   private loggedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(settings: RetrySettings) {
+  constructor(settings: AttemptsSettings) {
     this.settings = settings;
-    this.isEnabled = settings.plan.delivery.retries;
   }
 
   get isRetrying(): boolean {
@@ -90,27 +81,30 @@ export class RetryPolicy implements Retries {
       if (failures >= UNHEALTHY_FAILURES)
         return { step, error: coreErrors.KEEPS_FAILING({ record }, { cause: error }) };
     }
-    for (const [step, { count, failure, successes }] of this.letterRuns) {
-      if (count >= MAX_CONSECUTIVE_LETTERS && successes === this.successes[step])
-        return { step, error: coreErrors.ONLY_DEAD_LETTERS({ count }, { cause: failure.error }) };
+    for (const [step, { count, message, successes }] of this.letterRuns) {
+      if (count >= BROKEN_TARGET.inARow && successes === this.successes[step])
+        return { step, error: coreErrors.ONLY_DEAD_LETTERS({ count }, { cause: message.error }) };
     }
     return undefined;
   }
 
   track(step: RouteStep, record: string): FailingMessage {
-    const failure: Failure = {
+    const message: Tracked = {
       step,
       record,
       successesBefore: this.successes[step],
       failures: 0,
       attempts: 0,
-      outages: 0,
       error: undefined,
       loggedAt: Number.NEGATIVE_INFINITY,
-      failed: (error, isShared = false) => this.failed(failure, error, isShared),
-      settled: () => void this.held.delete(failure),
+      failed: (error, circumstances) => this.failed(message, error, circumstances),
+      retrying: (error) => {
+        this.hold(message, error);
+        this.report(message, 0);
+      },
+      settled: () => void this.held.delete(message),
     };
-    return failure;
+    return message;
   }
 
   succeeded(step: RouteStep): void {
@@ -145,95 +139,92 @@ export class RetryPolicy implements Retries {
     this.held.clear();
   }
 
-  private failed(failure: Failure, error: unknown, isShared: boolean): RetryDecision {
-    failure.error = error;
-    failure.failures += 1;
-    this.held.add(failure);
+  private failed(message: Tracked, error: unknown, circumstances: FailureCircumstances = {}): Verdict {
+    const policy = this.settings.policy();
+    const failure = failureOf(error, message.step, circumstances);
+    if (!isRetried(failure, policy)) return decide(policy, failure);
+
+    this.hold(message, error);
+    const now = this.settings.clock.monotonic();
+    const history = this.count(message, failure, now);
+    const verdict = decide(policy, failure, history);
+
+    if (verdict.message === "retry") {
+      const pauseMs = failure.class === "outage" ? Math.min(failure.retryAfterMs ?? 0, MAX_REQUESTED_DELAY_MS) : 0;
+      this.pausedUntil = Math.max(this.pausedUntil, now + pauseMs);
+      this.report(message, verdict.delayMs ?? 0);
+    } else if (verdict.message === "dead_letter") {
+      const successes = this.successes[message.step];
+      this.letterRuns.set(message.step, { count: history.letGoInARow + 1, at: now, message, successes });
+    }
+    return verdict;
+  }
+
+  private hold(message: Tracked, error: unknown): void {
+    message.error = error;
+    message.failures += 1;
+    this.held.add(message);
 
     const [oldest] = this.held;
-    if (failure === oldest && failure.failures >= UNHEALTHY_FAILURES) this.settings.onUnhealthy(failure.step, error);
-
-    let decision: RetryDecision;
-    if (outageOf(error)) decision = this.afterOutage(failure);
-    else if (isShared) decision = retry(error, Math.min(failure.failures - 1, MAX_SHARED_DOUBLINGS));
-    else decision = this.afterAttempt(failure);
-
-    if (decision.action === "retry") {
-      this.count += 1;
-      this.report(failure, decision.delayMs);
-    }
-    return decision;
+    if (message === oldest && message.failures >= UNHEALTHY_FAILURES) this.settings.onUnhealthy(message.step, error);
   }
 
-  private afterOutage(failure: Failure): RetryDecision {
-    const { plan, clock, limitsRetries } = this.settings;
-    const now = clock.monotonic();
-    const successes = this.successes[failure.step];
-    const run = failure.outageRun?.successes === successes ? failure.outageRun : { successes, since: now, count: 0 };
-    run.count += 1;
-    failure.outageRun = run;
+  /** Counts a failure as an attempt or as an outage, and returns the history that includes it. */
+  private count(message: Tracked, failure: Failure, now: number): History {
+    const successes = this.successes[message.step];
+    if (failure.class === "outage") {
+      if (message.outageRun?.successes !== successes) message.outageRun = { successes, since: now, count: 0 };
+      message.outageRun.count += 1;
+    } else if (!failure.isShared) message.attempts += 1;
 
-    const requestedMs = requestedDelay(failure.error);
-    const isThrottled = findMqbError(failure.error, ({ code }) => code === "MQB_THROTTLED") !== undefined;
-    const hasLasted =
-      run.count >= Math.max(DEFAULT_MAX_ATTEMPTS, plan.options.maxAttempts) &&
-      (!isThrottled || now - run.since >= THROTTLED_DRAIN_MS);
-    if (limitsRetries() && (hasLasted || requestedMs > MAX_REQUESTED_DELAY_MS)) return { action: "give_up" };
-
-    this.pausedUntil = Math.max(this.pausedUntil, now + Math.min(requestedMs, MAX_REQUESTED_DELAY_MS));
-    return retry(failure.error, failure.outages++);
-  }
-
-  private afterAttempt(failure: Failure): RetryDecision {
-    const { plan, limitsRetries } = this.settings;
-    failure.attempts += 1;
-
-    if (failure.attempts >= plan.options.maxAttempts) {
-      if (plan.deadLetter && this.admitLetter(failure)) return { action: "dead_letter" };
-      const isLossy = plan.delivery.afterLastAttempt === "drop" && !plan.deadLetter;
-      if (limitsRetries() || isLossy) return { action: "give_up" };
-    }
-    return retry(failure.error, failure.attempts - 1);
+    const { failures, attempts, outageRun } = message;
+    const streak = this.streakBefore(message);
+    return {
+      failures,
+      attempts,
+      outages: outageRun?.count ?? 0,
+      outageMs: now - (outageRun?.since ?? now),
+      letGoInARow: streak?.count ?? 0,
+      msSinceLetGo: now - (streak?.at ?? now),
+    };
   }
 
   /**
-   * Invalid messages that are retried side by side use their last attempt at the same time. So a success between their first
-   * failures separates their letters too, and a step is not broken if more messages have passed this one than are failing.
+   * Returns the streak that this message would continue if it were let go. There is none if the step evidently works:
+   * - a message has succeeded since the latest one was let go, or between the first failures of the two;
+   * - more messages have succeeded since this one first failed than are failing now.
    */
-  private admitLetter(failure: Failure): boolean {
-    const now = this.settings.clock.monotonic();
-    const successes = this.successes[failure.step];
-    const latest = this.letterRuns.get(failure.step);
-    const isConsecutive = latest?.successes === successes && latest.failure.successesBefore === failure.successesBefore;
-    const isException = successes - failure.successesBefore > this.held.size;
-    const run = isConsecutive && !isException ? latest : undefined;
-    if (run && run.count >= MAX_CONSECUTIVE_LETTERS && now - run.at < LETTER_INTERVAL_MS) return false;
-
-    this.letterRuns.set(failure.step, { count: (run?.count ?? 0) + 1, at: now, failure, successes });
-    return true;
+  private streakBefore(message: Tracked): LetterRun | undefined {
+    const successes = this.successes[message.step];
+    const streak = this.letterRuns.get(message.step);
+    const isConsecutive = streak?.successes === successes && streak.message.successesBefore === message.successesBefore;
+    const isException = successes - message.successesBefore > this.held.size;
+    return isConsecutive && !isException ? streak : undefined;
   }
 
   /** Logs each failing message for as long as it fails, but at a limited rate. */
-  private report(failure: Failure, delayMs: number): void {
-    const { plan, clock, log } = this.settings;
+  private report(message: Tracked, delayMs: number): void {
+    const { route, clock, log, policy } = this.settings;
+    this.retries += 1;
     const now = clock.monotonic();
-    if (now - this.loggedAt < LOG_INTERVAL_MS.route || now - failure.loggedAt < LOG_INTERVAL_MS.message) return;
+    if (now - this.loggedAt < LOG_INTERVAL_MS.route || now - message.loggedAt < LOG_INTERVAL_MS.message) return;
     this.loggedAt = now;
-    failure.loggedAt = now;
+    message.loggedAt = now;
 
-    const { record, step, failures, error } = failure;
+    const { record, step, failures, error } = message;
     const times = failures === 1 ? "" : ` ${failures} times`;
     const others = this.held.size > 1 ? ` (${this.held.size} messages are failing)` : "";
     const text = `${record} failed${times} in the ${step}: ${describeError(error)}; retrying in ${delayMs} ms${others}`;
 
     let hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
-    if (!plan.deadLetter && !outageOf(error))
+    if (!policy().hasDeadLetter && !outageOf(error))
       hint ??= "to set such messages aside, add dead_letter to the route, or retry and dlq to the output";
-    log.warn(`route ${plan.name}: ${text}`, { ...(hint && { hint }), code: codeOf(error), error });
+    log.warn(`route ${route}: ${text}`, { ...(hint && { hint }), code: codeOf(error), error });
   }
 }
 
-function retry(error: unknown, earlierRetries: number): RetryDecision {
-  const requestedMs = Math.min(requestedDelay(error), MAX_REQUESTED_DELAY_MS);
-  return { action: "retry", delayMs: Math.max(requestedMs, backoffDelay(BACKOFF, earlierRetries)) };
+/** Whether `decide` may keep the message in memory, so that its history matters. */
+function isRetried(failure: Failure, policy: FailurePolicy): boolean {
+  if (!policy.retries || failure.hasCaller || failure.hasRequester) return false;
+  return failure.class === "transient" || (failure.class === "outage" && !failure.needsReconnect);
 }
