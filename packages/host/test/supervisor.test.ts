@@ -1,7 +1,6 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { systemClock } from "@mqb/core/plugin";
-import { FakeClock, recordingLogger } from "@mqb/testkit";
+import { recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { createHost, operations, type RunOptions } from "../src/index.ts";
 import { installation, scratchFolder } from "./support.ts";
@@ -11,7 +10,7 @@ const route = (name: string, target = name, more = ""): string =>
   `  ${name}:\n    input: { file: { path: in.txt, format: raw, mode: group_subscribe, group_id: ${name} } }\n    output: { file: { path: ${target}.txt, format: raw } }\n${more}`;
 const routes = (...entries: string[]): string => `routes:\n${entries.join("")}`;
 
-async function start(configuration: string, options: Partial<RunOptions> = {}, clock = systemClock) {
+async function start(configuration: string, options: Partial<RunOptions> = {}) {
   const folder = scratchFolder();
   const path = (name: string): string => join(folder.path, name);
   const configure = (text: string): void => writeFileSync(path("config.yml"), text);
@@ -20,7 +19,7 @@ async function start(configuration: string, options: Partial<RunOptions> = {}, c
   configure(configuration);
   const log = recordingLogger();
   const lines = (): string[] => log.entries.map(({ message }) => message);
-  const host = createHost({ installation, cwd: folder.path, environment: {}, clock, createLogger: () => log });
+  const host = createHost({ installation, cwd: folder.path, environment: {}, createLogger: () => log });
   const controller = new AbortController();
   const done = host.supervisor.run({ signal: controller.signal, metrics: false, ...options });
   const stop = (): Promise<void> => {
@@ -33,6 +32,7 @@ async function start(configuration: string, options: Partial<RunOptions> = {}, c
   const arrives = (name: string, text: string) => expect.poll(() => read(name)).toBe(text);
   return {
     host,
+    log,
     path,
     configure,
     read,
@@ -204,24 +204,55 @@ describe("a run", () => {
     await arrives("b.txt", "one\n");
   });
 
-  it("restarts a failed route with backoff while another one runs", async () => {
-    const restarts = new FakeClock();
-    const timer = (ms: number, callback: () => void) => (ms >= 30_000 ? restarts : systemClock).timer(ms, callback);
-    const { path, configure, reload, lines, send, arrives } = await start(
-      routes(route("a")),
-      {},
-      { ...systemClock, timer },
+  describe("with a route that has failed beside another one", () => {
+    /** Route b delivers the first line and fails at the second, which is not JSON. */
+    const strict = route("b", "b", "    on_error: fail\n").replace(
+      "input: {",
+      "input: { middlewares: [{ filter: n > 0 }],",
     );
-    mkdirSync(path("b.txt"));
-    configure(routes(route("a"), route("b")));
-    await reload();
-    await expect.poll(lines).toContain("route b restarts in 30 s");
-    await restarts.advance(30_000);
-    await expect.poll(lines).toContain("route b restarts in 60 s");
-    rmSync(path("b.txt"), { recursive: true });
-    send("one");
-    await restarts.advance(60_000);
-    await arrives("b.txt", "one\n");
+
+    async function startAndFail() {
+      const run = await start(routes(route("a"), strict));
+      run.send('{"n":1}');
+      await run.arrives("b.txt", '{"n":1}\n');
+      run.send("two");
+      await expect.poll(run.lines).toContain("route b failed");
+      return run;
+    }
+
+    it("leaves it failed and unhealthy, also after a reload, and logs a remedy", async () => {
+      const { host, log, reload } = await startAndFail();
+      expect(await reload()).toMatchObject({ unchanged: ["a", "b"] });
+
+      expect(await host.execute(operations.routeStatus, { name: "b" })).toMatchObject({
+        state: "failed",
+        healthy: false,
+      });
+      expect(host.supervisor.probe("/health")).toMatchObject({
+        status: 503,
+        body: expect.stringMatching(/^b: failed/),
+      });
+      expect(host.supervisor.probe("/ready").status).toBe(200);
+      expect(log.entries.find(({ message }) => message === "route b failed")).toMatchObject({
+        level: "warn",
+        fields: { hint: expect.stringContaining("start the route") },
+      });
+    });
+
+    it("continues at the failed message when someone starts it", async () => {
+      const { host, lines, read } = await startAndFail();
+      await host.execute(operations.routeStart, { name: "b" });
+      await expect.poll(() => lines().filter((line) => line === "route b failed")).toHaveLength(2);
+      expect(read("b.txt")).toBe('{"n":1}\n');
+    });
+
+    it("continues at the failed message when its configuration changes", async () => {
+      const { host, configure, reload, arrives } = await startAndFail();
+      configure(routes(route("a"), route("b")));
+      expect(await reload()).toMatchObject({ changed: ["b"] });
+      await arrives("b.txt", '{"n":1}\ntwo\n');
+      expect(host.supervisor.probe("/health").status).toBe(200);
+    });
   });
 
   it("with keepAlive survives a route that cannot start", async () => {

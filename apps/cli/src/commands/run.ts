@@ -29,7 +29,7 @@ export const run = defineCommand<RunOptions>({
   summary: "Run the routes of a configuration",
   description: `Name the configuration with -c, or pass a .yaml or .yml file as the first argument. The whole configuration is validated before anything is opened. A route whose plugin is not installed fails on its own. A route that cannot connect keeps trying; a drain fails after startup_timeout_ms. Relative paths are resolved against the working directory, except for those under \`plugins\`, which are relative to the file.
 
-mqb exits when all routes have ended; until then, a route that fails is restarted with backoff. SIGINT or SIGTERM stops reading and finishes the batches in flight. After --shutdown-timeout it abandons them, closes the endpoints within 5 s and exits with 1. A second signal exits immediately.
+mqb exits when all routes have ended. A failed route stays failed until you start it or its configuration changes. SIGINT or SIGTERM stops reading and finishes the batches in flight. After --shutdown-timeout it abandons them, closes the endpoints within 5 s and exits with 1. A second signal exits immediately.
 
 SIGHUP (without a terminal) and --watch reload the configuration and restart only the routes whose configuration or files changed. Listeners stay open, and load renewed certificates by themselves. An invalid configuration is ignored.`,
   options: [

@@ -11,16 +11,7 @@ import {
   type StopOptions,
   suggest,
 } from "@mqb/core";
-import {
-  backoffDelay,
-  codeOf,
-  describeError,
-  type Logger,
-  type Publisher,
-  routeLogger,
-  Session,
-  sleep,
-} from "@mqb/core/plugin";
+import { codeOf, describeError, type Logger, type Publisher, routeLogger, Session } from "@mqb/core/plugin";
 import { announceShutdown } from "@mqb/net";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import { errorsOf, type LoadedConfiguration, type LoadedRoute } from "../configuration/load.ts";
@@ -31,18 +22,12 @@ import { RouteFiles } from "./route-files.ts";
 import { boundedMetadata, MAX_PAYLOAD_BYTES, REDACTION_MARGIN, type Sample } from "./tap.ts";
 import { withWrittenPaths } from "./written-paths.ts";
 
-const RESTART_BACKOFF = { initialMs: 30_000, maxMs: 900_000 };
-/** Each attempt redelivers the message that stopped the route, and brokers discard one after too many deliveries. */
-const MAX_MESSAGE_RESTARTS = 10;
+const FAILED_HINT = "it stays failed; remove the cause, then start the route in the console or restart mqb";
 
 interface RouteSetOptions {
   /** Scheduled routes run once, at once. */
   readonly drain: boolean | undefined;
-  /** The process continues after all routes have ended. */
-  readonly keepAlive: boolean | undefined;
   readonly onEnd: () => void;
-  /** Runs a change when no other one is in progress. */
-  readonly serialize: <T>(change: () => Promise<T>) => Promise<T>;
 }
 
 interface RouteSpec extends LoadedRoute {
@@ -62,8 +47,6 @@ export interface SupervisedRoute {
   readonly files?: RouteFiles;
   /** Holds the position of an input that stores none. Absent for a drain, which always reads its whole input. */
   readonly inputSession?: Session | undefined;
-  /** The number of consecutive automatic restarts that led to this run. */
-  readonly restarts?: number;
   /** How and when (Unix milliseconds) the run ended. */
   end?: { readonly outcome: RouteResult["outcome"]; readonly at: number };
   /** Why the route could not start, failed or dropped messages. */
@@ -98,7 +81,7 @@ export class RouteSet {
   private registry: Registry;
   /** The registries of the publishers that are open outside a route. */
   private readonly borrowed = new Set<Registry>();
-  private readonly stopped = new AbortController();
+  private isStopping = false;
 
   constructor(initial: LoadedConfiguration, context: HostContext, log: Logger, options: RouteSetOptions) {
     this.options = options;
@@ -122,7 +105,7 @@ export class RouteSet {
   }
 
   get stopping(): boolean {
-    return this.stopped.signal.aborted;
+    return this.isStopping;
   }
 
   list(): SupervisedRoute[] {
@@ -231,12 +214,7 @@ export class RouteSet {
    * @param before The run that this one replaces. It passes on its paused state and, if the input is the same, its position.
    * @returns Why the route could not start, if so.
    */
-  async start(
-    configured: RouteSpec,
-    registry: Registry,
-    before?: SupervisedRoute,
-    restarts = 0,
-  ): Promise<string | undefined> {
+  async start(configured: RouteSpec, registry: Registry, before?: SupervisedRoute): Promise<string | undefined> {
     if (this.stopping) return "the process is stopping";
     const { name } = configured;
     let reported = (): void => {};
@@ -244,7 +222,7 @@ export class RouteSet {
       const startReported = new Promise<void>((resolve) => void (reported = resolve));
       const isSameInput = before?.route && sourceOf(before.configured) === sourceOf(configured);
       const inherited = isSameInput ? before.inputSession : undefined;
-      const { route, failure, inputSession } = this.create(configured, registry, startReported, inherited, restarts);
+      const { route, failure, inputSession } = this.create(configured, registry, startReported, inherited);
       if (!route) throw new Error(failure);
       if (before?.route?.paused) route.pause();
       const hasRead = before?.route && before.route.status().accounting.received > 0;
@@ -284,7 +262,7 @@ export class RouteSet {
 
   /** Stops all routes and prevents further starts. */
   async stopAll(graceMs?: number): Promise<void> {
-    this.stopped.abort();
+    this.isStopping = true;
     announceShutdown(this.bridge);
     await this.bridge.stop(graceMs === undefined ? {} : { graceMs });
     await Promise.all(this.list().flatMap(({ ended }) => ended ?? []));
@@ -327,7 +305,6 @@ export class RouteSet {
     registry: Registry,
     startReported: Promise<void>,
     inherited?: Session,
-    restarts = 0,
   ): SupervisedRoute {
     const { name, config, plan } = configured;
     const errors = errorsOf(configured);
@@ -349,7 +326,7 @@ export class RouteSet {
       });
       const ended = Promise.all([route.done, startReported]).then(([result]) => this.reportEnd(entry, result));
       const capture = configured.captureLast ? { capture: new Capture(route, configured.captureLast) } : {};
-      entry = { configured, registry, route, ended, files, inputSession, restarts, ...capture };
+      entry = { configured, registry, route, ended, files, inputSession, ...capture };
     }
     this.entries.set(name, entry);
     return entry;
@@ -387,34 +364,11 @@ export class RouteSet {
     if (abandoned && this.stopping)
       this.abandoned.push(`route ${entry.configured.name}: abandoned ${abandoned} messages`);
     const log = this.logOf(entry.configured.name);
-    // The route has already logged why it failed.
-    if (outcome === "failed" || !lost) log.info(message, counts);
+    // The route has already logged why it failed. If the process continues without it, add how to get it back.
+    if (outcome === "failed" && !this.allEnded && !this.stopping) log.warn(message, { ...counts, hint: FAILED_HINT });
+    else if (outcome === "failed" || !lost) log.info(message, counts);
     else log.error(`${message}: ${lost}`, counts);
-    if (outcome === "failed" && entry.inputSession) void this.restartLater(entry).catch(() => {});
     this.options.onEnd();
-  }
-
-  /** Restarts a continuous route that has failed, unless the process ends or something else replaces the route first. */
-  private async restartLater(entry: SupervisedRoute): Promise<void> {
-    const { configured, registry, route, inputSession, end } = entry;
-    const { serialize, keepAlive } = this.options;
-    const isDue = (): boolean => this.entries.get(configured.name) === entry && !entry.held && !this.stopping;
-    if (!(await serialize(async () => isDue() && (keepAlive || !this.allEnded)))) return;
-    const log = this.logOf(configured.name);
-    const { accounting, startedAt = 0 } = route!.status();
-    const restarts = end!.at - startedAt > RESTART_BACKOFF.maxMs ? 0 : (entry.restarts ?? 0);
-    const giveUp = (reason: string): void =>
-      log.error(`route ${configured.name} is not restarted: ${reason}`, {
-        hint: "remove the cause, then start the route in the console or restart mqb",
-      });
-    if (accounting.received > 0 && (route!.plan.input.input!.isPipe || rereads(route!.plan, inputSession)))
-      return giveUp("its input cannot continue where it stopped");
-    if (accounting.received > 0 && restarts >= MAX_MESSAGE_RESTARTS)
-      return giveUp(`it failed after ${restarts} restarts`);
-    const delayMs = backoffDelay(RESTART_BACKOFF, restarts);
-    log.warn(`route ${configured.name} restarts in ${delayMs / 1000} s`);
-    await sleep(this.context.clock, delayMs, this.stopped.signal);
-    if (isDue()) await serialize(async () => isDue() && (await this.start(configured, registry, entry, restarts + 1)));
   }
 }
 

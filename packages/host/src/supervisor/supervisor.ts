@@ -95,12 +95,7 @@ export class Supervisor {
     const log = context.createLogger({ filter: parseFilter(settings.logLevel)!, format: settings.logger });
     // The warnings about a route are logged when it starts.
     for (const problem of problems) if (problem.level === "warning") log.warn(renderProblem(problem));
-    const routes = new RouteSet(loaded, context, log, {
-      drain: options.drain,
-      keepAlive: options.keepAlive,
-      onEnd: () => this.changed.notify(),
-      serialize: (change) => this.serialize(change),
-    });
+    const routes = new RouteSet(loaded, context, log, { drain: options.drain, onEnd: () => this.changed.notify() });
     const file = loaded.file !== undefined && existsSync(loaded.file) ? loaded.file : undefined;
     const session: Session = { routes, loaded, file, drain: options.drain, hasStarted: false };
     this.session = session;
