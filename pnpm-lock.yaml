@@ -2638,6 +2638,9 @@ importers:
       '@mqb/aws':
         specifier: workspace:*
         version: link:../../plugins/aws
+      '@mqb/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
       '@mqb/compression':
         specifier: workspace:*
         version: link:../../plugins/compression
@@ -2653,6 +2656,9 @@ importers:
       '@mqb/dir-spool':
         specifier: workspace:*
         version: link:../../plugins/dir-spool
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../../plugins/file
       '@mqb/grpc':
         specifier: workspace:*
         version: link:../../plugins/grpc
@@ -2662,6 +2668,9 @@ importers:
       '@mqb/http':
         specifier: workspace:*
         version: link:../../plugins/http
+      '@mqb/http-bulk':
+        specifier: workspace:*
+        version: link:../../plugins/http-bulk
       '@mqb/kafka':
         specifier: workspace:*
         version: link:../../plugins/kafka
