@@ -194,7 +194,7 @@ export const natsSchema = z
     max_deliveries: count.meta({
       ...input,
       description:
-        "Terminate a JetStream message, and count it as dropped, after it has failed this many times. Lost connections, throttling and restarts do not count. A route that keeps an order or has a `dead_letter` rejects it, and uses `max_attempts`. Default: no limit.",
+        "Terminate a JetStream message, and count it as dropped, after this many deliveries in which it has used up the route's `max_attempts`. Lost connections, throttling and restarts do not count. A route that keeps an order or has a `dead_letter` rejects this option. Default: no limit.",
       examples: [5],
     }),
     shared: flag.meta({

@@ -15,7 +15,8 @@ export const natsErrors = defineErrors("MQB_NATS", {
   }),
   TERMINATED: errorRow<{ stream: string; sequence: number; failures: number }>({
     kind: "permanent",
-    message: (p) => `message ${p.sequence} of the stream ${p.stream} failed ${p.failures} times (max_deliveries)`,
+    message: (p) =>
+      `message ${p.sequence} of the stream ${p.stream} failed in ${p.failures} deliveries (max_deliveries)`,
     hint: "to keep such messages, use the route's max_attempts and dead_letter instead",
   }),
 });

@@ -158,34 +158,40 @@ class Attempts {
     const backoff = new Backoff({ initialMs, maxMs, multiplier, jitter });
 
     while (!this.interrupted) {
-      this.retain((message) => !this.givesUp(message));
+      const backoffMs = backoff.next();
+      this.retain((message) => !this.givesUp(message, backoffMs));
       if (this.setup.keepsOrder) this.retainInOrder();
       if (this.pending.length === 0) break;
 
       for (const message of this.pending) this.report(message);
-      const delayMs = this.pending.reduce((ms, { error }) => Math.max(ms, requestedDelay(error)), backoff.next());
+      const delayMs = this.pending.reduce((ms, { error }) => Math.max(ms, requestedDelay(error)), backoffMs);
       if (!(await sleep(clock, Math.min(MAX_TIMER_MS, delayMs), signal, closing))) break;
       await this.resend(signal);
     }
 
+    if (signal.aborted) for (const { report } of this.pending) report?.abandoned();
     this.retain(() => false);
     return this.outcomes;
   }
 
-  /** Returns whether a message gets no further attempt, and if so, sets its final outcome. */
-  private givesUp(message: Pending): boolean {
-    const { max_attempts: attempts, max_retry_after_ms: maxMs } = this.setup.settings;
-    const options = { cause: message.error, exhausted: true };
+  /**
+   * Returns whether a message gets no further attempt, and if so, sets its final outcome.
+   * @param retryAfterMs The delay before the next attempt, which also applies if the route makes that attempt.
+   */
+  private givesUp(message: Pending, retryAfterMs: number): boolean {
+    const { max_attempts: maxAttempts, max_retry_after_ms: maxMs } = this.setup.settings;
+    const { error: cause, attempts } = message;
 
-    if (message.attempts >= attempts) {
+    if (attempts >= maxAttempts) {
       // A server that was never reached says nothing about the message, so `dlq` must not take it. The route waits instead.
-      if (outageOf(message.error) !== "unreachable")
-        this.fail(message, errors.RETRIES_EXHAUSTED({ attempts }, options));
+      const exhausted = outageOf(cause) !== "unreachable";
+      this.fail(message, errors.RETRIES_EXHAUSTED({ attempts }, { cause, exhausted, attempts, retryAfterMs }));
       return true;
     }
 
-    const ms = requestedDelay(message.error);
-    if (ms > maxMs) this.fail(message, errors.RETRY_DELAY_TOO_LONG({ ms, maxMs }, options));
+    const ms = requestedDelay(cause);
+    if (ms > maxMs)
+      this.fail(message, errors.RETRY_DELAY_TOO_LONG({ ms, maxMs }, { cause, exhausted: true, attempts }));
     return ms > maxMs;
   }
 

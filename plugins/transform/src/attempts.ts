@@ -1,30 +1,18 @@
 import { createHash } from "node:crypto";
-import type { Clock, MessageBatch, MiddlewareContext, OutputCapabilities } from "@mqb/sdk";
+import type { Clock, MessageBatch } from "@mqb/sdk";
 
 /** The route does not say when it gives a message up, so a count that is unused for this long is discarded. */
 const EXPIRY_MS = 120_000;
 const MAX_ENTRIES = 10_000;
 
-/** Counts the failed calls of each message for `HandlerContext.attempt`, whether the route, `retry` or a broker repeats it. */
+/** Counts the failed calls of each message for `HandlerContext.attempt`, whether the route or `retry` repeats it. */
 export class Attempts {
   private readonly clock: Clock;
-  /** Failed messages go back to a broker that may redeliver them with another id, so only the payload identifies them. */
-  private readonly ignoresIds: boolean;
   /** In the order of their last failure. */
   private readonly entries = new Map<string, { readonly failures: number; readonly expiresAt: number }>();
 
-  constructor({
-    clock,
-    routeInput,
-    accounting,
-    failsToRoute,
-    keepsOrder,
-    below,
-  }: MiddlewareContext<OutputCapabilities>) {
-    const nacksFailures =
-      accounting.policy.afterNack === "redelivered" && failsToRoute === true && !keepsOrder && !below.replyOnly;
+  constructor(clock: Clock) {
     this.clock = clock;
-    this.ignoresIds = nacksFailures && routeInput?.orderedCommit === false && !routeInput.stableIds;
   }
 
   /** The number of the next call with this message, from 1. */
@@ -55,7 +43,6 @@ export class Attempts {
   }
 
   private keyOf(batch: MessageBatch, index: number): string {
-    const hash = createHash("sha256").update(batch.payload(index));
-    return (this.ignoresIds ? hash : hash.update(batch.id(index))).digest("base64");
+    return createHash("sha256").update(batch.payload(index)).update(batch.id(index)).digest("base64");
   }
 }

@@ -177,7 +177,7 @@ class HandlerStage implements Stage {
     this.resultKeys = resultKeys;
     this.inherited = context.session.get(INTERRUPTED) ?? new Map();
     context.session.set(INTERRUPTED, this.interrupted);
-    this.attempts = context.session.ensure(ATTEMPTS, () => new Attempts(context));
+    this.attempts = context.session.ensure(ATTEMPTS, () => new Attempts(context.clock));
   }
 
   close(): void {

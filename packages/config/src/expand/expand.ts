@@ -34,7 +34,6 @@ import { LocatedError, located, type RouteTree, type Scope } from "./tree.ts";
 const NO_REFERENCES: References = { get: () => undefined, names: () => [] };
 /** Stands for the code that sends or receives. No plugin has an endpoint of this name. */
 const APPLICATION = { "the application": {} };
-const DRAIN_ATTEMPTS = 12;
 /** The largest `max_attempts`. */
 const UNLIMITED_ATTEMPTS = 1_000_000;
 
@@ -199,10 +198,10 @@ function cannotRepeat({ advances, redelivery, listener }: InputCapabilities): bo
 }
 
 /**
- * The long form drops a message after a transient failure if its source cannot redeliver it. The short form retries instead,
- * and does not give up while it follows its source, unless the message can become a dead letter.
+ * The long form drops a message after `max_attempts` if its source cannot redeliver it. The short form does not give up while it
+ * follows its source, unless the message can become a dead letter.
  */
 function attemptsWithoutRedelivery(tree: RouteTree, input: InputCapabilities, draining: boolean): number | undefined {
-  if (input.redelivery !== "none" || input.listener || tree.deadLetter) return undefined;
-  return draining ? DRAIN_ATTEMPTS : UNLIMITED_ATTEMPTS;
+  const wouldDrop = input.redelivery === "none" && !input.listener && !tree.deadLetter;
+  return wouldDrop && !draining ? UNLIMITED_ATTEMPTS : undefined;
 }

@@ -72,7 +72,7 @@ export function routeProperties(): Properties {
       ...ref("outputEndpoint"),
     },
     max_attempts: integer(
-      "Attempts after which a transient failure becomes a dead letter, or fails a drain. Connection errors and HTTP 429 and 502 to 504 make no dead letters.",
+      "Attempts after which a transient failure becomes a dead letter. Without `dead_letter`, a queue gets the message back, and a drain fails. An outage, such as a lost connection or HTTP 503, uses no attempts.",
       10,
       1,
       1_000_000,

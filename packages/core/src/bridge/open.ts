@@ -14,6 +14,7 @@ import { silentLogger } from "../contract/log.ts";
 import type { MaybePromise } from "../contract/maybe-promise.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { countingConsumer } from "../route/counting-consumer.ts";
+import { withUnsettledLetters } from "../route/failure/unsettled-letters.ts";
 import type { Injector } from "../route/injector.ts";
 import { overwrites } from "../route/order.ts";
 import { untilIdle } from "../route/until-idle.ts";
@@ -45,11 +46,12 @@ import type { BridgeScope, OpenScope } from "./scope.ts";
  * 3. Requests: sends error replies. It is below the middlewares, because they can change a reply address.
  * 4. Idle timeout: ends the drain of an unbounded source. It is below the middlewares, because a source whose messages
  *    they filter or buffer is not idle.
- * 5. Injection: adds the messages of `Route.inject`, which the layers above treat like received ones.
- * 6. Provenance: marks the sender's metadata, before a middleware can set the same keys from the configuration.
- * 7. Counting: counts the received messages, before a middleware can remove or split them.
- * 8. The middlewares, from the last entry of the list to the first.
- * 9. Controls: exposes the members of the transport that the layers in between do not pass on.
+ * 5. Last resort: if the route's source cannot redeliver, its unsettled messages become dead letters when it closes.
+ * 6. Injection: adds the messages of `Route.inject`, which the layers above treat like received ones.
+ * 7. Provenance: marks the sender's metadata, before a middleware can set the same keys from the configuration.
+ * 8. Counting: counts the received messages, before a middleware can remove or split them.
+ * 9. The middlewares, from the last entry of the list to the first.
+ * 10. Controls: exposes the members of the transport that the layers in between do not pass on.
  *
  * Rejects if `scope.signal` aborts.
  */
@@ -74,6 +76,8 @@ export async function openConsumer(
   if (scope.draining && needsIdleTimeout(resolved)) {
     source = untilIdle(source, resolved.type, scope, context.drainWaitsUntil);
   }
+  const keepsUnsettled = scope.accounting.policy.afterNack === "lost" && resolved.path.length === 1;
+  if (keepsUnsettled && scope.deadLetters) source = withUnsettledLetters(source, scope.deadLetters, scope);
   if (injector) source = injector.wrap(source);
 
   scope.guarded?.collect(resolved);

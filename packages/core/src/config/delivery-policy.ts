@@ -4,7 +4,7 @@ import type { OnError } from "../contract/disposition.ts";
 import { SOURCE_PART } from "../message/origin.ts";
 import type { RouteOrder } from "../route/order.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
-import { DEFAULT_MAX_ATTEMPTS, type RouteOptions } from "./route-options.ts";
+import type { RouteOptions } from "./route-options.ts";
 import { withDescendants } from "./stored-positions.ts";
 
 /** The members of a `RoutePlan` from which its policy is derived. */
@@ -42,6 +42,9 @@ export function deliveryPolicy(route: PlannedRoute, handler: unknown): DeliveryP
   // A nack would rewind a log over finished messages, and put a queue's message behind newer ones.
   const giveBack = isQueue && !isOrdered ? "nack" : "retry";
 
+  // Such a caller retries by itself. Other listeners keep a nacked message, or have already answered its sender.
+  const hasWaitingCallers = source.listener && source.redelivery === "durable";
+
   const hasBatchHandler = handler !== undefined && typeof handler !== "function";
   const endpoints = [input, output].flatMap(withDescendants);
   const keepsBatches = hasBatchHandler || route.load !== undefined || endpoints.some(needsWholeBatches);
@@ -51,7 +54,7 @@ export function deliveryPolicy(route: PlannedRoute, handler: unknown): DeliveryP
 
   return {
     afterNack,
-    retries: retriesMessages(route),
+    retries: !hasWaitingCallers && route.load === undefined,
     maxAttempts: options.maxAttempts,
     hasDeadLetter: route.deadLetter !== undefined,
     afterLastAttempt: afterNack === "lost" ? "drop" : giveBack,
@@ -100,22 +103,6 @@ function dependingOnSource(route: PlannedRoute, facts: OpenFacts) {
 function afterNackOf({ redelivery, listener }: InputCapabilities): DeliveryPolicy["afterNack"] {
   if (redelivery === "none") return "lost";
   return listener ? "returned" : "redelivered";
-}
-
-/**
- * A listener's caller retries by itself, and a load fails as a whole. A source without redelivery drops a failed message, as in
- * mq-bridge, unless the route is configured to keep it.
- */
-function retriesMessages({ input, output, load, deadLetter, order, onError, options }: PlannedRoute): boolean {
-  const { listener, redelivery } = input.input!;
-  if (listener || load) return false;
-  if (redelivery !== "none") return true;
-
-  // A `dlq` takes nothing while the server is unreachable, so the route has to hold those messages.
-  const middlewares = withDescendants(output).flatMap((endpoint) => endpoint.middlewares);
-  if (middlewares.some(({ definition }) => definition.deadLetters)) return true;
-
-  return !!deadLetter || order.scope !== "none" || onError === "fail" || options.maxAttempts !== DEFAULT_MAX_ATTEMPTS;
 }
 
 function repliesOvertake({ responds, order, input, output }: PlannedRoute): boolean {

@@ -102,7 +102,7 @@ export interface RouteConfig {
   readonly on_error?: OnError;
   /** Receives each message that fails in an input middleware, the handler or the output, unless a `dlq` takes it. */
   readonly dead_letter?: EndpointConfig<"output">;
-  /** Attempts after which a transient failure becomes a dead letter, or fails a drain. An outage uses none. Default: 10. */
+  /** Attempts after which a transient failure becomes a dead letter or goes back to the source. An outage uses none. Default: 10. */
   readonly max_attempts?: number;
   /** Reading pauses while this many payload bytes are in flight. Default: 64 MiB. */
   readonly max_in_flight_bytes?: number;

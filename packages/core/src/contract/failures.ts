@@ -84,6 +84,8 @@ export interface FailingMessage {
   retrying(error: unknown): void;
   /** Call it when the message has succeeded or is no longer retried. Idempotent. */
   settled(): void;
+  /** Call it instead of `settled` if a stop, a rebalance or a reconnect ends its retries. Idempotent. */
+  abandoned(): void;
 }
 
 /** Counts the attempts of a route's failing messages. */

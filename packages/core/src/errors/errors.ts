@@ -118,13 +118,15 @@ export const coreErrors = defineErrors("MQB_CORE", {
     "return nothing, or an array with one entry per message; null publishes nothing for its message",
   ),
   RETURNED: connection<object>(() => "the message was returned to the source before it was finished"),
+  NOT_DELIVERED: connection<object>(
+    () => "the route stopped or reconnected before it had delivered the message, which its source cannot redeliver",
+  ),
   SKIPPED_ALL: connection<object>(() => "the output has attempted none of the messages"),
   UNREADABLE: connection<object>(() => "a received message cannot be read", "this is a bug in the connector"),
-  REFUSED_ALONE: retryable<object>(() => "the target accepts other messages, but not this one"),
   KEEPS_FAILING: retryable<{ record: string }>((p) => `${p.record} keeps failing`),
-  ONLY_DEAD_LETTERS: retryable<{ count: number }>(
-    (p) => `${p.count} messages in a row became dead letters, so the route writes at most one a minute`,
-    "fix the handler or the target; the first success ends the limit",
+  TARGET_BROKEN: retryable<{ count: number }>(
+    (p) => `${p.count} messages in a row have failed at their last attempt`,
+    "fix the handler or the target; until a message succeeds, the route dead-letters or nacks only one a minute",
   ),
   HANDLER_RESULT: config<{ route: string; what: string }>(
     (p) => `the handler of route "${p.route}" returned ${p.what}`,

@@ -19,8 +19,13 @@ export interface MqbErrorOptions {
   readonly cause?: unknown;
   /** A remedy for the user. */
   readonly hint?: string;
-  /** Retries are exhausted or futile: `dlq` takes the message. Without a `dlq` it is nacked, never dropped. */
+  /**
+   * Retries are exhausted or futile, so `dlq` takes the message. The route treats a transient error with this mark like the last
+   * of its `max_attempts`. An outage stays an outage.
+   */
   readonly exhausted?: boolean;
+  /** With `exhausted`: the number of attempts that were made, for the dead letter. Default: 1. */
+  readonly attempts?: number;
   /**
    * For a `retryable` error: the server is at fault and not the message, so it uses none of the route's `max_attempts`.
    * - `unreachable`: no connection was made. It never leads to a dead letter.
@@ -29,7 +34,7 @@ export interface MqbErrorOptions {
   readonly outage?: "unreachable" | "overloaded";
   /** For a permanent error of an output middleware with `on_error: fail`: it overrides the route's policy. */
   readonly onError?: "fail";
-  /** The retry delay requested by the server, in milliseconds. */
+  /** The shortest delay before a retry, as the server or a `retry` middleware has requested it, in milliseconds. */
   readonly retryAfterMs?: number;
 }
 
@@ -39,6 +44,7 @@ export class MqbError extends Error {
   readonly kind: ErrorKind;
   declare readonly hint?: string;
   declare readonly exhausted?: boolean;
+  declare readonly attempts?: number;
   declare readonly outage?: "unreachable" | "overloaded";
   declare readonly onError?: "fail";
   declare readonly retryAfterMs?: number;

@@ -188,6 +188,16 @@ export class Accounting {
     this.parent?.countFailedRequests(count);
   }
 
+  /**
+   * Counts messages that a closing source had buffered, and that the route has never seen. A source can outlive its connection,
+   * so they are counted for the route directly.
+   */
+  settleBuffered(settlement: "dropped" | "deadLettered", count: number): void {
+    if (this.parent) return this.parent.settleBuffered(settlement, count);
+    this.receive(count);
+    this.settle(settlement, count);
+  }
+
   /** Called by the route when it starts to stop or reconnect. */
   beginClosing(): void {
     this.closing = true;

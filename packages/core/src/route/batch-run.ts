@@ -4,8 +4,9 @@ import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import { ACCEPTED, DEDUPLICATED, type Outcome } from "../contract/disposition.ts";
 import type { DeadLetters, FailingMessage, Requests, Verdict } from "../contract/failures.ts";
 import type { HandlerWrapper } from "../contract/handler.ts";
+import { classify } from "../errors/classify.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { codeOf, isExhausted, isNotAttempted, kindOf, outageOf, rootCause } from "../errors/mqb-error.ts";
+import { isNotAttempted, outageOf, rootCause } from "../errors/mqb-error.ts";
 import { batchOf, inheritPositions, type MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { partPosition } from "../message/parts.ts";
@@ -14,7 +15,7 @@ import type { Dispatcher, Turn } from "./dispatcher.ts";
 import type { Attempts } from "./failure/attempts.ts";
 import { decide, failureOf } from "./failure/decide.ts";
 import { stopError } from "./failure/stop-error.ts";
-import { type FinishedWork, recordOf, nackKey } from "./finished-work.ts";
+import { type FinishedWork, recordOf } from "./finished-work.ts";
 import { handlerFailure, isHandlerFailure, keysOf, type RouteHandler } from "./handler.ts";
 import { type Pacer, SLICE_MS } from "./pacer.ts";
 import type { Ending, FinalOutcome, Success } from "./publish.ts";
@@ -22,6 +23,9 @@ import { combinedOutcome, inRotation, pauseForOutage, selectCalls, selectSends, 
 
 /** On a route without an order, a failed write holds back later ones for this many attempts, which take about a second. */
 const BLOCKING_ATTEMPTS = 7;
+
+/** `isOfWholeSend` marks the error with which a send has rejected. */
+type SendOutcome = Outcome & { readonly isOfWholeSend?: boolean };
 
 /** What the batches of one connection share. */
 export interface RunContext {
@@ -36,7 +40,11 @@ export interface RunContext {
   readonly finishedWork: FinishedWork | undefined;
   readonly dispatcher: Dispatcher;
   readonly pacer: Pacer;
-  /** Like `Publisher.send`, but never rejects. */
+  /** Aborts when the connection has closed. */
+  readonly closed: AbortSignal;
+  /** Whether a batch has ended the connection, so that nothing more may be written. */
+  hasSinkFailed(): boolean;
+  /** Like `Publisher.send`. */
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
 }
 
@@ -45,8 +53,6 @@ export interface RunOwner {
   readonly turn: Turn;
   /** See `FailureCircumstances.hasCaller`. */
   readonly hasCaller: boolean;
-  /** Whether `onFinished` reaches the source. */
-  readonly acksEarly: boolean;
   /** Called with messages that are settled while others of the batch are not. Must not reject. */
   onFinished(indices: readonly number[], outcomes: readonly FinalOutcome[]): Promise<void>;
   /** Called when the run starts and stops to wait for a retry. */
@@ -64,6 +70,7 @@ export interface RunOwner {
  * - A message that has passed a step does not enter it again, unless it has overtaken a failed message of its key.
  * - Nothing from `haltAt` on starts, and nothing is retried once it is set or the assignment is no longer active. When no more
  *   work is possible, the unfinished messages are returned to the source.
+ * - On an ordered route, no written message is acknowledged before the failed ones in front of it are settled.
  * - The key of a returned message is never released, so no later batch of the assignment handles it.
  */
 export class BatchRun {
@@ -71,8 +78,6 @@ export class BatchRun {
   ending: Ending | undefined;
   /** A send has failed. If it timed out, the sink may still be reading the batch. */
   hasFailures = false;
-  /** The number of messages that were nacked only after their backoff. */
-  delayedNacks = 0;
   private readonly batch: MessageBatch;
   private readonly context: RunContext;
   private readonly owner: RunOwner;
@@ -176,7 +181,8 @@ export class BatchRun {
 
   private get mayWrite(): boolean {
     const { aborted, firstReturned } = this.assignment;
-    return !aborted.signal.aborted && !(firstReturned < this.firstSequence && this.context.plan.order.scope === "all");
+    if (aborted.signal.aborted || this.context.hasSinkFailed()) return false;
+    return !(firstReturned < this.firstSequence && this.context.plan.order.scope === "all");
   }
 
   private createTasks(earlierWork: ReturnType<FinishedWork["take"]>): void {
@@ -203,7 +209,7 @@ export class BatchRun {
       this.removeFinished(now);
       if (this.unfinished.length === 0 || this.assignment.aborted.signal.aborted) break;
 
-      const letters = this.unfinished.filter(({ state }) => state === "letter");
+      const letters = this.unfinished.filter(needsLetter);
       const isDeferred = turn.pending || (this.isCalling && policy.keepsBatches && this.assignment.isActive);
       const sends = isDeferred ? [] : this.nextSends();
       const hasNews = this.unreported.length > 0;
@@ -216,20 +222,26 @@ export class BatchRun {
       else if (hasNews) await this.report();
       else await this.waitForRetry(now);
     }
-    this.returnUnfinished();
+    await this.returnUnfinished();
   }
 
   private removeFinished(now: number): void {
     if (this.hasSplit) this.unfinished = this.unfinished.flatMap((task) => task.parts ?? task);
     this.hasSplit = false;
 
-    // A delayed nack would delay the acks of the other messages too.
-    const holdsAcks = !this.owner.acksEarly && this.tasks.some(({ state }) => state === "finished");
-
+    const blockedKeys = new Set<string | undefined>();
     for (const task of this.unfinished) {
-      if (task.state === "nack" && (task.dueAt <= now || holdsAcks)) this.nack(task, now);
+      const key = this.orderKeyOf(task);
+      const isReleased = task.state === "written" && task.index < this.haltAt && !blockedKeys.has(key);
+      if (isReleased || (task.state === "nack" && task.dueAt <= now)) this.finish(task, task.outcome!);
+      else if (task.state !== "finished") blockedKeys.add(key);
     }
     this.unfinished = this.unfinished.filter(({ state }) => state !== "finished");
+  }
+
+  /** On an ordered route, a message waits for the failed ones with the same value. */
+  private orderKeyOf({ key }: Task): string | undefined {
+    return this.context.plan.order.scope === "key" ? key : undefined;
   }
 
   private report(): Promise<void> {
@@ -287,7 +299,7 @@ export class BatchRun {
       signal: this.assignment.aborted.signal,
       wrappers: this.context.handlerWrappers,
       messageAt: (index) => this.batch.at(index),
-      attemptOf: (index) => this.attemptOf(this.tasks[index]!),
+      attemptOf: (index) => (this.tasks[index]!.failure?.failures ?? 0) + 1,
       start: (index) => {
         if (this.pausesCalls || !this.mayCall(this.tasks[index]!, startedAt)) return false;
         this.assignment.started(this.firstSequence + index);
@@ -298,7 +310,8 @@ export class BatchRun {
       onResult: (index, results) => {
         attempts.succeeded("handler");
         this.onCallEnded();
-        this.recordResult(this.tasks[index]!, results);
+        // An abort may have returned the message while the call was running.
+        if (this.tasks[index]!.state === "handling") this.recordResult(this.tasks[index]!, results);
       },
       onError: (index, error, suspects) => {
         this.onCallEnded();
@@ -319,17 +332,11 @@ export class BatchRun {
     return true;
   }
 
-  private attemptOf(task: Task): number {
-    if (this.usesRedrive) task.failure ??= this.context.attempts.takeNackedByHandler(() => this.nackKey(task));
-    return (task.failure?.failures ?? 0) + 1;
-  }
-
   private recordResult(task: Task, results: readonly Message[]): void {
-    // An abort has returned the message while the call was running.
-    if (task.outcome) return;
-
     task.failure?.settled();
     task.failure = undefined;
+    task.error = undefined;
+    task.verdict = undefined;
     task.maxGroup = Number.POSITIVE_INFINITY;
     task.state = "ready";
 
@@ -343,11 +350,11 @@ export class BatchRun {
 
   /** Returns whether the later messages of its key must wait. */
   private recordError(task: Task, error: unknown, suspects: number): boolean {
-    if (task.outcome) return true;
+    if (task.state !== "handling") return true;
 
     task.state = "new";
     this.fail(task, error, suspects, this.context.clock.monotonic());
-    const isUnsettled = task.state === "new";
+    const isUnsettled = !isFinished(task);
     if (isUnsettled && !this.keys && this.context.plan.order.scope === "all") this.pausesCalls = true;
     return isUnsettled;
   }
@@ -385,11 +392,16 @@ export class BatchRun {
     return results;
   }
 
-  private async write(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
+  private async write(batch: MessageBatch): Promise<readonly SendOutcome[] | undefined> {
     const { clock, pacer } = this.context;
     const [startedAt, busyBefore, reservedBefore] = [clock.monotonic(), pacer.busyMs, pacer.reservedMs];
     this.hasSent = true;
-    const outcomes = await this.context.send(batch, this.assignment.aborted.signal);
+    let outcomes: readonly SendOutcome[] | undefined;
+    try {
+      outcomes = await this.context.send(batch, this.assignment.aborted.signal);
+    } catch (error) {
+      outcomes = new Array<SendOutcome>(batch.length).fill({ type: "failed", error, isOfWholeSend: true });
+    }
 
     const busyMs = Math.min(clock.monotonic() - startedAt, pacer.busyMs - busyBefore);
     const slowMs = Math.max(busyMs, pacer.reservedMs - reservedBefore);
@@ -398,8 +410,8 @@ export class BatchRun {
     return outcomes;
   }
 
-  private recordSend(tasks: readonly Task[], outcomes: readonly Outcome[] = []): void {
-    const { clock } = this.context;
+  private recordSend(tasks: readonly Task[], outcomes: readonly SendOutcome[] = []): void {
+    const { clock, plan, policy } = this.context;
     if (outcomes.length > 0 && outcomes.every(isSkipped)) {
       // Outside a stop, only a sink that has given up skips every message.
       if (this.assignment.isActive) this.ending ??= { route: "reconnect", error: coreErrors.SKIPPED_ALL({}) };
@@ -407,25 +419,38 @@ export class BatchRun {
       return;
     }
 
+    // Count first, so that the verdict on each failure reflects the successes after it in this send.
+    for (const [at, task] of tasks.entries()) {
+      const outcome = outcomes.length > 0 ? outcomes[at]! : ACCEPTED;
+      if (outcome.type !== "failed") this.countSuccess(outcome);
+      else if (!isSkipped(outcome)) this.track(task, outcome.error);
+    }
+
     const now = clock.monotonic();
-    const groupSizes = countByCause(outcomes);
+    const groupSizeOf = groupSizes(outcomes);
     const lastSuccess = outcomes.findLastIndex(isWritten);
+    const holdsAcks = plan.order.scope !== "none" && policy.afterNack === "redelivered";
     const retriedKeys = new Set<string | undefined>();
+    const unsettledKeys = new Set<string | undefined>();
     const skipped: Task[] = [];
     let hasOutage = false;
 
     for (const [at, task] of tasks.entries()) {
       const outcome = outcomes.length > 0 ? outcomes[at]! : ACCEPTED;
       task.missedTurn = false;
+
       if (isSkipped(outcome)) skipped.push(task);
       else if (outcome.type === "failed") {
-        this.failSend(task, outcome.error, groupSizes.get(rootCause(outcome.error)) ?? 1, at < lastSuccess, now);
-        if (this.keys && this.isRedone(task)) retriedKeys.add(task.key);
+        this.failSend(task, outcome.error, groupSizeOf(outcome), at < lastSuccess, now);
+        if (this.keys && task.state === "ready") retriedKeys.add(task.key);
+        if (holdsAcks && !isFinished(task)) unsettledKeys.add(this.orderKeyOf(task));
         hasOutage ||= outageOf(outcome.error) !== undefined;
-      } else if (!(isWritten(outcome) && retriedKeys.has(task.key))) {
-        this.countSuccess(outcome);
-        this.finish(task, outcome);
-      }
+      } else if (isWritten(outcome) && retriedKeys.has(task.key)) {
+        // It has overtaken a failed message of its key, so it stays `ready` and is written again after that one.
+      } else if (isWritten(outcome) && unsettledKeys.has(this.orderKeyOf(task))) {
+        task.state = "written";
+        task.outcome = outcome;
+      } else this.finish(task, outcome);
     }
     if (hasOutage && skipped.length > 0) pauseForOutage(this.unfinished, skipped);
   }
@@ -438,26 +463,11 @@ export class BatchRun {
   }
 
   private failSend(task: Task, error: unknown, groupSize: number, wasOvertaken: boolean, now: number): void {
-    const isFirstInLine = task.failure ? task.blocksOutput : !wasOvertaken;
-    this.fail(task, this.attribute(task, error, wasOvertaken), groupSize, now);
+    const isFirstInLine = task.verdict ? task.blocksOutput : !wasOvertaken;
+    this.fail(task, error, groupSize, now);
     task.blocksOutput = isFirstInLine && task.state === "ready" && this.suspectsSink(task);
     this.pausesCalls = true;
     this.hasFailures = true;
-  }
-
-  /** A response such as HTTP 403 or 404 is a fault of the environment, unless the server has accepted a later message. */
-  private attribute(task: Task, error: unknown, wasOvertaken: boolean): unknown {
-    const isRefusal = kindOf(error, "retryable") === "connection" && isExhausted(error) && !outageOf(error);
-    if (!isRefusal || !this.context.policy.retries || this.owner.hasCaller || !this.context.pacer.writesEachMessage)
-      return error;
-
-    const wasRefusedAlone = codeOf(task.error) === coreErrors.REFUSED_ALONE.code;
-    return wasOvertaken || wasRefusedAlone ? coreErrors.REFUSED_ALONE({}, { cause: error }) : error;
-  }
-
-  /** Whether a failed message will be written later, by this run or after a redelivery. */
-  private isRedone({ state, verdict }: Task): boolean {
-    return state === "ready" || (verdict?.message === "nack" && this.context.policy.afterNack === "redelivered");
   }
 
   /** If a write failed because of the sink, letting later messages pass would only reorder them. */
@@ -475,22 +485,19 @@ export class BatchRun {
     // An aborted call or send says nothing about the message, which goes back unfinished.
     if (this.assignment.aborted.signal.aborted) return;
 
-    const { requests, attempts } = this.context;
-    if (this.usesRedrive) task.failure ??= attempts.takeNacked(this.nackKey(task));
     const failure = this.track(task, error);
     const verdict = failure.failed(error, {
       isShared: groupSize > 1,
       hasCaller: this.owner.hasCaller,
-      hasRequester: requests?.isFinal(this.batch.id(task.index), error) === true,
+      hasRequester: this.context.requests?.isFinal(this.batch.id(task.index), error) === true,
     });
+    task.dueAt = now + (verdict.delayMs ?? 0);
     this.carryOut(task, error, verdict);
-    if (verdict.message !== "retry") return;
 
-    const [isOutage, isShared, isFirst] = [outageOf(error) !== undefined, groupSize > 1, failure.failures === 1];
-    const isNacked = this.usesRedrive && !isOutage && (!isShared || (isFirst && !this.owner.acksEarly));
-    if (isNacked) task.state = "nack";
-    if (isShared && !isOutage && !isFirst) task.maxGroup = Math.ceil(groupSize / 2);
-    task.dueAt = isNacked && isFirst ? now : now + (verdict.delayMs ?? 0);
+    // The first transient failure is probably momentary, so the group stays together for one more send.
+    const failureClass = classify(error);
+    const seeksCulprit = failureClass === "invalid" || (failureClass === "transient" && failure.failures > 1);
+    if (groupSize > 1 && seeksCulprit) task.maxGroup = Math.ceil(groupSize / 2);
   }
 
   private track(task: Task, error: unknown): FailingMessage {
@@ -504,10 +511,15 @@ export class BatchRun {
     task.verdict = verdict;
     if (route !== "continue") this.halt(task.index, { route, error: this.routeError(task, error) });
 
+    const outcome = { type: "failed", error, verdict } as const;
     if (message === "retry") return;
     if (message === "dead_letter") task.state = "letter";
-    else if (route !== "continue") this.returnToSource(task, { type: "failed", error, verdict });
-    else this.finish(task, { type: "failed", error, verdict });
+    else if (route !== "continue") this.returnToSource(task, outcome);
+    else if (!verdict.delayMs) this.finish(task, outcome);
+    else {
+      task.state = "nack";
+      task.outcome = outcome;
+    }
   }
 
   /** Returns the error with which a message ends its connection or route. It names the record if that may be the cause. */
@@ -517,30 +529,13 @@ export class BatchRun {
     return stopError(recordOf(this.batch, task.index), error, failure, this.context.policy);
   }
 
-  /** A failed message goes back to its broker, whose delivery limit or redrive policy can then set it aside. */
-  private get usesRedrive(): boolean {
-    const { afterLastAttempt, hasDeadLetter } = this.context.policy;
-    return afterLastAttempt === "nack" && !hasDeadLetter;
-  }
-
-  private nackKey({ index }: Task): string {
-    const { input, options } = this.context.plan;
-    // Mistaking a message for an equal one only lengthens its backoff, but a drain would give up too early.
-    return nackKey(this.batch, index, input.input!.stableIds || options.exitOnEmpty);
-  }
-
-  private nack(task: Task, now: number): void {
-    if (task.dueAt <= now && (task.failure?.failures ?? 0) > 1) this.delayedNacks += 1;
-    if (task.failure) this.context.attempts.rememberNacked(this.nackKey(task), task.failure, this.stepOf(task));
-    this.finish(task, { type: "failed", error: task.error, verdict: { message: "nack", route: "continue" } });
-  }
-
   private stepOf({ result }: Task): "handler" | "output" {
     return this.context.handler && !result ? "handler" : "output";
   }
 
   private async writeLetters(candidates: readonly Task[]): Promise<void> {
     const { batch } = this;
+    const { policy, deadLetters, closed } = this.context;
     const step = this.stepOf(candidates[0]!);
     const tasks = candidates.filter((task) => this.stepOf(task) === step);
     const letters = tasks.map(({ index, result, error, failure }) => ({
@@ -550,8 +545,11 @@ export class BatchRun {
       location: batch.locate?.(index),
     }));
 
-    const outcomes = await this.context.deadLetters!.write(step, letters, this.assignment.aborted.signal);
-    const withoutLetters = { ...this.context.policy, hasDeadLetter: false };
+    // An abort must not interrupt the letters of a source that cannot redeliver, because they are the only copy.
+    const signal = policy.afterNack === "lost" ? closed : this.assignment.aborted.signal;
+    const outcomes = await deadLetters!.write(step, letters, signal);
+
+    const withoutLetters = { ...policy, hasDeadLetter: false };
     for (const [at, task] of tasks.entries()) {
       const outcome = outcomes[at]!;
       if (outcome.type !== "failed") this.finish(task, outcome);
@@ -565,19 +563,24 @@ export class BatchRun {
     if (!this.ending || (ending.route === "fail" && this.ending.route !== "fail")) this.ending = ending;
   }
 
-  private returnUnfinished(): void {
-    if (this.unfinished.length === 0) return;
+  /** Gives back the messages that cannot be finished. None gets the error of another, which could make a source discard it. */
+  private async returnUnfinished(): Promise<void> {
+    const { assignment, unfinished } = this;
+    if (unfinished.length === 0) return;
+    assignment.firstReturned = Math.min(assignment.firstReturned, this.firstSequence + unfinished[0]!.index);
 
-    const { policy } = this.context;
-    const hasEnded = this.ending?.route === "end";
-    const verdict = decide(policy, { class: hasEnded ? "end" : "skipped", step: "output" });
-    const error = verdict.message === "drop" ? (this.ending?.error ?? coreErrors.RETURNED({})) : undefined;
-    const returned = { type: "failed", error, verdict } as const;
-    this.assignment.firstReturned = Math.min(
-      this.assignment.firstReturned,
-      this.firstSequence + this.unfinished[0]!.index,
-    );
-    for (const task of this.unfinished) this.returnToSource(task, returned);
+    const failureClass = this.ending?.route === "end" ? "end" : "skipped";
+    const verdict = decide(this.context.policy, { class: failureClass, step: "output" });
+
+    for (const task of unfinished) {
+      task.failure?.abandoned();
+      const ownError = task.error === undefined ? {} : { cause: task.error };
+      const error = verdict.message === "nack" ? undefined : coreErrors.NOT_DELIVERED({}, ownError);
+
+      if (verdict.message === "dead_letter") this.carryOut(task, error, verdict);
+      else this.returnToSource(task, { type: "failed", error, verdict });
+    }
+    while (unfinished.some(needsLetter)) await this.writeLetters(unfinished.filter(needsLetter));
   }
 
   private returnToSource(task: Task, outcome: FinalOutcome): void {
@@ -657,6 +660,15 @@ export class BatchRun {
   }
 }
 
+function needsLetter({ state }: Task): boolean {
+  return state === "letter";
+}
+
+/** Whether later messages need not wait for it. */
+function isFinished({ state, isReturned }: Task): boolean {
+  return state === "finished" && !isReturned;
+}
+
 function isSuccess(outcome: Outcome): outcome is Success {
   return outcome.type !== "failed";
 }
@@ -669,13 +681,20 @@ function isSkipped(outcome: Outcome): boolean {
   return outcome.type === "failed" && isNotAttempted(outcome.error);
 }
 
-/** Counts the failures by their root cause, because a middleware may wrap one error once per message. */
-function countByCause(outcomes: readonly Outcome[]): Map<unknown, number> {
+/**
+ * Returns a function that tells how many messages of a send share a failure. Failures are compared by their root cause, because a
+ * middleware may wrap one error once per message. A sink that reports single messages as invalid has examined each of them.
+ */
+function groupSizes(outcomes: readonly SendOutcome[]): (failure: SendOutcome & { type: "failed" }) => number {
   const counts = new Map<unknown, number>();
   for (const outcome of outcomes) {
     if (outcome.type !== "failed") continue;
     const cause = rootCause(outcome.error);
     counts.set(cause, (counts.get(cause) ?? 0) + 1);
   }
-  return counts;
+
+  return ({ error, isOfWholeSend }) => {
+    if (classify(error) === "invalid" && !isOfWholeSend) return 1;
+    return counts.get(rootCause(error)) ?? 1;
+  };
 }

@@ -11,7 +11,9 @@ import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
+import { failed } from "../contract/disposition.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
+import type { DeadLetters } from "../contract/failures.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError } from "../errors/mqb-error.ts";
@@ -35,7 +37,7 @@ const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoin
 export interface ConnectionSettings
   extends Omit<
     PumpSettings,
-    "policy" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector" | "handlerWrappers"
+    "policy" | "closed" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector" | "handlerWrappers"
   > {
   readonly bridge: BridgeScope;
   /** See `RouteRunOptions.interactive`. */
@@ -196,24 +198,17 @@ export class Connection {
       this.publisher = await openPublisher(plan.output, this.scope);
       if (plan.deadLetter) {
         step = "handler";
-        this.deadLetter = await openPublisher(plan.deadLetter, {
-          ...withoutLinks(this.scope),
-          describeInput: undefined,
-          receivesAll: false,
-          receivesAllTables: false,
-          requiredDelivery: undefined,
-          storesDeadLetters: true,
-        });
-        const context = { ...ownContext(plan.deadLetter, "output", this.scope), log: bridge.log };
-        const writesRecords = writesLetterRecords(plan.deadLetter);
-        this.deadLetters = new DeadLetterWriter(this.deadLetter, context, { writesRecords });
+        const { publisher, writer, path } = await this.openDeadLetter(plan.deadLetter, this.scope);
+        this.deadLetter = publisher;
+        this.deadLetters = writer;
         if (this.reentries) {
-          const entry = { path: context.path, below: plan.output.output! };
+          const entry = { path, below: plan.output.output! };
           this.publisher = shareForReplay(this.publisher, entry, this.reentries, this.scope.deferredAcks);
         }
       }
       step = "input";
-      const inputScope = { ...this.scope, keepsOrder: plan.order.scope !== "none", deadLetters: this.deadLetters };
+      const deadLetters = this.deadLetters && { write: this.writeInputLetters };
+      const inputScope = { ...this.scope, keepsOrder: plan.order.scope !== "none", deadLetters };
       this.consumer = await openConsumer(plan.input, inputScope, this.injector);
       this.policy = this.policyFor(this.consumer);
     } catch (error) {
@@ -226,6 +221,38 @@ export class Connection {
       cancel();
     }
   }
+
+  private async openDeadLetter(endpoint: ResolvedEndpoint, scope: OpenScope) {
+    const publisher = await openPublisher(endpoint, {
+      ...withoutLinks(scope),
+      describeInput: undefined,
+      receivesAll: false,
+      receivesAllTables: false,
+      requiredDelivery: undefined,
+      storesDeadLetters: true,
+    });
+    const context = { ...ownContext(endpoint, "output", scope), log: scope.bridge.log };
+    const writer = new DeadLetterWriter(publisher, context, { writesRecords: writesLetterRecords(endpoint) });
+    return { publisher, writer, path: context.path };
+  }
+
+  /**
+   * Opens the dead-letter endpoint again if the connection has closed. A source can stay subscribed during a reconnect, and has
+   * to dead-letter its buffer if the route is stopped meanwhile.
+   */
+  private readonly writeInputLetters: DeadLetters["write"] = async (step, failures, signal) => {
+    if (!this.lifetime.signal.aborted) return await this.deadLetters!.write(step, failures, signal);
+
+    const scope = { ...this.scope, signal, willReconnect: () => false };
+    try {
+      const { publisher, writer } = await this.openDeadLetter(this.settings.plan.deadLetter!, scope);
+      const outcomes = await writer.write(step, failures, signal);
+      await closeEndpoint(publisher, "dead-letter endpoint", scope);
+      return outcomes;
+    } catch (cause) {
+      return failures.map(() => failed(coreErrors.DEAD_LETTER_FAILED({ route: scope.route }, { cause })));
+    }
+  };
 
   private policyFor({ finite, acksIndividually, stopReceiving }: Consumer): DeliveryPolicy {
     const { plan, bridge, failIfStuck } = this.settings;
@@ -264,6 +291,7 @@ export class Connection {
       ...this.settings,
       accounting,
       policy: this.policy,
+      closed: this.lifetime.signal,
       gate,
       injector,
       dispatcher,

@@ -76,9 +76,3 @@ function fingerprint(batch: MessageBatch, index: number): string {
 export function recordOf(batch: MessageBatch, index: number): string {
   return batch.locate?.(index) ?? `message ${batch.id(index)}`;
 }
-
-/** Recognizes a nacked message when its broker redelivers it, possibly with another id and other metadata. */
-export function nackKey(batch: MessageBatch, index: number, includesId: boolean): string {
-  const hash = createHash("sha256").update(batch.payload(index));
-  return (includesId ? hash.update(batch.id(index)) : hash).digest("base64");
-}

@@ -44,11 +44,15 @@ export class HealthMonitor {
     const now = this.clock.monotonic();
     const { deliveryFailure: delivery, connectionFailure: connection } = this;
     if (delivery && now - delivery.since < EXPIRY_MS) return delivery.error;
-    if (connection && now - connection.since < Math.min(MAX_PROBATION_MS, PROBATION_MS * connection.count))
-      return connection.error;
+    if (connection && now - connection.since < this.probationMs) return connection.error;
     if (this.consecutiveDrops >= MAX_CONSECUTIVE_DROPS && now - this.lastDropAt < EXPIRY_MS)
       return `the last ${this.consecutiveDrops} messages were dropped: ${this.accounting.drops?.lastCause ?? "see the log"}`;
     return undefined;
+  }
+
+  /** How long the current connection must last to count as recovered, unless it makes progress. */
+  get probationMs(): number {
+    return Math.min(MAX_PROBATION_MS, PROBATION_MS * (this.connectionFailure?.count ?? 0));
   }
 
   /** Both endpoints were opened. */

@@ -15,8 +15,6 @@ export class ProgressTracker {
   private readonly cumulative: boolean;
   /** Batches with a lower sequence number had already been requested at the latest nack. */
   private firstAfterNack = 0;
-  /** The attempts whose messages have had their own backoff. A second one would only delay the other messages. */
-  private delayedAttempts = 0;
   private nackedSinceEnd = false;
   private rereadsAtEnd = 0;
 
@@ -26,7 +24,7 @@ export class ProgressTracker {
 
   /** The delay before the next read; 0 unless messages are being nacked. */
   get backoffMs(): number {
-    const attempts = this.attemptsWithoutProgress - this.delayedAttempts;
+    const attempts = this.attemptsWithoutProgress;
     return attempts === 0 ? 0 : backoffDelay(NACK_BACKOFF, attempts - 1);
   }
 
@@ -37,18 +35,16 @@ export class ProgressTracker {
 
   /** Records the result of a batch (`undefined`: all acked) and returns whether it advances the source. */
   record(sequence: number, nextSequence: number, result: BatchResult | undefined): boolean {
-    const { nacked = 0, delayedNacks = 0, dispositions = [], error } = result ?? {};
+    const { nacked = 0, dispositions = [], error } = result ?? {};
     const advances = this.cumulative
       ? sequence >= this.firstAfterNack && (nacked === 0 || dispositions[0]?.type !== "nack")
       : nacked === 0 || nacked < dispositions.length;
     if (advances) {
       this.attemptsWithoutProgress = 0;
-      this.delayedAttempts = 0;
       this.lastError = undefined;
     }
     if (nacked > 0) {
       this.attemptsWithoutProgress += 1;
-      if (nacked === delayedNacks) this.delayedAttempts += 1;
       this.lastError = error;
       this.firstAfterNack = nextSequence;
       this.nackedSinceEnd = true;

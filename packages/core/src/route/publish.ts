@@ -27,8 +27,6 @@ export interface BatchResult {
   readonly error?: unknown;
   /** A send has failed, and may still be reading the batch if it timed out. */
   readonly hadFailures?: boolean;
-  /** How many of the nacked messages have already waited for their backoff. */
-  readonly delayedNacks?: number;
   /** Set when the route has to reconnect, fail or end because of it. */
   readonly ending?: Ending | undefined;
 }

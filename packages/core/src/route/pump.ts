@@ -1,7 +1,7 @@
 import { DEFAULT_MAX_ATTEMPTS, type RouteOptions } from "../config/route-options.ts";
 import { sleep, within } from "../contract/abort.ts";
 import type { Clock } from "../contract/clock.ts";
-import { ACK, type Disposition, failed, type Outcome } from "../contract/disposition.ts";
+import { ACK, type Disposition, type Outcome } from "../contract/disposition.ts";
 import { isEndOfInput } from "../contract/end-of-input.ts";
 import type { Consumer, Delivery, Publisher } from "../contract/endpoint.ts";
 import type { Logger } from "../contract/log.ts";
@@ -48,7 +48,7 @@ type PumpState =
   | { readonly phase: "running" | "flushing"; readonly end?: undefined }
   | { readonly phase: "stopping" | "settling" | "done"; readonly end: PumpEnd };
 
-export interface PumpSettings extends Omit<RunContext, "clock" | "requests" | "send"> {
+export interface PumpSettings extends Omit<RunContext, "clock" | "requests" | "send" | "hasSinkFailed"> {
   readonly bridge: { readonly clock: Clock; readonly log: Logger };
   /** Set if a sink may accept messages before they are durable. */
   readonly gate?: AckGate | undefined;
@@ -129,7 +129,7 @@ export class Pump {
   private pendingSends = 0;
   private nextSequence = 0;
   private state: PumpState = { phase: "running" };
-  private sinkFailure: { readonly error: unknown } | undefined;
+  private hasSinkFailed = false;
   private commitFailed = false;
   /** Set by `windDown`: the end of input is that of an unsubscribed source. */
   private isWindingDown = false;
@@ -156,6 +156,7 @@ export class Pump {
       clock: this.clock,
       requests: accounting.requests,
       send,
+      hasSinkFailed: () => this.hasSinkFailed,
     };
     dispatcher.raiseConcurrency(pacer.concurrentRequests);
     // The results of a handler are finished work, which a stop still publishes.
@@ -439,7 +440,6 @@ export class Pump {
     const owner: RunOwner = {
       turn,
       hasCaller: injector?.isInjected(batch) ?? false,
-      acksEarly: !gate && whole?.delivery.commitPart !== undefined,
       onFinished: async (indices, outcomes) => {
         stopWatchdog();
         stopWatchdog = this.startWatchdog();
@@ -476,7 +476,7 @@ export class Pump {
       if (!outcomes) return undefined;
 
       const result = partial?.complete(outcomes) ?? settleOutcomes(batch, outcomes, accounting);
-      return { ...result, ending: run.ending, hadFailures: run.hasFailures, delayedNacks: run.delayedNacks };
+      return { ...result, ending: run.ending, hadFailures: run.hasFailures };
     } catch (error) {
       // The connector returned malformed outcomes.
       const verdict = { message: "nack", route: "reconnect" } as const;
@@ -491,8 +491,6 @@ export class Pump {
   private async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     this.pendingSends += 1;
     try {
-      signal.throwIfAborted();
-      if (this.sinkFailure) throw this.sinkFailure.error;
       const pending = this.publisher.send(batch, signal);
       const { phase, end } = this.state;
       if (phase === "flushing" || (end && !isFailure(end))) this.flushPendingSends();
@@ -500,16 +498,14 @@ export class Pump {
       if (!outcomes || outcomes.length === batch.length) return outcomes;
       const endpoint = this.settings.plan.output.type;
       throw coreErrors.OUTCOME_COUNT({ endpoint, sent: batch.length, got: outcomes.length });
-    } catch (error) {
-      return new Array<Outcome>(batch.length).fill(failed(error));
     } finally {
       this.pendingSends -= 1;
     }
   }
 
   private failSink({ route, error }: Ending): void {
-    if (this.sinkFailure || this.state.phase === "done") return;
-    this.sinkFailure = { error };
+    if (this.hasSinkFailed || this.state.phase === "done") return;
+    this.hasSinkFailed = true;
     if (route !== "end") this.settings.health.deliveryFailed(error);
     this.settings.dispatcher.assignment.halt();
     // The end of the source must not hide that its last messages have failed.
@@ -607,11 +603,13 @@ export class Pump {
     // An empty batch is progress only if its commit acked messages that a middleware removed.
     if (!published && accounting.source.acks > acks) advances = this.recordResult(sequence, undefined);
     if (!advances || (result?.ending && result.delivered === 0)) return;
-    onProgress();
+
     // A batch that was in flight when the connection failed is no evidence of recovery.
-    if (this.state.end) return;
-    health.progressed(published);
-    if (!result?.nacked) lag.clearWaiting();
+    if (!this.state.end) {
+      health.progressed(published);
+      if (!result?.nacked) lag.clearWaiting();
+    }
+    onProgress();
   }
 
   private recordResult(sequence: number, result: BatchResult | undefined): boolean {

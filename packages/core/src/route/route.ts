@@ -18,6 +18,7 @@ import { createBackoff } from "./backoff.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
 import { Drops } from "./drops.ts";
 import { Attempts } from "./failure/attempts.ts";
+import { RetryLog } from "./failure/retry-log.ts";
 import { FinishedWork } from "./finished-work.ts";
 import { describeGuarantee } from "./guarantee.ts";
 import { type HandlerOptions, toRouteHandler } from "./handler.ts";
@@ -109,6 +110,7 @@ export class RouteRun {
   private readonly unreachable: "fail" | "keep";
   private readonly accounting: Accounting;
   private readonly drops: Drops;
+  private readonly retryLog: RetryLog;
   private readonly stopping = new AbortController();
   private readonly backoff: ReturnType<typeof createBackoff>;
   private readonly settings: ConnectionSettings;
@@ -139,13 +141,17 @@ export class RouteRun {
     this.unreachable = plan.options.exitOnEmpty ? "fail" : (run.unreachable ?? "fail");
     this.policy = plan.delivery;
     this.drops = new Drops(bridge.log);
+    this.retryLog = new RetryLog(plan.name, bridge);
     this.accounting = new Accounting(undefined, { drops: this.drops, policy: plan.delivery });
     this.backoff = createBackoff(plan.options.reconnectIntervalMs);
     const { limit = Number.POSITIVE_INFINITY } = run;
     const remaining = (): number => limit - this.delivered();
     const { accounting, backoff } = this;
-    // Only progress resets the backoff; a successful open does not.
-    const onProgress = (): void => backoff.reset();
+    const onProgress = (): void => {
+      // Only progress resets the backoff; a successful open does not.
+      backoff.reset();
+      this.logRecovery();
+    };
     const health = new HealthMonitor(bridge.clock, accounting);
     const redelivers = plan.delivery.afterNack === "redelivered";
     const lag = new LagTracker(bridge.clock, redelivers);
@@ -168,7 +174,9 @@ export class RouteRun {
         route: plan.name,
         clock: bridge.clock,
         log: bridge.log,
+        retryLog: this.retryLog,
         policy: () => this.policy,
+        stopping: this.stopping.signal,
         onUnhealthy: (step, error) => health.failures.record(error, { step }),
       }),
       finishedWork: redelivers ? new FinishedWork(bridge.clock, plan.options.maxInFlightBytes) : undefined,
@@ -402,19 +410,20 @@ export class RouteRun {
   }
 
   private async waitToReconnect(error: unknown, delayMs: number): Promise<void> {
-    const { clock, log } = this.bridge;
-    const isRepeated = this.lastError !== undefined && describeError(this.lastError) === describeError(error);
     this.lastError = error;
     this.settings.health.failures.retriesIn(delayMs);
     if (this.wasConnected) this.reconnects += 1;
     this.current = this.wasConnected ? "reconnecting" : "connecting";
 
-    const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
-    const text = `route ${this.name}: ${describeError(error)}; retrying in ${Math.round(delayMs)} ms`;
-    // Warn once per cause during startup, which makes several attempts a second.
-    const level = this.isStarting && isRepeated ? "debug" : "warn";
-    log[level](text, hint === undefined ? { error } : { hint, error });
-    await sleep(clock, delayMs, this.stopping.signal);
+    this.retryLog.retrying(() => ({ text: describeError(error), error }));
+    await sleep(this.bridge.clock, delayMs, this.stopping.signal);
+  }
+
+  /** Ends the warnings of `retryLog` if no message is failing and the connection has proven itself. */
+  private logRecovery(): void {
+    if (!this.retryLog.isFailing) return;
+    const { attempts, health } = this.settings;
+    if (!attempts.isFailing && health.problem === undefined) this.retryLog.recovered();
   }
 
   private logFailure(error: unknown): void {
@@ -430,6 +439,7 @@ export class RouteRun {
     const connection = new Connection(this.settings);
     this.connection = connection;
     this.connectedAt = undefined;
+    let cancelProbation: (() => void) | undefined;
     let end: PumpEnd;
     try {
       await connection.open(openMs, this.lastError, (reason) => {
@@ -448,6 +458,9 @@ export class RouteRun {
       this.lastError = undefined;
       if (!this.stopping.signal.aborted) this.current = "running";
       this.settings.lag.setReading(!this.isPaused);
+      // An idle source makes no progress, so there the end of the probation is the only sign of a recovery.
+      if (this.retryLog.isFailing)
+        cancelProbation = this.bridge.clock.timer(this.settings.health.probationMs, () => this.logRecovery());
       opened("running");
       end = await connection.run();
     } catch (error) {
@@ -455,6 +468,7 @@ export class RouteRun {
       // This configuration has worked before, so the environment changed (a dropped table, a rotated password).
       if (end.reason === "failed" && this.wasConnected && !this.policy.givesUp) end = { ...end, reason: "connection" };
     }
+    cancelProbation?.();
     this.settings.lag.disconnected();
     const retries = end.reason === "connection" && !(this.policy.givesUp && this.drainFailure(end.error));
     await connection.close(() => retries && !this.stopping.signal.aborted);

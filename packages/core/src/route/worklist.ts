@@ -9,7 +9,8 @@ import type { FinalOutcome } from "./publish.ts";
  *
  * new → handling → ready → finished. Without a handler it starts as `ready`. After a transient failure it is `new` or `ready`
  * again, with a `dueAt`. It leaves that cycle through `letter`, in which it waits to be dead-lettered, or through `nack`, in
- * which it waits for its backoff before it goes back to the broker.
+ * which it waits for the delay of its verdict. On an ordered route, a message that the sink has accepted behind a failed one is
+ * `written` until that one is settled.
  *
  * If the handler returns several messages, the task is `split`. Each result is then a task of its own that starts as `ready`,
  * so that it is retried or dead-lettered without the others. The split task is finished together with its last part.
@@ -18,10 +19,10 @@ export class Task {
   /** In the received batch. */
   readonly index: number;
   readonly key: string | undefined;
-  state: "new" | "handling" | "ready" | "split" | "letter" | "nack" | "finished";
+  state: "new" | "handling" | "ready" | "split" | "letter" | "nack" | "written" | "finished";
   /** What the handler returned. It is kept until it is published, so that a retry of the output does not call it again. */
   result: Message | undefined;
-  /** Set in the state `finished`. */
+  /** Set in the states `written` and `finished`. */
   outcome: FinalOutcome | undefined;
   /** Set from its first failure until the message has passed that step. */
   failure: FailingMessage | undefined;

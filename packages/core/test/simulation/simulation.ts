@@ -16,8 +16,6 @@ import { CAPABILITIES, SimulatedSource } from "./source.ts";
 /** Long enough for a route to finish all that it can. */
 const RUN_MS = 150_000;
 const REBALANCE_MS = 5000;
-/** The rules that the runtime does not follow yet. */
-const PENDING = /before max_attempts|after max_attempts|no backoff|was dropped|stored nowhere|old version/;
 
 /** Defines one test for each seed from `first` to `last`. */
 export function simulateSeeds(first: number, last: number): void {
@@ -32,7 +30,7 @@ export function simulateSeeds(first: number, last: number): void {
     const { invariants } = simulation;
     await simulation.run().catch((error: unknown) => invariants.check(false, String(error)));
 
-    const violation = invariants.violations.find((rule) => !PENDING.test(rule));
+    const [violation] = invariants.violations;
     if (violation)
       expect.fail([`seed ${seed}: ${violation}`, JSON.stringify(scenario), ...invariants.trace].join("\n"));
   });

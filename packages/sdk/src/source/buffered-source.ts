@@ -23,6 +23,7 @@ import type { Connection, StatusHandlers } from "../connector/types.ts";
 import { errors } from "../errors.ts";
 import { AckWindow } from "./ack-window.ts";
 import { Backlog, type BacklogEnd } from "./backlog.ts";
+import { settleBuffered } from "./settle-buffered.ts";
 import { returnsToBroker } from "./nack-rule.ts";
 import { type Entry, ReceiveBuffer } from "./receive-buffer.ts";
 
@@ -239,11 +240,8 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     // A subscriber that takes nothing from others has no use for the messages after its limit.
     const isSurplus = this.capabilities.advances === false && accounting.get("delivered") >= this.limitAt;
     if (lost.length === 0 || this.handlers.keepsItems || isSurplus) return;
-    const reason = `${lost.length} received messages were not delivered, and the source cannot redeliver them`;
-    const error = errors.CLOSED({ target: this.connection.target, reason });
-    accounting.receive(lost.length);
-    accounting.settle("dropped", lost.length);
-    accounting.drops?.add(lost[0]!.message.id, error, lost.length);
+    const messages = lost.map(({ message }) => message);
+    await settleBuffered(messages, this.connection.target, this.context);
   }
 
   private readonly disconnect = once(async () => {

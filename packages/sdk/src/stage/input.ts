@@ -150,7 +150,7 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
     close: once(() => {
       const staged = unfinished;
       unfinished = undefined;
-      retrying?.stopReporting();
+      retrying?.abandon();
       return runner.close(staged && (() => staged.abandon()));
     }),
     ...runner.statusMember(),

@@ -6,16 +6,12 @@ import {
   type MaybePromise,
   type MessageBatch,
   type OpenContext,
-  outageOf,
   type Retries,
   type Verdict,
 } from "@mqb/core/plugin";
 import { classify } from "@mqb/core/unstable";
 import type { FinalRejection, Portion } from "./staged-delivery.ts";
 import type { StageResult } from "./types.ts";
-
-/** A message that a broker can redeliver by itself is nacked once its backoff is this long, in milliseconds. */
-const REQUEUE_BACKOFF_MS = 1000;
 
 const GIVE_BACK: Verdict = { message: "nack", route: "continue" };
 
@@ -95,6 +91,10 @@ export class RetryingBatch {
 
   /** Passes the first failed messages to the stage again. */
   async retry(process: (batch: MessageBatch) => MaybePromise<StageResult>): Promise<void> {
+    this.retryAt = undefined;
+    // The first message has only waited for the delay of its nack.
+    if (!this.entries[this.head]!.transient) return;
+
     const failed = this.entries.flatMap(({ transient }, index) => (transient ? index : []));
     const group = failed.slice(0, this.groupSize);
     const selected = this.received.select(Uint32Array.from(group));
@@ -105,13 +105,13 @@ export class RetryingBatch {
     }
 
     this.store(group, result);
-    this.retryAt = undefined;
     this.groupSize = group.some((index) => this.entries[index]!.transient) ? 1 : 2 * group.length;
   }
 
   /** Returns the results from `head` up to the next message that has failed or that another call has processed. */
   next(): Portion {
-    this.stopReporting();
+    this.failing?.settled();
+    this.failing = undefined;
     const { batch } = this.entries[this.head]!;
     const parts: number[] = [];
     const origins: number[] = [];
@@ -140,7 +140,7 @@ export class RetryingBatch {
 
   /** Returns a last portion that nacks all remaining messages. It names no error, which would count toward a delivery limit. */
   requeueRest(): Portion {
-    this.stopReporting();
+    this.abandon();
     const rejected: FinalRejection[] = [];
     for (; this.head < this.entries.length; this.head++) {
       rejected.push({ index: this.head, error: undefined, verdict: GIVE_BACK });
@@ -148,9 +148,9 @@ export class RetryingBatch {
     return { batch: EMPTY_BATCH, origins: new Uint32Array(0), rejected };
   }
 
-  /** Removes the failing message from the route's health and log. */
-  stopReporting(): void {
-    this.failing?.settled();
+  /** Ends the retries of the failing message, at a stop or a rebalance. */
+  abandon(): void {
+    this.failing?.abandoned();
     this.failing = undefined;
   }
 
@@ -161,25 +161,13 @@ export class RetryingBatch {
     const index = this.head;
     const record = this.received.locate?.(index) ?? `message ${this.received.id(index)}`;
     this.failing ??= this.retries.track("input", record);
-    let verdict = this.failing.failed(error, { isShared });
+    const verdict = this.failing.failed(error, { isShared });
 
-    if (verdict.message === "retry") {
-      const { delayMs = 0 } = verdict;
-      if (delayMs < REQUEUE_BACKOFF_MS || !this.canRequeue(error)) {
-        this.retryAt = failedAt + delayMs;
-        return;
-      }
-      verdict = GIVE_BACK;
-    }
-    entry.rejection = { index, error, verdict, attempts: this.failing.failures };
+    if (verdict.message === "retry" || verdict.delayMs) this.retryAt = failedAt + (verdict.delayMs ?? 0);
+    if (verdict.message === "retry") return;
+
+    entry.rejection = { index, error, verdict, attempts: Math.max(1, this.failing.attempts) };
     entry.transient = undefined;
-  }
-
-  /** Whether later messages may pass this one, and the broker's own delivery limit decides about it. */
-  private canRequeue(error: unknown): boolean {
-    const { keepsOrder, deadLetters, draining, routeInput, accounting } = this.context;
-    if (keepsOrder || deadLetters || draining || outageOf(error)) return false;
-    return routeInput?.orderedCommit === false && accounting.policy.afterNack === "redelivered";
   }
 
   /** @param group The indices of the received messages that the stage has processed. */

@@ -7,7 +7,7 @@ import { displayUrl, errors, type MqbError } from "@mqb/sdk";
 const MAX_SUMMARY_BYTES = 2048;
 /** The server may accept the same request later. */
 const TRANSIENT: ReadonlySet<number> = new Set([408, 425, 429]);
-const UNAUTHORIZED: ReadonlySet<number> = new Set([401, 402, 403, 407]);
+const UNAUTHORIZED: ReadonlySet<number> = new Set([401, 402, 407]);
 const FORBIDDEN_HINT = "check basic_auth, oauth2 and custom_headers, and the message's http_path and http_method";
 const CLICKHOUSE_HINT = "the server is ClickHouse: to write to a table, use clickhouse://HOST:PORT?table=NAME";
 const NOT_FORWARDED_HINT =
@@ -43,8 +43,9 @@ export interface HttpResponse {
 }
 
 /**
- * Returns the error for a status other than 2xx. A status that every message would get is an environment fault; it is
- * marked `exhausted` because mq-bridge lets a `dlq` take the message.
+ * Returns the error for a status other than 2xx. A status that every message would get is an outage. 403, and 404 or 410
+ * from a fixed URL, may concern one message or all, so they are transient. Both kinds are marked `exhausted`, because repeating
+ * the request at once is futile and mq-bridge lets a `dlq` take the message.
  * @param isCallerWaiting The message is a request to an HTTP input, whose caller would take a drop for success. The
  *   route does not reconnect for it, because that would close the listener for all callers.
  * @param now Unix milliseconds.
@@ -61,11 +62,12 @@ export function classifyStatus(
     target: response.target,
     reason: `${response.method} returned HTTP ${status}${text && `: ${text}`}`,
   };
+  if (status === 403) return errors.REQUEST_FAILED(failure, { exhausted: true, hint: FORBIDDEN_HINT });
   if (UNAUTHORIZED.has(status)) {
-    // One forbidden path must not make the route reconnect, but the credentials may still be at fault: nack.
+    // The other paths may work, so one that a message has chosen does not make the route reconnect.
     if (overrides.path || overrides.method || isCallerWaiting)
-      return errors.REQUEST_FAILED(failure, { exhausted: true, hint: FORBIDDEN_HINT });
-    const error = status === 401 || status === 407 ? errors.AUTH_FAILED : errors.PERMISSION_DENIED;
+      return errors.REQUEST_FAILED(failure, { exhausted: true, outage: "overloaded", hint: FORBIDDEN_HINT });
+    const error = status === 402 ? errors.PERMISSION_DENIED : errors.AUTH_FAILED;
     return error(failure, { exhausted: true, hint: "check basic_auth, oauth2 and custom_headers" });
   }
   // ClickHouse treats every query parameter as a setting.
@@ -76,7 +78,7 @@ export function classifyStatus(
   const causes = status < 400 && status !== 304 ? (["path"] as const) : OVERRIDES.get(status);
   if (causes && isCallerWaiting) return errors.REQUEST_FAILED(failure, { exhausted: true, hint: NOT_FORWARDED_HINT });
   if (causes && !causes.some((part) => overrides[part])) {
-    const error = status === 404 || status === 410 ? errors.NOT_FOUND : errors.UNAVAILABLE;
+    const error = status === 404 || status === 410 ? errors.REQUEST_FAILED : errors.UNAVAILABLE;
     return error(failure, {
       exhausted: true,
       hint: "check the url and method of the output; `mqb list` shows the schemes of databases and search indexes",

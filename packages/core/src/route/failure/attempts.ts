@@ -1,22 +1,23 @@
 import type { Clock } from "../../contract/clock.ts";
-import type {
-  FailingMessage,
-  FailureCircumstances,
-  FailurePolicy,
-  Retries,
-  RouteStep,
-  Verdict,
-} from "../../contract/failures.ts";
+import type { DeliveryPolicy } from "../../contract/delivery-policy.ts";
+import type { FailingMessage, FailureCircumstances, Retries, RouteStep, Verdict } from "../../contract/failures.ts";
 import type { Logger } from "../../contract/log.ts";
 import { coreErrors } from "../../errors/errors.ts";
-import { codeOf, describeError, findMqbError, outageOf } from "../../errors/mqb-error.ts";
-import { BROKEN_TARGET, decide, type Failure, failureOf, type History, MAX_REQUESTED_DELAY_MS } from "./decide.ts";
+import { describeError, findMqbError, outageOf } from "../../errors/mqb-error.ts";
+import {
+  BROKEN_TARGET,
+  decide,
+  type Failure,
+  failureOf,
+  type History,
+  MAX_REQUESTED_DELAY_MS,
+  mayRetry,
+} from "./decide.ts";
+import type { RetryLog } from "./retry-log.ts";
 
 const UNHEALTHY_FAILURES = 3;
-const LOG_INTERVAL_MS = { route: 5000, message: 30_000 };
-/** If a nacked message is not redelivered within this time, the broker has moved it, or another reader has it. */
-const REDELIVERY_TIMEOUT_MS = 60_000;
-const MAX_NACKED = 10_000;
+/** Each message can fail with its own error, so a new cause alone must not be enough for another warning. */
+const MIN_WARNING_INTERVAL_MS = 5000;
 
 /** What is known about one failing message. */
 interface Tracked extends FailingMessage {
@@ -27,16 +28,16 @@ interface Tracked extends FailingMessage {
   failures: number;
   attempts: number;
   error: unknown;
-  loggedAt: number;
   /** Its outages since the step last succeeded with any message. */
   outageRun?: { readonly successes: number; readonly since: number; count: number };
 }
 
-/** Dead letters of one step without a success between them. The other members describe the latest one. */
-interface LetterRun {
+/** The messages that one step has let go after their last attempt, without a success between them. */
+interface Streak {
   readonly count: number;
-  readonly at: number;
+  /** The latest of them, with the monotonic time and the step's count of successes at which it was let go. */
   readonly message: Tracked;
+  readonly at: number;
   readonly successes: number;
 }
 
@@ -44,15 +45,19 @@ export interface AttemptsSettings {
   readonly route: string;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly retryLog: RetryLog;
   /** Returns the policy of the current connection. */
-  readonly policy: () => FailurePolicy;
+  readonly policy: () => DeliveryPolicy;
+  /** Aborts when the route is told to stop. */
+  readonly stopping: AbortSignal;
   /** Called with each failure of the oldest failing message, once that makes the route unhealthy. */
   readonly onUnhealthy: (step: RouteStep, error: unknown) => void;
 }
 
 /**
- * Keeps the history of each failing message for `decide`, and reports those messages to the route's log and health. It outlives
- * connections. A failing message is either `held` by the route, or `nacked` until its broker redelivers it.
+ * Keeps the history of each failing message for `decide`, and reports those messages to the route's log and health. A message is
+ * `held` from its first retry until it is settled. Nothing is remembered of one that went back to its source, so a redelivery
+ * starts with a new history. Streaks outlive connections.
  */
 export class Attempts implements Retries {
   /** The number of retries so far. */
@@ -61,11 +66,9 @@ export class Attempts implements Retries {
   pausedUntil = Number.NEGATIVE_INFINITY;
   private readonly settings: AttemptsSettings;
   private readonly held = new Set<Tracked>();
-  private readonly nacked = new Map<string, { failure: FailingMessage; step: RouteStep; at: number }>();
-  private handlerNackedAt = Number.NEGATIVE_INFINITY;
   private readonly successes = { input: 0, handler: 0, output: 0 };
-  private readonly letterRuns = new Map<RouteStep, LetterRun>();
-  private loggedAt = Number.NEGATIVE_INFINITY;
+  private readonly streaks = new Map<RouteStep, Streak>();
+  private hasWarnedOfStop = false;
 
   constructor(settings: AttemptsSettings) {
     this.settings = settings;
@@ -75,17 +78,22 @@ export class Attempts implements Retries {
     return this.held.size > 0;
   }
 
-  /** Why the route is unhealthy, if a message keeps failing. */
+  /** Whether a message is held, or a step has had no success since it let one go. */
+  get isFailing(): boolean {
+    return this.isRetrying || this.openStreaks().length > 0;
+  }
+
+  /** Why the route is unhealthy, if a message keeps failing or a step is broken. */
   get problem(): { readonly step: RouteStep; readonly error: unknown } | undefined {
     for (const { step, record, failures, error } of this.held) {
       if (failures >= UNHEALTHY_FAILURES)
         return { step, error: coreErrors.KEEPS_FAILING({ record }, { cause: error }) };
     }
-    for (const [step, { count, message, successes }] of this.letterRuns) {
-      if (count >= BROKEN_TARGET.inARow && successes === this.successes[step])
-        return { step, error: coreErrors.ONLY_DEAD_LETTERS({ count }, { cause: message.error }) };
-    }
-    return undefined;
+
+    const streak = this.openStreaks().find(({ count }) => count >= BROKEN_TARGET.inARow);
+    if (!streak) return undefined;
+    const { count, message } = streak;
+    return { step: message.step, error: coreErrors.TARGET_BROKEN({ count }, { cause: message.error }) };
   }
 
   track(step: RouteStep, record: string): FailingMessage {
@@ -96,42 +104,19 @@ export class Attempts implements Retries {
       failures: 0,
       attempts: 0,
       error: undefined,
-      loggedAt: Number.NEGATIVE_INFINITY,
       failed: (error, circumstances) => this.failed(message, error, circumstances),
       retrying: (error) => {
         this.hold(message, error);
-        this.report(message, 0);
+        this.reportRetry(message);
       },
       settled: () => void this.held.delete(message),
+      abandoned: () => this.abandoned(message),
     };
     return message;
   }
 
   succeeded(step: RouteStep): void {
     this.successes[step] += 1;
-  }
-
-  /** Keeps the counts of a message that goes back to its broker, so that its backoff continues to grow. */
-  rememberNacked(identity: string, failure: FailingMessage, step: RouteStep): void {
-    const at = this.settings.clock.monotonic();
-    if (step === "handler") this.handlerNackedAt = at;
-    this.nacked.set(identity, { failure, step, at });
-    const [oldest = identity] = this.nacked.keys();
-    if (this.nacked.size > MAX_NACKED) this.nacked.delete(oldest);
-  }
-
-  takeNacked(identity: string): FailingMessage | undefined {
-    const entry = this.nacked.get(identity);
-    this.nacked.delete(identity);
-    return entry && this.settings.clock.monotonic() - entry.at < REDELIVERY_TIMEOUT_MS ? entry.failure : undefined;
-  }
-
-  /** Like `takeNacked`, but only if the handler had failed. The identity is expensive, so it is computed on demand. */
-  takeNackedByHandler(identify: () => string): FailingMessage | undefined {
-    if (this.settings.clock.monotonic() - this.handlerNackedAt >= REDELIVERY_TIMEOUT_MS) return undefined;
-
-    const identity = identify();
-    return this.nacked.get(identity)?.step === "handler" ? this.takeNacked(identity) : undefined;
   }
 
   /** The connection has closed, so the route holds no message. */
@@ -142,20 +127,21 @@ export class Attempts implements Retries {
   private failed(message: Tracked, error: unknown, circumstances: FailureCircumstances = {}): Verdict {
     const policy = this.settings.policy();
     const failure = failureOf(error, message.step, circumstances);
-    if (!isRetried(failure, policy)) return decide(policy, failure);
+    const waitsInMemory = failure.class === "transient" || (failure.class === "outage" && !failure.needsReconnect);
+    if (!waitsInMemory || !mayRetry(policy, failure)) return decide(policy, failure);
 
-    this.hold(message, error);
     const now = this.settings.clock.monotonic();
+    this.hold(message, error);
     const history = this.count(message, failure, now);
     const verdict = decide(policy, failure, history);
 
     if (verdict.message === "retry") {
       const pauseMs = failure.class === "outage" ? Math.min(failure.retryAfterMs ?? 0, MAX_REQUESTED_DELAY_MS) : 0;
       this.pausedUntil = Math.max(this.pausedUntil, now + pauseMs);
-      this.report(message, verdict.delayMs ?? 0);
-    } else if (verdict.message === "dead_letter") {
+      this.reportRetry(message);
+    } else if (verdict.route === "continue") {
       const successes = this.successes[message.step];
-      this.letterRuns.set(message.step, { count: history.letGoInARow + 1, at: now, message, successes });
+      this.streaks.set(message.step, { count: history.letGoInARow + 1, message, at: now, successes });
     }
     return verdict;
   }
@@ -175,7 +161,9 @@ export class Attempts implements Retries {
     if (failure.class === "outage") {
       if (message.outageRun?.successes !== successes) message.outageRun = { successes, since: now, count: 0 };
       message.outageRun.count += 1;
-    } else if (!failure.isShared) message.attempts += 1;
+    } else if (!failure.isShared) {
+      message.attempts += findMqbError(message.error, (link) => link.attempts !== undefined)?.attempts ?? 1;
+    }
 
     const { failures, attempts, outageRun } = message;
     const streak = this.streakBefore(message);
@@ -194,37 +182,49 @@ export class Attempts implements Retries {
    * - a message has succeeded since the latest one was let go, or between the first failures of the two;
    * - more messages have succeeded since this one first failed than are failing now.
    */
-  private streakBefore(message: Tracked): LetterRun | undefined {
+  private streakBefore(message: Tracked): Streak | undefined {
     const successes = this.successes[message.step];
-    const streak = this.letterRuns.get(message.step);
+    const streak = this.streaks.get(message.step);
     const isConsecutive = streak?.successes === successes && streak.message.successesBefore === message.successesBefore;
     const isException = successes - message.successesBefore > this.held.size;
     return isConsecutive && !isException ? streak : undefined;
   }
 
-  /** Logs each failing message for as long as it fails, but at a limited rate. */
-  private report(message: Tracked, delayMs: number): void {
-    const { route, clock, log, policy } = this.settings;
-    this.retries += 1;
-    const now = clock.monotonic();
-    if (now - this.loggedAt < LOG_INTERVAL_MS.route || now - message.loggedAt < LOG_INTERVAL_MS.message) return;
-    this.loggedAt = now;
-    message.loggedAt = now;
-
-    const { record, step, failures, error } = message;
-    const times = failures === 1 ? "" : ` ${failures} times`;
-    const others = this.held.size > 1 ? ` (${this.held.size} messages are failing)` : "";
-    const text = `${record} failed${times} in the ${step}: ${describeError(error)}; retrying in ${delayMs} ms${others}`;
-
-    let hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
-    if (!policy().hasDeadLetter && !outageOf(error))
-      hint ??= "to set such messages aside, add dead_letter to the route, or retry and dlq to the output";
-    log.warn(`route ${route}: ${text}`, { ...(hint && { hint }), code: codeOf(error), error });
+  /** The streaks that no success has ended. */
+  private openStreaks(): Streak[] {
+    return [...this.streaks.values()].filter(({ message, successes }) => successes === this.successes[message.step]);
   }
-}
 
-/** Whether `decide` may keep the message in memory, so that its history matters. */
-function isRetried(failure: Failure, policy: FailurePolicy): boolean {
-  if (!policy.retries || failure.hasCaller || failure.hasRequester) return false;
-  return failure.class === "transient" || (failure.class === "outage" && !failure.needsReconnect);
+  private reportRetry({ record, step, failures, error }: Tracked): void {
+    const { retryLog, policy } = this.settings;
+    this.retries += 1;
+
+    retryLog.retrying(() => {
+      // The route and a `retry` step can both hold the same message.
+      const { size } = new Set(Array.from(this.held, (message) => message.record));
+      const others = size > 1 ? ` (${size} messages are failing)` : "";
+      const times = failures === 1 ? "" : ` ${failures} times`;
+      const text = `${record} failed${times} in the ${step}: ${describeError(error)}${others}`;
+
+      const needsDeadLetter = !policy().hasDeadLetter && !outageOf(error);
+      return {
+        text,
+        error,
+        hint: needsDeadLetter ? "to set such messages aside, add dead_letter to the route" : undefined,
+      };
+    }, MIN_WARNING_INTERVAL_MS);
+  }
+
+  /** Warns of the first failing message that a stop leaves at its source. */
+  private abandoned(message: Tracked): void {
+    const { route, log, policy, stopping } = this.settings;
+    const { afterNack, acksCumulatively } = policy();
+    const wasHeld = this.held.delete(message);
+    if (!wasHeld || !stopping.aborted || afterNack !== "redelivered" || this.hasWarnedOfStop) return;
+
+    this.hasWarnedOfStop = true;
+    const { record, error } = message;
+    const repeated = acksCumulatively ? "it and the messages after it" : "it";
+    log.warn(`route ${route} stops while ${record} is failing, so ${repeated} will be delivered again`, { error });
+  }
 }

@@ -1,19 +1,28 @@
 // The failure table of docs/routes/failures.md. Nothing else decides what becomes of a failed message.
+//
+// | class     | attempts       | then, with dead_letter | then, without               |
+// | invalid   | one            | dead letter            | on_error                    |
+// | transient | max_attempts   | dead letter            | give it back; a drain fails |
+// | outage    | not counted    | keep waiting; a drain fails after a time limit       |
+//
+// 1. A queue gets a message back with a nack. A log or an ordered route retries it in place. Other sources would lose it.
+// 2. A message answers only for itself, so `BatchRun` halves a group that has failed together.
+// 3. After three dead letters or nacks in a row, the target is broken, and only one a minute is let go.
 
 import { backoffDelay } from "../../contract/backoff.ts";
 import type { OnError } from "../../contract/disposition.ts";
 import type { FailureCircumstances, FailurePolicy, RouteStep, Verdict } from "../../contract/failures.ts";
 import { classify, type FailureClass } from "../../errors/classify.ts";
-import { codeOf, findMqbError, kindOf, requestedDelay } from "../../errors/mqb-error.ts";
+import { codeOf, findMqbError, isExhausted, kindOf, requestedDelay } from "../../errors/mqb-error.ts";
 
 /** Ten attempts take about ten seconds. */
 const BACKOFF = { initialMs: 20, maxMs: 10_000 };
 /** Each shared failure halves its group, so there are few of them, and a long delay would only slow that search. */
-const MAX_SHARED_DOUBLINGS = 3;
+const MAX_SHARED_BACKOFF = 4;
 export const MAX_REQUESTED_DELAY_MS = 15 * 60_000;
 /** A drain retries an outage at least this often. It waits longer for a throttled sink, to outlast a rate limit per minute. */
 const DRAIN_OUTAGE = { failures: 10, throttledMs: 75_000 };
-/** So many dead letters in a row suggest that the target is broken. From then on, one is allowed per interval. */
+/** So many dead letters or nacks in a row suggest that the target is broken. From then on, one is allowed per interval. */
 export const BROKEN_TARGET = { inARow: 3, intervalMs: 60_000 };
 
 /** A change event that the sink was not told to apply. Dropping it by default would lose a whole change stream. */
@@ -23,6 +32,8 @@ const CHANGE_NOT_ENABLED = "MQB_CHANGE_NOT_ENABLED";
 export interface Failure extends FailureCircumstances {
   readonly class: FailureClass;
   readonly step: RouteStep;
+  /** For a transient failure: it gets no further attempt. */
+  readonly isExhausted?: boolean;
   /** For an outage: the endpoint must be opened again. */
   readonly needsReconnect?: boolean;
   /** For an outage: the server is limiting the rate of requests. */
@@ -55,6 +66,7 @@ export function failureOf(error: unknown, step: RouteStep, circumstances: Failur
     class: classify(error),
     step,
     onError: circumstances.onError ?? findMqbError(error, (link) => link.onError !== undefined)?.onError,
+    isExhausted: isExhausted(error),
     needsReconnect: kindOf(error, "retryable") === "connection",
     isThrottled: findMqbError(error, ({ code }) => code === "MQB_THROTTLED") !== undefined,
     retryAfterMs: requestedDelay(error),
@@ -65,32 +77,44 @@ export function failureOf(error: unknown, step: RouteStep, circumstances: Failur
 /** Decides what becomes of a failed message and of its route. It is pure: it reads no clock, and neither logs nor counts. */
 export function decide(policy: FailurePolicy, failure: Failure, history = FIRST_FAILURE): Verdict {
   const { hasDeadLetter, givesUp: isDrain } = policy;
-  const mayRetry = policy.retries && !failure.hasCaller;
-  const retry = (doublings: number): Verdict => ({ ...RETRY, delayMs: backoffMs(failure, doublings) });
+  const isRetried = mayRetry(policy, failure);
 
   switch (failure.class) {
     case "invalid":
+      if (failure.isShared && isRetried) return { message: "retry", route: "continue" }; // Rule 2: in halves.
       if (hasDeadLetter && failure.onError !== "drop") return DEAD_LETTER;
       return applyOnError(policy, failure);
 
     case "transient": {
-      if (failure.hasRequester) return hasDeadLetter ? DEAD_LETTER : errorReply(policy, failure, "continue");
-      if (!mayRetry) return giveBack(policy, "continue");
-      if (failure.isShared) return retry(Math.min(history.failures - 1, MAX_SHARED_DOUBLINGS));
-      if (history.attempts < policy.maxAttempts) return retry(history.attempts - 1);
+      // Waiting callers and loads get the first failure.
+      if (failure.hasRequester) return hasDeadLetter ? DEAD_LETTER : errorReply(policy, failure);
+      if (!isRetried) return giveBack(policy, "continue");
 
-      const isBroken = history.letGoInARow >= BROKEN_TARGET.inARow && history.msSinceLetGo < BROKEN_TARGET.intervalMs;
-      if (hasDeadLetter && !isBroken) return DEAD_LETTER;
-      if (!hasDeadLetter && policy.afterLastAttempt === "drop") return giveBack(policy, "continue");
-      return isDrain ? giveBack(policy, "fail") : retry(history.attempts - 1);
+      if (failure.isShared) return retry(failure, Math.min(history.failures, MAX_SHARED_BACKOFF)); // Rule 2.
+      if (history.attempts < policy.maxAttempts && !failure.isExhausted) return retry(failure, history.attempts);
+
+      // Rule 3: the target is broken.
+      if (history.letGoInARow >= BROKEN_TARGET.inARow) {
+        if (isDrain) return giveBack(policy, "fail");
+        const isTooSoon = history.msSinceLetGo < BROKEN_TARGET.intervalMs;
+        if (isTooSoon && policy.afterNack !== "lost") return retry(failure, history.attempts);
+      }
+
+      if (hasDeadLetter) return DEAD_LETTER;
+
+      // Rule 1: giving back depends on the source. A drain stops only at a message that the source keeps.
+      if (policy.afterLastAttempt === "drop") return giveBack(policy, "continue");
+      if (isDrain) return giveBack(policy, "fail");
+      if (policy.afterLastAttempt === "retry") return retry(failure, history.attempts);
+      return { message: "nack", route: "continue", delayMs: failure.isExhausted ? backoffMs(failure, Infinity) : 0 };
     }
 
     case "outage":
-      if (failure.hasRequester) return errorReply(policy, failure, reconnectsForRequest(failure));
+      if (failure.hasRequester) return errorReply(policy, failure);
       if (failure.needsReconnect) return giveBack(policy, "reconnect");
-      if (!mayRetry) return giveBack(policy, "continue");
+      if (!isRetried) return giveBack(policy, "continue");
       if (isDrain && hasLastedTooLong(policy, failure, history)) return giveBack(policy, "fail");
-      return retry(history.failures - 1);
+      return retry(failure, history.failures);
 
     case "skipped":
       return giveBack(policy, "continue");
@@ -103,12 +127,22 @@ export function decide(policy: FailurePolicy, failure: Failure, history = FIRST_
   }
 }
 
-const RETRY: Verdict = { message: "retry", route: "continue" };
 const DEAD_LETTER: Verdict = { message: "dead_letter", route: "continue" };
 
-/** Nacks a message, unless its source would lose it. */
-function giveBack(policy: FailurePolicy, route: Verdict["route"]): Verdict {
-  return { message: policy.afterNack === "lost" ? "drop" : "nack", route };
+/** Whether the route may try the message again, because neither a caller nor a load needs the first result. */
+export function mayRetry(policy: FailurePolicy, { hasCaller, hasRequester }: Failure): boolean {
+  return policy.retries && !hasCaller && !hasRequester;
+}
+
+/** @param failures The number of failures by which the delay has grown, from 1. */
+function retry(failure: Failure, failures: number): Verdict {
+  return { message: "retry", route: "continue", delayMs: backoffMs(failure, failures) };
+}
+
+/** Nacks a message. If its source cannot redeliver it, it becomes a dead letter, or else a counted drop. */
+function giveBack({ afterNack, hasDeadLetter }: FailurePolicy, route: Verdict["route"]): Verdict {
+  if (afterNack !== "lost") return { message: "nack", route };
+  return { message: hasDeadLetter ? "dead_letter" : "drop", route };
 }
 
 /** Applies `on_error` to an invalid message. A route stops at it only if the source keeps it and nobody waits for it. */
@@ -129,13 +163,10 @@ function onErrorOf(policy: FailurePolicy, { onError, isUnexpectedChange }: Failu
   return isUnexpectedChange && policy.onInvalid === "drop" ? "fail" : policy.onInvalid;
 }
 
-function errorReply(policy: FailurePolicy, failure: Failure, route: Verdict["route"]): Verdict {
+function errorReply(policy: FailurePolicy, failure: Failure): Verdict {
+  // A reconnect would not repair a connection that belongs to the handler, and would fail the other requests.
+  const route = failure.needsReconnect && failure.step === "output" ? "reconnect" : "continue";
   return { message: "return", route, sendsErrorReply: true, isTolerated: onErrorOf(policy, failure) === "tolerate" };
-}
-
-/** A reconnect would fail the other requesters, and would not repair a connection that belongs to the handler. */
-function reconnectsForRequest({ needsReconnect, step }: Failure): Verdict["route"] {
-  return needsReconnect && step === "output" ? "reconnect" : "continue";
 }
 
 function hasLastedTooLong({ maxAttempts }: FailurePolicy, failure: Failure, { outages, outageMs }: History): boolean {
@@ -144,6 +175,6 @@ function hasLastedTooLong({ maxAttempts }: FailurePolicy, failure: Failure, { ou
   return outages >= Math.max(DRAIN_OUTAGE.failures, maxAttempts);
 }
 
-function backoffMs({ retryAfterMs = 0 }: Failure, doublings: number): number {
-  return Math.max(Math.min(retryAfterMs, MAX_REQUESTED_DELAY_MS), backoffDelay(BACKOFF, doublings));
+function backoffMs({ retryAfterMs = 0 }: Failure, failures: number): number {
+  return Math.max(Math.min(retryAfterMs, MAX_REQUESTED_DELAY_MS), backoffDelay(BACKOFF, failures - 1));
 }
