@@ -59,12 +59,19 @@ describe("a batch handler", () => {
     expect(consumer.nacked).toEqual([]);
   });
 
-  it.each([
-    ["connection", new MqbError("X", "connection", "down")],
-    ["retryable", Object.assign(new Error("busy"), { retryable: true })],
-  ])("nacks the whole batch after a %s exception", async (_, error) => {
-    const { calls, consumer } = await run(["a", "b"], () => Promise.reject(error));
+  it("nacks the whole batch after a connection exception", async () => {
+    const { calls, consumer } = await run(["a", "b"], () => Promise.reject(new MqbError("X", "connection", "down")));
     expect([calls, consumer.nacked]).toEqual([["a b"], ["a", "b"]]);
+  });
+
+  it("repeats the whole batch after a retryable exception", async () => {
+    let failures = 1;
+    const busy = Object.assign(new Error("busy"), { retryable: true });
+    const { calls, consumer } = await run(["a", "b"], (all) => (failures-- > 0 ? Promise.reject(busy) : all));
+    expect([calls, consumer.acked]).toEqual([
+      ["a b", "a b"],
+      ["a", "b"],
+    ]);
   });
 
   it("fails the route without another call if the number of results is wrong", async () => {

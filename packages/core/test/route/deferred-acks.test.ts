@@ -102,7 +102,7 @@ describe("a sink that defers acks", () => {
   });
 
   it("completes its file for a nack, so that the redelivery does not wait", async () => {
-    const h = rolling(new FakeConsumer([["a"], ["busy"]]));
+    const h = rolling(new FakeConsumer([["a"], ["busy"]]), { route: { max_attempts: 1 } });
     await h.route.start();
     await until(() => h.consumer.nacked.length === 1);
     expect(h.consumer.acked).toEqual(["a"]);

@@ -11,6 +11,8 @@ import { FakePublisher } from "../fakes/publisher.ts";
 import { settled, until } from "../fakes/until.ts";
 
 const drain = { exit_on_empty: true };
+/** Its callers wait, so a transient failure is nacked at once. From any other source, it would be retried or fail the drain. */
+const listener = { listener: true };
 const busy = failed(new MqbError("X", "retryable", "busy"));
 
 /** An offset-based source that rewinds to the first nack and discards later in-flight messages. */
@@ -70,7 +72,7 @@ describe("a drain of a bounded source", () => {
     const gate = deferred();
     const consumer = new FakeConsumer([["a"], endOfInput(), ["a again"]], { ends: true });
     const publisher = new FakePublisher((_, call) => (call === 1 ? gate.promise.then(() => [busy]) : undefined));
-    const h = harness({ consumer, publisher, route: { ...drain, concurrency: 2 } });
+    const h = harness({ consumer, publisher, input: listener, route: { ...drain, concurrency: 2 } });
     await h.route.start();
     await until(() => consumer.requested.length === 2);
     gate.resolve();
@@ -119,6 +121,7 @@ describe("a drain of a bounded source", () => {
         at.push(h.clock.time);
         return call < 5 ? [busy] : undefined;
       }),
+      input: listener,
       route: drain,
     });
     expect(await runToEnd(h)).toMatchObject({ outcome: "completed" });
@@ -130,7 +133,7 @@ describe("a drain of a bounded source", () => {
       Array.from({ length: 100 }, () => ["a", "b"]),
       { ends: true },
     );
-    const h = harness({ consumer, publisher: new FakePublisher(() => [busy, busy]), route: drain });
+    const h = harness({ consumer, publisher: new FakePublisher(() => [busy, busy]), input: listener, route: drain });
     const result = await runToEnd(h);
     expect(result).toMatchObject({
       outcome: "failed",
@@ -139,13 +142,23 @@ describe("a drain of a bounded source", () => {
     });
   });
 
+  it("fails at a queue's message after max_attempts, and leaves it at the source", async () => {
+    const consumer = new FakeConsumer([["a"], ["b"]], { ends: true });
+    const h = harness({ consumer, publisher: new FakePublisher(() => [busy]), route: { ...drain, max_attempts: 3 } });
+    expect(await runToEnd(h)).toMatchObject({
+      outcome: "failed",
+      error: { code: "MQB_CORE_MESSAGE_FAILED", cause: { message: "busy" } },
+    });
+    expect([h.publisher.texts, consumer.acked, consumer.nacked]).toEqual([["a", "a", "a"], [], ["a"]]);
+  });
+
   it("continues while part of each batch is delivered", async () => {
     const consumer = new FakeConsumer(
       Array.from({ length: 30 }, () => ["a", "b"]),
       { ends: true },
     );
     const publisher = new FakePublisher((_, call) => (call <= 30 ? [busy, { type: "accepted" }] : undefined));
-    const h = harness({ consumer, publisher, route: drain });
+    const h = harness({ consumer, publisher, input: listener, route: drain });
     expect(await runToEnd(h)).toMatchObject({ outcome: "completed", accounting: { delivered: 30, nacked: 30 } });
   });
 
@@ -305,7 +318,8 @@ describe("a drain of a source that ignores its signal", () => {
     const publisher = new FakePublisher((_, call) =>
       call === 1 ? gate.promise.then(() => [{ type: "accepted" as const }, busy]) : undefined,
     );
-    const h = harness({ consumer, publisher, input: unbounded, route: { ...drain, concurrency: 2 } });
+    const input = { ...unbounded, ...listener };
+    const h = harness({ consumer, publisher, input, route: { ...drain, concurrency: 2 } });
     await h.route.start();
     await h.clock.advance(2000);
     gate.resolve();
@@ -352,7 +366,7 @@ describe("a drain whose first connection fails", () => {
 
       await expect(h.clock.run(h.route.start())).rejects.toBe(refused);
       expect([h.route.state, h.clock.time]).toEqual(["failed", 3000]);
-      expect(h.log.at("warn")).toEqual(["route r: MQB_CONNECT_FAILED; retrying in 250 ms"]);
+      expect(h.log.at("warn")).toEqual(["route r: MQB_CONNECT_FAILED; retrying"]);
     },
   );
 

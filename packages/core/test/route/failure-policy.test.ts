@@ -40,16 +40,32 @@ describe("drop", () => {
   });
 });
 
+it("halves a send that is rejected as a whole, and rejects only the invalid message", async () => {
+  const consumer = new FakeConsumer([["a", "b", "bad", "c"]]);
+  const publisher = new FakePublisher((batch) =>
+    Array.from(batch).some((message) => message.text() === "bad") ? Promise.reject(INVALID) : undefined,
+  );
+  const { route, clock } = harness({ consumer, publisher });
+  await route.start();
+  await clock.advance(0);
+
+  expect(publisher.sent.map((texts) => texts.join(" "))).toEqual(["a b bad c", "a b", "bad c", "bad", "c"]);
+  expect(consumer.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "ack", "reject", "ack"]);
+});
+
 describe("fail", () => {
   it.each([
-    ["is configured", FAIL],
-    ["is the default of an output that applies changes", { output: { appliesChanges: true } }],
-  ])("nacks the message and sends no later batch if it %s", async (_, options) => {
+    ["is configured", FAIL, "ack"],
+    // This route is ordered, so it acks nothing behind the message that stays at the source.
+    ["is the default of an output that applies changes", { output: { appliesChanges: true } }, "nack"],
+  ])("nacks the message and sends no later batch if it %s", async (_, options, successor) => {
     const h = setUp(options);
     const result = await runToEnd(h);
     expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_CORE_MESSAGE_FAILED", cause: INVALID } });
     expect((result.error as MqbError).hint).toMatch(/widen the column.*correct the record.*dlq.*on_error: drop/);
-    expect(h.dispositions()).toEqual(["ack", "nack", "ack"]);
+    expect(h.dispositions()).toEqual(["ack", "nack", successor]);
+    expect(h.consumer.commits[0]!.dispositions).toMatchObject([{}, { error: INVALID }, {}]);
+    expect(h.consumer.commits[0]!.dispositions![2]).toEqual({ type: successor });
     expect(h.publisher.texts).not.toContain("c");
     expect(result.accounting).toMatchObject({ dropped: 0, inFlight: 0 });
   });

@@ -11,8 +11,9 @@ import { until } from "../fakes/until.ts";
 
 async function handling(handler: Handler, texts: string[], publisher = new FakePublisher()) {
   const consumer = new FakeConsumer([texts]);
-  const h = harness({ consumer, publisher, run: { handler } });
+  const h = harness({ consumer, publisher, route: { max_attempts: 2 }, run: { handler } });
   await h.route.start();
+  await h.clock.advance(1000);
   await until(() => consumer.commits.length === 1);
   const { accounting } = h.route.status();
   await h.clock.run(h.route.stop());
@@ -164,7 +165,7 @@ describe("a handler", () => {
       ["a", "b", "c", "d"],
       publisher,
     );
-    expect(calls).toBe(4);
+    expect([calls, publisher.texts]).toEqual([4, ["b", "c", "d", "c"]]);
     expect(consumer.acked).toEqual(["a", "b", "d"]);
     expect(consumer.nacked).toEqual(["c"]);
   });

@@ -62,7 +62,8 @@ describe("the age of the oldest undelivered message", () => {
 
   it("expires if the source does not deliver a nacked message again", async () => {
     const publisher = new FakePublisher(() => Promise.reject(new Error("busy")));
-    const { route, clock, consumer } = harness({ consumer: new FakeConsumer([["a"]]), publisher });
+    const consumer = new FakeConsumer([["a"]]);
+    const { route, clock } = harness({ consumer, publisher, route: { max_attempts: 1 } });
     await route.start();
     await until(() => consumer.nacked.length > 0);
     await clock.advance(59_000);

@@ -11,14 +11,19 @@ import {
 import { type ErrorKind, MqbError } from "../../src/errors/mqb-error.ts";
 import { Message } from "../../src/message/message.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
+import { deferred } from "../fakes/deferred.ts";
 import { harness } from "../fakes/harness.ts";
+import { middleware, sink } from "../fakes/plugin.ts";
 import { FakePublisher, type Send } from "../fakes/publisher.ts";
 import { until } from "../fakes/until.ts";
 
 async function sending(send: Send, texts = ["a", "b", "c"]) {
   const consumer = new FakeConsumer([texts]);
-  const h = harness({ consumer, publisher: new FakePublisher(send) });
+  const committed = deferred();
+  consumer.onCommit = () => committed.resolve();
+  const h = harness({ consumer, publisher: new FakePublisher(send), route: { max_attempts: 1 } });
   await h.route.start();
+  await h.clock.run(committed.promise);
   await until(() => consumer.commits.length === 1 && h.route.status().inFlight.batches === 0);
   const status = h.route.status();
   return { ...h, consumer, status, dispositions: consumer.commits[0]!.dispositions?.map(({ type }) => type) };
@@ -96,8 +101,9 @@ describe.each(forms)("an error of the sink, %s,", (_, form) => {
     expect(log.at("error")).toHaveLength(3);
   });
 
-  it("that exhausted its retries nacks if there is no dead-letter queue", async () => {
-    const { dispositions } = await sending(form(error("permanent", { exhausted: true })));
+  it("that exhausted its retries nacks after the longest backoff", async () => {
+    const { dispositions, clock } = await sending(form(error("permanent", { exhausted: true })));
+    expect(clock.time).toBeGreaterThanOrEqual(10_000);
     expect(dispositions).toEqual(["nack", "nack", "nack"]);
   });
 
@@ -153,7 +159,7 @@ describe("a source that cannot redeliver", () => {
     async (kind) => {
       const consumer = new FakeConsumer([["a", "b"]]);
       const publisher = new FakePublisher(() => [ACCEPTED, failed(error(kind))]);
-      const h = harness({ consumer, publisher, input: { redelivery: "none" } });
+      const h = harness({ consumer, publisher, input: { redelivery: "none" }, route: { max_attempts: 1 } });
       await h.route.start();
       await until(() => consumer.commits.length === 1 && h.route.status().inFlight.batches === 0);
       expect(h.route.status().accounting).toMatchObject({ delivered: 1, dropped: 1, nacked: 0 });
@@ -163,4 +169,30 @@ describe("a source that cannot redeliver", () => {
       await h.route.stop();
     },
   );
+
+  it("has a batch dead-lettered that an input middleware still holds at a stop", async () => {
+    const holding = middleware({
+      input: (inner) => ({
+        async receive(max, signal) {
+          await inner.receive(max, signal);
+          return await inner.receive(max, signal);
+        },
+        close: () => inner.close(),
+      }),
+    });
+    const dead = new FakePublisher();
+    const { route, clock, publisher } = harness({
+      consumer: new FakeConsumer([["a", "b"]]),
+      input: { redelivery: "none" },
+      middlewares: { holding },
+      endpoints: { dead: sink(() => dead) },
+      route: { input: { source: {}, middlewares: [{ holding: {} }] }, dead_letter: { dead: {} } },
+    });
+    await route.start();
+    await clock.advance(100);
+    const { accounting } = await clock.run(route.stop());
+
+    expect([publisher.texts, dead.texts]).toEqual([[], ["a", "b"]]);
+    expect(accounting).toMatchObject({ received: 2, deadLettered: 2, dropped: 0, nacked: 0, inFlight: 0 });
+  });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
+import type { OpenContext } from "../../src/contract/context.ts";
 import { MqbError } from "../../src/errors/mqb-error.ts";
 import { createBackoff } from "../../src/route/backoff.ts";
 import { FakeConsumer, type Step } from "../fakes/consumer.ts";
@@ -7,15 +8,22 @@ import { settled, until } from "../fakes/until.ts";
 
 const outage = new MqbError("X", "connection", "away");
 
-/** A route whose n-th connection reads the n-th script. */
+/** A route whose n-th connection reads the n-th script. `pauses` has the milliseconds from each close to the next open. */
 function connections(...scripts: Step[][]) {
   const opened: FakeConsumer[] = [];
-  const consumer = () => {
-    const one = new FakeConsumer(scripts[opened.length] ?? []);
-    opened.push(one);
-    return one;
+  const pauses: number[] = [];
+  let closedAt: number | undefined;
+
+  const consumer = ({ clock }: OpenContext) => {
+    if (closedAt !== undefined) pauses.push(clock.monotonic() - closedAt);
+    const source = new FakeConsumer(scripts[opened.length] ?? []);
+    source.onClose = () => {
+      closedAt = clock.monotonic();
+    };
+    opened.push(source);
+    return source;
   };
-  return { opened, consumer };
+  return { opened, pauses, consumer };
 }
 
 describe("a route that lost its connection", () => {
@@ -48,29 +56,28 @@ describe("a route that lost its connection", () => {
 
   it("increases the backoff until a connection makes progress", async () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
-    const { consumer } = connections([outage], [outage], [outage], [["a"], outage], [outage]);
-    const { route, clock, log } = harness({ consumer, route: { reconnect_interval_ms: 1000 } });
+    const { consumer, pauses } = connections([outage], [outage], [outage], [["a"], outage], [outage]);
+    const { route, clock } = harness({ consumer, route: { reconnect_interval_ms: 1000 } });
     await route.start();
     await clock.advance(60_000);
-    const pauses = log.at("warn").map((line) => /retrying in (\d+) ms/.exec(line)?.[1]);
-    expect(pauses).toEqual(["1000", "2000", "4000", "1000", "2000"]);
+    expect(pauses).toEqual([1000, 2000, 4000, 1000, 2000]);
     await clock.run(route.stop());
   });
 
   it.each([
-    { redelivery: "none", intervalMs: 5000, uptimeMs: 5000, pauses: ["0", "5000", "10000"] },
-    { redelivery: "in-process", intervalMs: 5000, uptimeMs: 5000, pauses: ["0", "5000", "10000"] },
-    { redelivery: "none", intervalMs: 5000, uptimeMs: 4999, pauses: ["5000", "10000", "10000"] },
-    { redelivery: "none", intervalMs: 100, uptimeMs: 999, pauses: ["100", "200", "400"] },
-    { redelivery: "durable", intervalMs: 5000, uptimeMs: 60_000, pauses: ["5000", "10000", "10000"] },
+    { redelivery: "none", intervalMs: 5000, uptimeMs: 5000, pauses: [0, 5000, 10_000] },
+    { redelivery: "in-process", intervalMs: 5000, uptimeMs: 5000, pauses: [0, 5000, 10_000] },
+    { redelivery: "none", intervalMs: 5000, uptimeMs: 4999, pauses: [5000, 10_000, 10_000] },
+    { redelivery: "none", intervalMs: 100, uptimeMs: 999, pauses: [100, 200, 400] },
+    { redelivery: "durable", intervalMs: 5000, uptimeMs: 60_000, pauses: [5000, 10_000, 10_000] },
   ] as const)(
     "pauses for $pauses ms with redelivery $redelivery after a connection that lasted $uptimeMs ms",
-    async ({ redelivery, intervalMs, uptimeMs, pauses }) => {
+    async ({ redelivery, intervalMs, uptimeMs, pauses: expected }) => {
       vi.spyOn(Math, "random").mockReturnValue(0);
       let disconnect = () => {};
       const lasting = () => new Promise<never>((_, reject) => (disconnect = () => reject(outage)));
-      const { consumer } = connections([lasting], [outage], [outage]);
-      const { route, clock, log } = harness({
+      const { consumer, pauses } = connections([lasting], [outage], [outage]);
+      const { route, clock } = harness({
         consumer,
         input: { redelivery },
         route: { reconnect_interval_ms: intervalMs },
@@ -81,7 +88,7 @@ describe("a route that lost its connection", () => {
       disconnect();
       await clock.advance(60_000);
 
-      expect(log.at("warn").map((line) => /retrying in (\d+) ms/.exec(line)?.[1])).toEqual(pauses);
+      expect(pauses).toEqual(expected);
       await clock.run(route.stop());
     },
   );
@@ -99,20 +106,18 @@ describe("a route that lost its connection", () => {
 
   it("increases the backoff while deliveries are not committed", async () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
-    const { opened, consumer } = connections(...Array.from({ length: 6 }, () => [["a"]]));
-    const { route, clock, log } = harness({
-      consumer: () => {
-        const one = consumer();
+    const { pauses, consumer } = connections(...Array.from({ length: 6 }, () => [["a"]]));
+    const { route, clock } = harness({
+      consumer: (context) => {
+        const one = consumer(context);
         one.onCommit = () => Promise.reject(outage);
         return one;
       },
       route: { reconnect_interval_ms: 1000 },
     });
     await route.start();
-    await clock.advance(18_000);
-    const pauses = log.at("warn").map((line) => /retrying in (\d+) ms/.exec(line)?.[1]);
-    expect(pauses).toEqual(["1000", "2000", "4000", "8000", "10000"]);
-    expect(opened).toHaveLength(5);
+    await clock.advance(28_000);
+    expect(pauses).toEqual([1000, 2000, 4000, 8000, 10_000]);
     await clock.run(route.stop());
   });
 
@@ -145,14 +150,19 @@ describe("a route that lost its connection", () => {
 
   it("applies the startup timeout to a reopen", async () => {
     let calls = 0;
-    const { route, clock, log } = harness({
+    const { route, clock } = harness({
       consumer: () => (++calls > 1 ? new Promise<never>(() => {}) : new FakeConsumer([outage])),
       route: { startup_timeout_ms: 700, reconnect_interval_ms: 100 },
     });
     await route.start();
     await clock.advance(2000);
     expect(calls).toBeGreaterThan(2);
-    expect(log.at("warn").join()).toContain("the input was not connected within 700 ms: away");
+    expect(
+      route
+        .status()
+        .recentErrors?.map(({ error }) => error)
+        .join(),
+    ).toContain("the input was not connected within 700 ms: away");
     await clock.run(route.stop());
   });
 

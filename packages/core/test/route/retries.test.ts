@@ -1,6 +1,8 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { ACCEPTED, failed, type Message, MqbError } from "../../src/index.ts";
+import { FakeConsumer } from "../fakes/consumer.ts";
 import { type HarnessOptions, harness } from "../fakes/harness.ts";
+import type { FakeLogger } from "../fakes/logger.ts";
 import { FakePartition, PARTITION } from "../fakes/partition.ts";
 import { sink } from "../fakes/plugin.ts";
 import { FakePublisher, type Send } from "../fakes/publisher.ts";
@@ -44,7 +46,8 @@ describe("a message that always fails", () => {
     expect(publisher.texts.length).toBeLessThan(880);
     expect(partition.committed).toBe(5);
     expect(route.status()).toMatchObject({ healthy: false, error: "offset 5 keeps failing: HTTP 500" });
-    expect(log.lines.filter(({ message }) => message.includes("offset 5")).length).toBeGreaterThan(15);
+    // One warning a minute.
+    expect(log.at("warn").filter((line) => line.includes("offset 5"))).toHaveLength(10);
   });
 
   it("does not repeat its successors after a rebalance", async () => {
@@ -143,6 +146,94 @@ describe("dead letters", () => {
     );
     expect(await h.clock.run(h.route.done)).toMatchObject({ outcome: "completed", accounting: { deadLettered: 10 } });
   });
+
+  it("do not fail a drain if they are adjacent, but many messages of their send succeed", async () => {
+    const notFound = () => failed(new MqbError("MQB_TEST", "retryable", "HTTP 404", { exhausted: true }));
+    const send: Send = (batch) => Array.from(batch, (message) => (Number(message.text()) < 4 ? notFound() : ACCEPTED));
+    const { clock, route, dead, publisher } = await start(50, send, { route: { ...DEAD_LETTER, exit_on_empty: true } });
+
+    expect(await clock.run(route.done)).toMatchObject({ outcome: "completed", accounting: { delivered: 46 } });
+    expect([publisher.sent, dead.texts]).toEqual([[offsets(50)], offsets(4)]);
+  });
+});
+
+it("a queue gets one nack a minute after three in a row, until a message succeeds", async () => {
+  let isBroken = true;
+  const consumer = new FakeConsumer(offsets(8).map((text) => [text]));
+  const publisher = new FakePublisher(failing((offset) => isBroken || offset === 7));
+  const { route, clock } = harness({ consumer, publisher, route: { max_attempts: 2 } });
+  await route.start();
+
+  await clock.advance(59_000);
+  expect([consumer.nacked, route.status().healthy]).toEqual([offsets(3), false]);
+  await clock.advance(59_000);
+  expect([consumer.nacked.length, route.status().healthy]).toEqual([4, false]);
+  await clock.advance(59_000);
+  expect([consumer.nacked.length, route.status().healthy]).toEqual([5, false]);
+
+  isBroken = false;
+  await clock.advance(11_000);
+  expect([consumer.acked.toSorted(), route.status().healthy]).toEqual([["5", "6"], true]);
+});
+
+describe("the log of a failing route", () => {
+  const recoveries = (log: FakeLogger) => log.at("info").filter((line) => line.includes("recovered"));
+
+  it("has one warning, another after a minute or for a new cause, and then the recovery", async () => {
+    let cause: string | undefined = "HTTP 500";
+    const { clock, log } = await start(1, () => (cause ? Promise.reject(new Error(cause)) : undefined));
+    await clock.advance(59_000);
+    expect(log.at("warn")).toEqual(["route r: offset 0 failed in the output: HTTP 500; retrying"]);
+
+    await clock.advance(11_000);
+    expect(log.at("warn").slice(1)).toEqual([expect.stringMatching(/failed \d+ times in the output: HTTP 500/)]);
+
+    cause = "disk full";
+    await clock.advance(20_000);
+    expect(log.at("warn").slice(2)).toEqual([expect.stringContaining("disk full")]);
+    expect(recoveries(log)).toEqual([]);
+
+    cause = undefined;
+    await clock.advance(120_000);
+    expect([log.at("warn").length, recoveries(log)]).toEqual([3, ["route r recovered after 91 s"]]);
+  });
+
+  // Node's timers can fire a fraction of a millisecond before the monotonic clock reaches their time.
+  it.each([0, 0.5])("has the recovery after a reconnect to an idle source (timers %d ms early)", async (earlyMs) => {
+    vi.spyOn(Math, "random").mockReturnValue(0);
+    let opened = 0;
+    const consumer = () => new FakeConsumer(++opened <= 2 ? [new MqbError("X", "connection", "away")] : []);
+    const { route, clock, log } = harness({ consumer, route: { reconnect_interval_ms: 100 } });
+    const timer = clock.timer.bind(clock);
+    clock.timer = (ms, fn) => timer(ms - earlyMs, fn);
+
+    await route.start();
+    await clock.advance(120_000);
+    expect([log.at("warn"), recoveries(log)]).toEqual([["route r: away; retrying"], ["route r recovered after 3 s"]]);
+  });
+
+  it("has no recovery after a mere dead letter", async () => {
+    const { clock, log, dead } = await start(
+      1,
+      failing(() => true),
+      { route: DEAD_LETTER },
+    );
+    await clock.advance(120_000);
+    expect([dead.texts, recoveries(log)]).toEqual([["0"], []]);
+  });
+
+  it("has one warning at a stop, which names the first failing record", async () => {
+    const { clock, log, route } = await start(
+      20,
+      failing((offset) => offset === 5 || offset === 9),
+    );
+    await clock.advance(30_000);
+    const before = log.at("warn").length;
+    await clock.run(route.stop());
+    expect(log.at("warn").slice(before)).toEqual([
+      "route r stops while offset 5 is failing, so it and the messages after it will be delivered again",
+    ]);
+  });
 });
 
 it.each([
@@ -211,7 +302,7 @@ describe("a sink that makes a request per message", () => {
   }
 
   const gatewayTimeout = () => new MqbError("MQB_TEST", "retryable", "HTTP 504", { outage: "overloaded" });
-  const notFound = () => new MqbError("MQB_TEST", "connection", "HTTP 404", { exhausted: true });
+  const notFound = () => new MqbError("MQB_TEST", "retryable", "HTTP 404", { exhausted: true });
 
   it("gets the messages behind adjacent ones that look like an outage", async () => {
     const { accepted, dead } = await startApi(100, (offset) => (offset < 20 ? gatewayTimeout() : undefined));
@@ -227,13 +318,13 @@ describe("a sink that makes a request per message", () => {
     expect(requests).toBeLessThan(80);
   });
 
-  it("has a message dead-lettered that it alone refuses", async () => {
+  it("has a message dead-lettered whose error is exhausted", async () => {
     const { accepted, dead } = await startApi(100, (offset) => (offset === 5 ? notFound() : undefined));
     expect([accepted.length, dead.texts]).toEqual([99, ["5"]]);
   });
 
-  it("has none dead-lettered if it refuses all", async () => {
-    expect((await startApi(100, notFound)).dead.texts).toEqual([]);
+  it("has only three dead-lettered if it rejects all", async () => {
+    expect((await startApi(100, notFound)).dead.texts).toEqual(offsets(3));
   });
 
   it("is not considered broken by adjacent failures that many messages have passed", async () => {

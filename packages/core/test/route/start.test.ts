@@ -185,14 +185,21 @@ describe("a start that may keep an unreachable route", () => {
   });
 
   it("restarts the backoff, so that a recovered endpoint is found quickly", async () => {
-    const { route, clock, log } = harness({ consumer: fail(refused), ...keep });
+    const openedAt: number[] = [];
+    const consumer = ({ clock }: OpenContext): never => {
+      openedAt.push(clock.monotonic());
+      throw refused;
+    };
+    const { route, clock } = harness({ consumer, ...keep });
     const starting = route.start();
     await clock.advance(5000);
     await starting;
     await clock.advance(60_000);
-    const pauses = log.at("warn").map((line) => Number(/retrying in (\d+) ms/.exec(line)?.[1]));
-    expect(pauses[0]).toBe(250);
-    expect(pauses[1]).toBeGreaterThanOrEqual(4000);
+
+    const pauses = openedAt.slice(1).map((at, index) => Math.round(at - openedAt[index]!));
+    expect(pauses.slice(0, 20)).toEqual(Array(20).fill(250));
+    expect(pauses[20]).toBeGreaterThanOrEqual(4000);
+    expect(pauses[20]).toBeLessThanOrEqual(5000);
     expect(Math.max(...pauses)).toBeLessThanOrEqual(10_000);
     await clock.run(route.stop());
   });

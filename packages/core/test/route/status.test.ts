@@ -94,7 +94,7 @@ describe("the status of a route", () => {
       if (call < 3) throw new Error("table locked");
       return undefined;
     });
-    const h = harness({ consumer, publisher });
+    const h = harness({ consumer, publisher, route: { max_attempts: 1 } });
     await h.route.start();
     await until(() => consumer.commits.length === 1);
     await settled();

@@ -36,6 +36,10 @@ export function simulateSeeds(first: number, last: number): void {
   });
 }
 
+function keyOf(message: Message): number {
+  return messageOf(message.text()) % KEYS;
+}
+
 class Simulation {
   readonly invariants: Invariants;
   private readonly scenario: Scenario;
@@ -133,14 +137,22 @@ class Simulation {
       await this.latency();
       // A call that its route has abandoned takes no effect on the next one.
       if (clock !== this.clock) return never<never>();
-      return messages.map((message) => this.attempt("handler", message.text()) ?? this.results(message));
+
+      // The route passes the messages behind a failed one of their key to the handler again, so they are no attempt.
+      const errors = new Map<number, Error | undefined>();
+      return messages.map((message) => {
+        const key = keyOf(message);
+        const error = errors.get(key) ?? this.attempt("handler", message.text());
+        errors.set(key, error);
+        return error ?? this.results(message);
+      });
     };
     const handler = async (message: Message) => {
       const [result] = await batch([message]);
       if (result instanceof Error) throw result;
       return result;
     };
-    const keyed = { handlerConcurrency: 3, handlerKey: (message: Message) => messageOf(message.text()) % KEYS };
+    const keyed = { handlerConcurrency: 3, handlerKey: keyOf };
 
     return {
       none: {},
