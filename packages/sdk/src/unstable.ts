@@ -151,6 +151,7 @@ export {
 } from "./sink/message-options.ts";
 export { checkDestination, literalsOf, pathProblem, TemplatedPublisher } from "./sink/templated-publisher.ts";
 export { joinPosition, splitPosition } from "./source/checkpointer.ts";
+export { settleBuffered } from "./source/settle-buffered.ts";
 export { idleBackoff } from "./source/poll.ts";
 export { stageConsumer } from "./stage/input.ts";
 export type {} from "./stage/unsafe-members.ts";

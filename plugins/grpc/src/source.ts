@@ -13,6 +13,7 @@ import {
   sessionKey,
   withTimeout,
 } from "@mqb/sdk";
+import { settleBuffered } from "@mqb/sdk/unstable";
 import { type Channel, callMetadata, inParallel, onEnd } from "./client.ts";
 import { type Config, DEFAULT_TOPIC, requestTimeoutMs, topicName } from "./config.ts";
 import { grpcErrors, rejection, statusOf } from "./errors.ts";
@@ -184,13 +185,10 @@ export async function callMethod(context: Context, inbox: Inbox<Received>): Prom
       unsettled -= items.length;
       reportEnd();
     },
-    close(lost) {
+    async close(buffered) {
       end();
-      if (lost.length === 0) return;
-      const reason = `${lost.length} received responses were not delivered, and the server cannot redeliver them`;
-      accounting.receive(lost.length);
-      accounting.settle("dropped", lost.length);
-      accounting.drops?.add(lost[0]!.message.id, errors.CLOSED({ target, reason }), lost.length);
+      const messages = buffered.map(({ message }) => message);
+      await settleBuffered(messages, target, context);
     },
   };
 }

@@ -6,6 +6,7 @@ import { createShell, recipe, type Shell } from "./shell.ts";
 
 const editing = recipe("routes/steps/transform");
 const failures = recipe("routes/failures");
+const dlq = recipe("routes/steps/dlq");
 const steps = recipe("routes/steps/README");
 
 const A = { id: 1, price: 200, quantity: 2, country: "DE", items: [{ sku: "a" }, { sku: "b" }] };
@@ -69,8 +70,8 @@ it.each([
 });
 
 it.each([
-  { page: failures, text: "rejected.jsonl", statuses: [400], attempts: 1, kept: true },
-  { page: failures, text: "failed.jsonl", statuses: [503, 503], attempts: 2, kept: true },
+  { page: dlq, text: "rejected.jsonl", statuses: [400], attempts: 1, kept: true },
+  { page: dlq, text: "failed.jsonl", statuses: [503, 503], attempts: 2, kept: true },
   { page: failures, text: "max_attempts=5", statuses: [503], attempts: 2, kept: false },
   { page: steps, text: "limiter", statuses: [], attempts: 1, kept: false },
 ])("posts the orders with $text", async ({ page, text, statuses, attempts, kept }) => {

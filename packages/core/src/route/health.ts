@@ -41,10 +41,16 @@ export class HealthMonitor {
 
   /** Why the route is unhealthy, or `undefined` if it is healthy. */
   get problem(): unknown {
+    const { connectionFailure: connection } = this;
+    const isOnProbation = connection && this.clock.monotonic() - connection.since < this.probationMs;
+    return this.messageProblem ?? (isOnProbation ? connection.error : undefined);
+  }
+
+  /** The part of `problem` that remains when the connection has passed its probation. */
+  get messageProblem(): unknown {
     const now = this.clock.monotonic();
-    const { deliveryFailure: delivery, connectionFailure: connection } = this;
+    const { deliveryFailure: delivery } = this;
     if (delivery && now - delivery.since < EXPIRY_MS) return delivery.error;
-    if (connection && now - connection.since < this.probationMs) return connection.error;
     if (this.consecutiveDrops >= MAX_CONSECUTIVE_DROPS && now - this.lastDropAt < EXPIRY_MS)
       return `the last ${this.consecutiveDrops} messages were dropped: ${this.accounting.drops?.lastCause ?? "see the log"}`;
     return undefined;

@@ -58,8 +58,8 @@ export interface PumpSettings extends Omit<RunContext, "clock" | "requests" | "s
   readonly isPaused?: () => boolean;
   /** Called with each non-empty batch that the input delivers. Must not throw. */
   readonly onBatch?: (batch: MessageBatch) => void;
-  /** Called after a commit advances the source. */
-  readonly onProgress: () => void;
+  /** Called after a commit advances the source. `isOpen` is `false` if the connection is already ending. */
+  readonly onProgress: (isOpen: boolean) => void;
   readonly accounting: Accounting;
   readonly health: HealthMonitor;
   readonly lag: LagTracker;
@@ -609,7 +609,7 @@ export class Pump {
       health.progressed(published);
       if (!result?.nacked) lag.clearWaiting();
     }
-    onProgress();
+    onProgress(!this.state.end);
   }
 
   private recordResult(sequence: number, result: BatchResult | undefined): boolean {

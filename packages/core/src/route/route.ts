@@ -147,10 +147,10 @@ export class RouteRun {
     const { limit = Number.POSITIVE_INFINITY } = run;
     const remaining = (): number => limit - this.delivered();
     const { accounting, backoff } = this;
-    const onProgress = (): void => {
+    const onProgress = (isOpen: boolean): void => {
       // Only progress resets the backoff; a successful open does not.
       backoff.reset();
-      this.logRecovery();
+      if (isOpen) this.logRecovery();
     };
     const health = new HealthMonitor(bridge.clock, accounting);
     const redelivers = plan.delivery.afterNack === "redelivered";
@@ -419,11 +419,11 @@ export class RouteRun {
     await sleep(this.bridge.clock, delayMs, this.stopping.signal);
   }
 
-  /** Ends the warnings of `retryLog` if no message is failing and the connection has proven itself. */
+  /** Ends the warnings of `retryLog`, unless messages are still failing. Call it when the connection has proven itself. */
   private logRecovery(): void {
     if (!this.retryLog.isFailing) return;
     const { attempts, health } = this.settings;
-    if (!attempts.isFailing && health.problem === undefined) this.retryLog.recovered();
+    if (!attempts.isFailing && health.messageProblem === undefined) this.retryLog.recovered();
   }
 
   private logFailure(error: unknown): void {

@@ -239,7 +239,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     const { accounting } = this.context;
     // A subscriber that takes nothing from others has no use for the messages after its limit.
     const isSurplus = this.capabilities.advances === false && accounting.get("delivered") >= this.limitAt;
-    if (lost.length === 0 || this.handlers.keepsItems || isSurplus) return;
+    if (this.handlers.keepsItems || isSurplus) return;
     const messages = lost.map(({ message }) => message);
     await settleBuffered(messages, this.connection.target, this.context);
   }

@@ -10,6 +10,8 @@ export async function settleBuffered(
   target: string,
   { accounting, deadLetters }: Pick<OpenContext, "accounting" | "deadLetters">,
 ): Promise<void> {
+  if (messages.length === 0) return;
+
   const reason = `${messages.length} received messages were not delivered, and the source cannot redeliver them`;
   const error = errors.CLOSED({ target, reason });
 

@@ -218,9 +218,11 @@ export class Attempts implements Retries {
   /** Warns of the first failing message that a stop leaves at its source. */
   private abandoned(message: Tracked): void {
     const { route, log, policy, stopping } = this.settings;
-    const { afterNack, acksCumulatively } = policy();
+    const { finishesReceivedAtStop, acksCumulatively } = policy();
     const wasHeld = this.held.delete(message);
-    if (!wasHeld || !stopping.aborted || afterNack !== "redelivered" || this.hasWarnedOfStop) return;
+    // Other sources do not keep the message across a stop, and report its loss themselves.
+    const staysAtSource = !finishesReceivedAtStop;
+    if (!wasHeld || !stopping.aborted || !staysAtSource || this.hasWarnedOfStop) return;
 
     this.hasWarnedOfStop = true;
     const { record, error } = message;
