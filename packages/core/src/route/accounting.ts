@@ -193,9 +193,11 @@ export class Accounting {
    * so they are counted for the route directly.
    */
   settleBuffered(settlement: "dropped" | "deadLettered", count: number): void {
-    if (this.parent) return this.parent.settleBuffered(settlement, count);
-    this.receive(count);
-    this.settle(settlement, count);
+    if (this.parent) this.parent.settleBuffered(settlement, count);
+    else {
+      this.receive(count);
+      this.settle(settlement, count);
+    }
   }
 
   /** Called by the route when it starts to stop or reconnect. */

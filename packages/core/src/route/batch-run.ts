@@ -410,9 +410,9 @@ export class BatchRun {
     return outcomes;
   }
 
-  private recordSend(tasks: readonly Task[], outcomes: readonly SendOutcome[] = []): void {
-    const { clock, plan, policy } = this.context;
-    if (outcomes.length > 0 && outcomes.every(isSkipped)) {
+  private recordSend(tasks: readonly Task[], results: readonly SendOutcome[] | undefined): void {
+    const outcomes: readonly SendOutcome[] = results ?? new Array<Outcome>(tasks.length).fill(ACCEPTED);
+    if (outcomes.every(isSkipped)) {
       // Outside a stop, only a sink that has given up skips every message.
       if (this.assignment.isActive) this.ending ??= { route: "reconnect", error: coreErrors.SKIPPED_ALL({}) };
       this.haltAt = 0;
@@ -420,39 +420,48 @@ export class BatchRun {
     }
 
     // Count first, so that the verdict on each failure reflects the successes after it in this send.
-    for (const [at, task] of tasks.entries()) {
-      const outcome = outcomes.length > 0 ? outcomes[at]! : ACCEPTED;
+    for (const [at, outcome] of outcomes.entries()) {
       if (outcome.type !== "failed") this.countSuccess(outcome);
-      else if (!isSkipped(outcome)) this.track(task, outcome.error);
+      else if (!isSkipped(outcome)) this.track(tasks[at]!, outcome.error);
     }
 
-    const now = clock.monotonic();
+    const now = this.context.clock.monotonic();
     const groupSizeOf = groupSizes(outcomes);
     const lastSuccess = outcomes.findLastIndex(isWritten);
-    const holdsAcks = plan.order.scope !== "none" && policy.afterNack === "redelivered";
-    const retriedKeys = new Set<string | undefined>();
-    const unsettledKeys = new Set<string | undefined>();
+    const unsettled = new Map<string | undefined, Task>();
     const skipped: Task[] = [];
     let hasOutage = false;
 
-    for (const [at, task] of tasks.entries()) {
-      const outcome = outcomes.length > 0 ? outcomes[at]! : ACCEPTED;
+    for (const [at, outcome] of outcomes.entries()) {
+      const task = tasks[at]!;
+      const key = this.orderKeyOf(task);
       task.missedTurn = false;
 
       if (isSkipped(outcome)) skipped.push(task);
-      else if (outcome.type === "failed") {
+      else if (outcome.type !== "failed") this.recordSuccess(task, outcome, unsettled.get(key));
+      else {
         this.failSend(task, outcome.error, groupSizeOf(outcome), at < lastSuccess, now);
-        if (this.keys && task.state === "ready") retriedKeys.add(task.key);
-        if (holdsAcks && !isFinished(task)) unsettledKeys.add(this.orderKeyOf(task));
         hasOutage ||= outageOf(outcome.error) !== undefined;
-      } else if (isWritten(outcome) && retriedKeys.has(task.key)) {
-        // It has overtaken a failed message of its key, so it stays `ready` and is written again after that one.
-      } else if (isWritten(outcome) && unsettledKeys.has(this.orderKeyOf(task))) {
-        task.state = "written";
-        task.outcome = outcome;
-      } else this.finish(task, outcome);
+        if (!isFinished(task) && unsettled.get(key)?.state !== "ready") unsettled.set(key, task);
+      }
     }
     if (hasOutage && skipped.length > 0) pauseForOutage(this.unfinished, skipped);
+  }
+
+  /** @param overtaken A failed message of this send that it has passed. One that will be retried takes precedence. */
+  private recordSuccess(task: Task, outcome: Success, overtaken: Task | undefined): void {
+    const { plan, policy } = this.context;
+    if (overtaken && isWritten(outcome) && plan.order.scope !== "none") {
+      // The retry would take effect after it, so it stays `ready` and is written again.
+      if (this.keys && overtaken.state === "ready") return;
+
+      if (policy.afterNack === "redelivered") {
+        task.state = "written";
+        task.outcome = outcome;
+        return;
+      }
+    }
+    this.finish(task, outcome);
   }
 
   /** A filtered message says nothing about the sink. But it is how a `handler` middleware that returns nothing succeeds. */

@@ -132,7 +132,10 @@ export class SimulatedSource {
   }
 
   private settleEarly(number: number): void {
-    if (this.scenario.source !== "log") return this.ack(number);
+    if (this.scenario.source !== "log") {
+      this.ack(number);
+      return;
+    }
 
     this.finishedEarly.add(number);
     for (const oldest of this.unacked) {

@@ -28,6 +28,8 @@ export const BROKEN_TARGET = { inARow: 3, intervalMs: 60_000 };
 /** A change event that the sink was not told to apply. Dropping it by default would lose a whole change stream. */
 const CHANGE_NOT_ENABLED = "MQB_CHANGE_NOT_ENABLED";
 
+const DEAD_LETTER: Verdict = { message: "dead_letter", route: "continue" };
+
 /** One failure of one message. */
 export interface Failure extends FailureCircumstances {
   readonly class: FailureClass;
@@ -76,58 +78,61 @@ export function failureOf(error: unknown, step: RouteStep, circumstances: Failur
 
 /** Decides what becomes of a failed message and of its route. It is pure: it reads no clock, and neither logs nor counts. */
 export function decide(policy: FailurePolicy, failure: Failure, history = FIRST_FAILURE): Verdict {
-  const { hasDeadLetter, givesUp: isDrain } = policy;
-  const isRetried = mayRetry(policy, failure);
-
   switch (failure.class) {
     case "invalid":
-      if (failure.isShared && isRetried) return { message: "retry", route: "continue" }; // Rule 2: in halves.
-      if (hasDeadLetter && failure.onError !== "drop") return DEAD_LETTER;
-      return applyOnError(policy, failure);
-
-    case "transient": {
-      // Waiting callers and loads get the first failure.
-      if (failure.hasRequester) return hasDeadLetter ? DEAD_LETTER : errorReply(policy, failure);
-      if (!isRetried) return giveBack(policy, "continue");
-
-      if (failure.isShared) return retry(failure, Math.min(history.failures, MAX_SHARED_BACKOFF)); // Rule 2.
-      if (history.attempts < policy.maxAttempts && !failure.isExhausted) return retry(failure, history.attempts);
-
-      // Rule 3: the target is broken.
-      if (history.letGoInARow >= BROKEN_TARGET.inARow) {
-        if (isDrain) return giveBack(policy, "fail");
-        const isTooSoon = history.msSinceLetGo < BROKEN_TARGET.intervalMs;
-        if (isTooSoon && policy.afterNack !== "lost") return retry(failure, history.attempts);
-      }
-
-      if (hasDeadLetter) return DEAD_LETTER;
-
-      // Rule 1: giving back depends on the source. A drain stops only at a message that the source keeps.
-      if (policy.afterLastAttempt === "drop") return giveBack(policy, "continue");
-      if (isDrain) return giveBack(policy, "fail");
-      if (policy.afterLastAttempt === "retry") return retry(failure, history.attempts);
-      return { message: "nack", route: "continue", delayMs: failure.isExhausted ? backoffMs(failure, Infinity) : 0 };
-    }
-
+      return afterInvalid(policy, failure);
+    case "transient":
+      return afterTransient(policy, failure, history);
     case "outage":
-      if (failure.hasRequester) return errorReply(policy, failure);
-      if (failure.needsReconnect) return giveBack(policy, "reconnect");
-      if (!isRetried) return giveBack(policy, "continue");
-      if (isDrain && hasLastedTooLong(policy, failure, history)) return giveBack(policy, "fail");
-      return retry(failure, history.failures);
-
+      return afterOutage(policy, failure, history);
     case "skipped":
       return giveBack(policy, "continue");
-
     case "config":
       return giveBack(policy, "fail");
-
     case "end":
       return { message: "nack", route: "end" };
   }
 }
 
-const DEAD_LETTER: Verdict = { message: "dead_letter", route: "continue" };
+function afterInvalid(policy: FailurePolicy, failure: Failure): Verdict {
+  if (failure.isShared && mayRetry(policy, failure)) return { message: "retry", route: "continue" }; // Rule 2.
+  if (policy.hasDeadLetter && failure.onError !== "drop") return DEAD_LETTER;
+  return applyOnError(policy, failure);
+}
+
+function afterTransient(policy: FailurePolicy, failure: Failure, history: History): Verdict {
+  const { hasDeadLetter, afterLastAttempt, givesUp: isDrain } = policy;
+
+  // Waiting callers and loads get the first failure.
+  if (failure.hasRequester) return hasDeadLetter ? DEAD_LETTER : errorReply(policy, failure);
+  if (!mayRetry(policy, failure)) return giveBack(policy, "continue");
+
+  if (failure.isShared) return retry(failure, Math.min(history.failures, MAX_SHARED_BACKOFF)); // Rule 2.
+  if (history.attempts < policy.maxAttempts && !failure.isExhausted) return retry(failure, history.attempts);
+
+  // Rule 3.
+  if (history.letGoInARow >= BROKEN_TARGET.inARow) {
+    if (isDrain) return giveBack(policy, "fail");
+    const isTooSoon = history.msSinceLetGo < BROKEN_TARGET.intervalMs;
+    if (isTooSoon && policy.afterNack !== "lost") return retry(failure, history.attempts);
+  }
+
+  if (hasDeadLetter) return DEAD_LETTER;
+
+  // Rule 1. A drain stops only at a message that the source keeps.
+  if (afterLastAttempt === "drop") return giveBack(policy, "continue");
+  if (isDrain) return giveBack(policy, "fail");
+  if (afterLastAttempt === "retry") return retry(failure, history.attempts);
+  return { message: "nack", route: "continue", delayMs: failure.isExhausted ? backoffMs(failure, Infinity) : 0 };
+}
+
+function afterOutage(policy: FailurePolicy, failure: Failure, history: History): Verdict {
+  if (failure.hasRequester) return errorReply(policy, failure);
+  if (failure.needsReconnect) return giveBack(policy, "reconnect");
+  if (!mayRetry(policy, failure)) return giveBack(policy, "continue");
+  if (policy.givesUp && hasLastedTooLong(policy, failure, history)) return giveBack(policy, "fail");
+  return retry(failure, history.failures);
+}
 
 /** Whether the route may try the message again, because neither a caller nor a load needs the first result. */
 export function mayRetry(policy: FailurePolicy, { hasCaller, hasRequester }: Failure): boolean {
