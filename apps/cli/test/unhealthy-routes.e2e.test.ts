@@ -88,7 +88,7 @@ it("a copy to an unreachable sink times out and reports the cause", async () => 
     "--drain",
   ]);
   expect([code, stderr]).toEqual([1, expect.stringMatching(/copy failed after 0 rows: .*ECONNREFUSED/)]);
-  expect(stderr.match(/retrying in/g)).toHaveLength(1);
+  expect(stderr.match(/; retrying/g)).toHaveLength(1);
 });
 
 it("a reloaded route keeps trying an unreachable sink, and can be replaced again", async () => {

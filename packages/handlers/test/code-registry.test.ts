@@ -115,11 +115,12 @@ describe("a custom endpoint", () => {
     const { registry, bridge } = open();
     const from = listed(["a", "b"], ["b"]);
     registry.registerEndpoint("from", () => from, { input: { orderedCommit: false } });
+    const lost = new MqbError("MQB_TEST", "connection", "the connection is lost");
     let times = 0;
     registry.registerEndpoint("to", () => ({
-      sendBatch: (messages) => messages.map((one) => (one.text() === "b" && times++ === 0 ? new Error("later") : null)),
+      sendBatch: (messages) => messages.map((one) => (one.text() === "b" && times++ === 0 ? lost : null)),
     }));
-    const result = await run(bridge, { input: { from: {} }, output: { to: {} } });
+    const result = await run(bridge, { input: { from: {} }, output: { to: {} }, reconnect_interval_ms: 1 });
     expect(from.words).toEqual([["ack", "nack"], ["ack"]]);
     expect(result.accounting).toMatchObject({ delivered: 2, nacked: 1 });
   });

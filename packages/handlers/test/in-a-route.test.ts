@@ -61,9 +61,9 @@ it.each([
   );
 });
 
-it("counts the attempts of a message that its broker redelivers", async () => {
+it("counts the attempts of a message without returning it to its broker", async () => {
   const handler = command((_, { attempt }) => (attempt < 3 ? Promise.reject(new Error("busy")) : attempt));
   const input = { memory: { topic: "in", enable_nack: true } };
   const { result, out } = await through({ handler }, [jsonMessage(1)], { input });
-  expect([out.map((message) => message.text()), result.accounting.nacked]).toEqual([["3"], 2]);
+  expect([out.map((message) => message.text()), result.accounting.nacked]).toEqual([["3"], 0]);
 });

@@ -32,7 +32,6 @@ describe("the route of a copy", () => {
       drain_end: "backlog",
       concurrency: 4,
       batch_size: 7,
-      max_attempts: 12,
       startup_timeout_ms: 15_000,
     });
     expect([draining, usesStdout]).toEqual([true, false]);

@@ -1,5 +1,6 @@
 import { batchOf, isExhausted, kindOf, Message, type MqbError, type Outcome } from "@mqb/core/plugin";
 import { retryAfterMs } from "@mqb/net/http-client";
+import { classify } from "@mqb/sdk/unstable";
 import { describe, expect, it } from "vitest";
 import { forever, sink, stubServer } from "./support.ts";
 
@@ -17,9 +18,9 @@ describe("a response", () => {
     await using opened = await sink({ url: `${server.url}/base?key=secret`, batch_concurrency: 4 });
     const classes: Record<string, number[]> = {
       replied: [200, 201, 202, 204, 299],
-      retryable: [408, 425, 429, 500, 502, 503, 504, 599],
+      retryable: [403, 404, 408, 410, 425, 429, 500, 502, 503, 504, 599],
       permanent: [304, 400, 409, 413, 422, 451],
-      connection: [300, 301, 307, 308, 401, 402, 403, 404, 405, 406, 407, 410, 415, 421, 426, 501, 505],
+      connection: [300, 301, 307, 308, 401, 402, 405, 406, 407, 415, 421, 426, 501, 505],
     };
     for (const [expected, statuses] of Object.entries(classes)) {
       const batch = batchOf(statuses.map((status) => new Message(String(status))));
@@ -30,17 +31,31 @@ describe("a response", () => {
         if (outcome.type === "failed") {
           expect(String(outcome.error)).toContain(String(statuses[i]));
           expect(String(outcome.error)).not.toContain("secret");
-          expect(isExhausted(outcome.error)).toBe(expected === "connection");
+          expect(isExhausted(outcome.error)).toBe(expected === "connection" || [403, 404, 410].includes(statuses[i]!));
         }
       });
     }
   });
 
   it.each([
+    [401, {}, "outage"],
+    [401, { http_path: "/other" }, "outage"],
+    [403, {}, "transient"],
+    [404, {}, "transient"],
+    [404, { http_path: "/other" }, "invalid"],
+    [405, {}, "outage"],
+  ])("with status %i for a message with %o is in the class %s", async (status, metadata, expected) => {
+    await using server = await stubServer((_, __, response) => response.writeHead(status).end());
+    await using opened = await sink({ url: server.url });
+    const [outcome] = (await opened.end.send(batchOf([new Message("a", metadata)]), forever()))!;
+    expect(outcome?.type === "failed" && classify(outcome.error)).toBe(expected);
+  });
+
+  it.each([
     [404, { http_path: "/other" }, "permanent"],
     [404, { http_query: "id=9" }, "permanent"],
     [308, { http_path: "/other" }, "permanent"],
-    [404, { http_path: "/base", http_query: "", http_method: "PUT" }, "connection"],
+    [404, { http_path: "/base", http_query: "", http_method: "PUT" }, "retryable"],
     [405, { http_method: "PUT" }, "permanent"],
     [415, { "Content-Type": "text/csv" }, "permanent"],
     [403, { http_path: "/admin" }, "retryable"],

@@ -89,10 +89,13 @@ it("leaves a message at the source if its letter is not written", async () => {
   expect(await lab.committed()).toBe("ack,nack,nack");
 });
 
-it("returns only the failing message to a queue without an order", async () => {
+it("returns only the failing message to a queue without an order, after max_attempts", async () => {
   const lab = await start(failing(500, 1));
   lab.push(3);
   await lab.run(5000);
+  expect(lab.written()).toEqual([0]);
+
+  await lab.run(10_000);
   expect(await lab.committed()).toBe("ack,nack,ack");
 });
 

@@ -23,7 +23,7 @@ export interface Setup {
 
 /** The built `mqb` command, running in a child process that is restarted repeatedly. */
 export class MqbProcess {
-  /** Total reconnects, counted from the logs. */
+  /** Total reconnects, counted from the logs. Consecutive ones with the same cause count once. */
   reconnects = 0;
   /** Unexpected exits and failed shutdowns. */
   readonly failures: string[] = [];
@@ -120,7 +120,7 @@ export class MqbProcess {
   private recordExit(running: RunningProcess, { code, signal }: ProcessEnd): void {
     const text = `${running.stdout}${running.stderr}--- ended with ${code ?? signal}\n`;
     appendFileSync(join(this.setup.directory, "mqb.log"), text);
-    this.reconnects += text.match(/retrying in \d+ ms/g)?.length ?? 0;
+    this.reconnects += text.match(/; retrying/g)?.length ?? 0;
   }
 }
 

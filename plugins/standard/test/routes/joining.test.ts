@@ -1,4 +1,5 @@
 import { batchOf, type Message } from "@mqb/core/plugin";
+import { errors } from "@mqb/sdk";
 import { FakeClock, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { busy } from "../failures.ts";
@@ -13,8 +14,9 @@ it("members of a failed joined message are redelivered and joined again", async 
   const { sink, bridge } = setUp({ clock, drainIdleMs: 1_000 });
   const publisher = await bridge.openPublisher({ memory: { topic: "t", capacity: 100 } });
   await publisher.send(batchOf([message("x", "1"), message("y", "2"), message("y", "3"), message("x", "4")]), NEVER);
+  const lost = errors.CONNECTION_LOST({ target: "the sink" });
   let failures = 1;
-  sink.failWhen((joined: Message) => (joined.text() === "[1,4]" && failures-- > 0 ? busy : undefined));
+  sink.failWhen((joined: Message) => (joined.text() === "[1,4]" && failures-- > 0 ? lost : undefined));
   const input = { memory: { topic: "t", enable_nack: true }, middlewares: [JOIN] };
   const route = bridge.route("r", { input, output: { sink: {} }, exit_on_empty: true });
   await route.start();

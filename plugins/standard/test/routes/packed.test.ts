@@ -1,3 +1,4 @@
+import { errors } from "@mqb/sdk";
 import { lineBatch, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { run, setUp } from "./setup.ts";
@@ -44,12 +45,13 @@ it("a nack redelivers the whole packed message", async () => {
   sink.failWhen((message) => {
     if (failures || message.text() !== "message 2") return undefined;
     failures = true;
-    return new Error("once");
+    return errors.CONNECTION_LOST({ target: "the sink" });
   });
   const result = await run(bridge, "unpack", {
     input: { memory: topic, middlewares: ["unpack"] },
     output: { sink: {} },
     exit_on_empty: true,
+    reconnect_interval_ms: 1,
   });
   expect(texts(sink.messages)).toEqual([0, 1, 3, 0, 1, 2, 3].map((n) => `message ${n}`));
   expect(result).toMatchObject({ outcome: "completed", accounting: { received: 8, delivered: 7, nacked: 1 } });

@@ -38,14 +38,11 @@ export function competingConsumers(
   let reconnects = 0;
   const end = async (child: RunningProcess): Promise<void> => {
     await child.kill("SIGKILL");
-    reconnects += `${child.stdout}${child.stderr}`.match(/retrying in \d+ ms/g)?.length ?? 0;
+    reconnects += `${child.stdout}${child.stderr}`.match(/; retrying/g)?.length ?? 0;
   };
   context.defer(() => Promise.all(running.map(end)));
   const now = (): number =>
-    running.reduce(
-      (sum, child) => sum + (`${child.stdout}${child.stderr}`.match(/retrying in \d+ ms/g)?.length ?? 0),
-      0,
-    );
+    running.reduce((sum, child) => sum + (`${child.stdout}${child.stderr}`.match(/; retrying/g)?.length ?? 0), 0);
   return {
     async restartNext() {
       const at = restarts++ % count;

@@ -151,7 +151,7 @@ class Soak {
     return {
       ...{ broker: this.name, seconds, maxRate, rate: actualRate, restarts: this.restarts, rows: writer.rows, lost },
       ...{ duplicates: reader.duplicates, corrupt: reader.corrupt, samples },
-      reconnects: `${running.stdout}${running.stderr}`.match(/retrying in \d+ ms/g)?.length ?? 0,
+      reconnects: `${running.stdout}${running.stderr}`.match(/; retrying/g)?.length ?? 0,
       cpu: samples.length > 1 ? (samples.at(-1)!.cpu - samples[0]!.cpu) / seconds : 0,
       failures: this.withOutput([...detectGrowth(samples), ...leaks, ...this.failures]),
     };
