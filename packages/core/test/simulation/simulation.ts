@@ -138,12 +138,13 @@ class Simulation {
       // A call that its route has abandoned takes no effect on the next one.
       if (clock !== this.clock) return never<never>();
 
-      // The route passes the messages behind a failed one of their key to the handler again, so they are no attempt.
-      const errors = new Map<number, Error | undefined>();
+      const failedKeys = new Set<number>();
       return messages.map((message) => {
-        const key = keyOf(message);
-        const error = errors.get(key) ?? this.attempt("handler", message.text());
-        errors.set(key, error);
+        // The route discards the results behind a failed message of their key, so a second failure there is no attempt.
+        if (failedKeys.has(keyOf(message)) && this.fails("handler", message.text())) return new Error("not attempted");
+
+        const error = this.attempt("handler", message.text());
+        if (error) failedKeys.add(keyOf(message));
         return error ?? this.results(message);
       });
     };
