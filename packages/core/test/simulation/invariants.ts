@@ -67,10 +67,12 @@ export class Invariants implements SourceObserver {
 
   acked(number: number): void {
     this.log(`ack ${number}`);
-    const { source, deadLetter, route } = this.scenario;
-    const dropsInvalid = deadLetter === "none" && (route.on_error === "drop" || source === "lossy");
-    const isDroppable = dropsInvalid && this.foundInvalid.has(number);
-    this.check(this.isStored(number) || isDroppable, `message ${number} was acked, but is stored nowhere`);
+    this.check(this.mayBeAcked(number), `message ${number} was acked, but is stored nowhere`);
+
+    // The redelivery of the earlier message would replace this one.
+    const isWritten = this.accepted.sink.some((payload) => messageOf(payload) === number);
+    if (!isWritten || !isOrdered(this.scenario) || this.scenario.source === "lossy" || number < KEYS) return;
+    this.check(this.mayBeAcked(number - KEYS), `message ${number} was acked before the earlier one of its key`);
   }
 
   nacked(number: number): void {
@@ -144,6 +146,12 @@ export class Invariants implements SourceObserver {
 
   private attemptsOf(number: number): number[] {
     return this.attempts.get(number) ?? [];
+  }
+
+  private mayBeAcked(number: number): boolean {
+    const { source, deadLetter, route } = this.scenario;
+    const dropsInvalid = deadLetter === "none" && (route.on_error === "drop" || source === "lossy");
+    return this.isStored(number) || (dropsInvalid && this.foundInvalid.has(number));
   }
 
   /** Whether the message, or each of its results, is in the sink or among the dead letters. */
