@@ -22,7 +22,7 @@ export { writesLetterRecords } from "./config/check-dead-letter.ts";
 export { Problems } from "./config/problem.ts";
 export { expressionsOf, resolveEndpoint } from "./config/resolve.ts";
 export { isShortRoute } from "./config/short-form.ts";
-export { classify } from "./errors/classify.ts";
+export { classify, isUnfinished } from "./errors/classify.ts";
 export { coreErrors } from "./errors/errors.ts";
 export {
   decodeErrorReply,

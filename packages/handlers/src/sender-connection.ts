@@ -1,6 +1,6 @@
 import type { Bridge } from "@mqb/core";
 import { AbortScope, type MessageBatch, type Outcome, orAborted, systemClock, within } from "@mqb/core/plugin";
-import { classify } from "@mqb/core/unstable";
+import { isUnfinished } from "@mqb/core/unstable";
 import { errors } from "./errors.ts";
 
 type Sink = Awaited<ReturnType<Bridge["openPublisher"]>>;
@@ -121,5 +121,5 @@ export class SenderConnection {
 
 /** A transient failure does not count, or a queue of sends that time out one by one would delay a shutdown. */
 function isCompleted(outcome: Outcome): boolean {
-  return outcome.type !== "failed" || classify(outcome.error) === "invalid";
+  return !isUnfinished(outcome);
 }

@@ -93,6 +93,7 @@ export {
   GrowingBuffer,
   isForRequester,
   isSlabUtf8,
+  isUnfinished,
   parseErrorReply,
   poisonRecycled,
   type Route,

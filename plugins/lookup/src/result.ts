@@ -26,9 +26,9 @@ export const NOT_FOUND: LookupResult = { found: false, json: NULL };
 /** The metadata entry with the HTTP status of a response. */
 export const HTTP_STATUS = "http_status_code";
 /** Statuses that are not caused by the message and can succeed later. */
-const TRANSIENT_STATUSES: readonly number[] = [401, 403, 405, 407, 408, 429];
-/** Statuses of a server that is overloaded, or down behind its gateway. */
-const OUTAGE_STATUSES: readonly number[] = [429, 502, 503, 504];
+const TRANSIENT_STATUSES: readonly number[] = [403, 405, 408];
+/** Statuses of a server that rejects the credentials, is overloaded, or is down behind its gateway. */
+const OUTAGE_STATUSES: readonly number[] = [401, 407, 429, 502, 503, 504];
 
 /** Converts the outcomes of one endpoint's requests to lookup results. */
 export class OutcomeParser {

@@ -68,8 +68,8 @@ it.each([
   expect(lab.openSource).toHaveBeenCalledOnce();
 });
 
-it("waits during an outage, unhealthy and without letters, and keeps the order", async () => {
-  const remote = failing(503, 1, 2, 4);
+it.each([401, 503])("waits during HTTP %i, unhealthy and without letters, and keeps the order", async (status) => {
+  const remote = failing(status, 1, 2, 4);
   const lab = await start(remote, WITH_LETTERS);
   lab.push(5);
   await lab.run(120_000);

@@ -12,15 +12,7 @@ import {
   type Side,
 } from "@mqb/sdk";
 import type { ProbeResult } from "@mqb/sdk/commands";
-import {
-  classify,
-  type FieldMeta,
-  isNotAttempted,
-  openAll,
-  type ResolvedChild,
-  settleAll,
-  within,
-} from "@mqb/sdk/unstable";
+import { type FieldMeta, isNotAttempted, openAll, type ResolvedChild, settleAll, within } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 
@@ -166,9 +158,4 @@ export function allFailed(batch: MessageBatch, error: unknown): Outcome[] {
 /** Whether the message was not attempted, so that the route sends it again. */
 export function isSkipped(outcome: Outcome): boolean {
   return outcome.type === "failed" && isNotAttempted(outcome.error);
-}
-
-/** Whether the message may be sent again. On a route that keeps an order, nothing may overtake it. */
-export function isUnfinished(outcome: Outcome): boolean {
-  return outcome.type === "failed" && classify(outcome.error) !== "invalid";
 }

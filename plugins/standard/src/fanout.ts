@@ -11,7 +11,7 @@ import {
   type Publisher,
   sessionKey,
 } from "@mqb/sdk";
-import { isExhausted, isNotAttempted, redeliveryKey } from "@mqb/sdk/unstable";
+import { isExhausted, isNotAttempted, isUnfinished, redeliveryKey } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import {
   closeAll,
@@ -23,7 +23,6 @@ import {
   type Part,
   probeComposite,
   sendParts,
-  isUnfinished,
 } from "./composite.ts";
 
 const fanoutSchema = z

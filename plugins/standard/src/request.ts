@@ -20,7 +20,7 @@ import {
   type Publisher,
 } from "@mqb/sdk";
 import type { CopyRequest, CopyTarget, RawConfig } from "@mqb/sdk/commands";
-import { isMap, isNotAttempted, ReconnectingPublisher } from "@mqb/sdk/unstable";
+import { isMap, isNotAttempted, isUnfinished, ReconnectingPublisher } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import {
   closeAll,
@@ -29,7 +29,6 @@ import {
   flushAll,
   innerStatus,
   isSkipped,
-  isUnfinished,
   probeComposite,
   sendPart,
 } from "./composite.ts";

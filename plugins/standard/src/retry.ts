@@ -20,6 +20,7 @@ import {
 import {
   decimal,
   isExhausted,
+  isUnfinished,
   MAX_TIMER_MS,
   METRICS,
   MetricsRegistry,
@@ -27,7 +28,7 @@ import {
   requestedDelay,
 } from "@mqb/sdk/unstable";
 import * as z from "zod";
-import { allFailed, isSkipped, isUnfinished } from "./composite.ts";
+import { allFailed, isSkipped } from "./composite.ts";
 import { errors } from "./errors.ts";
 
 export const retrySchema = z.strictObject({
@@ -169,7 +170,7 @@ class Attempts {
       await this.resend(signal);
     }
 
-    if (signal.aborted) for (const { report } of this.pending) report?.abandoned();
+    for (const { report } of this.pending) report?.abandoned();
     this.retain(() => false);
     return this.outcomes;
   }

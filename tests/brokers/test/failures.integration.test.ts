@@ -233,6 +233,17 @@ describe.concurrent("a route whose target fails", () => {
     expect(api.requestsFor(2)).toHaveLength(deliveries * attempts);
   });
 
+  // The type of the queue is known only when the source opens, and a short route could read a stream.
+  it("lets RabbitMQ dead-letter such a message of a short route", async ({ lab, expect }) => {
+    const { input, takeDead } = await lab.limitedRabbitQueue(range(5), 2);
+    const api = await lab.api((id) => (id === 2 ? 500 : 200));
+    const from = { uri: input.amqp.url, queue: input.amqp.queue, no_declare_queue: true };
+    lab.run({ orders: { from, to: api.url, max_attempts: 3 } });
+
+    await expect.poll(takeDead).toEqual([2]);
+    expect([api.delivered(), api.requestsFor(2).length]).toEqual([[1, 3, 4, 5], 6]);
+  });
+
   it.for([9, 10, 11])("retries without redelivery under max_attempts: %i", async (attempts, { lab, expect }) => {
     const { input, publish } = lab.natsSubject();
     const api = await lab.api((_, attempt) => (attempt <= 2 ? 500 : 200));
@@ -301,6 +312,16 @@ describe.concurrent("a route whose target fails", () => {
     const gaps = api.requests.slice(1).map(({ at }, index) => at - api.requests[index]!.at);
     // A timer can fire slightly early.
     expect(Math.min(...gaps)).toBeGreaterThan(0.9 * intervalMs);
+  });
+
+  it("names the failing record at a stop between the attempts of a retry step", async ({ lab, expect }) => {
+    const api = await lab.api((id) => (id === 2 ? 500 : 200));
+    const steps = [{ retry: { max_attempts: 100, initial_interval_ms: 300, multiplier: 1 } }];
+    const run = lab.run({ orders: { from: await lab.file(range(3)), steps, to: api.url } });
+    await run.waitFor(/; retrying/);
+
+    const { warnings } = await run.stop();
+    expect(warnings.at(-1)).toMatch(/record 2 .* will be delivered again/);
   });
 
   it("stays failed at an invalid message while another route runs", async ({ lab, expect }) => {

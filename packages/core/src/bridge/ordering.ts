@@ -1,7 +1,7 @@
 import { orAborted } from "../contract/abort.ts";
-import { failed, type Outcome } from "../contract/disposition.ts";
+import { failed } from "../contract/disposition.ts";
 import type { Publisher } from "../contract/endpoint.ts";
-import { classify } from "../errors/classify.ts";
+import { isUnfinished } from "../errors/classify.ts";
 import { MqbError } from "../errors/mqb-error.ts";
 import { Semaphore } from "../route/semaphore.ts";
 
@@ -35,17 +35,13 @@ export function serialized(inner: Publisher): Publisher {
 export function withoutOvertaking(inner: Publisher, type: string): Publisher {
   return withSend(inner, async (batch, signal) => {
     const outcomes = await inner.send(batch, signal);
-    const first = outcomes?.findIndex(isTransientFailure) ?? -1;
+    const first = outcomes?.findIndex(isUnfinished) ?? -1;
     if (first < 0) return outcomes;
 
     const reason = `to be written to "${type}" again, because an earlier message failed`;
     const overtaking = failed(new MqbError("MQB_NOT_ATTEMPTED", "connection", reason));
     return outcomes?.map((outcome, index) => (index > first && outcome.type !== "failed" ? overtaking : outcome));
   });
-}
-
-function isTransientFailure(outcome: Outcome): boolean {
-  return outcome.type === "failed" && classify(outcome.error) !== "invalid";
 }
 
 export function withSend(inner: Publisher, send: Publisher["send"]): Publisher {

@@ -36,11 +36,8 @@ export function deliveryPolicy(route: PlannedRoute, handler: unknown): DeliveryP
   const source = input.input!;
   const sink = output.output!;
 
-  const afterNack = afterNackOf(source);
   const isOrdered = order.scope !== "none";
-  const isQueue = afterNack === "redelivered" && !source.orderedCommit;
-  // A nack would rewind a log over finished messages, and put a queue's message behind newer ones.
-  const giveBack = isQueue && !isOrdered ? "nack" : "retry";
+  const losesAtStop = source.redelivery !== "durable" || source.isPipe === true;
 
   // Such a caller retries by itself. Other listeners keep a nacked message, or have already answered its sender.
   const hasWaitingCallers = source.listener && source.redelivery === "durable";
@@ -53,17 +50,16 @@ export function deliveryPolicy(route: PlannedRoute, handler: unknown): DeliveryP
   const needsReplay = order.scope === "all" || source.changes || route.storedPositions !== undefined || keepsBatches;
 
   return {
-    afterNack,
+    afterNack: afterNackOf(source),
+    losesAtStop,
     retries: !hasWaitingCallers && route.load === undefined,
     maxAttempts: options.maxAttempts,
     hasDeadLetter: route.deadLetter !== undefined,
-    afterLastAttempt: afterNack === "lost" ? "drop" : giveBack,
     onInvalid: options.onError === "drop" ? "tolerate" : route.onError,
     writesInTurn: (sink.ordered || isOrdered) && !repliesOvertake(route),
     repliesOvertake: repliesOvertake(route),
-    acksCumulatively: source.orderedCommit || order.scope === "all",
     keepsBatches,
-    finishesReceivedAtStop: source.redelivery !== "durable" || source.listener || source.isPipe === true,
+    finishesReceivedAtStop: losesAtStop || source.listener,
     countsMessages: withDescendants(input).some(({ middlewares }) =>
       middlewares.some(({ effects }) => effects?.hazard),
     ),
@@ -85,19 +81,27 @@ function dependingOnSource(route: PlannedRoute, facts: OpenFacts) {
   const { finite = false, acksIndividually = false, canUnsubscribe = false, failIfStuck = false } = facts;
   const source = route.input.input!;
   const isDrain = route.options.exitOnEmpty;
+  const afterNack = afterNackOf(source);
+
+  // A nack would rewind a log over finished messages, and put a queue's message behind newer ones.
+  const isLog = source.orderedCommit && !acksIndividually;
+  const mayNack = afterNack === "redelivered" && !isLog && route.order.scope === "none";
+  const giveBack = mayNack ? "nack" : "retry";
 
   // Commits that queue behind one slow request would reach their limit and stop a responder, so it avoids them if it can.
   const commitsOvertake = acksIndividually && repliesOvertake(route) && route.input.middlewares.every(isOneToOne);
 
   // On a queue, reading ahead would use up deliveries. On a change stream, the sample would mix tables.
-  const isRereadable = source.orderedCommit && afterNackOf(source) === "redelivered";
+  const isRereadable = source.orderedCommit && afterNack === "redelivered";
 
   return {
+    afterLastAttempt: afterNack === "lost" ? "drop" : giveBack,
+    acksCumulatively: isLog || route.order.scope === "all",
     givesUp: isDrain || (failIfStuck && finite),
     commitsInOrder: source.orderedCommit && !commitsOvertake,
     readsBufferAtStop: canUnsubscribe && (source.redelivery !== "durable" || source.finishesAtStop === true),
     mayReadAhead: (isDrain || finite) && isRereadable && !source.changes && !source.awaitsAcks,
-  };
+  } as const;
 }
 
 function afterNackOf({ redelivery, listener }: InputCapabilities): DeliveryPolicy["afterNack"] {

@@ -9,7 +9,7 @@ export interface DeliveryPolicy extends FailurePolicy {
   readonly writesInTurn: boolean;
   /** A responder sends a reply while earlier requests are still being handled. */
   readonly repliesOvertake: boolean;
-  /** A finished message can be acknowledged only together with all earlier ones. */
+  /** At open: a finished message can be acknowledged only together with all earlier ones. */
   readonly acksCumulatively: boolean;
   /** At open: batches are committed in the order of receipt. */
   readonly commitsInOrder: boolean;

@@ -27,12 +27,14 @@ export interface DeadLetters {
 export interface FailurePolicy {
   /** What becomes of a nacked message: the source delivers it again, a listener returns the error to its caller, or neither. */
   readonly afterNack: "redelivered" | "returned" | "lost";
+  /** The source may not keep a nacked message beyond the end of the route, like a pipe or a live subscription. */
+  readonly losesAtStop: boolean;
   /** Transient failures and outages are retried in memory. Otherwise the first one goes back to the source. */
   readonly retries: boolean;
   /** The route's `max_attempts`. */
   readonly maxAttempts: number;
   readonly hasDeadLetter: boolean;
-  /** How a message is given back after `maxAttempts`, if the route has no `dead_letter`. */
+  /** At open: how a message is given back after `maxAttempts`, if the route has no `dead_letter`. */
   readonly afterLastAttempt: "nack" | "retry" | "drop";
   /** The route's `on_error`. `tolerate` is a `drop` that the configuration asks for, so it does not fail a drain. */
   readonly onInvalid: "fail" | "drop" | "tolerate";

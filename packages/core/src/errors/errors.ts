@@ -118,9 +118,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
     "return nothing, or an array with one entry per message; null publishes nothing for its message",
   ),
   RETURNED: connection<object>(() => "the message was returned to the source before it was finished"),
-  NOT_DELIVERED: connection<object>(
-    () => "the route stopped or reconnected before it had delivered the message, which its source cannot redeliver",
-  ),
+  NOT_DELIVERED: connection<object>(() => "the route stopped or reconnected before it had delivered the message"),
   SKIPPED_ALL: connection<object>(() => "the output has attempted none of the messages"),
   UNREADABLE: connection<object>(() => "a received message cannot be read", "this is a bug in the connector"),
   KEEPS_FAILING: retryable<{ record: string }>((p) => `${p.record} keeps failing`),

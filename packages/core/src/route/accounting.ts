@@ -53,7 +53,7 @@ export function retainedBytes({
 }
 
 /** The options of {@link Accounting.reject}. */
-export interface RejectOptions extends Omit<DropOptions, "tolerated"> {
+export interface RejectOptions extends Omit<DropOptions, "tolerated" | "isLost"> {
   /** The component's own `on_error`. Default: the route's policy. */
   readonly onError?: OnError | undefined;
   /** The result of `Accounting.decide` or `FailingMessage.failed`, if the caller has one. Not `retry` or `dead_letter`. */
@@ -72,6 +72,7 @@ interface AccountingParts {
 /** Outside a route, failed messages are dropped unless the component's `on_error` is `fail`. */
 const STANDALONE_POLICY: FailurePolicy = {
   afterNack: "redelivered",
+  losesAtStop: false,
   retries: false,
   maxAttempts: 1,
   hasDeadLetter: false,
@@ -167,7 +168,8 @@ export class Accounting {
       return nack(error);
     }
 
-    drops?.add(id, error, count, { ...dropOptions, tolerated: verdict.isTolerated === true });
+    const { isTolerated: tolerated = false, message } = verdict;
+    drops?.add(id, error, count, { ...dropOptions, tolerated, isLost: message === "drop" });
     this.settle("rejected", count);
     return reject(error);
   }

@@ -40,6 +40,8 @@ export interface RunContext {
   readonly finishedWork: FinishedWork | undefined;
   readonly dispatcher: Dispatcher;
   readonly pacer: Pacer;
+  /** Aborts when the route is told to stop. */
+  readonly stopping: AbortSignal;
   /** Aborts when the connection has closed. */
   readonly closed: AbortSignal;
   /** Whether a batch has ended the connection, so that nothing more may be written. */
@@ -554,8 +556,8 @@ export class BatchRun {
       location: batch.locate?.(index),
     }));
 
-    // An abort must not interrupt the letters of a source that cannot redeliver, because they are the only copy.
-    const signal = policy.afterNack === "lost" ? closed : this.assignment.aborted.signal;
+    // An abort must not interrupt the letters of a source that will not redeliver, because they are the only copy.
+    const signal = policy.losesAtStop ? closed : this.assignment.aborted.signal;
     const outcomes = await deadLetters!.write(step, letters, signal);
 
     const withoutLetters = { ...policy, hasDeadLetter: false };
@@ -579,13 +581,14 @@ export class BatchRun {
     assignment.firstReturned = Math.min(assignment.firstReturned, this.firstSequence + unfinished[0]!.index);
 
     const failureClass = this.ending?.route === "end" ? "end" : "skipped";
-    const verdict = decide(this.context.policy, { class: failureClass, step: "output" });
+    const { policy, stopping } = this.context;
+    const verdict = decide(policy, { class: failureClass, step: "output", isStop: stopping.aborted });
 
     for (const task of unfinished) {
-      task.failure?.abandoned();
       const ownError = task.error === undefined ? {} : { cause: task.error };
       const error = verdict.message === "nack" ? undefined : coreErrors.NOT_DELIVERED({}, ownError);
 
+      if (verdict.message === "nack") task.failure?.abandoned();
       if (verdict.message === "dead_letter") this.carryOut(task, error, verdict);
       else this.returnToSource(task, { type: "failed", error, verdict });
     }

@@ -17,6 +17,8 @@ export interface DropOptions {
   readonly log?: boolean;
   /** Set if the user explicitly configured the drop. See {@link DropCount.tolerated}. */
   readonly tolerated?: boolean;
+  /** The message is not invalid, but its source cannot take it back. */
+  readonly isLost?: boolean;
   /** The origin of the first message, from `MessageBatch.locate`. */
   readonly location?: string | undefined;
 }
@@ -36,7 +38,8 @@ export class Drops {
   }
 
   /** Records permanently failed messages. `id` identifies the first one. */
-  add(id: string, error: unknown, count = 1, { log = true, tolerated = false, location }: DropOptions = {}): void {
+  add(id: string, error: unknown, count = 1, options: DropOptions = {}): void {
+    const { log = true, tolerated = false, isLost = false, location } = options;
     const cause = describeError(error) + (location === undefined ? "" : ` (${location})`);
     const entry = getOrCreate(this.byCode, codeOf(error) ?? UNKNOWN, () => ({ count: 0, times: 0, cause, tolerated }));
     entry.count += count;
@@ -45,7 +48,8 @@ export class Drops {
     if (!log) return;
     entry.times += 1;
     const subject = count === 1 ? `message ${id}` : `${count} messages, the first of them ${id},`;
-    this.write("error", `Dropping ${subject} due to non-retryable error: ${cause}`, error, entry.times);
+    const reason = isLost ? "because the source cannot redeliver" : "due to non-retryable error";
+    this.write("error", `Dropping ${subject} ${reason}: ${cause}`, error, entry.times);
   }
 
   /** Logs the nacked messages of one batch. */

@@ -80,7 +80,8 @@ export function settleOutcomes(
       if (route === "continue" && error !== undefined) toLog ??= { index, error };
     } else {
       counts.dropped += 1;
-      accounting.drops?.add(batch.id(index), error, 1, { location: batch.locate?.(index), tolerated: isTolerated });
+      const options = { location: batch.locate?.(index), tolerated: isTolerated, isLost: message === "drop" };
+      accounting.drops?.add(batch.id(index), error, 1, options);
     }
     return message === "reject" ? reject(error) : nack(error);
   }

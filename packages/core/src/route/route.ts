@@ -168,6 +168,7 @@ export class RouteRun {
       lag,
       remaining,
       isPaused: () => this.isPaused,
+      stopping: this.stopping.signal,
       stopRequest: () => this.stopRequest,
       failIfStuck: run.failIfStuck ?? false,
       attempts: new Attempts({

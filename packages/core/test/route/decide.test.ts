@@ -9,6 +9,7 @@ type Row = [name: string, facts: Facts, message: Verdict["message"], route: Verd
 /** The first failure of a queue's message in the output of a route without `dead_letter`. */
 const DEFAULTS: FailurePolicy & History & Pick<Failure, "step"> = {
   afterNack: "redelivered",
+  losesAtStop: false,
   retries: true,
   maxAttempts: 3,
   hasDeadLetter: false,

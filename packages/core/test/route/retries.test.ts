@@ -234,6 +234,20 @@ describe("the log of a failing route", () => {
       "route r stops while offset 5 is failing, so it and the messages after it will be delivered again",
     ]);
   });
+
+  it.each([
+    [{}, [], ["route r stops while offset 1 is failing, and the source may not deliver it again"]],
+    [DEAD_LETTER, ["1"], []],
+  ])("has a warning or a letter if a stop loses a failing message (%j)", async (options, letters, warnings) => {
+    const { clock, log, route, dead } = await start(
+      3,
+      failing((offset) => offset === 1),
+      { route: options, input: { ...PARTITION, redelivery: "in-process" } },
+    );
+    await clock.advance(1000);
+    await clock.run(route.stop());
+    expect([dead.texts, log.at("warn").filter((text) => text.includes("stops while"))]).toEqual([letters, warnings]);
+  });
 });
 
 it.each([

@@ -11,7 +11,7 @@ import {
   type OutputCapabilities,
   type Publisher,
 } from "@mqb/core/plugin";
-import { classify } from "@mqb/core/unstable";
+import { classify, isUnfinished } from "@mqb/core/unstable";
 import { isPromise, once } from "../async.ts";
 import { errors } from "../errors.ts";
 import type {} from "./unsafe-members.ts";
@@ -152,11 +152,6 @@ function unsentOf({ batch, origins }: StageResult, sent: Sent, earlier: Earlier,
     }
   }
   return [...entries].filter(([, { parts }]) => parts.length > 0);
-}
-
-/** Whether the message may be sent again. */
-function isUnfinished(outcome: Outcome): boolean {
-  return outcome.type === "failed" && classify(outcome.error) !== "invalid";
 }
 
 function combine(soFar: Outcome | undefined, next: Outcome, context: OpenContext): Outcome {

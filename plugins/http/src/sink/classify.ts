@@ -64,7 +64,8 @@ export function classifyStatus(
   };
   if (status === 403) return errors.REQUEST_FAILED(failure, { exhausted: true, hint: FORBIDDEN_HINT });
   if (UNAUTHORIZED.has(status)) {
-    // The other paths may work, so one that a message has chosen does not make the route reconnect.
+    // The other paths may work, so one that a message has chosen does not make the route reconnect. `overloaded` is the
+    // outage of a server that has responded.
     if (overrides.path || overrides.method || isCallerWaiting)
       return errors.REQUEST_FAILED(failure, { exhausted: true, outage: "overloaded", hint: FORBIDDEN_HINT });
     const error = status === 402 ? errors.PERMISSION_DENIED : errors.AUTH_FAILED;

@@ -215,18 +215,17 @@ export class Attempts implements Retries {
     }, MIN_WARNING_INTERVAL_MS);
   }
 
-  /** Warns of the first failing message that a stop leaves at its source. */
+  /** Warns of the first failing message that a stop gives back. */
   private abandoned(message: Tracked): void {
     const { route, log, policy, stopping } = this.settings;
-    const { finishesReceivedAtStop, acksCumulatively } = policy();
     const wasHeld = this.held.delete(message);
-    // Other sources do not keep the message across a stop, and report its loss themselves.
-    const staysAtSource = !finishesReceivedAtStop;
-    if (!wasHeld || !stopping.aborted || !staysAtSource || this.hasWarnedOfStop) return;
-
+    if (!wasHeld || !stopping.aborted || this.hasWarnedOfStop) return;
     this.hasWarnedOfStop = true;
-    const { record, error } = message;
-    const repeated = acksCumulatively ? "it and the messages after it" : "it";
-    log.warn(`route ${route} stops while ${record} is failing, so ${repeated} will be delivered again`, { error });
+
+    const { losesAtStop, acksCumulatively } = policy();
+    let consequence = "so it will be delivered again";
+    if (losesAtStop) consequence = "and the source may not deliver it again";
+    else if (acksCumulatively) consequence = "so it and the messages after it will be delivered again";
+    log.warn(`route ${route} stops while ${message.record} is failing, ${consequence}`, { error: message.error });
   }
 }

@@ -1,4 +1,4 @@
-// The failure table of docs/routes/failures.md. Nothing else decides what becomes of a failed message.
+// The failure table of docs/routes/failures.md. The route and its input middlewares carry out its verdicts.
 //
 // | class     | attempts       | then, with dead_letter | then, without               |
 // | invalid   | one            | dead letter            | on_error                    |
@@ -42,6 +42,8 @@ export interface Failure extends FailureCircumstances {
   readonly isThrottled?: boolean;
   /** The shortest delay before the next attempt, in milliseconds. */
   readonly retryAfterMs?: number;
+  /** For a skipped message: the route is stopping, instead of reconnecting or failing. */
+  readonly isStop?: boolean;
   /** The message is an invalid change event, which only an explicit `on_error: drop` may discard. */
   readonly isUnexpectedChange?: boolean;
 }
@@ -86,6 +88,7 @@ export function decide(policy: FailurePolicy, failure: Failure, history = FIRST_
     case "outage":
       return afterOutage(policy, failure, history);
     case "skipped":
+      if (failure.isStop && policy.losesAtStop && policy.hasDeadLetter) return DEAD_LETTER;
       return giveBack(policy, "continue");
     case "config":
       return giveBack(policy, "fail");
