@@ -99,7 +99,7 @@ describe("a message that keeps failing near the default delivery limit", () => {
   async function startFailing(queueArguments: Record<string, string>) {
     const queue = await createQueue({ "x-queue-type": "quorum", ...queueArguments }, ["a"]);
     await returnFirst(queue, 19);
-    const { route, sink, log } = createRoute({ input: amqp({ queue }) });
+    const { route, sink, log } = createRoute({ input: amqp({ queue }), max_attempts: 2 });
     sink.failWhen(() => new Error("HTTP 500"));
     await route.start();
     return { sink, log };

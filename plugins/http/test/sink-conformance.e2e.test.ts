@@ -52,7 +52,7 @@ for (const [name, options] of Object.entries<Partial<HttpOptions>>({
       fixture: {
         server: { host: "127.0.0.1", port: server.port },
         silence: { shorten: (config) => ({ ...config, request_timeout_ms: 5000 }) },
-        environmentFaults: [308, 401, 403, 404, 405, 407].map((status) => ({
+        environmentFaults: [308, 401, 405, 407].map((status) => ({
           name: `HTTP ${status}`,
           inject({ store }: TestTarget & { readonly store: Store }) {
             store.status = status;

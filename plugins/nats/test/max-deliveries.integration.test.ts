@@ -9,7 +9,7 @@ import { Endpoints, receive } from "./endpoints.ts";
 import { NATS_URL, withServer } from "./servers.ts";
 import { TestStream } from "./test-stream.ts";
 
-/** A drain whose sink always fails the first message. */
+/** A route whose sink always fails the first message. */
 function failing(nats: object, middlewares: readonly object[]) {
   const sink = new CollectingPublisher();
   sink.failWhen((message) => (message.text() === "0" ? new Error("not this one") : undefined));
@@ -18,7 +18,7 @@ function failing(nats: object, middlewares: readonly object[]) {
   const config = {
     input: { nats },
     output: { sink: {}, middlewares },
-    exit_on_empty: true,
+    max_attempts: 2,
     startup_timeout_ms: 60_000,
   };
   return { sink, log, route: createBridge({ registry, log }).route("r", config) };
@@ -35,7 +35,8 @@ await withServer("nats", NATS_URL, () => {
       const advisories = await fixture.client.collect(`$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.${fixture.stream}.*`);
       const { route, sink, log } = failing({ ...fixture.config, ...more, max_deliveries: 2 }, middlewares);
       await route.start();
-      expect((await route.done).outcome).toBe("completed");
+      await eventually(() => route.status().accounting.dropped > 0, "the drop");
+      await route.stop();
       expect(sink.messages.map((message) => message.text())).toEqual(["1"]);
       expect(route.status().accounting).toMatchObject({
         received: 4,
@@ -78,6 +79,7 @@ await withServer("nats", NATS_URL, () => {
         input: { nats: { ...fixture.config, max_deliveries: 2 } },
         output: { sink: {} },
         reconnect_interval_ms: 1,
+        max_attempts: 1,
       });
       await route.start();
       await eventually(() => sink.messages.length + route.status().accounting.dropped > 0, "an outcome");
@@ -116,11 +118,12 @@ await withServer("nats", NATS_URL, () => {
         startup_timeout_ms: 60_000,
         input: { nats: fixture.config },
         output: { sink: {} },
-        exit_on_empty: true,
+        max_attempts: 1,
         reconnect_interval_ms: 10,
       });
       await route.start();
-      expect((await route.done).outcome).toBe("completed");
+      await eventually(() => sink.messages.length === 2, "both messages");
+      await route.stop();
       expect(new Set(sink.messages.map((message) => message.text()))).toEqual(new Set(["0", "1"]));
     });
 
