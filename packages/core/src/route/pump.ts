@@ -532,8 +532,10 @@ export class Pump {
     }
     try {
       if (!isStored) this.commitFailed = true;
-      // After a failed commit, a later cumulative position would cover the failed batch too.
-      const skip = !isStored || this.state.phase === "done" || (commitsInOrder && this.commitFailed);
+      // Commit nothing behind a failed commit if a later position would cover that batch too, or if its redelivery would
+      // replace the newer messages of an ordered route.
+      const waitsForFailed = commitsInOrder || plan.order.scope !== "none";
+      const skip = !isStored || this.state.phase === "done" || (waitsForFailed && this.commitFailed);
       if (!skip) await this.commitAndTrack(unsettled);
     } catch (error) {
       this.failCommit(error);
