@@ -45,7 +45,7 @@ it("the Fastify service starts without its broker, recovers, and exits at SIGTER
 
   expect((await fetch(`${url}/health`)).status).toBe(503);
   expect((await fetch(`${url}/orders`, order)).status).toBe(500);
-  await service.printed(/"route":"orders","code":"MQB_\w+".*"err":.*"stack"/);
+  await service.printed(/"code":"MQB_\w+".*"route":"orders".*"err":.*"stack"/);
 
   await proxy.accept();
   await expect.poll(async () => (await fetch(`${url}/health`)).status).toBe(200);

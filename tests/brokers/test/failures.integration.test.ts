@@ -38,7 +38,9 @@ class Lab {
 
   /** Starts `mqb run` in this process. Its `stop()` has the effect of SIGTERM. */
   run(routes: Record<string, object>, ...options: string[]) {
-    const config = JSON.stringify({ logger: "json", routes });
+    // The tests run concurrently, and a slow start would add a warning.
+    const patient = Object.entries(routes).map(([name, route]) => [name, { startup_timeout_ms: 60_000, ...route }]);
+    const config = JSON.stringify({ logger: "json", routes: Object.fromEntries(patient) });
     const command = startMain(["run", "--config-str", config, "--no-metrics", ...options], {
       cwd: this.folder.path,
       env: { HOME: this.folder.path, XDG_RUNTIME_DIR: this.folder.path },

@@ -70,7 +70,10 @@ export class RouteRequests implements Requests {
   isFinal(id: string, error: unknown): boolean {
     const failureClass = classify(error);
     if (failureClass === "config" || failureClass === "end" || failureClass === "skipped") return false;
-    return (this.responds || this.returnsToCaller(error)) && this.isRequest(id);
+
+    // Without redelivery, the requester is the one who retries, and would time out while the route did.
+    const getsFirstFailure = this.responds || this.input.redelivery === "none";
+    return (getsFirstFailure || this.returnsToCaller(error)) && this.isRequest(id);
   }
 
   deadLettered(id: string, error: unknown): Disposition {

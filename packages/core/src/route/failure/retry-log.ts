@@ -49,7 +49,7 @@ export class RetryLog {
     this.cause = cause;
     this.warnedAt = now;
     const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint ?? fallback;
-    this.log.warn(`route ${this.route}: ${text}; retrying`, { ...(hint && { hint }), code: codeOf(error), error });
+    this.log.warn(`route ${this.route}: ${text}; retrying`, { code: codeOf(error), ...(hint && { hint }), error });
   }
 
   /** Logs nothing unless the failure has had a warning. */

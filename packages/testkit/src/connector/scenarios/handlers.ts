@@ -27,7 +27,8 @@ export const handlers: readonly ConnectorScenario[] = [
         return first ? first() : message;
       };
       const sink = new CollectingPublisher();
-      const route = lab.routes.from(sink, { reconnect_interval_ms: 20, batch_size: 5, handler });
+      // With one attempt, a queue gets the nacks.
+      const route = lab.routes.from(sink, { reconnect_interval_ms: 20, batch_size: 5, max_attempts: 1, handler });
       await lab.withTimeout(route.start(), "the start of the route");
       const arrived = () => new Set(sink.messages.map((message) => lab.numberOf(message)));
       await eventually(() => arrived().size === COUNT, "every message at the sink", lab.waitTimeoutMs);
