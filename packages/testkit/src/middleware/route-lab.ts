@@ -8,6 +8,7 @@ import { RequeuingSource } from "./requeuing-source.ts";
 import type { MiddlewareSubject } from "./types.ts";
 
 const BATCH = 5;
+const MESSAGES = 60;
 
 /** A route on a fake clock, with the middleware between a requeuing source and a collecting sink. */
 export class RouteLab {
@@ -19,16 +20,16 @@ export class RouteLab {
   private readonly clock = new FakeClock();
   private readonly route: Route;
 
-  constructor(subject: MiddlewareSubject, side: Side, concurrency: number, count = 60) {
+  constructor(subject: MiddlewareSubject, side: Side, concurrency: number, { listener = false } = {}) {
     const { tested } = subject;
     this.subject = subject;
     this.concurrency = concurrency;
-    this.sent = Array.from({ length: count }, (_, n) =>
+    this.sent = Array.from({ length: MESSAGES }, (_, n) =>
       tested.message ? tested.message(n, side) : messages(1, { from: n, metadata: true })[0]!,
     );
     this.source = new RequeuingSource(this.sent);
     const fakes = fakePlugin({
-      testkit_source: { consumer: this.source, input: { bounded: true } },
+      testkit_source: { consumer: this.source, input: { bounded: true, listener } },
       testkit_sink: { publisher: this.sink },
     });
     const { plugins = [], references = {}, allowFaultInjection = false, baseDir } = tested.context?.() ?? {};

@@ -12,6 +12,9 @@ export type RouteScenario = Scenario<MiddlewareSubject, AsyncDisposable & { read
 const REJECTED = new MqbError("MQB_TEST_REJECTED", "permanent", "the sink rejects this message");
 const BUSY = new MqbError("MQB_TEST_BUSY", "retryable", "the sink is busy");
 
+/** A listener gets each failure back as a nack. For other sources, a drain retries in memory and then fails. */
+const NACKS_AT_ONCE = { listener: true };
+
 export const inRoute: readonly RouteScenario[] = [
   ...forEachSide("every message arrives once and is acked", async (lab) => {
     const { accounting } = await lab.drained();
@@ -37,16 +40,20 @@ export const inRoute: readonly RouteScenario[] = [
     if (isOneToOne(lab)) equal(lost, rejected);
     equal(lab.source.acked, lab.sent.length, "dropped messages must be acked too");
   }),
-  ...forEachSide("temporarily failing messages are redelivered until they arrive", async (lab) => {
-    let attempts = 0;
-    let failures = 0;
-    lab.sink.failWhen(() => (++attempts % 3 === 0 && ++failures <= 10 ? BUSY : undefined));
-    const { accounting } = await lab.drained();
-    assertBalanced(accounting, lab);
-    ok(failures > 0);
-    deepEqual([accounting.delivered, lab.source.acked], [lab.sent.length, lab.sent.length]);
-    if (isOneToOne(lab)) equal(lab.sink.messages.length, lab.sent.length);
-  }),
+  ...forEachSide(
+    "temporarily failing messages are redelivered until they arrive",
+    async (lab) => {
+      let attempts = 0;
+      let failures = 0;
+      lab.sink.failWhen(() => (++attempts % 3 === 0 && ++failures <= 10 ? BUSY : undefined));
+      const { accounting } = await lab.drained();
+      assertBalanced(accounting, lab);
+      ok(failures > 0);
+      deepEqual([accounting.delivered, lab.source.acked], [lab.sent.length, lab.sent.length]);
+      if (isOneToOne(lab)) equal(lab.sink.messages.length, lab.sent.length);
+    },
+    NACKS_AT_ONCE,
+  ),
   ...forEachSide("stopping mid-stream acks only delivered messages", async (lab) => {
     lab.sink.failWhen(() => {
       if (lab.sink.messages.length >= 3) lab.sink.stall();
@@ -68,14 +75,18 @@ export const inRoute: readonly RouteScenario[] = [
 ];
 
 /** Creates the scenario for each side, with and without concurrency. */
-function forEachSide(name: string, run: (lab: RouteLab) => Promise<void>): RouteScenario[] {
+function forEachSide(
+  name: string,
+  run: (lab: RouteLab) => Promise<void>,
+  source: { readonly listener?: boolean } = {},
+): RouteScenario[] {
   const sides: readonly Side[] = ["input", "output"];
   return sides.flatMap((side) =>
     [1, 8].map((concurrency) => ({
       name: `on an ${side} with concurrency ${concurrency}: ${name}`,
       skipReason: ({ definition }) => (definition[side] ? undefined : `it does not work on an ${side}`),
       run: async ({ subject }) => {
-        const lab = new RouteLab(subject, side, concurrency);
+        const lab = new RouteLab(subject, side, concurrency, source);
         try {
           await run(lab);
         } finally {
