@@ -361,7 +361,9 @@ describe.concurrent("a route whose target fails", () => {
 
   it.for([503, 401])("logs one warning for HTTP %i, and then the recovery", async (status, { lab, expect }) => {
     const api = await lab.api((_, attempt) => (attempt <= 5 ? status : 200));
-    const run = lab.run({ orders: { from: await lab.file([1]), to: api.url, reconnect_interval_ms: 10 } });
+    // A queue stays subscribed during a reconnect. Closing a file source can be slow on a busy disk, which is another warning.
+    const { input } = await lab.rabbitQueue([toBody(1)]);
+    const run = lab.run({ orders: { input, output: api.output, reconnect_interval_ms: 10 } });
     await run.waitFor(/recovered after/);
 
     const { warnings, infos } = await run.stop();
