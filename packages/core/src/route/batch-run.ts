@@ -241,7 +241,7 @@ export class BatchRun {
     this.unfinished = this.unfinished.filter(({ state }) => state !== "finished");
   }
 
-  /** On an ordered route, a message waits for the failed ones with the same value. */
+  /** Returns the key within which messages wait for a failed one, or `undefined` if the order is not per key. */
   private orderKeyOf({ key }: Task): string | undefined {
     return this.context.plan.order.scope === "key" ? key : undefined;
   }
@@ -450,7 +450,10 @@ export class BatchRun {
     if (hasOutage && skipped.length > 0) pauseForOutage(this.unfinished, skipped);
   }
 
-  /** @param overtaken A failed message of this send that it has passed. One that will be retried takes precedence. */
+  /**
+   * Finishes a message that has succeeded, unless it has overtaken a failed one on an ordered route.
+   * @param overtaken An earlier message of the same send that has failed and is not settled.
+   */
   private recordSuccess(task: Task, outcome: Success, overtaken: Task | undefined): void {
     const { plan, policy } = this.context;
     if (overtaken && isWritten(outcome) && plan.order.scope !== "none") {

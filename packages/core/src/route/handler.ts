@@ -88,8 +88,8 @@ export function toRouteHandler(
 export function handlerFailure(thrown: unknown, batch: MessageBatch, index: number, route: string): unknown {
   try {
     const cause = asError(thrown);
-    // The wrapper must not hide the kind that the handler's own error has. But a message that the handler's own sender has
-    // skipped was attempted by this route.
+    // The wrapper must not hide the kind that the handler's own error has. `NOT_ATTEMPTED` from the handler's own send
+    // is wrapped too, or the route would take this message for skipped.
     if (kindOf(thrown, "retryable") !== "retryable" && !isNotAttempted(thrown)) return cause;
     return coreErrors.HANDLER_FAILED({ route, id: batch.id(index) }, { cause });
   } catch (unreadable) {

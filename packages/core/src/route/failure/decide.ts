@@ -7,7 +7,7 @@
 //
 // 1. A queue gets a message back with a nack. A log or an ordered route retries it in place. Other sources would lose it.
 // 2. A message answers only for itself, so `BatchRun` halves a group that has failed together.
-// 3. After three dead letters or nacks in a row, the target is broken, and only one a minute is let go.
+// 3. After three dead letters or nacks in a row, the target is broken, and only one a minute is let go: dead-lettered or nacked.
 
 import { backoffDelay } from "../../contract/backoff.ts";
 import type { OnError } from "../../contract/disposition.ts";
@@ -20,7 +20,7 @@ const BACKOFF = { initialMs: 20, maxMs: 10_000 };
 /** Each shared failure halves its group, so there are few of them, and a long delay would only slow that search. */
 const MAX_SHARED_BACKOFF = 4;
 export const MAX_REQUESTED_DELAY_MS = 15 * 60_000;
-/** A drain retries an outage at least this often. It waits longer for a throttled sink, to outlast a rate limit per minute. */
+/** A drain ends after this many failures in one outage. It waits longer for a throttled sink, to outlast a rate limit per minute. */
 const DRAIN_OUTAGE = { failures: 10, throttledMs: 75_000 };
 /** So many dead letters or nacks in a row suggest that the target is broken. From then on, one is allowed per interval. */
 export const BROKEN_TARGET = { inARow: 3, intervalMs: 60_000 };
@@ -113,7 +113,7 @@ function afterTransient(policy: FailurePolicy, failure: Failure, history: Histor
   if (failure.isShared) return retry(failure, Math.min(history.failures, MAX_SHARED_BACKOFF)); // Rule 2.
   if (history.attempts < policy.maxAttempts && !failure.isExhausted) return retry(failure, history.attempts);
 
-  // Rule 3.
+  // Rule 3: limit what a broken target sends to the dead letters or back to the source.
   if (history.letGoInARow >= BROKEN_TARGET.inARow) {
     if (isDrain) return giveBack(policy, "fail");
     const isTooSoon = history.msSinceLetGo < BROKEN_TARGET.intervalMs;
@@ -153,7 +153,7 @@ function giveBack({ afterNack, hasDeadLetter }: FailurePolicy, route: Verdict["r
   return { message: hasDeadLetter ? "dead_letter" : "drop", route };
 }
 
-/** Applies `on_error` to an invalid message. A route stops at it only if the source keeps it and nobody waits for it. */
+/** Applies `on_error` to an invalid message. A route stops at it only if the source keeps it and no caller is waiting. */
 function applyOnError(policy: FailurePolicy, failure: Failure): Verdict {
   const onError = onErrorOf(policy, failure);
   const { hasRequester: sendsErrorReply } = failure;
