@@ -8,6 +8,13 @@ const command = recipe("routes/schedules");
 const postgres = await postgresDatabase();
 const [, CONFIG = ""] = /```yaml\n(.*?)```/s.exec(readFileSync(`${ROOT}/docs/routes/schedules.md`, "utf8"))!;
 
+/**
+ * A waiting replica checks the claim once a second. The period must be longer than that plus a run, or the next time is
+ * due before it sees the other's result.
+ */
+const PERIOD_SECONDS = 4;
+const CRON = `cron: "*/${PERIOD_SECONDS} * * * * *"`;
+
 it("runs once on demand, and then each time in one of two processes", async () => {
   await postgres.run(`
     CREATE TABLE orders (id integer PRIMARY KEY);
@@ -22,12 +29,12 @@ it("runs once on demand, and then each time in one of two processes", async () =
   expect([orders(), await postgres.run("TABLE prices")]).toEqual(['{"id":1}\n', ["a,1", "b,2"]]);
 
   const ticks = `  ticks:
-    schedule: { cron: "* * * * * *", store: "\${PG}" }
+    schedule: { ${CRON}, store: "\${PG}" }
     input: { file: { path: tick.jsonl, format: raw } }
     output: { sqlx: { url: "\${PG}", table: ticks, columns: auto } }\n`;
   await dir.write("tick.jsonl", '{"n":1}\n');
   await dir.write("prices.csv", "sku,cents\nc,3\n");
-  await dir.write("mqb.yaml", CONFIG.replace(/cron: "[^"]+"/g, 'cron: "* * * * * *"') + ticks);
+  await dir.write("mqb.yaml", CONFIG.replace(/cron: "[^"]+"/g, CRON) + ticks);
   const port = await freePort();
   const replicas = [`--metrics-addr 127.0.0.1:${port}`, "--no-metrics"].map((flag) =>
     start(`XDG_RUNTIME_DIR=$PWD ${command("mqb run")} ${flag}`),
@@ -46,6 +53,7 @@ it("runs once on demand, and then each time in one of two processes", async () =
   // The nth run cannot start before the nth time, so a time that ran twice would exceed this bound.
   const first = replicas.map(({ stderr }) => /ticks: the first run is at (\S+)/.exec(stderr)![1]!).sort()[0]!;
   const [runs] = await postgres.run(`
-    SELECT count(*) >= 2, count(*) <= floor(extract(epoch FROM max(at) - '${first}')) + 1 FROM ticks`);
+    SELECT count(*) >= 2, count(*) <= floor(extract(epoch FROM max(at) - '${first}') / ${PERIOD_SECONDS}) + 1
+    FROM ticks`);
   expect([runs, orders()]).toEqual(["true,true", '{"id":1}\n{"id":2}\n']);
 });
