@@ -6,6 +6,7 @@ import {
   type EndpointConfig,
   type EndpointStatus,
   failed,
+  findMqbError,
   integer,
   kindOf,
   type Message,
@@ -21,7 +22,6 @@ import { classify, DeadLetterWriter, isExhausted } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { allFailed, endpointField, statusWith } from "./composite.ts";
 import { errors } from "./errors.ts";
-import { attemptCounts } from "./retry.ts";
 
 const PERCENT = /^(100|[0-9]{1,2})(\.[0-9]+)?%$/;
 
@@ -322,7 +322,7 @@ class DlqPublisher implements Publisher {
       else if (state.stopped) result[to] = failed(state.stopped);
       else if (rejection) result[to] = rejection;
       else {
-        const attempts = attemptCounts.get(outcome) ?? 1;
+        const attempts = findMqbError(outcome.error, (link) => link.attempts !== undefined)?.attempts ?? 1;
         letters.push({ index: to, message, error: outcome.error, attempts, location: batch.locate?.(to) });
         budget.deadLettered();
       }

@@ -221,10 +221,8 @@ class Attempts {
   }
 
   private fail(message: Pending, error: unknown): void {
-    const outcome = failed(error);
-    attemptCounts.set(outcome, message.attempts);
     message.error = error;
-    this.outcomes[message.index] = outcome;
+    this.outcomes[message.index] = failed(error);
   }
 
   private async resend(signal: AbortSignal): Promise<void> {
@@ -271,6 +269,3 @@ function interrupts(outcome: Outcome): boolean {
 function isRetryable(error: unknown): boolean {
   return kindOf(error, "retryable") === "retryable" && !isExhausted(error);
 }
-
-/** How many sends led to a failed outcome. Written by `retry` and read by `dlq`; absent means one. */
-export const attemptCounts = new WeakMap<Outcome, number>();

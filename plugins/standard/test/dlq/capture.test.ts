@@ -6,7 +6,7 @@ import { busy, connectionLost, DEAD_LETTERED, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
-const exhausted = errors.RETRIES_EXHAUSTED({ attempts: 2 }, { cause: busy, exhausted: true });
+const exhausted = errors.RETRIES_EXHAUSTED({ attempts: 2 }, { cause: busy, exhausted: true, attempts: 2 });
 
 it("creates no dead letter for accepted messages", async () => {
   const { sink, letters, publisher } = await setUp();
@@ -49,6 +49,7 @@ it("adds the error, route and time, and preserves the rest of the message", asyn
     },
     expect.objectContaining({
       "mq_bridge.dlq.error": "retryable error: Retries exhausted after 2 attempts: retryable error: the sink is busy",
+      "mqb.dlq.attempts": "2",
     }),
   ]);
   expect(letters.messages.map((message) => message.id)).toEqual([batch.id(0), batch.id(1)]);
