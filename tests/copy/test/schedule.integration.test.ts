@@ -9,8 +9,8 @@ const postgres = await postgresDatabase();
 const [, CONFIG = ""] = /```yaml\n(.*?)```/s.exec(readFileSync(`${ROOT}/docs/routes/schedules.md`, "utf8"))!;
 
 /**
- * A waiting replica checks the claim once a second. The period must be longer than that plus a run, or the next time is
- * due before it sees the other's result.
+ * The time between two runs. A waiting replica checks once a second whether the other has finished. The period must exceed
+ * that second plus one run, or the next run is due before the replica logs the other's result.
  */
 const PERIOD_SECONDS = 4;
 const CRON = `cron: "*/${PERIOD_SECONDS} * * * * *"`;
