@@ -680,6 +680,9 @@ importers:
       '@fastify/otel':
         specifier: 'catalog:'
         version: 0.21.2(@opentelemetry/api@1.9.0)
+      '@mqb/bridge':
+        specifier: workspace:*
+        version: link:../packages/bridge
       '@mqb/config':
         specifier: workspace:*
         version: link:../packages/config
@@ -689,9 +692,6 @@ importers:
       '@mqb/file':
         specifier: workspace:*
         version: link:../plugins/file
-      '@mqb/handlers':
-        specifier: workspace:*
-        version: link:../packages/handlers
       '@mqb/http':
         specifier: workspace:*
         version: link:../plugins/http
@@ -811,6 +811,21 @@ importers:
       playwright-core:
         specifier: 'catalog:'
         version: 1.66.1
+
+  packages/bridge:
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../core
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   packages/cdc:
     dependencies:
@@ -947,21 +962,6 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../core
-
-  packages/handlers:
-    devDependencies:
-      '@mqb/core':
-        specifier: workspace:*
-        version: link:../core
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../../plugins/standard
-      '@mqb/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-      zod:
-        specifier: 'catalog:'
-        version: 4.6.7
 
   packages/host:
     dependencies:
@@ -2382,9 +2382,9 @@ importers:
 
   plugins/transform:
     dependencies:
-      '@mqb/handlers':
+      '@mqb/bridge':
         specifier: workspace:*
-        version: link:../../packages/handlers
+        version: link:../../packages/bridge
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
@@ -2557,6 +2557,9 @@ importers:
 
   tests/applications:
     dependencies:
+      '@mqb/bridge':
+        specifier: workspace:*
+        version: link:../../packages/bridge
       '@mqb/config':
         specifier: workspace:*
         version: link:../../packages/config
@@ -2566,9 +2569,6 @@ importers:
       '@mqb/file':
         specifier: workspace:*
         version: link:../../plugins/file
-      '@mqb/handlers':
-        specifier: workspace:*
-        version: link:../../packages/handlers
       '@mqb/nats':
         specifier: workspace:*
         version: link:../../plugins/nats
@@ -2638,6 +2638,9 @@ importers:
       '@mqb/aws':
         specifier: workspace:*
         version: link:../../plugins/aws
+      '@mqb/bridge':
+        specifier: workspace:*
+        version: link:../../packages/bridge
       '@mqb/cli':
         specifier: workspace:*
         version: link:../../apps/cli
@@ -2662,9 +2665,6 @@ importers:
       '@mqb/grpc':
         specifier: workspace:*
         version: link:../../plugins/grpc
-      '@mqb/handlers':
-        specifier: workspace:*
-        version: link:../../packages/handlers
       '@mqb/http':
         specifier: workspace:*
         version: link:../../plugins/http

@@ -22,7 +22,7 @@ const RESPONDERS = {
 
   async mqb() {
     const { createBridge, createRegistry } = await import("../packages/core/dist/index.js");
-    const { command } = await import("../packages/handlers/dist/index.js");
+    const { command } = await import("../packages/bridge/dist/index.js");
     const { default: nats } = await import("../plugins/nats/dist/index.js");
     const { default: standard } = await import("../plugins/standard/dist/index.js");
 

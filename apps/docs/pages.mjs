@@ -45,7 +45,7 @@ function apiPage(specifier, only) {
 export const apiEntries = [
   apiPage("@mqb/core"),
   apiPage("@mqb/config/uri", ["uris"]),
-  apiPage("@mqb/handlers"),
+  apiPage("@mqb/bridge"),
   apiPage("@mqb/prometheus"),
   apiPage("@mqb/sdk"),
   apiPage("@mqb/sdk/tables"),

@@ -1,6 +1,6 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import file from "@mqb/file";
-import { batchEvent } from "@mqb/handlers";
+import { batchEvent } from "@mqb/bridge";
 import standard from "@mqb/standard";
 import pg from "pg";
 import * as z from "zod";

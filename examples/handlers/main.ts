@@ -10,7 +10,7 @@ import {
   openReceiver,
   openSender,
   wrapHandler,
-} from "@mqb/handlers";
+} from "@mqb/bridge";
 import standard from "@mqb/standard";
 import * as z from "zod";
 

@@ -17,7 +17,7 @@ export default function setup({ vitest }: TestProject): (() => void) | undefined
   if (!isNeeded) return undefined;
 
   const folder = mkdtempSync(join(tmpdir(), "mqb-tarballs-"));
-  runQuietly(process.execPath, ["scripts/pack.mjs", folder, "@mqb/all", "@mqb/handlers"], process.env);
+  runQuietly(process.execPath, ["scripts/pack.mjs", folder, "@mqb/all", "@mqb/bridge"], process.env);
   process.env["MQB_TEST_TARBALLS"] = folder;
 
   return () => rmSync(folder, { recursive: true });

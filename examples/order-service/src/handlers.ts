@@ -1,4 +1,4 @@
-import { command, ReplyError, type Sender } from "@mqb/handlers";
+import { command, ReplyError, type Sender } from "@mqb/bridge";
 import { type Invoice, itemSchema, orderSchema, quoteSchema } from "./model.ts";
 
 const PRICES_IN_CENTS = new Map([

@@ -1,6 +1,6 @@
 import { uris } from "@mqb/config/uri";
 import { type Bridge, createBridge, createRegistry } from "@mqb/core";
-import { openSender } from "@mqb/handlers";
+import { openSender } from "@mqb/bridge";
 import kafka from "@mqb/kafka";
 import nats from "@mqb/nats";
 import otel from "@mqb/otel";

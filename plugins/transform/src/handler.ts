@@ -1,7 +1,7 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type BatchCommandResult, batchCommand, type CommandResult, command, parseJson } from "@mqb/handlers";
+import { type BatchCommandResult, batchCommand, type CommandResult, command, parseJson } from "@mqb/bridge";
 import {
   batchOf,
   defineMiddleware,

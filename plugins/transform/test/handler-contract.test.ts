@@ -8,7 +8,7 @@ import {
   type RouteRunOptions,
   type SourcePosition,
 } from "@mqb/core";
-import { batchCommand, command, jsonMessage, wrapHandler } from "@mqb/handlers";
+import { batchCommand, command, jsonMessage, wrapHandler } from "@mqb/bridge";
 import {
   ACCEPTED,
   batchOf,

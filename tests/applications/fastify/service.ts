@@ -1,6 +1,6 @@
 import { uris } from "@mqb/config/uri";
 import { type Bridge, createBridge, createRegistry } from "@mqb/core";
-import { event, openSender, type Sender } from "@mqb/handlers";
+import { event, openSender, type Sender } from "@mqb/bridge";
 import nats from "@mqb/nats";
 import { registerMetrics } from "@mqb/prometheus";
 import standard from "@mqb/standard";

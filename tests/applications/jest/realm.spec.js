@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { uris } from "@mqb/config/uri";
 import { createBridge, createRegistry, silentLogger } from "@mqb/core";
 import file from "@mqb/file";
-import { command, openSender } from "@mqb/handlers";
+import { command, openSender } from "@mqb/bridge";
 import nats from "@mqb/nats";
 import standard from "@mqb/standard";
 

@@ -1,7 +1,7 @@
 import { Console } from "node:console";
 import { Writable } from "node:stream";
 import { type Bridge, createBridge, createRegistry, type Handler, type Logger } from "@mqb/core";
-import { openReceiver, openSender } from "@mqb/handlers";
+import { openReceiver, openSender } from "@mqb/bridge";
 import standard from "@mqb/standard";
 import fastify from "fastify";
 import { pino } from "pino";

@@ -1,6 +1,6 @@
 import assert from "node:assert";
 import { createBridge, createRegistry, Message, silentLogger } from "@mqb/core";
-import { jsonMessage, openReceiver, openSender } from "@mqb/handlers";
+import { jsonMessage, openReceiver, openSender } from "@mqb/bridge";
 import standard from "@mqb/standard";
 import { expect, test } from "vitest";
 import { price } from "./price.ts";

@@ -1,4 +1,4 @@
-import { command } from "@mqb/handlers";
+import { command } from "@mqb/bridge";
 import * as z from "zod";
 
 const order = z.object({ id: z.string(), quantity: z.int().positive() });

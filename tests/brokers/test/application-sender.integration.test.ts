@@ -1,5 +1,5 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { openSender } from "@mqb/handlers";
+import { openSender } from "@mqb/bridge";
 import standard from "@mqb/standard";
 import { FaultProxy } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";

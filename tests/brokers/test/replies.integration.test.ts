@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { AMQPClient } from "@cloudamqp/amqp-client";
 import { createBridge, createRegistry, type Handler, kindOf, Message, type RouteRunOptions } from "@mqb/core";
 import dedup from "@mqb/dedup";
-import { command, jsonMessage, openReceiver, openSender, ReplyError } from "@mqb/handlers";
+import { command, jsonMessage, openReceiver, openSender, ReplyError } from "@mqb/bridge";
 import lookup from "@mqb/lookup";
 import standard from "@mqb/standard";
 import { eventually, freePort, isPending, recordingLogger, TempDir } from "@mqb/testkit";

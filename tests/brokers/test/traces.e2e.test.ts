@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { RouteRunOptions } from "@mqb/core";
 import type { Message } from "@mqb/core/plugin";
-import { batchCommand, command, event, jsonMessage, openReceiver, openSender } from "@mqb/handlers";
+import { batchCommand, command, event, jsonMessage, openReceiver, openSender } from "@mqb/bridge";
 import { eventually } from "@mqb/testkit";
 import { SpanStatusCode, trace } from "@opentelemetry/api";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";

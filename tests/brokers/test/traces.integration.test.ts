@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { command, jsonMessage, openSender } from "@mqb/handlers";
+import { command, jsonMessage, openSender } from "@mqb/bridge";
 import { eventually, freePort } from "@mqb/testkit";
 import { context, ROOT_CONTEXT, trace } from "@opentelemetry/api";
 import { Kafka, logLevel } from "kafkajs";

@@ -128,7 +128,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
   ),
   HANDLER_RESULT: config<{ route: string; what: string }>(
     (p) => `the handler of route "${p.route}" returned ${p.what}`,
-    "return nothing, a Message or an array of them; to publish a JSON value, use command or jsonMessage from @mqb/handlers",
+    "return nothing, a Message or an array of them; to publish a JSON value, use command or jsonMessage from @mqb/bridge",
   ),
   SEVERAL_REPLIES: config<{ route: string; count: number }>(
     (p) => `the handler of route "${p.route}" returned ${p.count} messages, but a request has one reply`,

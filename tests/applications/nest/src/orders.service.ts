@@ -1,6 +1,6 @@
 import { uris } from "@mqb/config/uri";
 import { createBridge, createRegistry } from "@mqb/core";
-import { event, openSender, type Sender } from "@mqb/handlers";
+import { event, openSender, type Sender } from "@mqb/bridge";
 import nats from "@mqb/nats";
 import standard from "@mqb/standard";
 import { Injectable, Logger } from "@nestjs/common";

@@ -131,7 +131,7 @@ export class Sender {
    * Rejects new calls, waits for the pending sends and requests, then flushes and closes the sink. Calling it again returns
    * the same promise.
    * @param options By default, it waits until no call has completed for 5 seconds. `graceMs` limits the total wait instead.
-   * Calls that are still pending then fail with `MQB_HANDLERS_ABANDONED`. Flushing and closing get at least 2 more seconds each.
+   * Calls that are still pending then fail with `MQB_BRIDGE_ABANDONED`. Flushing and closing get at least 2 more seconds each.
    * @throws If messages that the sink has accepted may not be durable.
    */
   close(options: { readonly graceMs?: number } = {}): Promise<void> {

@@ -54,7 +54,7 @@ it("returns the reply to a request", async () => {
 
   const none = sender.request("question");
   await (await receiver.receive()).ack();
-  await expect(none).rejects.toMatchObject({ code: "MQB_HANDLERS_NO_REPLY" });
+  await expect(none).rejects.toMatchObject({ code: "MQB_BRIDGE_NO_REPLY" });
 });
 
 /** A scripted sink. */
@@ -112,7 +112,7 @@ it("opens the sink again after its connection was lost", async () => {
 it("rejects after close, which is idempotent", async () => {
   const sender = await openSender(bridgeOf(), TOPIC);
   await Promise.all([sender.close(), sender.close()]);
-  await expect(sender.send("x")).rejects.toMatchObject({ code: "MQB_HANDLERS_CLOSED" });
+  await expect(sender.send("x")).rejects.toMatchObject({ code: "MQB_BRIDGE_CLOSED" });
 });
 
 it.each([[["failed"]], [[{ type: "error" }]], [[]], [false]])(
@@ -187,7 +187,7 @@ it.each(["sending", "connecting"])("close abandons a call that hangs while %s", 
 
   const failure = sender.request("slow").catch((error: unknown) => error);
   await sender.close({ graceMs: 1 });
-  expect(await failure).toMatchObject({ code: "MQB_HANDLERS_ABANDONED" });
+  expect(await failure).toMatchObject({ code: "MQB_BRIDGE_ABANDONED" });
 });
 
 it.each([
@@ -204,7 +204,7 @@ it.each([
   const sends = ["4000", "8000", "12000", "18000"].map((ms) => sender.send(ms).catch((error: MqbError) => error.code));
 
   await Promise.all([sender.close(options), vi.advanceTimersByTimeAsync(20_000)]);
-  expect((await Promise.all(sends)).indexOf("MQB_HANDLERS_ABANDONED")).toBe(settled);
+  expect((await Promise.all(sends)).indexOf("MQB_BRIDGE_ABANDONED")).toBe(settled);
 });
 
 it("close reports accepted messages that a replaced connection could not flush", async () => {

@@ -131,7 +131,7 @@ describe("a custom endpoint", () => {
     registry.registerEndpoint("shelf", () => from);
     const result = await run(bridge, { input: { shelf: {} }, output: { shelf: {} } });
     expect(result.outcome).toBe("failed");
-    expect(codeOf(result.error)).toBe("MQB_HANDLERS_NO_METHOD");
+    expect(codeOf(result.error)).toBe("MQB_BRIDGE_NO_METHOD");
     expect(describeError(result.error)).toContain(
       '"shelf" cannot be an output: the object from its factory has no sendBatch',
     );
@@ -139,12 +139,12 @@ describe("a custom endpoint", () => {
   });
 
   it.each([
-    ["a factory that returns nothing", () => undefined, "MQB_HANDLERS_NO_OBJECT"],
-    ["too many messages", () => ({ receiveBatch: () => new Array(513).fill("x") }), "MQB_HANDLERS_TOO_MANY"],
-    ["a string instead of a list", () => ({ receiveBatch: () => "abc" }), "MQB_HANDLERS_NO_LIST"],
-    ["bytes instead of a list", () => ({ receiveBatch: () => Buffer.from("abc") }), "MQB_HANDLERS_NO_LIST"],
-    ["a number instead of a list", () => ({ receiveBatch: () => 3 }), "MQB_HANDLERS_NO_LIST"],
-    ["a value that is not a message", () => ({ receiveBatch: () => [() => {}] }), "MQB_HANDLERS_WRONG_TYPE"],
+    ["a factory that returns nothing", () => undefined, "MQB_BRIDGE_NO_OBJECT"],
+    ["too many messages", () => ({ receiveBatch: () => new Array(513).fill("x") }), "MQB_BRIDGE_TOO_MANY"],
+    ["a string instead of a list", () => ({ receiveBatch: () => "abc" }), "MQB_BRIDGE_NO_LIST"],
+    ["bytes instead of a list", () => ({ receiveBatch: () => Buffer.from("abc") }), "MQB_BRIDGE_NO_LIST"],
+    ["a number instead of a list", () => ({ receiveBatch: () => 3 }), "MQB_BRIDGE_NO_LIST"],
+    ["a value that is not a message", () => ({ receiveBatch: () => [() => {}] }), "MQB_BRIDGE_WRONG_TYPE"],
   ])("is rejected for %s", async (_, factory, code) => {
     const { registry, bridge } = open();
     registry.registerEndpoint("shelf", factory as never);
@@ -230,7 +230,7 @@ describe("a custom middleware", () => {
   ])("fails the route when it returns %s", async (_, onReceive) => {
     const { result, from } = await with_("input", { onReceive }, ["a", "b"]);
     expect(result.outcome).toBe("failed");
-    expect(codeOf(result.error)).toBe("MQB_HANDLERS_WRONG_COUNT");
+    expect(codeOf(result.error)).toBe("MQB_BRIDGE_WRONG_COUNT");
     expect(describeError(result.error)).toContain('onReceive of "change" must return an array of 2');
     expect(from.words).toEqual([]);
   });

@@ -54,7 +54,7 @@ describe("a command", () => {
     const opaque = [new Map([[1, 2]]), { tags: new Set([1]) }, [Promise.resolve(1)], new Error("x"), [1].values()];
     for (const invalid of [() => {}, circular, [received, { a: 1 }], { event: received }, ...opaque]) {
       const error = await failure(() => command(() => invalid)(received, context));
-      expect(codeOf(error)).toBe("MQB_HANDLERS_WRONG_TYPE");
+      expect(codeOf(error)).toBe("MQB_BRIDGE_WRONG_TYPE");
       expect(kindOf(error, "retryable")).toBe("config");
     }
   });
@@ -101,9 +101,9 @@ describe("a handler with a schema", () => {
   });
 
   it.each([
-    ["not json", "MQB_HANDLERS_NOT_JSON", /not valid JSON/],
-    ['{"id":"1","items":[2]}', "MQB_HANDLERS_INVALID", /id: .*items\.0: /],
-    ['{"id":1,"items":[],"more":1}', "MQB_HANDLERS_INVALID", /more/],
+    ["not json", "MQB_BRIDGE_NOT_JSON", /not valid JSON/],
+    ['{"id":"1","items":[2]}', "MQB_BRIDGE_INVALID", /id: .*items\.0: /],
+    ['{"id":1,"items":[],"more":1}', "MQB_BRIDGE_INVALID", /more/],
   ])("rejects %s permanently with the reason", async (payload, code, reason) => {
     const message = new Message(payload);
     const error = await failure(() => command(order, () => expect.unreachable())(message, context));
@@ -129,7 +129,7 @@ describe("a handler with a schema", () => {
     expect(published.metadata.get("kind")).toBe("done");
     expect(await handle(jsonMessage({}, { kind: "ping" }), context)).toBeUndefined();
     expect(codeOf(await failure(() => handle(jsonMessage({}, { kind: "other" }), context)))).toBe(
-      "MQB_HANDLERS_UNKNOWN_KIND",
+      "MQB_BRIDGE_UNKNOWN_KIND",
     );
   });
 

@@ -1,6 +1,6 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-export const errors = defineErrors("MQB_HANDLERS", {
+export const errors = defineErrors("MQB_BRIDGE", {
   NOT_JSON: errorRow<{ id: string; reason: string }>({
     kind: "permanent",
     message: (p) => `the payload of message ${p.id} is not valid JSON: ${p.reason}`,

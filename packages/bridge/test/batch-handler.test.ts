@@ -13,8 +13,8 @@ it("passes only the valid messages to one call, and maps its results back", asyn
   expect(handle.mock.calls).toEqual([[[{ n: 1 }, { n: 4 }], [messages[0], messages[3]], context]]);
   expect(results.slice(0, 3)).toMatchObject([
     null,
-    { code: "MQB_HANDLERS_NOT_JSON" },
-    { code: "MQB_HANDLERS_INVALID" },
+    { code: "MQB_BRIDGE_NOT_JSON" },
+    { code: "MQB_BRIDGE_INVALID" },
   ]);
   const result = results[3] as Message;
   expect([result.text(), result.id]).toEqual(['{"twice":8}', messages[3]!.id]);

@@ -27,12 +27,12 @@ describe("handlerByKind", () => {
     const unknown = thrown(() => handle(of("c"), context));
     expect(kindOf(unknown, "retryable")).toBe("permanent");
     expect(unknown).toMatchObject({
-      code: "MQB_HANDLERS_UNKNOWN_KIND",
+      code: "MQB_BRIDGE_UNKNOWN_KIND",
       message: 'there is no handler for messages of kind "c"',
       hint: "handlers: a, b; add a fallback, or set onUnknownKind",
     });
     expect(thrown(() => handle(of(), context))).toMatchObject({ message: 'the message has no "kind" metadata' });
-    expect(thrown(() => handle(of("constructor"), context))).toMatchObject({ code: "MQB_HANDLERS_UNKNOWN_KIND" });
+    expect(thrown(() => handle(of("constructor"), context))).toMatchObject({ code: "MQB_BRIDGE_UNKNOWN_KIND" });
   });
 
   it("passes or drops them if configured", () => {

@@ -56,7 +56,7 @@ describe("a receiver", () => {
     const closed = receiver.receive();
     await receiver.close();
     expect((await within(closed, "the end of the wait")).length).toBe(0);
-    await expect(receiver.receive()).rejects.toMatchObject({ code: "MQB_HANDLERS_CLOSED" });
+    await expect(receiver.receive()).rejects.toMatchObject({ code: "MQB_BRIDGE_CLOSED" });
   });
 });
 

@@ -21,7 +21,7 @@ it("a command publishes, an event acknowledges, and invalid messages are dropped
   expect(out.map((message) => message.text())).toEqual(['{"n":2}', '{"n":10}']);
   expect(seen).toEqual([2]);
   expect(result.accounting).toMatchObject({ received: 5, delivered: 3, dropped: 2 });
-  expect(result.drops.map(({ code }) => code).sort()).toEqual(["MQB_HANDLERS_INVALID", "MQB_HANDLERS_NOT_JSON"]);
+  expect(result.drops.map(({ code }) => code).sort()).toEqual(["MQB_BRIDGE_INVALID", "MQB_BRIDGE_NOT_JSON"]);
 });
 
 it("dead-letters the original of an invalid message and of one whose handler keeps failing", async () => {
