@@ -7,8 +7,22 @@ export default {
       name: "library-imports-plugin-or-app",
       comment: "Libraries import only other libraries.",
       severity: "error",
-      from: { path: "^packages/" },
+      from: { path: "^packages/", pathNot: "^packages/bridge/" },
       to: { path: "^(plugins|templates|apps)/" },
+    },
+    {
+      name: "bridge-imports-connector-or-app",
+      comment: "@mqb/bridge includes only @mqb/standard. A service passes the other plugins to createBridge.",
+      severity: "error",
+      from: { path: "^packages/bridge/" },
+      to: { path: "^(plugins|templates|apps)/", pathNot: "^plugins/standard/" },
+    },
+    {
+      name: "library-or-plugin-imports-bridge",
+      comment: "@mqb/bridge is a layer above the plugins, like the CLI.",
+      severity: "error",
+      from: { path: "^(packages|plugins|templates)/", pathNot: "^packages/bridge/" },
+      to: { path: "^packages/bridge/" },
     },
     {
       name: "plugin-imports-plugin-or-app",

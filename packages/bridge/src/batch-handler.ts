@@ -4,16 +4,16 @@ import {
   type BatchHandlerResult,
   type ConfigSchema,
   type HandlerContext,
-  isMqbError,
   type MaybePromise,
   type Message,
 } from "@mqb/core/plugin";
-import { type Body, describe, toResult } from "./body.ts";
+import { describeValue } from "@mqb/core/unstable";
 import { errors } from "./errors.ts";
-import { type Nothing, type TypedOptions, withValue } from "./handler.ts";
+import { type TypedOptions, withValue } from "./handler.ts";
 
 /** One entry per message: what a `command` would return for it, or an error that fails it. */
-export type BatchCommandResult = readonly (Body | Error | null | undefined)[] | Nothing;
+// biome-ignore lint/suspicious/noConfusingVoidType: an async function without a return has a promise of void
+export type BatchCommandResult = readonly BatchHandlerResult[] | undefined | null | void;
 
 type BatchFunction = (values: readonly unknown[], messages: readonly Message[], context: HandlerContext) => unknown;
 
@@ -38,9 +38,9 @@ export function batchCommand<Value>(
 export function batchCommand(...args: readonly unknown[]): BatchHandler {
   return createBatchHandler(args, (returned, messages) => {
     if (returned === undefined || returned === null) return [];
-    if (Array.isArray(returned) && returned.length === messages.length)
-      return messages.map((message, index) => toEntry(returned[index], message));
-    const got = describe(returned);
+    if (Array.isArray(returned) && returned.length === messages.length) return returned as BatchHandlerResult[];
+
+    const got = describeValue(returned);
     throw errors.WRONG_COUNT({ name: "handler", method: "the batch function", expected: messages.length, got });
   });
 }
@@ -100,14 +100,4 @@ function resolveArguments([first, handle, options]: readonly unknown[]): Resolve
     throw new TypeError("a batch handler requires a function, or a Standard Schema and a function");
   const validate = withValue(schema as ConfigSchema, (value) => ({ value }), options as TypedOptions | undefined);
   return { handle: handle as BatchFunction, validate };
-}
-
-/** The error of an invalid entry belongs to its message, because the call has taken effect for the others. */
-function toEntry(entry: unknown, message: Message): BatchHandlerResult {
-  if (entry === undefined || entry === null || entry instanceof Error || isMqbError(entry)) return entry;
-  try {
-    return toResult(entry, message);
-  } catch (error) {
-    return asError(error);
-  }
 }

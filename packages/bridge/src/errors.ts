@@ -1,24 +1,10 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { redactUri } from "@mqb/config/uri";
+import { defineErrors, describeError, errorRow, kindOf, MqbError, type Outcome, outageOf } from "@mqb/core/plugin";
 
 export const errors = defineErrors("MQB_BRIDGE", {
-  NOT_JSON: errorRow<{ id: string; reason: string }>({
-    kind: "permanent",
-    message: (p) => `the payload of message ${p.id} is not valid JSON: ${p.reason}`,
-    hint: "pass a `parse` function to the handler for other formats",
-  }),
   INVALID: errorRow<{ id: string; issues: readonly string[] }>({
     kind: "permanent",
     message: (p) => `the payload of message ${p.id} does not match its schema: ${p.issues.join("; ")}`,
-  }),
-  NO_MESSAGE: errorRow<{ what: string; where: string }>({
-    kind: "permanent",
-    message: (p) => `${p.where} provided ${p.what}, which cannot be converted to a message`,
-    hint: "use a Message, a string, bytes, or a JSON-serializable value",
-  }),
-  WRONG_TYPE: errorRow<{ what: string; where: string }>({
-    kind: "config",
-    message: (p) => `${p.where} provided ${p.what}, which cannot be converted to a message`,
-    hint: "use a Message, a string, bytes or plain JSON data; for several results, a handler returns an array that has only messages",
   }),
   RESULT_LOST: errorRow<{ wrapper: string }>({
     kind: "config",
@@ -34,16 +20,30 @@ export const errors = defineErrors("MQB_BRIDGE", {
     kind: "connection",
     message: (p) => `this ${p.what} is closed`,
   }),
+  SEND_FAILED: errorRow<{ target: string; reason: string }>({
+    kind: "retryable",
+    message: (p) => `cannot send to ${p.target}: ${p.reason}`,
+  }),
+  OPEN_TIMEOUT: errorRow<{ ms: number }>({
+    kind: "connection",
+    message: (p) => `the target did not open within ${p.ms} ms`,
+    hint: "check that the target can be reached",
+  }),
+  STOPPED: errorRow<Record<string, never>>({
+    kind: "connection",
+    message: () => "the bridge has stopped",
+    hint: "stop the code that sends, such as your HTTP server, before you call bridge.stop()",
+  }),
   ABANDONED: errorRow<{ ms: number }>({
     kind: "connection",
     message: (p) =>
-      `the sender was closed, and this call did not finish within ${p.ms} ms; its messages may or may not have arrived`,
-    hint: "check that the target can be reached, or pass a larger graceMs to close()",
+      `the bridge has stopped, and this call did not finish within ${p.ms} ms; its messages may or may not have arrived`,
+    hint: "check that the target can be reached, or pass a larger graceMs to stop()",
   }),
-  CLOSE_TIMEOUT: errorRow<{ step: string }>({
+  NOT_FLUSHED: errorRow<{ target: string; step: string }>({
     kind: "connection",
-    message: (p) => `the target of a sender did not ${p.step} in time, so the last messages may not be durable`,
-    hint: "check that the target can be reached, or pass a larger graceMs to close()",
+    message: (p) => `${p.target} did not ${p.step}, so messages that it has accepted may not be durable`,
+    hint: "check that the target can be reached, or pass a larger graceMs to stop()",
   }),
   NO_METHOD: errorRow<{ endpoint: string; side: string; method: string }>({
     kind: "config",
@@ -81,3 +81,29 @@ export const errors = defineErrors("MQB_BRIDGE", {
     hint: (p) => `handlers: ${p.known.join(", ")}; add a fallback, or set onUnknownKind`,
   }),
 });
+
+/**
+ * Creates the error of a failed send. It has the kind of its cause, so that a handler that lets it propagate is retried
+ * only if that can help. There are two exceptions, because a route would apply these kinds to its own endpoints: a lost
+ * connection becomes an outage instead of a reconnect, and a target that has ended fails the route instead of completing it.
+ */
+export function sendFailed(target: string, cause: unknown, redact = (text: string) => text): MqbError {
+  const { code, message } = errors.SEND_FAILED({ target, reason: redactUri(describeError(cause)) });
+  const kind = kindOf(cause, "retryable");
+
+  if (kind !== "connection") return new MqbError(code, kind === "end" ? "config" : kind, redact(message), { cause });
+  return new MqbError(code, "retryable", redact(message), { cause, outage: outageOf(cause) ?? "unreachable" });
+}
+
+/** The error of `sendBatch`. Its code is `MQB_BRIDGE_SEND_FAILED`. */
+export class SendBatchError extends MqbError {
+  /** One per message, by index. Each message whose `type` is not `failed` has arrived. */
+  readonly outcomes: readonly Outcome[];
+
+  constructor(failure: MqbError, outcomes: readonly Outcome[]) {
+    const count = outcomes.filter(({ type }) => type === "failed").length;
+    const message = `${count} of ${outcomes.length} messages failed: ${failure.message}`;
+    super(failure.code, failure.kind, message, { ...failure, cause: failure.cause });
+    this.outcomes = outcomes;
+  }
+}

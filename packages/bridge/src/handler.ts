@@ -1,36 +1,25 @@
 import type { ConfigSchema, Handler, HandlerContext, MaybePromise, Message, SchemaIssue } from "@mqb/core/plugin";
-import { type Body, parsePayload, toResult } from "./body.ts";
 import { errors } from "./errors.ts";
 
-// biome-ignore lint/suspicious/noConfusingVoidType: an async function without a return has a promise of void
-export type Nothing = undefined | null | void;
-
-/** The result of a command: a body to publish or reply with, an array of messages, or nothing. */
-export type CommandResult = Body | Nothing;
-
 export interface TypedOptions {
-  /**
-   * Parses the payload before validation. Default: JSON, with a `bigint` for each integer that a `number` would round.
-   */
+  /** Parses the payload before validation. Default: `message.json()`. */
   readonly parse?: (message: Message) => unknown;
 }
 
 /**
- * Creates a handler whose result is published, or sent as the reply. A result that is not a `Message` inherits the input's id
- * and metadata. An array of messages is published as several; any other array is one JSON payload. With a Standard Schema (zod,
- * valibot, arktype, …), the function receives the validated payload, and invalid payloads fail permanently.
+ * Creates a handler whose result is published, or sent as the reply: see `HandlerResult`. With a Standard Schema (zod, valibot,
+ * arktype, …), the function receives the validated payload, and invalid payloads fail permanently.
  * @example
  * command(orderSchema, async (order, _message, { signal }) => await prices.quote(order, signal));
  */
-export function command(handle: (message: Message, context: HandlerContext) => MaybePromise<CommandResult>): Handler;
+export function command(handle: Handler): Handler;
 export function command<Value>(
   schema: ConfigSchema<Value>,
-  handle: (value: Value, message: Message, context: HandlerContext) => MaybePromise<CommandResult>,
+  handle: (value: Value, message: Message, context: HandlerContext) => ReturnType<Handler>,
   options?: TypedOptions,
 ): Handler;
 export function command(...args: readonly unknown[]): Handler {
-  const handle = resolveHandler<CommandResult>(args);
-  return (message, context) => then(handle(message, context), (result) => toResult(result, message));
+  return resolveHandler<Awaited<ReturnType<Handler>>>(args);
 }
 
 /** Creates a handler that publishes nothing. Each message is acknowledged when the function completes. */
@@ -63,7 +52,7 @@ function resolveHandler<Result>(
 export function withValue<Value, Result>(
   schema: ConfigSchema<Value>,
   handle: (value: Value, message: Message, context: HandlerContext) => MaybePromise<Result>,
-  { parse = parseJson }: TypedOptions = {},
+  { parse = (message) => message.json() }: TypedOptions = {},
 ): (message: Message, context: HandlerContext) => MaybePromise<Result> {
   const { validate } = schema["~standard"];
   return (message, context) =>
@@ -71,18 +60,6 @@ export function withValue<Value, Result>(
       if (result.issues) throw errors.INVALID({ id: message.id, issues: result.issues.map(issueText) });
       return handle(result.value, message, context);
     });
-}
-
-/**
- * Parses a JSON payload, with a `bigint` for each integer that a `number` would round.
- * @throws A `permanent` error if it is not JSON.
- */
-export function parseJson(message: Message): unknown {
-  try {
-    return parsePayload(message);
-  } catch (cause) {
-    throw errors.NOT_JSON({ id: message.id, reason: (cause as Error).message });
-  }
 }
 
 function issueText({ path = [], message }: SchemaIssue): string {

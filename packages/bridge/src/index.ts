@@ -1,20 +1,27 @@
-/**
- * APIs for application code: route handlers, standalone senders and receivers, and custom endpoints and middlewares.
- */
+/** mqb as a library: routes with handlers, sending and receiving, and endpoints and middlewares made of functions. */
 
-export { ReplyError } from "@mqb/core/plugin";
+// Keeps the configuration types of the standard endpoints and middlewares in the declarations of this package.
+export type {} from "@mqb/standard";
+
+export type {
+  BatchHandler,
+  Body,
+  Handler,
+  HandlerContext,
+  HandlerResult,
+  HandlerWrapper,
+  Logger,
+  Outcome,
+  Route,
+  RouteResult,
+  RouteStatus,
+} from "@mqb/core";
+export { Message, MqbError, ReplyError, silentLogger } from "@mqb/core";
 export { type BatchCommandResult, batchCommand, batchEvent } from "./batch-handler.ts";
-export { type Body, type JsonMessageOptions, jsonMessage } from "./body.ts";
-export { errors } from "./errors.ts";
-export {
-  type CommandResult,
-  command,
-  event,
-  handlerByKind,
-  type KindHandlerOptions,
-  parseJson,
-  type TypedOptions,
-} from "./handler.ts";
+export { type JsonMessageOptions, jsonMessage } from "./body.ts";
+export { type Bridge, type BridgeOptions, createBridge, type SendOptions } from "./bridge.ts";
+export { errors, SendBatchError } from "./errors.ts";
+export { command, event, handlerByKind, type KindHandlerOptions, type TypedOptions } from "./handler.ts";
 export {
   type IterateOptions,
   openReceiver,
@@ -22,7 +29,7 @@ export {
   type ReceiveOptions,
   type Receiver,
 } from "./receiver.ts";
-export { type CodeRegistry, createCodeRegistry } from "./registry/code-registry.ts";
+export type { CodeComponents } from "./registry/code-registry.ts";
 export {
   type CodeEndpoint,
   EndOfStream,
@@ -32,5 +39,5 @@ export {
 } from "./registry/endpoint.ts";
 export type { FactoryContext } from "./registry/factory.ts";
 export type { CodeMiddleware, MiddlewareFactory, MiddlewareOptions } from "./registry/middleware.ts";
-export { openSender, type Sender, type SenderOptions, type SendOptions } from "./sender.ts";
+export type { Target } from "./target-config.ts";
 export { wrapHandler } from "./wrap.ts";

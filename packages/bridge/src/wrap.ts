@@ -1,11 +1,11 @@
 import {
   type BatchHandler,
-  callWrapped,
   type Handler,
   type HandlerContext,
   type HandlerWrapper,
   type Message,
 } from "@mqb/core/plugin";
+import { callWrapped } from "@mqb/core/unstable";
 import { errors } from "./errors.ts";
 
 /**

@@ -28,7 +28,6 @@ export {
   Accounting,
   type AccountingSnapshot,
   asError,
-  type BatchHandler,
   type BatchPositions,
   backoffDelay,
   type ChildEndpoint,
@@ -37,11 +36,7 @@ export {
   type EndpointSide,
   findTokens,
   groupBy,
-  type Handler,
-  HandlerCaller,
-  HandlerQueue,
   type HandlerWrapper,
-  handlerEffects,
   type Idempotence,
   idFromBigInt,
   idFromHex,
@@ -113,6 +108,7 @@ export { compileBatchFields, dottedPath } from "@mqb/json";
 export { bestEffort, openAll, settleAll } from "./async.ts";
 export { avroSchemaOf, withAvroSchema } from "./avro-schema.ts";
 export { BatchBuilder } from "./batch-builder.ts";
+export { BufferedPublisher } from "./buffered-publisher.ts";
 export { locateChange } from "./change-event.ts";
 export { ChangeStep, type RowStep } from "./change-step.ts";
 export type { CheckpointStorage, StoredCheckpoint } from "./checkpoint.ts";
@@ -131,6 +127,7 @@ export { DEFAULT_MODES, type FileModes, fileModes, PRIVATE_MODES } from "./file-
 export { isRestorationKey, PACKED_METADATA } from "./headers.ts";
 export { type CellMisfit, cellTypesOf, describeMisfit, warnOfMisfit } from "./inference/cell-misfits.ts";
 export { prevailingType } from "./inference/stored-type.ts";
+export { joinBatches } from "./join-batches.ts";
 export { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
 export { savedMetadata, withMetadata } from "./metadata.ts";
 export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";

@@ -1,14 +1,13 @@
-import { createRegistry, type Registry, type RegistryOptions } from "@mqb/core";
+import { createRegistry, type Registry } from "@mqb/core";
 import { API_VERSION, definePlugin, type Plugin, type SchemeDefinition } from "@mqb/core/plugin";
 import { type EndpointFactory, type EndpointOptions, toEndpointDefinition } from "./endpoint.ts";
 import { type MiddlewareFactory, type MiddlewareOptions, toMiddlewareDefinition } from "./middleware.ts";
 
 /**
- * A registry that also accepts endpoints and middlewares defined by functions. They are referenced by name, as `{
- * inventory: config }` or `{ custom: { name: "inventory", config } }`; an endpoint's name is also a URI scheme. Changes do not
- * affect existing routes.
+ * Adds endpoints and middlewares that are defined by functions. They are referenced by name, as `{ inventory: config }` or
+ * `{ custom: { name: "inventory", config } }`; an endpoint's name is also a URI scheme. Changes do not affect existing routes.
  */
-export interface CodeRegistry extends Registry {
+export interface CodeComponents {
   /** @throws A TypeError if the factory is not a function, or a `config` error if the name is already registered. */
   registerEndpoint<Config = unknown>(name: string, factory: EndpointFactory<Config>, options?: EndpointOptions): void;
   registerMiddleware<Config = unknown>(
@@ -21,12 +20,12 @@ export interface CodeRegistry extends Registry {
   unregisterMiddleware(name: string): boolean;
 }
 
-/** Takes the same arguments as `createRegistry` in `@mqb/core`. */
-export function createCodeRegistry(plugins: readonly unknown[] = [], options: RegistryOptions = {}): CodeRegistry {
+/** Returns a registry of the plugins, and the methods that change it. */
+export function createCodeRegistry(plugins: readonly unknown[]): { registry: Registry; components: CodeComponents } {
   const endpoints = new Map<string, Plugin>();
   const middlewares = new Map<string, Plugin>();
   const build = (added?: Plugin): Registry =>
-    createRegistry([...plugins, ...endpoints.values(), ...middlewares.values(), ...(added ? [added] : [])], options);
+    createRegistry([...plugins, ...endpoints.values(), ...middlewares.values(), ...(added ? [added] : [])]);
   let current = build();
 
   const add = (to: Map<string, Plugin>, name: string, plugin: Plugin): void => {
@@ -39,7 +38,7 @@ export function createCodeRegistry(plugins: readonly unknown[] = [], options: Re
     return existed;
   };
 
-  return {
+  const registry: Registry = {
     get plugins() {
       return current.plugins;
     },
@@ -53,6 +52,9 @@ export function createCodeRegistry(plugins: readonly unknown[] = [], options: Re
     scheme: (name) => current.scheme(name),
     names: (what) => current.names(what),
     packageFor: (what, name) => current.packageFor(what, name),
+  };
+
+  const components: CodeComponents = {
     registerEndpoint(name, factory, endpointOptions) {
       assertFunction("registerEndpoint", name, factory);
       const definition = toEndpointDefinition(name, factory as EndpointFactory, endpointOptions);
@@ -68,6 +70,7 @@ export function createCodeRegistry(plugins: readonly unknown[] = [], options: Re
     unregisterEndpoint: (name) => remove(endpoints, name),
     unregisterMiddleware: (name) => remove(middlewares, name),
   };
+  return { registry, components };
 }
 
 function createPlugin(method: string, name: string, parts: Partial<Plugin>): Plugin {

@@ -19,8 +19,9 @@ import {
   type OutputCapabilities,
   type Publisher,
   replied,
+  type Body,
 } from "@mqb/core/plugin";
-import { type Body, describe, isMessage, toMessage } from "../body.ts";
+import { describeValue, isMessage, toMessage } from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
 import { ANY_CONFIG, type FactoryContext, factoryContext } from "./factory.ts";
 
@@ -94,7 +95,8 @@ export function toEndpointDefinition(
 ): EndpointDefinition {
   const open = async (config: unknown, context: OpenContext, method: "receiveBatch" | "sendBatch") => {
     const endpoint = await factory(context.route, config, factoryContext(context));
-    if (typeof endpoint !== "object" || endpoint === null) throw errors.NO_OBJECT({ name, what: describe(endpoint) });
+    if (typeof endpoint !== "object" || endpoint === null)
+      throw errors.NO_OBJECT({ name, what: describeValue(endpoint) });
     if (typeof endpoint[method] !== "function") {
       await endpoint.close?.();
       throw errors.NO_METHOD({ endpoint: name, side: context.side, method });
@@ -187,7 +189,7 @@ function toIterable(bodies: unknown, endpoint: string): Iterable<unknown> {
   if (bodies === undefined || bodies === null) return [];
   if (typeof bodies === "object" && Symbol.iterator in bodies && !ArrayBuffer.isView(bodies))
     return bodies as Iterable<unknown>;
-  throw errors.NO_LIST({ endpoint, what: describe(bodies) });
+  throw errors.NO_LIST({ endpoint, what: describeValue(bodies) });
 }
 
 function dispositionNames(length: number, dispositions: readonly Disposition[] | undefined): ("ack" | "nack")[] {
@@ -205,7 +207,7 @@ class CodePublisher extends CodeEndpointAdapter implements Publisher {
         name: this.name,
         method: "sendBatch",
         expected: messages.length,
-        got: describe(results),
+        got: describeValue(results),
       });
     }
     return (results as readonly SendResult[]).map((result) => this.outcomeOf(result));

@@ -15,8 +15,9 @@ import {
   type OpenContext,
   type Publisher,
   scatter,
+  type Body,
 } from "@mqb/core/plugin";
-import { type Body, describe, toMessage } from "../body.ts";
+import { describeValue, toMessage } from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
 import { ANY_CONFIG, type FactoryContext, factoryContext } from "./factory.ts";
 
@@ -62,7 +63,7 @@ export function toMiddlewareDefinition(
   const create = async (config: unknown, context: OpenContext): Promise<CodeMiddleware> => {
     const middleware = await factory(context.route, config, factoryContext(context));
     if (typeof middleware !== "object" || middleware === null)
-      throw errors.NO_OBJECT({ name, what: describe(middleware) });
+      throw errors.NO_OBJECT({ name, what: describeValue(middleware) });
     return middleware;
   };
   return defineMiddleware({
@@ -113,7 +114,7 @@ function createMapper(
   return async (before) => {
     const after = await middleware[method]!(before);
     if (!Array.isArray(after) || after.length !== before.length) {
-      throw errors.WRONG_COUNT({ name, method, expected: before.length, got: describe(after) });
+      throw errors.WRONG_COUNT({ name, method, expected: before.length, got: describeValue(after) });
     }
     const messages: Message[] = [];
     const positions: number[] = [];

@@ -215,7 +215,12 @@ class BatchPublisher<Item> implements Publisher {
   });
 
   status(): EndpointStatus {
-    return this.reporter.status(this.failure ?? this.lastSendError);
+    const status = this.reporter.status(this.failure ?? this.lastSendError);
+    if (!this.failure) return status;
+
+    // The last known depth of a queue must not be mistaken for messages that this publisher has yet to write.
+    const { pending: _pending, ...withoutBacklog } = status;
+    return withoutBacklog;
   }
 
   /** Logs the first duplicate. The route counts all of them. */

@@ -1,6 +1,7 @@
 import type { MessageBatch } from "@mqb/sdk";
+import { joinBatches } from "@mqb/sdk/unstable";
 import { Deque } from "../batch/deque.ts";
-import { joinBatches, range } from "../batch/join.ts";
+import { range } from "../batch/join.ts";
 
 /** A queued batch and the offset of its first undelivered message. */
 export interface Slot {

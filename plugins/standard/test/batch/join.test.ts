@@ -1,8 +1,9 @@
 import { ACK, batchOf, type MessageBatch } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
+import { joinBatches } from "@mqb/sdk/unstable";
 import { lineBatch, messageBatch, texts } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";
-import { joinBatches, joinDeliveries } from "../../src/batch/join.ts";
+import { joinDeliveries } from "../../src/batch/join.ts";
 
 const lists = () => [messageBatch(2, { metadata: true }), messageBatch(3, { from: 2, metadata: true })];
 const slabs = () => [lineBatch(2), lineBatch(3, { from: 2 })];

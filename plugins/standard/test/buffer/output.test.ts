@@ -1,7 +1,8 @@
 import { ACCEPTED, failed } from "@mqb/core/plugin";
+import { BufferedPublisher } from "@mqb/sdk/unstable";
 import { CollectingPublisher, FakeClock, isPending, messageBatch, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { BufferedPublisher, type BufferSettings } from "../../src/buffer.ts";
+import type { BufferSettings } from "../../src/buffer.ts";
 import { busy, connectionLost, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 
