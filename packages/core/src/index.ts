@@ -1,7 +1,8 @@
 /** The API for applications that run routes. Includes everything in `@mqb/core/plugin`. */
 
 export { type Bridge, type BridgeOptions, createBridge, type StartResult } from "./bridge/bridge.ts";
-export { type CheckedRoute, checkRoute, type RouteCode, type RoutePlan } from "./config/check-route.ts";
+export type { HandlerPlan } from "./config/check-handler.ts";
+export { type CheckedRoute, checkRoute, type RoutePlan } from "./config/check-route.ts";
 export { defineConfig } from "./config/define-config.ts";
 export { nearest, suggest } from "./config/nearest.ts";
 export { formatPath, type Path } from "./config/path.ts";

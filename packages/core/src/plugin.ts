@@ -41,6 +41,7 @@ export * from "./errors/mqb-error.ts";
 export { ReplyError } from "./errors/reply-error.ts";
 export * from "./errors/table.ts";
 export { batchOf, EMPTY_BATCH, inheritPositions, type MessageBatch } from "./message/batch.ts";
+export type { Body } from "./message/body.ts";
 export * from "./message/id.ts";
 export * from "./message/message.ts";
 export {
@@ -54,6 +55,3 @@ export {
 export { PartIdentity, partPosition } from "./message/parts.ts";
 export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.ts";
 export { Accounting, type AccountingSnapshot, type RejectOptions, type Settlement } from "./route/accounting.ts";
-export { callWrapped } from "./route/handler-call.ts";
-export { HandlerCaller, type HandlerCallerOptions, type HandlerCalls } from "./route/handler-caller.ts";
-export { HandlerQueue } from "./route/handler-queue.ts";

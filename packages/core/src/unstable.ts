@@ -7,7 +7,8 @@
  * ```
  *
  * It also exports `GrowingBuffer` and `BufferPool`, for building slabs, and the parts of the runtime with which
- * `@mqb/schedule` implements a `Route`, the `dlq` middleware writes its letters and `@mqb/config` expands a short route.
+ * `@mqb/schedule` implements a `Route`, the `dlq` middleware writes its letters, `@mqb/config` expands a short route
+ * and `@mqb/bridge` converts bodies.
  *
  * `MQB_BUFFER_REUSE=off` disables recycling. `MQB_BUFFER_REUSE=poison` overwrites recycled buffers, for tests.
  * @module
@@ -35,10 +36,12 @@ export {
   parseErrorReply,
   receivedError,
 } from "./errors/reply-error.ts";
+export { describeValue, isMessage, jsonPayload, toMessage } from "./message/body.ts";
 export { createBackoff } from "./route/backoff.ts";
 export { type DeadLetterOptions, DeadLetterWriter } from "./route/dead-letters.ts";
 export { DEAD_LETTER, fromLetterRecord, redeliveryKey, toLetterRecord } from "./route/letter-format.ts";
 export { describeGuarantee } from "./route/guarantee.ts";
+export { callWrapped } from "./route/handler-call.ts";
 export type { Route, StopOptions } from "./route/route.ts";
 export type { ScheduleContext } from "./route/scheduler.ts";
 export { type RouteResult, type RouteState, type RouteStatus, roleOf } from "./route/status.ts";
@@ -71,6 +74,11 @@ declare module "./plugin.ts" {
      * effects: the matching `send` reports errors, and is never called if the route ends first.
      */
     unsafePrepareSend?(batch: MessageBatch): void;
+    /**
+     * Guarantees that overlapping sends are combined, and written one batch at a time in the order of the calls. They may
+     * then overlap even if the sink is `ordered`. A wrapper omits this member.
+     */
+    readonly unsafeCombinesSends?: boolean | undefined;
   }
 
   interface OutputCapabilities {

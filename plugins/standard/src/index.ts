@@ -7,6 +7,7 @@ import { dlq } from "./dlq.ts";
 import { fanout } from "./fanout.ts";
 import { filter } from "./filter/definition.ts";
 import { id } from "./id.ts";
+import { keys } from "./keys.ts";
 import { last } from "./last.ts";
 import { limiter } from "./limiter.ts";
 import { memory } from "./memory/definition.ts";
@@ -81,6 +82,7 @@ export default definePlugin({
     { key: "set-cookie", effect: "adds cookies to the jar", enabledBy: "a cookie_jar middleware", hostileValue: "a=1" },
     { key: "correlation_id", effect: "matches a reply to its request", hostileValue: "hostile" },
   ],
+  services: { keys },
   stores: { memory: memoryStore, file: fileStore },
   schemes: {
     memory: memoryScheme,

@@ -7,16 +7,18 @@ import { AbortScope } from "../contract/abort.ts";
 import type { BacklogProbe, SourceBacklog } from "../contract/backlog.ts";
 import { type Clock, systemClock } from "../contract/clock.ts";
 import type { RouteArgument } from "../contract/config-types.ts";
-import type { Side } from "../contract/context.ts";
+import type { OpenContext, Side } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
 import { assertOutcomes, toDispositions } from "../contract/disposition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
+import type { BatchHandler, Handler, HandlerModule } from "../contract/handler.ts";
 import { type Logger, routeLogger, stderrLogger } from "../contract/log.ts";
 import { maskSecrets } from "../errors/mask-secrets.ts";
 import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
-import { checkHandlerOptions } from "../route/handler.ts";
+import { openHandler } from "../route/handler.ts";
+import { throughHandler } from "../route/handler-replay.ts";
 import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "../route/route.ts";
 import type { RouteResult, RouteStatus } from "../route/status.ts";
 import { adaptLogger } from "./adapt-logger.ts";
@@ -62,6 +64,11 @@ export interface BridgeOptions {
    * `console`. Logins in URLs, authorization headers, assignments such as `password=x` and well-known tokens are always masked.
    */
   readonly redact?: (text: string) => string;
+  /**
+   * Imports the handler of a route that names a module. It is called when the route starts, before anything opens, and a
+   * rejection fails the start. Without it, `route` rejects such a handler.
+   */
+  readonly loadHandler?: ((module: HandlerModule, baseDir: string) => Promise<Handler | BatchHandler>) | undefined;
 }
 
 /** Runs routes in this process. Routes, clients and in-process topics belong to it; nothing is global. */
@@ -88,12 +95,13 @@ export interface Bridge {
   /**
    * Opens a sink or a source directly, without a route. The caller closes it.
    * @param options With `storesDeadLetters`, local files are created readable only by their owner. `signal` aborts opening.
-   * @returns The sink. If it is `ordered`, it writes concurrent sends one at a time, in the order of the calls.
+   * A caller that queues its sends passes an empty `beforeSend` map, and applies its entries itself: see `OpenContext`.
+   * @returns The sink, and whether it `replies`. If it is `ordered`, it writes concurrent sends in the order of the calls.
    */
   openPublisher(
     config: unknown,
-    options?: { readonly storesDeadLetters?: boolean; readonly signal?: AbortSignal },
-  ): Promise<Publisher & { readonly ordered?: boolean }>;
+    options?: Pick<OpenContext, "storesDeadLetters" | "beforeSend"> & { readonly signal?: AbortSignal },
+  ): Promise<Publisher & { readonly replies?: boolean }>;
   /**
    * @param options With `draining`, `receive` rejects with `endOfInput()` when the source is empty. `signal` aborts opening.
    * With `storesDeadLetters`, even a read-only bridge passes acks on, so there `config` must be the input of a `RetainedLog`.
@@ -104,8 +112,11 @@ export interface Bridge {
   ): Promise<Consumer>;
   /** Measures the backlog of a source once, without side effects. Resolves with `undefined` if it cannot know it. */
   measureBacklog(config: unknown, signal: AbortSignal): Promise<SourceBacklog | undefined>;
-  /** Like `openPublisher`, for an output from the plan of a route. */
-  openPlanned(route: string, output: ResolvedEndpoint): Promise<Publisher>;
+  /**
+   * Like `openPublisher`, for an output from the plan of a route.
+   * @param handlerOf Passes each message through the handler of this plan first, as a replay of the handler's dead letters must.
+   */
+  openPlanned(route: string, output: ResolvedEndpoint, handlerOf?: RoutePlan): Promise<Publisher>;
   openStore(url: string, options?: StoreOptions): Promise<StateStore>;
   /** Accesses the values that components share through `OpenContext.local`. */
   local<T>(key: string, create: () => T): T;
@@ -155,6 +166,7 @@ export function createBridge(options: BridgeOptions): Bridge {
     readOnly: options.readOnly,
     assertWritable: options.assertWritable,
     redact,
+    loadHandler: options.loadHandler,
     local: <T>(key: string, create: () => T): T => getOrCreate(locals, key, create) as T,
   };
   const routes = new Map<string, Route>();
@@ -178,17 +190,15 @@ export function createBridge(options: BridgeOptions): Bridge {
       if (before && !before.hasEnded) throw coreErrors.ROUTE_EXISTS({ route: name });
       const named = run.endpoints && new Map([...endpoints, ...Object.entries(run.endpoints)]);
       const own = { ...scopeOf(name), references: named ? referencesTo(named) : references };
-      const {
-        plan,
-        problems,
-        notices = [],
-      } = checkEitherForm(name, config, { ...scope, references: own.references }, run);
+      const { plan, problems, notices = [] } = checkEitherForm(name, config, { ...scope, references: own.references });
       logWarnings(own.log, `route ${name}: `, problems);
       const errors = problems.filter((problem) => problem.level === "error");
       if (!plan) throw coreErrors.INVALID_ROUTE({ route: name, problems: errors });
       if (run.limit !== undefined && !(Number.isInteger(run.limit) && run.limit >= 1))
         throw new RangeError(`the limit of route "${name}" must be an integer from 1, not ${run.limit}`);
-      checkHandlerOptions(name, run);
+      if ("handler" in run) throw new TypeError(`the handler of route "${name}" belongs in its configuration`);
+      const module = plan.handler?.module;
+      if (module && !scope.loadHandler) throw coreErrors.CANNOT_LOAD_HANDLER({ file: module.file });
       for (const notice of notices) own.log.info(`route ${name}: ${notice}`);
       const route = createRoute(plan, run, own);
       routes.set(name, route);
@@ -207,17 +217,21 @@ export function createBridge(options: BridgeOptions): Bridge {
         throw coreErrors.DUPLICATE_NAME({ what: "endpoint name", name, first: "an earlier call", second: "this one" });
       endpoints.set(name, config);
     },
-    async openPublisher(config, { storesDeadLetters, signal } = {}) {
-      let ordered = false;
+    async openPublisher(config, { storesDeadLetters, signal, beforeSend } = {}) {
+      let replies = false;
       const publisher = await openDirectPublisher(scope, (own) => {
         const resolved = resolveDirect(config, "output", own);
-        ordered = resolved.output?.ordered === true;
-        return openPublisher(resolved, { ...own, storesDeadLetters, signal: signal ?? own.signal });
+        replies = resolved.output?.replies === true;
+        const given = { storesDeadLetters, signal: signal ?? own.signal, beforeSend: beforeSend ?? own.beforeSend };
+        return openPublisher(resolved, { ...own, ...given });
       });
-      return { ...publisher, ordered };
+      return { ...publisher, replies };
     },
-    openPlanned: (route, output) =>
-      openDirectPublisher(scopeOf(route), (own) => openPublisher(output, { ...own, route })),
+    async openPlanned(route, output, handlerOf) {
+      const handler = handlerOf && (await openHandler(handlerOf, scopeOf(route)));
+      const publisher = await openDirectPublisher(scopeOf(route), (own) => openPublisher(output, { ...own, route }));
+      return handler ? { ...publisher, send: throughHandler(publisher, handler, handlerOf) } : publisher;
+    },
     async openConsumer(config, { draining = false, storesDeadLetters, signal } = {}) {
       const opening = (direct: OpenScope) => {
         const own = { ...direct, draining, storesDeadLetters, signal: signal ?? direct.signal };
@@ -296,6 +310,7 @@ async function openDirectPublisher(
       return outcomes;
     },
     close,
+    unsafeCombinesSends: end.unsafeCombinesSends,
     ...(end.flush && { flush: () => end.flush!() }),
     ...(end.status && { status: () => end.status!() }),
   };

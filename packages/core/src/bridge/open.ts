@@ -217,8 +217,10 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
     return middleware.definition.output!(below, middleware.config, { ...context, describeInput });
   };
   const publisher = await openMiddlewares(sink, resolved, scope, openLayer);
-  // Retries, lookups and the application's senders may all call it concurrently.
-  return capabilities.ordered ? serialized(publisher) : publisher;
+
+  // Retries, lookups and the application may all call it concurrently. A `buffer` that got one call at a time would have
+  // nothing to combine.
+  return capabilities.ordered && !publisher.unsafeCombinesSends ? serialized(publisher) : publisher;
 }
 
 /** Withdraws the promises of the route that no longer hold for a sink behind these middlewares. */

@@ -1,5 +1,6 @@
 import type { OpenContext } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
+import type { BatchHandler, Handler, HandlerModule } from "../contract/handler.ts";
 import type { StoreContext } from "../contract/plugin.ts";
 import type { Session } from "../contract/session.ts";
 import type { Registry } from "../plugin/registry.ts";
@@ -21,6 +22,7 @@ export interface BridgeScope extends StoreContext {
   readonly drainWaitsUntil?: number | undefined;
   readonly reuseBuffers: boolean;
   readonly redact?: OpenContext["redact"];
+  readonly loadHandler?: ((module: HandlerModule, baseDir: string) => Promise<Handler | BatchHandler>) | undefined;
 }
 
 /** State shared by the endpoints of one route connection. */

@@ -4,16 +4,18 @@ import type { OnError } from "../contract/disposition.ts";
 import type { References } from "../contract/definition.ts";
 import { handlerEffects } from "../contract/effects.ts";
 import { coreErrors } from "../errors/errors.ts";
+import { SOURCE_PREFIX } from "../message/origin.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { type InferredGuarantee, inferGuarantee, isWeaker, type ReachedSink } from "../route/guarantee.ts";
 import { inferOrder, type RouteOrder } from "../route/order.ts";
 import { checkChanges } from "./check-changes.ts";
 import { checkDeadLetter } from "./check-dead-letter.ts";
+import { checkHandler, type HandlerPlan, withDefaultKey } from "./check-handler.ts";
 import { checkLoad } from "./check-load.ts";
 import { checkSchedule, checkScheduledInput, type SchedulePlan } from "./check-schedule.ts";
 import { deliveryPolicy } from "./delivery-policy.ts";
 import { followMessages, HANDLER_REMEDY, type Stage } from "./message-flow.ts";
-import { checkMetadataReferences, referencesSourceMetadata } from "./metadata-references.ts";
+import { checkKeyReferences, checkMetadataReferences, referencesSourceMetadata } from "./metadata-references.ts";
 import { type Problem, Problems } from "./problem.ts";
 import { type ResolvedEndpoint, type ResolveScope, resolveEndpoint } from "./resolve.ts";
 import { type RouteOptions, readRouteOptions } from "./route-options.ts";
@@ -26,6 +28,7 @@ export interface RoutePlan {
   readonly name: string;
   readonly options: RouteOptions;
   readonly input: ResolvedEndpoint;
+  readonly handler: HandlerPlan | undefined;
   readonly output: ResolvedEndpoint;
   readonly deadLetter: ResolvedEndpoint | undefined;
   readonly guarantee: InferredGuarantee;
@@ -51,49 +54,30 @@ export interface CheckedRoute {
   readonly problems: readonly Problem[];
 }
 
-/** The code that a route runs in addition to its configuration. */
-export interface RouteCode {
-  readonly handler?: unknown;
-  readonly handlerKey?: unknown;
-  /**
-   * The payload and metadata that the handler returns depend only on those of the message, so an output that is keyed by
-   * them can be `effectively_once`. Default: `false`.
-   */
-  readonly deterministic?: boolean;
-}
-
 const NO_REFERENCES: References = { get: () => undefined, names: () => [] };
 
 /** Validates a raw route configuration without opening any endpoint. */
-export function checkRoute(
-  registry: Registry,
-  name: string,
-  raw: unknown,
-  references = NO_REFERENCES,
-  code: RouteCode = {},
-): CheckedRoute {
+export function checkRoute(registry: Registry, name: string, raw: unknown, references = NO_REFERENCES): CheckedRoute {
   const problems = new Problems();
-  const plan = isMap(raw) ? planOf(name, raw, { registry, references }, code, problems) : undefined;
+  const plan = isMap(raw) ? planOf(name, raw, { registry, references }, problems) : undefined;
   if (!isMap(raw))
     problems.error("MQB_CONFIG_TYPE", `a route is a map with "input" and "output", not ${typeName(raw)}`);
   return { ...(plan && problems.errors.length === 0 ? { plan } : {}), problems: problems.list };
 }
 
-function handlerStage({ handler, deterministic = false }: RouteCode): Stage | undefined {
-  return handler
-    ? { subject: "the handler", effects: handlerEffects(deterministic), remedy: HANDLER_REMEDY }
-    : undefined;
+function handlerStage({ deterministic }: HandlerPlan): Stage {
+  return { subject: "the handler", effects: handlerEffects(deterministic), remedy: HANDLER_REMEDY };
 }
 
 function planOf(
   name: string,
   raw: Readonly<Record<string, unknown>>,
   known: Pick<ResolveScope, "registry" | "references">,
-  code: RouteCode,
   problems: Problems,
 ): RoutePlan | undefined {
   const options = readRouteOptions(raw, problems);
   const schedule = checkSchedule(raw, known.registry, problems);
+  const written = checkHandler(raw["handler"], known.registry, problems.at("handler"));
   const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = options;
   const scope = { ...known, route: name, draining, allowFaultInjection, requiredDelivery };
   const rawInput = raw["input"] ?? undefined;
@@ -130,10 +114,12 @@ function planOf(
   checkChanges(input, output, problems);
   const sinks: ReachedSink[] = [];
   const checkReferences = checkMetadataReferences(input.type, problems);
-  followMessages({ input, output }, handlerStage(code), (component, flow, isSink) => {
+  const received = followMessages({ input, output }, written && handlerStage(written), (component, flow, isSink) => {
     checkReferences(component, flow, isSink);
     if (isSink && "type" in component) sinks.push({ endpoint: component, flow });
   });
+  const keyTemplate = typeof written?.key === "string" ? written.key : "";
+  checkKeyReferences(keyTemplate, input.type, received, problems.at("handler", "key"));
   const storedPositions = checkStoredPositions(input, output, sinks, problems);
   const guarantee = inferGuarantee(input, output, sinks);
   if (requiredDelivery && isWeaker(guarantee.level, requiredDelivery)) {
@@ -144,24 +130,29 @@ function planOf(
   const load = checkLoad({ input, output }, sinks, draining, problems);
   const needsEveryMessage = output.output!.appliesChanges || load || input.input!.keepsOrder;
   const onError = options.onError ?? (needsEveryMessage ? "fail" : "drop");
-  const positions = output.output!.requiresPositions !== undefined || endpoints.some(referencesSourceMetadata);
+  const usesSourceMetadata = endpoints.some(referencesSourceMetadata) || keyTemplate.includes(SOURCE_PREFIX);
+  const positions = output.output!.requiresPositions !== undefined || usesSourceMetadata;
   const hasResponse = output.output!.replies && sinks.some(({ endpoint }) => endpoint.output!.replyOnly);
+  const responds = input.input!.replies && hasResponse;
+  // Each request has its own caller, so one must not wait for another only because they share a key.
+  const handler = written && !responds ? withDefaultKey(written, input.input!.orderKeys) : written;
   const route = {
     name,
     options: { ...options, batchSize },
     input,
+    handler,
     output,
     deadLetter,
     guarantee,
-    order: inferOrder(input, output, code.handlerKey !== undefined),
-    responds: input.input!.replies && hasResponse,
+    order: inferOrder(input, output, handler?.keyOf !== undefined),
+    responds,
     positions,
     storedPositions,
     load,
     onError,
     schedule,
   };
-  return { ...route, delivery: deliveryPolicy(route, code.handler) };
+  return { ...route, delivery: deliveryPolicy(route) };
 }
 
 /** Reports a sink that requires positions from a source that has none. */

@@ -3,6 +3,7 @@ import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { OnError } from "../contract/disposition.ts";
 import { SOURCE_PART } from "../message/origin.ts";
 import type { RouteOrder } from "../route/order.ts";
+import type { HandlerPlan } from "./check-handler.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
 import type { RouteOptions } from "./route-options.ts";
 import { withDescendants } from "./stored-positions.ts";
@@ -11,6 +12,7 @@ import { withDescendants } from "./stored-positions.ts";
 interface PlannedRoute {
   readonly options: RouteOptions;
   readonly input: ResolvedEndpoint;
+  readonly handler: HandlerPlan | undefined;
   readonly output: ResolvedEndpoint;
   readonly deadLetter: ResolvedEndpoint | undefined;
   readonly order: RouteOrder;
@@ -30,9 +32,8 @@ export interface OpenFacts {
   readonly failIfStuck?: boolean;
 }
 
-/** @param handler The route's handler, if it has one. An object is a batch handler. */
-export function deliveryPolicy(route: PlannedRoute, handler: unknown): DeliveryPolicy {
-  const { options, input, output, order } = route;
+export function deliveryPolicy(route: PlannedRoute): DeliveryPolicy {
+  const { options, input, handler, output, order } = route;
   const source = input.input!;
   const sink = output.output!;
 
@@ -42,9 +43,8 @@ export function deliveryPolicy(route: PlannedRoute, handler: unknown): DeliveryP
   // Such a caller retries by itself. Other listeners keep a nacked message, or have already answered its sender.
   const hasWaitingCallers = source.listener && source.redelivery === "durable";
 
-  const hasBatchHandler = handler !== undefined && typeof handler !== "function";
   const endpoints = [input, output].flatMap(withDescendants);
-  const keepsBatches = hasBatchHandler || route.load !== undefined || endpoints.some(needsWholeBatches);
+  const keepsBatches = handler?.isBatch === true || route.load !== undefined || endpoints.some(needsWholeBatches);
 
   const isIdentified = source.positions === "replayable" && source.stableIds && input.middlewares.every(isOneToOne);
   const needsReplay = order.scope === "all" || source.changes || route.storedPositions !== undefined || keepsBatches;

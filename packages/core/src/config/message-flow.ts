@@ -186,14 +186,16 @@ export type FlowVisitor = (
 /**
  * Follows messages from a route's input to its sinks. The endpoints of middlewares are not visited, because they receive
  * other messages.
+ * @returns The messages that the input delivers.
  */
 export function followMessages(
   { input, output }: { readonly input: ResolvedEndpoint; readonly output: ResolvedEndpoint },
   handler: Stage | undefined,
   visit: FlowVisitor,
-): void {
+): MessageFlow {
   const received = readFrom(input, visit);
   writeTo(output, handler ? received.through(handler) : received, visit);
+  return received;
 }
 
 function readFrom(input: ResolvedEndpoint, visit: FlowVisitor): MessageFlow {
@@ -217,8 +219,7 @@ function throughMiddlewares({ middlewares }: ResolvedEndpoint, outer: MessageFlo
   for (const middleware of middlewares.toReversed()) {
     visit(middleware, flow, false);
     const subject = `the middleware "${middleware.name}"`;
-    const remedy = middleware.definition.loadsCode ? { remedy: HANDLER_REMEDY } : {};
-    flow = flow.through({ subject, effects: middleware.effects, ...remedy });
+    flow = flow.through({ subject, effects: middleware.effects });
   }
   return flow;
 }

@@ -22,11 +22,22 @@ export function referencesSourceMetadata({ config, middlewares, children }: Reso
 export function checkMetadataReferences(input: string, problems: Problems): FlowVisitor {
   return (component, flow, isSink) => {
     const [name, at] = "type" in component ? [component.type, component.configPath] : [component.name, component.path];
-    for (const [key, path] of missingKeys(component, flow, isSink)) {
-      const message = `"${name}" needs the metadata "${key}", which neither the input "${input}" nor an earlier middleware sets`;
-      problems.at(...at, ...path).error("MQB_CONFIG_NO_METADATA", message, hintFor(key, flow));
-    }
+    for (const [key, path] of missingKeys(component, flow, isSink))
+      reportMissing(`"${name}"`, key, { input, flow }, problems.at(...at, ...path));
   };
+}
+
+/** Reports the metadata that the key of a handler needs and no message can have. All messages would share one key. */
+export function checkKeyReferences(template: string, input: string, flow: MessageFlow, problems: Problems): void {
+  for (const [, selector] of template.matchAll(METADATA_TOKEN)) {
+    const key = selector!.trim();
+    if (!flow.mayHave(key)) reportMissing("the handler's key", key, { input, flow }, problems);
+  }
+}
+
+function reportMissing(subject: string, key: string, from: { input: string; flow: MessageFlow }, problems: Problems) {
+  const message = `${subject} needs the metadata "${key}", which neither the input "${from.input}" nor an earlier middleware sets`;
+  problems.error("MQB_CONFIG_NO_METADATA", message, hintFor(key, from.flow));
 }
 
 /** The keys that a component needs and no message can have, each with the path of the option that refers to it. */

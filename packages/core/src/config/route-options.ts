@@ -42,7 +42,7 @@ const FLAGS = ["exit_on_empty", "allow_fault_injection"] as const;
 
 /** The fields of a route, for suggestions and schemas. */
 export const ROUTE_FIELDS: readonly (keyof RouteConfig)[] = [
-  ...(["input", "output", "description"] as const),
+  ...(["input", "handler", "output", "description"] as const),
   ...Object.values(NUMBERS).map(([field]) => field),
   ...FLAGS,
   "drain_end",
@@ -60,10 +60,7 @@ export function isRouteField(name: string): boolean {
 export function readRouteOptions(raw: Readonly<Record<string, unknown>>, problems: Problems): RouteOptions {
   for (const key of Object.keys(raw)) {
     if (isRouteField(key)) continue;
-    const hint =
-      key === "handler"
-        ? 'add { handler: "./file.ts" } to the middlewares of the output'
-        : suggest(key, ["from", "steps", "to", ...ROUTE_FIELDS]);
+    const hint = suggest(key, ["from", "steps", "to", ...ROUTE_FIELDS]);
     problems.at(key).error("MQB_CONFIG_UNKNOWN_FIELD", `a route has no field "${key}"`, hint);
   }
   const optionValue = (field: keyof RouteConfig): unknown => raw[field] ?? undefined;

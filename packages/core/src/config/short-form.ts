@@ -1,6 +1,6 @@
 import type { References } from "../contract/definition.ts";
 import type { Registry } from "../plugin/registry.ts";
-import { type CheckedRoute, checkRoute, type RouteCode } from "./check-route.ts";
+import { type CheckedRoute, checkRoute } from "./check-route.ts";
 import { Problems } from "./problem.ts";
 import { isMap } from "./value-type.ts";
 
@@ -20,22 +20,21 @@ export function checkEitherForm(
   name: string,
   raw: unknown,
   { registry, references, baseDir }: Scope,
-  code: RouteCode = {},
 ): CheckedRoute & { readonly notices?: readonly string[] } {
-  if (!isShortRoute(raw)) return checkRoute(registry, name, raw, references, code);
+  if (!isShortRoute(raw)) return checkRoute(registry, name, raw, references);
 
   const uris = registry.service("uris");
   if (!uris) {
     const problems = new Problems();
-    const hint = 'add `uris` from "@mqb/config/uri" to createRegistry, or write "input" and "output"';
+    const hint = 'use createBridge of "@mqb/bridge", or write "input" and "output"';
     problems.error("MQB_CONFIG_TYPE", 'a route with "from", "steps" or "to" needs the uris plugin', hint);
     return { problems: problems.list };
   }
 
-  const expansion = uris.route(name, raw, registry, { references, baseDir, hasHandler: code.handler !== undefined });
+  const expansion = uris.route(name, raw, registry, { references, baseDir });
   if (!expansion.config) return { problems: expansion.problems };
 
-  const { plan, problems: validated } = checkRoute(registry, name, expansion.config, references, code);
+  const { plan, problems: validated } = checkRoute(registry, name, expansion.config, references);
   const found = plan ? uris.lint(name, expansion.config, plan, validated) : validated;
   const located = found.map((problem) => ({ ...problem, path: expansion.writtenPath(problem.path) }));
   const problems = [...expansion.problems, ...located];

@@ -35,6 +35,11 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
    */
   readonly keepsOrder?: string | undefined;
   /**
+   * Set if the source orders its messages by a key, such as Kafka's record key: the metadata keys that can hold it. The first
+   * one that a message has is the default key of the route's handler. Messages that have none are independent.
+   */
+  readonly orderKeys?: readonly string[] | undefined;
+  /**
    * Whether the source can add its position (`mqb.src.*` metadata) to each message.
    * - `none` (default): it cannot.
    * - `transient`: it can, but a message may have a different position when it is read again.

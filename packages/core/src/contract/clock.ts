@@ -13,7 +13,8 @@ export interface Clock {
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
-  busy: () => performance.eventLoopUtilization().active,
+  // Fake timers, Bun and Deno lack the function, or return nothing from it.
+  busy: () => performance.eventLoopUtilization?.()?.active ?? 0,
   timer: (ms, fn) => {
     const handle = setTimeout(fn, ms);
     return () => clearTimeout(handle);

@@ -1,6 +1,7 @@
 import type { Guarantee } from "./capabilities.ts";
 import type { Side } from "./context.ts";
 import type { OnError } from "./disposition.ts";
+import type { HandlerConfig } from "./handler.ts";
 import type { ScheduleConfig } from "./schedule.ts";
 
 /**
@@ -50,7 +51,7 @@ export type EndpointConfig<S extends Side = Side> = Components<EndpointConfigs, 
   readonly middlewares?: readonly MiddlewareConfig<S>[];
 };
 
-/** An endpoint as a URI or a path. Requires the `uris` plugin of `@mqb/config/uri`. */
+/** An endpoint as a URI or a path. In a program, it requires `@mqb/bridge`. */
 export type UriConfig = string;
 
 /** A route in either form, unless `Config` is `unknown` or a plain record, which is validated only at run time. */
@@ -75,8 +76,10 @@ export interface RouteConfig {
   readonly input: EndpointConfig<"input">;
   /** Default: `null`, which discards messages. */
   readonly output?: EndpointConfig<"output"> | null;
+  /** Your own code, which is called with each message after the input's middlewares. What it returns goes to the output. */
+  readonly handler?: HandlerConfig | undefined;
   readonly description?: string;
-  /** Maximum number of batches processed concurrently. Default: 1. */
+  /** Maximum number of batches that are processed at a time, and of calls of the handler. Default: 1. */
   readonly concurrency?: number;
   /** Maximum number of messages per batch. Default: the sink's preference, or 512. */
   readonly batch_size?: number;
@@ -110,7 +113,7 @@ export interface RouteConfig {
 
 /**
  * A route in the short form. It follows its source, keeps its position under its name, and stops at a failed message unless it
- * has a `dead_letter`. In a program, it requires the `uris` plugin of `@mqb/config/uri`.
+ * has a `dead_letter`. In a program, it requires `@mqb/bridge`.
  * @example
  * { from: "kafka://localhost:9092/orders", steps: [{ filter: "amount > 0" }], to: { uri: "shop.db", table: "orders" } }
  */
@@ -118,8 +121,8 @@ export interface ShortRouteConfig extends Omit<RouteConfig, "input" | "output" |
   readonly from: ShortEndpoint<"input">;
   /** They run in this order, before the route's handler. `retry`, `timeout` and `dlq` always wrap the write. */
   readonly steps?: readonly StepConfig[];
-  /** Each endpoint of a list gets every message. */
-  readonly to: ShortEndpoint<"output"> | readonly ShortEndpoint<"output">[];
+  /** Each endpoint of a list gets every message. Optional with a `handler`, whose results are then discarded. */
+  readonly to?: ShortEndpoint<"output"> | readonly ShortEndpoint<"output">[];
   /** Receives each message that fails in a step, the handler or the target, unless a `dlq` takes it. */
   readonly dead_letter?: ShortEndpoint<"output">;
 }

@@ -51,7 +51,7 @@ export interface OpenContext {
    */
   slowStep(concurrency: number): SlowStep;
   /**
-   * The wrappers around each call of the route's handler and of its `handler` middlewares, outermost first. A middleware sets an
+   * The wrappers around each call of the route's handler, outermost first. A middleware sets an
    * entry while it opens. Several instances of it use one name, so that a call is wrapped once.
    */
   readonly handlerWrappers: Map<string, HandlerWrapper>;
@@ -252,7 +252,6 @@ export interface PluginServices {
       registry: object,
       options: {
         baseDir: string;
-        hasHandler: boolean;
         references: { get(name: string): unknown; names(): readonly string[] };
       },
     ): { config?: object; problems: readonly Diagnostic[]; notices: readonly string[]; writtenPath(path: Path): Path };
@@ -260,6 +259,14 @@ export interface PluginServices {
     lint(name: string, config: object, plan: object, problems: readonly Diagnostic[]): readonly Diagnostic[];
     /** For a publisher or consumer that is opened without a route. */
     endpoint(uri: string, side: Side, registry: object): object;
+  };
+  /** Compiles a `HandlerOptions.key` that is a string. */
+  readonly keys: {
+    /**
+     * @returns A function that returns the key of a message, or `undefined` if the message lacks it.
+     * @throws A `config` error for a malformed template.
+     */
+    compile(key: string): (batch: MessageBatch, index: number) => string | undefined;
   };
   readonly scheduler: Scheduler;
 }

@@ -156,8 +156,6 @@ export interface MiddlewareDefinition<C = unknown> {
   readonly deadLetters?: boolean;
   /** On an input: takes metadata from the payload, so the sender chooses it. See `OutputCapabilities.guardedKeys`. */
   readonly restoresMetadata?: boolean;
-  /** Imports a module that its options name. A host rejects it in a route that a remote caller submits. */
-  readonly loadsCode?: boolean;
   /**
    * Declares that, with `OpenContext.readOnly`, it changes nothing outside the process. State stores and nested
    * endpoints that it opens through its context are already covered.

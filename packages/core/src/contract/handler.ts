@@ -1,3 +1,4 @@
+import type { Body } from "../message/body.ts";
 import type { Message } from "../message/message.ts";
 import type { Logger } from "./log.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
@@ -15,12 +16,19 @@ export interface HandlerContext {
   readonly log: Logger;
 }
 
-/** One message to publish, several to publish in this order, or nothing. Any other value fails the route. */
-export type HandlerResult = Message | readonly Message[] | undefined | null;
+/**
+ * What to publish for a message:
+ * - nothing, which only acknowledges it;
+ * - a `Message`, or an array of them, which are published in this order;
+ * - a string, bytes or a JSON value, which keeps the original's id and metadata. An array of such values is one payload.
+ *
+ * A value that JSON cannot represent, such as a `Map`, fails the route.
+ */
+export type HandlerResult = Body | readonly Message[] | undefined | null;
 
 /**
- * Application code between input and output. By default it is called sequentially within a batch, and batches run in
- * parallel up to the route's `concurrency`. Retries on the output do not call it again.
+ * Application code between input and output. At most `concurrency` calls run at a time, and at most one per key. Retries on the
+ * output do not call it again.
  * @returns The input is acknowledged when the output has accepted every result. A new message inherits the source position,
  *   `mqb.id`, the change event (see `inheritOrigin`) and the trace context.
  * @throws To fail this message only. An error without a kind is `retryable`. See `RouteConfig.dead_letter`.
@@ -45,6 +53,52 @@ export interface BatchHandler {
     // biome-ignore lint/suspicious/noConfusingVoidType: an async handler without a return has a promise of void
   ): MaybePromise<readonly BatchHandlerResult[] | undefined | void>;
 }
+
+/** The options that a function and a module share. */
+export interface HandlerOptions {
+  /**
+   * Messages with equal keys are handled one at a time and published in the order of the input. While a message is retried,
+   * the later ones of its key wait. A string is a payload field, such as `customer_id`, or a template, such as
+   * `${metadata:tenant}`. Messages that lack the key, or for which the function throws, share one.
+   *
+   * Default: the source's key, such as a Kafka record's. Messages without that one are independent. A responder has no default.
+   */
+  readonly key?: string | ((message: Message) => string | number | bigint | null | undefined) | undefined;
+  /**
+   * The deadline of each call, in milliseconds. It then aborts `context.signal` and fails the message with the retryable error
+   * `MQB_CORE_HANDLER_TIMEOUT`. A late result is discarded, but the call may still be running during the retry. Default: none.
+   */
+  readonly timeout_ms?: number | undefined;
+  /**
+   * The payload and metadata that the handler returns depend only on those of the message, so an output that is keyed by
+   * them can be `effectively_once`. Default: `false`.
+   */
+  readonly deterministic?: boolean | undefined;
+}
+
+/** A handler that the host imports when its route starts. See `BridgeOptions.loadHandler`. */
+export interface HandlerModule {
+  /** A TypeScript or JavaScript module, relative to the bridge's `baseDir`. */
+  readonly file: string;
+  /** The name of the exported function. Default: `default`. */
+  readonly export: string;
+  /** The function takes an array of messages, like `BatchHandler.batch`. Default: `false`. */
+  readonly batch: boolean;
+  /** The module changes nothing outside the process, so a dry run may import and call it. Default: `false`. */
+  readonly pure: boolean;
+}
+
+/**
+ * The `handler` field of a route: a function, a batch handler or the path of a module, optionally with options.
+ * @example
+ * handler: { run: event(order, ship), key: "customer_id", timeout_ms: 5000 }
+ */
+export type HandlerConfig =
+  | Handler
+  | BatchHandler
+  | string
+  | (HandlerOptions & { readonly run: Handler | BatchHandler })
+  | (HandlerOptions & Partial<HandlerModule> & { readonly file: string });
 
 /**
  * Code around each call of any kind of handler. It must return the result of `next`, or throw.

@@ -14,8 +14,6 @@
 export interface SlowStep {
   /** Call it when the step starts to work on a batch. */
   begin(): Slice;
-  /** Whether the route's sink is a slow step too. It then writes the messages of a batch separately, and perhaps concurrently. */
-  readonly hasSlowSink?: boolean;
 }
 
 /** The time that a slow step spends on one batch. */

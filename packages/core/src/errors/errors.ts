@@ -126,9 +126,21 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `${p.count} messages in a row have failed at their last attempt`,
     "fix the handler or the target; until a message succeeds, the route dead-letters or nacks only one a minute",
   ),
-  HANDLER_RESULT: config<{ route: string; what: string }>(
-    (p) => `the handler of route "${p.route}" returned ${p.what}`,
-    "return nothing, a Message or an array of them; to publish a JSON value, use command or jsonMessage from @mqb/bridge",
+  NOT_JSON: permanent<{ id: string; reason: string }>(
+    (p) => `the payload of message ${p.id} is not valid JSON: ${p.reason}`,
+    "for another format, read message.text() or message.payload, or give the typed handler a parse function",
+  ),
+  NO_MESSAGE: permanent<{ what: string; where: string }>(
+    (p) => `${p.where} provided ${p.what}, which cannot be converted to a message`,
+    "use a Message, a string, bytes, or a JSON-serializable value",
+  ),
+  WRONG_TYPE: config<{ what: string; where: string }>(
+    (p) => `${p.where} provided ${p.what}, which cannot be converted to a message`,
+    "use a Message, a string, bytes or plain JSON data; for several results, a handler returns an array that has only messages",
+  ),
+  CANNOT_LOAD_HANDLER: config<{ file: string }>(
+    (p) => `the handler ${p.file} is a module, which only the mqb command loads`,
+    "in a program, import the function and pass it as the handler",
   ),
   SEVERAL_REPLIES: config<{ route: string; count: number }>(
     (p) => `the handler of route "${p.route}" returned ${p.count} messages, but a request has one reply`,
@@ -136,7 +148,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
   ),
   HANDLER_TIMEOUT: retryable<{ ms: number }>(
     (p) => `the handler timed out after ${p.ms} ms`,
-    "if it needs more time, raise handlerTimeoutMs, or timeout_ms of the handler middleware",
+    "if it needs more time, raise the handler's timeout_ms",
   ),
   NOT_BYTES: permanent<{ what: string }>((p) => `a message payload must be bytes or a string, not ${p.what}`),
   OUTCOME_COUNT: connection<{ endpoint: string; sent: number; got: number }>(

@@ -1,6 +1,8 @@
+import { isUtf8 } from "node:buffer";
 import { typeName } from "../config/value-type.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { freshId, type MessageId } from "./id.ts";
+import { parseExactly } from "./json.ts";
 
 /** String key-value pairs in insertion order, comparable to headers. */
 export type Metadata = ReadonlyMap<string, string>;
@@ -106,11 +108,16 @@ export class Message {
   }
 
   /**
-   * Parses the payload with `JSON.parse`, which rounds integers above 2^53.
-   * @throws SyntaxError if the payload is not JSON.
+   * Parses the payload as JSON. An integer that a `number` would round, such as a 64-bit id, becomes a `bigint`.
+   * @throws The `permanent` error `MQB_CORE_NOT_JSON` if the payload is not JSON or not UTF-8.
    */
   json(): unknown {
-    return JSON.parse(this.text());
+    if (!isUtf8(this.payload)) throw coreErrors.NOT_JSON({ id: this.id, reason: "it is not valid UTF-8" });
+    try {
+      return parseExactly(this.text());
+    } catch (cause) {
+      throw coreErrors.NOT_JSON({ id: this.id, reason: (cause as Error).message });
+    }
   }
 
   /** A changed copy with the same id (unless another is given). */

@@ -1,17 +1,15 @@
-import { getOrCreate } from "../bridge/get-or-create.ts";
 import { AbortScope } from "../contract/abort.ts";
-
-type Key = string | undefined;
+import { type KeyHolder, KeyQueues } from "./key-queues.ts";
 
 /** A batch in the handler or the output. */
-interface Member {
-  /** Called when it may be able to continue. */
+interface Member extends KeyHolder {
+  /** Called when it may have to end. */
   wake(): void;
 }
 
 /**
  * The messages that a route owns together: from the start of a connection or the end of a rebalance, until the next stop or
- * rebalance. It decides which work may still start, and which batch may handle a key.
+ * rebalance. It decides which work may still start, and which batch may handle or write a key.
  *
  * active → finishing → halted → aborted. States may be skipped.
  * - `finishing`: nothing is retried. A message starts only if returning it to the source would lose or repeat work.
@@ -25,13 +23,15 @@ export class Assignment {
   /** The signal of sends. */
   readonly aborted = new AbortScope();
   readonly members = new Set<Member>();
+  /** The messages that have not passed the handler. Only the owner of a key calls the handler with it. */
+  readonly unhandled = new KeyQueues();
+  /** The messages that are not settled. Only the owner of a key writes its results. */
+  readonly unfinished = new KeyQueues();
   isActive = true;
   /** The lowest sequence number that was returned to the source. On a route that keeps the order, no later one is written. */
   firstReturned = Number.POSITIVE_INFINITY;
   private readonly isCumulative: boolean;
   private lastStarted = -1;
-  /** For each key, the batches with an unfinished message, in the order of receipt. */
-  private readonly keyQueues = new Map<Key, Set<Member>>();
 
   /** @param isCumulative A finished message can only be acknowledged together with all earlier ones. */
   constructor(isCumulative: boolean) {
@@ -68,18 +68,9 @@ export class Assignment {
     this.aborted.abort(reason);
   }
 
-  requestKey(key: Key, member: Member): void {
-    getOrCreate(this.keyQueues, key, () => new Set()).add(member);
-  }
-
-  ownerOf(key: Key): Member | undefined {
-    return this.keyQueues.get(key)?.values().next().value;
-  }
-
-  releaseKey(key: Key, member: Member): void {
-    this.keyQueues.get(key)?.delete(member);
-    const next = this.ownerOf(key);
-    if (next) next.wake();
-    else this.keyQueues.delete(key);
+  /** Removes a batch that has ended. If it has returned messages, the batches that wait for their keys must end too. */
+  leave(member: Member): void {
+    this.members.delete(member);
+    if (!this.isActive) for (const other of this.members) other.wakeSoon();
   }
 }

@@ -1,3 +1,4 @@
+import { clearImmediate, setImmediate } from "node:timers";
 import type { RoutePlan } from "../config/check-route.ts";
 import type { Clock } from "../contract/clock.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
@@ -16,10 +17,11 @@ import type { Attempts } from "./failure/attempts.ts";
 import { decide, failureOf } from "./failure/decide.ts";
 import { stopError } from "./failure/stop-error.ts";
 import { type FinishedWork, recordOf } from "./finished-work.ts";
-import { handlerFailure, isHandlerFailure, keysOf, type RouteHandler } from "./handler.ts";
+import { handlerFailure, keysOf } from "./handler.ts";
+import type { HandlerCaller, HandlerCalls } from "./handler-caller.ts";
 import { type Pacer, SLICE_MS } from "./pacer.ts";
 import type { Ending, FinalOutcome, Success } from "./publish.ts";
-import { combinedOutcome, inRotation, pauseForOutage, selectCalls, selectSends, Task } from "./worklist.ts";
+import { combinedOutcome, pauseForOutage, selectCalls, selectSends, Task, yieldingToSkipped } from "./worklist.ts";
 
 /** On a route without an order, a failed write holds back later ones for this many attempts, which take about a second. */
 const BLOCKING_ATTEMPTS = 7;
@@ -31,7 +33,7 @@ type SendOutcome = Outcome & { readonly isOfWholeSend?: boolean };
 export interface RunContext {
   readonly plan: RoutePlan;
   readonly clock: Clock;
-  readonly handler: RouteHandler | undefined;
+  readonly handler: HandlerCaller | undefined;
   readonly handlerWrappers: ReadonlyMap<string, HandlerWrapper>;
   readonly policy: DeliveryPolicy;
   readonly attempts: Attempts;
@@ -57,7 +59,7 @@ export interface RunOwner {
   readonly hasCaller: boolean;
   /** Called with messages that are settled while others of the batch are not. Must not reject. */
   onFinished(indices: readonly number[], outcomes: readonly FinalOutcome[]): Promise<void>;
-  /** Called when the run starts and stops to wait for a retry. */
+  /** Called when the run starts and stops to wait with nothing to do. */
   onWaiting(isWaiting: boolean): void;
 }
 
@@ -65,7 +67,8 @@ export interface RunOwner {
  * Takes one batch through the handler and the output, until each message has its outcome. `Task` describes the states of a
  * message. A batch without a handler that succeeds in one send needs no tasks.
  *
- * One loop does all writes. The handler's calls run in the background, so that their results can be published every second.
+ * One loop does all writes. The handler's calls run in the background, so that their results can be published every second, and
+ * so that a retry or a message whose key has become free can start while other calls are running.
  * A responder publishes and reports each result at once, because a caller waits for it.
  *
  * Invariants:
@@ -86,14 +89,14 @@ export class BatchRun {
   private readonly assignment: Assignment;
   private readonly firstSequence: number;
   private readonly keys: readonly (string | undefined)[] | undefined;
-  private readonly unfinishedByKey = new Map<string | undefined, number>();
   private tasks: readonly Task[] = [];
   private unfinished: readonly Task[] = [];
   private unreported: Task[] = [];
   private reportedAt: number;
-  private isCalling = false;
-  /** Ends the current calls early, because a failure has changed which messages may start. */
-  private pausesCalls = false;
+  /** The number of groups of calls that `startCalls` has started and that have not ended. */
+  private runningGroups = 0;
+  /** Increases when a failure changes which messages may start. The groups from before it then skip their remaining messages. */
+  private selection = 0;
   private hasSent = false;
   /** `unfinished` has a task that must be replaced by its parts. */
   private hasSplit = false;
@@ -110,10 +113,10 @@ export class BatchRun {
     this.firstSequence = context.dispatcher.number(batch.length);
     this.reportedAt = context.clock.monotonic();
 
-    this.keys = keysOf(batch, context.handler);
+    this.keys = keysOf(batch, context.plan);
     for (const key of this.keys ?? []) {
-      this.unfinishedByKey.set(key, (this.unfinishedByKey.get(key) ?? 0) + 1);
-      this.assignment.requestKey(key, this);
+      this.assignment.unhandled.add(key, this);
+      this.assignment.unfinished.add(key, this);
     }
   }
 
@@ -148,7 +151,7 @@ export class BatchRun {
     } finally {
       this.haltAt = 0;
       clearImmediate(this.scheduledWake);
-      this.assignment.members.delete(this);
+      this.assignment.leave(this);
       dispatcher.slots.release();
     }
   }
@@ -157,24 +160,18 @@ export class BatchRun {
     this.onWake?.();
   }
 
-  /** The calls that end in one turn of the event loop are answered together. */
-  private onCallEnded(): void {
-    if (!this.context.plan.responds) return;
+  /** Wakes the loop once for all the calls that end, and the keys that become free, in one turn of the event loop. */
+  wakeSoon(): void {
     this.scheduledWake ??= setImmediate(() => {
       this.scheduledWake = undefined;
       this.wake();
     });
   }
 
-  /** Whether a message must still be handled at a stop, as soon as an earlier batch has finished its key. */
+  /** At a stop: whether a message may still be finished, as soon as an earlier batch has finished its key. */
   private get awaitsKey(): boolean {
-    const { assignment } = this;
-    if (!this.keys || assignment.interrupted.signal.aborted || !this.context.policy.repliesOvertake) return false;
-
-    return this.unfinished.some(({ key }) => {
-      const owner = assignment.ownerOf(key);
-      return owner !== undefined && owner !== this && assignment.members.has(owner);
-    });
+    const { isActive, unfinished, members } = this.assignment;
+    return !isActive && this.unfinished.some(({ key }) => members.has(unfinished.waitsFor(key, this) as BatchRun));
   }
 
   private get mayRetry(): boolean {
@@ -212,17 +209,17 @@ export class BatchRun {
       if (this.unfinished.length === 0 || this.assignment.aborted.signal.aborted) break;
 
       const letters = this.unfinished.filter(needsLetter);
-      const isDeferred = turn.pending || (this.isCalling && policy.keepsBatches && this.assignment.isActive);
+      const isDeferred = turn.pending || (this.runningGroups > 0 && policy.keepsBatches && this.assignment.isActive);
       const sends = isDeferred ? [] : this.nextSends();
       const hasNews = this.unreported.length > 0;
 
       if (hasNews && (plan.responds || now - this.reportedAt >= SLICE_MS / 2)) await this.report();
       else if (letters.length > 0) await this.writeLetters(letters);
       else if (sends.length > 0) this.recordSend(sends, await this.write(this.batchOf(sends)));
-      else if (this.isCalling || this.startCalls() || turn.pending) await this.wait(SLICE_MS);
-      else if (!this.mayRetry && !this.awaitsKey) break;
+      else if (this.startCalls()) await this.wait(Math.min(SLICE_MS, this.msUntilRetry(now)));
+      else if (!turn.pending && !this.mayRetry && !this.awaitsKey) break;
       else if (hasNews) await this.report();
-      else await this.waitForRetry(now);
+      else await this.waitIdle(now);
     }
     await this.returnUnfinished();
   }
@@ -231,19 +228,19 @@ export class BatchRun {
     if (this.hasSplit) this.unfinished = this.unfinished.flatMap((task) => task.parts ?? task);
     this.hasSplit = false;
 
-    const blockedKeys = new Set<string | undefined>();
+    const blocked = new Set<string | undefined>();
     for (const task of this.unfinished) {
-      const key = this.orderKeyOf(task);
-      const isReleased = task.state === "written" && task.index < this.haltAt && !blockedKeys.has(key);
+      const group = this.orderGroupOf(task);
+      const isReleased = task.state === "written" && task.index < this.haltAt && !blocked.has(group);
       if (isReleased || (task.state === "nack" && task.dueAt <= now)) this.finish(task, task.outcome!);
-      else if (task.state !== "finished") blockedKeys.add(key);
+      else if (task.state !== "finished") blocked.add(group);
     }
     this.unfinished = this.unfinished.filter(({ state }) => state !== "finished");
   }
 
-  /** Returns the key within which messages wait for a failed one, or `undefined` if the order is not per key. */
-  private orderKeyOf({ key }: Task): string | undefined {
-    return this.context.plan.order.scope === "key" ? key : undefined;
+  /** Names the messages that wait for this one if it fails: all, those of its key, or none (`undefined`). */
+  private orderGroupOf({ key }: Task): string | undefined {
+    return this.context.plan.order.scope === "all" ? "all" : key;
   }
 
   private report(): Promise<void> {
@@ -257,81 +254,91 @@ export class BatchRun {
   }
 
   private isDue(task: Task, now: number): boolean {
-    if (task.index >= this.haltAt || task.dueAt > now || (task.failure && !this.mayRetry)) return false;
-    return !this.keys || this.assignment.ownerOf(task.key) === this;
+    return task.index < this.haltAt && task.dueAt <= now && (!task.failure || this.mayRetry);
   }
 
   private mayCall(task: Task, now: number): boolean {
-    return this.isDue(task, now) && this.assignment.mayStart(this.firstSequence + task.index);
+    const { assignment } = this;
+    if (!this.isDue(task, now) || assignment.unhandled.waitsFor(task.key, this)) return false;
+    return assignment.mayStart(this.firstSequence + task.index);
   }
 
   private nextCalls(): Task[] {
     const { plan, clock, pacer } = this.context;
+    const { turn } = this.owner;
     const now = clock.monotonic();
-    const unpublished = this.unfinished.filter(({ state, failure }) => state === "ready" && !failure).length;
-    return selectCalls(this.unfinished, {
-      scope: this.keys ? "key" : plan.order.scope,
-      limit: this.owner.turn.pending ? pacer.sliceSize - unpublished : pacer.sliceSize,
+
+    // A slice consists of the running calls, and of the results that cannot be written yet.
+    const isInSlice = ({ state, failure }: Task) =>
+      state === "handling" || (turn.pending && state === "ready" && !failure);
+    const selected = selectCalls(this.unfinished, {
+      scope: plan.order.scope,
+      limit: pacer.sliceSize - this.unfinished.filter(isInSlice).length,
       isDue: (task) => this.mayCall(task, now),
     });
+    if (!plan.handler?.isBatch) return selected;
+
+    // A batch handler gets its batch whole if it can, so it waits for the keys that earlier batches have.
+    const isIncomplete = turn.pending && selected.length < this.unfinished.length;
+    return isIncomplete || this.runningGroups > 0 ? [] : selected;
   }
 
-  /** Returns `false` if no message can be passed to the handler now. */
+  /** Passes the messages that may start to the handler. Returns whether any calls are running. */
   private startCalls(): boolean {
-    const { handler, clock, pacer, attempts, plan, policy } = this.context;
+    const { handler } = this.context;
     const selected = handler ? this.nextCalls() : [];
-    if (!handler || selected.length === 0) return false;
+    if (handler && selected.length > 0) void this.call(handler, selected);
+    return this.runningGroups > 0;
+  }
 
-    // Earlier batches have some of its keys.
-    const isIncomplete = this.owner.turn.pending && selected.length < this.unfinished.length;
-    if (policy.keepsBatches && isIncomplete) return false;
-
-    for (const task of selected) task.state = "handling";
-    this.isCalling = true;
-    this.pausesCalls = false;
-    const startedAt = clock.monotonic();
-    // With keys, a longer slice would leave more gaps for a stop to close.
-    const measuresTail = (handler.queue?.limit ?? 1) > 1 && !this.keys;
-    let lastStartedAt = startedAt;
+  /** Makes one attempt with each task. Never rejects. */
+  private async call(handler: HandlerCaller, tasks: readonly Task[]): Promise<void> {
+    const { clock, pacer, attempts, plan, handlerWrappers } = this.context;
+    const { selection } = this;
+    const selectedAt = clock.monotonic();
+    let firstStartedAt = selectedAt;
     let started = 0;
 
-    const calls = handler.caller.run({
-      indices: selected.map(({ index }) => index),
+    for (const task of tasks) task.state = "handling";
+    this.runningGroups += 1;
+
+    // A task is no longer `handling` if an abort has returned it meanwhile.
+    const calls: HandlerCalls = {
+      indices: tasks.map(({ index }) => index),
       keys: this.keys,
       signal: this.assignment.aborted.signal,
-      wrappers: this.context.handlerWrappers,
+      wrappers: handlerWrappers,
       messageAt: (index) => this.batch.at(index),
       attemptOf: (index) => (this.tasks[index]!.failure?.failures ?? 0) + 1,
       start: (index) => {
-        if (this.pausesCalls || !this.mayCall(this.tasks[index]!, startedAt)) return false;
+        if (selection !== this.selection || !this.mayCall(this.tasks[index]!, selectedAt)) return false;
         this.assignment.started(this.firstSequence + index);
-        started += 1;
-        if (measuresTail) lastStartedAt = clock.monotonic();
+        if (started++ === 0) firstStartedAt = clock.monotonic();
         return true;
+      },
+      onSkipped: (index) => {
+        if (this.tasks[index]!.state === "handling") this.tasks[index]!.state = "new";
+        this.wakeSoon();
       },
       onResult: (index, results) => {
         attempts.succeeded("handler");
-        this.onCallEnded();
-        // An abort may have returned the message while the call was running.
         if (this.tasks[index]!.state === "handling") this.recordResult(this.tasks[index]!, results);
+        if (plan.responds) this.wakeSoon();
       },
       onError: (index, error, suspects) => {
-        this.onCallEnded();
+        this.wakeSoon();
         return this.recordError(this.tasks[index]!, handlerFailure(error, this.batch, index, plan.name), suspects);
       },
-    });
-
-    const onUnreadable = (cause: unknown): void => {
-      this.halt(0, { route: "reconnect", error: coreErrors.UNREADABLE({}, { cause }) });
     };
-    void calls.catch(onUnreadable).then(() => {
-      for (const task of selected) if (task.state === "handling") task.state = "new";
-      if (measuresTail) pacer.measuredTail(clock.monotonic() - lastStartedAt);
-      pacer.measured("handler", started, clock.monotonic() - startedAt);
-      this.isCalling = false;
-      this.wake();
-    });
-    return true;
+
+    try {
+      await handler.run(calls);
+    } catch (cause) {
+      this.halt(0, { route: "reconnect", error: coreErrors.UNREADABLE({}, { cause }) });
+    }
+    pacer.measured("handler", started, clock.monotonic() - firstStartedAt);
+    this.runningGroups -= 1;
+    this.wake();
   }
 
   private recordResult(task: Task, results: readonly Message[]): void {
@@ -341,6 +348,7 @@ export class BatchRun {
     task.verdict = undefined;
     task.maxGroup = Number.POSITIVE_INFINITY;
     task.state = "ready";
+    this.markHandled(task);
 
     if (results.length === 0) this.finish(task, ACCEPTED as Success);
     else if (results.length === 1) task.result = results[0];
@@ -350,6 +358,11 @@ export class BatchRun {
     }
   }
 
+  private markHandled(task: Task): void {
+    if (!task.isHandled) this.assignment.unhandled.remove(task.key, this);
+    task.isHandled = true;
+  }
+
   /** Returns whether the later messages of its key must wait. */
   private recordError(task: Task, error: unknown, suspects: number): boolean {
     if (task.state !== "handling") return true;
@@ -357,7 +370,7 @@ export class BatchRun {
     task.state = "new";
     this.fail(task, error, suspects, this.context.clock.monotonic());
     const isUnsettled = !isFinished(task);
-    if (isUnsettled && !this.keys && this.context.plan.order.scope === "all") this.pausesCalls = true;
+    if (isUnsettled && this.context.plan.order.scope === "all") this.selection += 1;
     return isUnsettled;
   }
 
@@ -368,12 +381,14 @@ export class BatchRun {
     if (!this.mayWrite || (isNewWork && this.assignment.interrupted.signal.aborted)) return [];
 
     const now = clock.monotonic();
-    const rotates = plan.order.scope === "none" && pacer.writesEachMessage && !plan.output.output!.ordered;
-    return selectSends(rotates ? inRotation(this.unfinished) : this.unfinished, {
+    const rotates = plan.order.scope !== "all" && pacer.writesEachMessage && !plan.output.output!.ordered;
+    const yielding = rotates ? yieldingToSkipped(this.unfinished) : undefined;
+    return selectSends(this.unfinished, {
       scope: plan.order.scope,
       limit: pacer.sliceSize,
       onePerKey: pacer.writesEachMessage,
-      isDue: (task) => this.isDue(task, now),
+      isDue: (task) =>
+        this.isDue(task, now) && !yielding?.has(task) && !this.assignment.unfinished.waitsFor(task.key, this),
       isExpected: (task) => {
         // A call that hangs must not keep the results after it from being published at a stop.
         if (task.failure || this.assignment.halted.signal.aborted || policy.repliesOvertake) return false;
@@ -424,7 +439,7 @@ export class BatchRun {
     // Count first, so that the verdict on each failure reflects the successes after it in this send.
     for (const [at, outcome] of outcomes.entries()) {
       if (outcome.type !== "failed") this.countSuccess(outcome);
-      else if (!isSkipped(outcome)) this.track(tasks[at]!, outcome.error);
+      else if (!isSkipped(outcome)) this.track(tasks[at]!);
     }
 
     const now = this.context.clock.monotonic();
@@ -436,15 +451,16 @@ export class BatchRun {
 
     for (const [at, outcome] of outcomes.entries()) {
       const task = tasks[at]!;
-      const key = this.orderKeyOf(task);
+      const group = this.orderGroupOf(task);
       task.missedTurn = false;
 
       if (isSkipped(outcome)) skipped.push(task);
-      else if (outcome.type !== "failed") this.recordSuccess(task, outcome, unsettled.get(key));
+      else if (outcome.type !== "failed") this.recordSuccess(task, outcome, unsettled.get(group));
       else {
         this.failSend(task, outcome.error, groupSizeOf(outcome), at < lastSuccess, now);
         hasOutage ||= outageOf(outcome.error) !== undefined;
-        if (!isFinished(task) && unsettled.get(key)?.state !== "ready") unsettled.set(key, task);
+        const blocksGroup = group !== undefined && !isFinished(task);
+        if (blocksGroup && unsettled.get(group)?.state !== "ready") unsettled.set(group, task);
       }
     }
     if (hasOutage && skipped.length > 0) pauseForOutage(this.unfinished, skipped);
@@ -452,15 +468,14 @@ export class BatchRun {
 
   /**
    * Finishes a message that has succeeded, unless it has overtaken a failed one on an ordered route.
-   * @param overtaken An earlier message of the same send that has failed and is not settled.
+   * @param overtaken An earlier message of the same send and order group that has failed and is not settled.
    */
   private recordSuccess(task: Task, outcome: Success, overtaken: Task | undefined): void {
-    const { plan, policy } = this.context;
-    if (overtaken && isWritten(outcome) && plan.order.scope !== "none") {
+    if (overtaken && isWritten(outcome)) {
       // The retry would take effect after it, so it stays `ready` and is written again.
-      if (this.keys && overtaken.state === "ready") return;
+      if (task.key !== undefined && overtaken.state === "ready") return;
 
-      if (policy.afterNack === "redelivered") {
+      if (this.context.policy.afterNack === "redelivered") {
         task.state = "written";
         task.outcome = outcome;
         return;
@@ -469,18 +484,16 @@ export class BatchRun {
     this.finish(task, outcome);
   }
 
-  /** A filtered message says nothing about the sink. But it is how a `handler` middleware that returns nothing succeeds. */
+  /** A filtered message says nothing about the sink. */
   private countSuccess(outcome: Outcome): void {
-    const { attempts, handler } = this.context;
-    if (isWritten(outcome)) attempts.succeeded("output");
-    if (!handler && (isWritten(outcome) || outcome.type === "filtered")) attempts.succeeded("handler");
+    if (isWritten(outcome)) this.context.attempts.succeeded("output");
   }
 
   private failSend(task: Task, error: unknown, groupSize: number, wasOvertaken: boolean, now: number): void {
     const isFirstInLine = task.verdict ? task.blocksOutput : !wasOvertaken;
     this.fail(task, error, groupSize, now);
     task.blocksOutput = isFirstInLine && task.state === "ready" && this.suspectsSink(task);
-    this.pausesCalls = true;
+    this.selection += 1;
     this.hasFailures = true;
   }
 
@@ -499,7 +512,7 @@ export class BatchRun {
     // An aborted call or send says nothing about the message, which goes back unfinished.
     if (this.assignment.aborted.signal.aborted) return;
 
-    const failure = this.track(task, error);
+    const failure = this.track(task);
     const verdict = failure.failed(error, {
       isShared: groupSize > 1,
       hasCaller: this.owner.hasCaller,
@@ -514,9 +527,8 @@ export class BatchRun {
     if (groupSize > 1 && seeksCulprit) task.maxGroup = Math.ceil(groupSize / 2);
   }
 
-  private track(task: Task, error: unknown): FailingMessage {
-    const step = isHandlerFailure(error) ? "handler" : this.stepOf(task);
-    return (task.failure ??= this.context.attempts.track(step, recordOf(this.batch, task.index)));
+  private track(task: Task): FailingMessage {
+    return (task.failure ??= this.context.attempts.track(this.stepOf(task), recordOf(this.batch, task.index)));
   }
 
   private carryOut(task: Task, error: unknown, verdict: Verdict): void {
@@ -635,25 +647,31 @@ export class BatchRun {
     if (outcome.type !== "failed" || outcome.verdict.sendsErrorReply || outcome.verdict.message === "reject")
       this.unreported.push(task);
 
-    if (!this.keys) return;
-    const remaining = (this.unfinishedByKey.get(task.key) ?? 1) - 1;
-    this.unfinishedByKey.set(task.key, remaining);
-    if (remaining === 0) this.assignment.releaseKey(task.key, this);
+    this.markHandled(task);
+    this.assignment.unfinished.remove(task.key, this);
   }
 
-  /** Waits until a retry is due or an earlier batch releases a key. Later batches continue meanwhile, if they may. */
-  private async waitForRetry(now: number): Promise<void> {
-    const { plan, dispatcher } = this.context;
-    const { unfinished, owner } = this;
-    const dueAt = unfinished.reduce(
+  /** Returns the time until the next retry or delayed nack, or `Infinity`. */
+  private msUntilRetry(now: number): number {
+    const dueAt = this.unfinished.reduce(
       (first, task) => (task.dueAt > now ? Math.min(first, task.dueAt) : first),
       Infinity,
     );
-    const parks = plan.order.scope !== "all" && !unfinished.some(({ blocksOutput }) => blocksOutput);
+    return Math.ceil(dueAt - now);
+  }
 
-    if (parks) dispatcher.park(owner.turn, unfinished.length);
+  /** Waits for the turn, a retry or a key. The batch is parked meanwhile, unless later batches must wait for its retry. */
+  private async waitIdle(now: number): Promise<void> {
+    const { plan, dispatcher } = this.context;
+    const { unfinished, owner } = this;
+    const blocksLater = plan.order.scope === "all" || unfinished.some(({ blocksOutput }) => blocksOutput);
+    const parks = owner.turn.pending !== undefined || !blocksLater;
+
+    // With its turn, a batch can only be waiting for a failed message. Later results may overtake that one.
+    if (parks && !owner.turn.pending) owner.turn.leave();
+    if (parks) dispatcher.park(unfinished.length);
     owner.onWaiting(true);
-    await this.wait(Math.ceil(dueAt - now));
+    await this.wait(this.msUntilRetry(now));
     if (parks) await dispatcher.unpark(unfinished.length);
     owner.onWaiting(false);
   }

@@ -22,6 +22,7 @@ import { Accounting } from "./accounting.ts";
 import { AckGate } from "./ack-gate.ts";
 import { DeadLetterWriter } from "./dead-letters.ts";
 import { Dispatcher } from "./dispatcher.ts";
+import { throughHandler } from "./handler-replay.ts";
 import { Injector } from "./injector.ts";
 import { RouteLoad } from "./load.ts";
 import { idleTimer } from "./open-timeout.ts";
@@ -94,7 +95,7 @@ export class Connection {
     const defersAcks = !plan.load && withDescendants(plan.output).some(({ output }) => output?.defersAcks);
     const { listener } = plan.input.input!;
     this.dispatcher = new Dispatcher(plan, bridge.clock);
-    this.pacer = new Pacer(plan, settings.handler, bridge.clock);
+    this.pacer = new Pacer(plan, bridge.clock);
     this.scope = {
       ownership: this.dispatcher,
       pacer: this.pacer,
@@ -125,9 +126,7 @@ export class Connection {
       // The route itself keeps the order of each key, but it cannot see a failure that a middleware retries or merges.
       keepsOrder: plan.order.scope === "all" || (plan.order.scope === "key" && hasLayers(plan.output)),
       hasKeyOrder:
-        settings.handler?.handlerKey !== undefined ||
-        plan.input.input!.changes ||
-        plan.input.input!.keepsOrder !== undefined,
+        plan.handler?.keyOf !== undefined || plan.input.input!.changes || plan.input.input!.keepsOrder !== undefined,
       receivesAll: !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAll),
       receivesAllTables:
         !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAllTables),
@@ -201,10 +200,7 @@ export class Connection {
         const { publisher, writer, path } = await this.openDeadLetter(plan.deadLetter, this.scope);
         this.deadLetter = publisher;
         this.deadLetters = writer;
-        if (this.reentries) {
-          const entry = { path, below: plan.output.output! };
-          this.publisher = shareForReplay(this.publisher, entry, this.reentries, this.scope.deferredAcks);
-        }
+        if (this.reentries) this.publisher = this.withReentries(this.publisher, path, this.reentries);
       }
       step = "input";
       const deadLetters = this.deadLetters && { write: this.writeInputLetters };
@@ -220,6 +216,14 @@ export class Connection {
       this.standby = undefined;
       cancel();
     }
+  }
+
+  /** Lets a replay pass the letters of the route's `dead_letter` to its output, or through its handler first. */
+  private withReentries(output: Publisher, path: string, reentries: Map<string, Reentry>): Publisher {
+    const { plan, handler } = this.settings;
+    const shared = shareForReplay(output, { path, below: plan.output.output! }, reentries, this.scope.deferredAcks);
+    if (handler) reentries.set("handler", { send: throughHandler(reentries.get(path)!, handler, plan) });
+    return shared;
   }
 
   private async openDeadLetter(endpoint: ResolvedEndpoint, scope: OpenScope) {

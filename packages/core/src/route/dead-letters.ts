@@ -9,7 +9,6 @@ import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError, findMqbError, isError, isMqbError } from "../errors/mqb-error.ts";
 import { batchOf } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
-import { isHandlerFailure } from "./handler.ts";
 import { redeliveryKey, toLetter, toLetterRecord } from "./letter-format.ts";
 
 const WARNING_INTERVAL_MS = 10_000;
@@ -152,7 +151,7 @@ export class DeadLetterWriter implements DeadLetters {
     unreported.nextWarningAt = clock.monotonic() + WARNING_INTERVAL_MS;
 
     const fields: Record<string, string> = { step };
-    const stack = step === "handler" || isHandlerFailure(first.error) ? applicationStack(first.error) : undefined;
+    const stack = step === "handler" ? applicationStack(first.error) : undefined;
     const code = codeOf(first.error);
     if (code) fields["code"] = code;
     if (first.location) fields["record"] = this.redact(first.location);

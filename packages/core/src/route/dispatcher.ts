@@ -14,14 +14,15 @@ export const FINISH_MS = 4000;
  * Coordinates the batches that one connection has in the handler and the output.
  *
  * A batch works in one of `concurrency` slots, and writes in its turn if the route has an order. It is *parked* while it only
- * waits for a retry that later messages may overtake: it then gives up its turn, and needs a slot again to continue.
+ * waits: for its turn after the handler, for a key, or for a retry that later messages may overtake. It then gives up its slot, so
+ * that other batches can work, and needs one again to continue.
  */
 export class Dispatcher implements Ownership {
   /** The assignment of the batches that are received now. */
   assignment: Assignment;
   /** The number of `slots`. */
-  concurrency: number;
-  slots: Semaphore;
+  readonly concurrency: number;
+  readonly slots: Semaphore;
   readonly parked = { batches: 0, messages: 0 };
   private readonly policy: DeliveryPolicy;
   private readonly clock: Clock;
@@ -38,12 +39,6 @@ export class Dispatcher implements Ownership {
     this.assignment = this.createAssignment();
   }
 
-  /** Call it before the first batch. */
-  raiseConcurrency(minimum: number): void {
-    this.concurrency = Math.max(this.concurrency, minimum);
-    this.slots = new Semaphore(this.concurrency);
-  }
-
   /** Returns the sequence number of the first of `count` messages. */
   number(count: number): number {
     this.next.message += count;
@@ -56,10 +51,9 @@ export class Dispatcher implements Ownership {
   }
 
   /** @param messages The unfinished messages of the batch. */
-  park(turn: Turn, messages: number): void {
+  park(messages: number): void {
     this.parked.batches += 1;
     this.parked.messages += messages;
-    turn.leave();
     this.slots.release();
   }
 

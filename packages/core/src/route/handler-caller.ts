@@ -7,25 +7,25 @@ import { coreErrors } from "../errors/errors.ts";
 import { asError, codeOf, describeError, isError, kindOf } from "../errors/mqb-error.ts";
 import type { Message } from "../message/message.ts";
 import { callWrapped, HandlerCall } from "./handler-call.ts";
-import type { HandlerQueue } from "./handler-queue.ts";
 import { type ResultOptions, toResults } from "./handler-results.ts";
+import { Semaphore } from "./semaphore.ts";
 import { Yielder } from "./yielder.ts";
 
 export interface HandlerCallerOptions extends ResultOptions {
   readonly handler: Handler | BatchHandler;
-  /** Without a queue, the messages of a batch are handled sequentially. */
-  readonly queue: HandlerQueue | undefined;
-  /** The deadline of each call, in milliseconds. It excludes the time in the queue. */
+  /** The maximum number of calls at a time. */
+  readonly concurrency: number;
+  /** The deadline of each call, in milliseconds. It excludes the wait for a slot. */
   readonly timeoutMs: number | undefined;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/** Messages to pass to the handler, each named by its index in a batch. One that is skipped gets neither callback. */
+/** Messages to pass to the handler, each named by its index in a batch. Each gets one of the `on…` callbacks. */
 export interface HandlerCalls {
   /** In ascending order. */
   readonly indices: readonly number[];
-  /** By index. Requires a `queue`. `undefined` is a key like any other. */
+  /** By index. A message without a key is independent of all others. */
   readonly keys: readonly (string | undefined)[] | undefined;
   /** The parent of each `HandlerContext.signal`. */
   readonly signal: AbortSignal;
@@ -36,6 +36,7 @@ export interface HandlerCalls {
   attemptOf(index: number): number;
   /** Called just before the handler. `false` skips the message, and the later ones of its key. */
   start(index: number): boolean;
+  onSkipped(index: number): void;
   /** @param results Empty if there is nothing to publish. */
   onResult(index: number, results: readonly Message[]): void;
   /**
@@ -46,7 +47,7 @@ export interface HandlerCalls {
 }
 
 /** The keys of the messages that were skipped, or have failed and are not settled. */
-type BlockedKeys = Set<string | undefined>;
+type BlockedKeys = Set<string>;
 
 /** A handler's error keeps its own kind and code, so only its identity tells where it came from. */
 const handlerErrors = new WeakSet<object>();
@@ -56,28 +57,38 @@ export function cameFromHandler(error: unknown): boolean {
   return [...chain(error)].some((link) => typeof link === "object" && handlerErrors.has(link));
 }
 
-/** Makes one attempt per message, within the concurrency limit and in the order of each key. Retries are the route's task. */
+/**
+ * Makes one attempt per message, within the concurrency limit and in the order of each key. Retries are the route's task.
+ *
+ * Each `run` has workers, and a worker keeps its slot until the run has no message left to start. Earlier runs are therefore
+ * finished first, which lets a cumulative position advance.
+ */
 export class HandlerCaller {
+  /** Called when `isSaturated` may have become false. Set by the pump. */
+  onSlotReleased: () => void = () => {};
   private readonly options: HandlerCallerOptions;
+  private readonly slots: Semaphore;
   private readonly yielder = new Yielder();
+  /** The running call of each key. The route never overlaps two, but one that it has abandoned at a reconnect may continue. */
+  private readonly running = new Map<string, Promise<unknown>>();
   /** Cancels the timeout of each running call. */
   private readonly timers = new Set<() => void>();
 
   constructor(options: HandlerCallerOptions) {
     this.options = options;
+    this.slots = new Semaphore(options.concurrency);
+  }
+
+  /** Whether messages are waiting for a slot, so that further ones could not start either. */
+  get isSaturated(): boolean {
+    return this.slots.hasWaiters;
   }
 
   /** Resolves when every call has ended. Rejects only if a callback throws. */
   run(calls: HandlerCalls): Promise<void> {
-    const { handler, queue } = this.options;
-    if (typeof handler === "function") {
-      return queue
-        ? this.callConcurrently(calls, handler, queue)
-        : this.callEach(calls, calls.indices, handler, new Set());
-    }
-
-    const call = () => this.callWithBatch(calls, handler);
-    return queue ? queue.run(keysOf(calls, calls.indices), call) : call();
+    const { handler } = this.options;
+    if (typeof handler === "function") return this.callEach(calls, handler);
+    return this.inSlot(() => this.callWithBatch(calls, handler));
   }
 
   /** Call it when the route ends, so that the timeout of an abandoned call does not keep the process alive. */
@@ -85,59 +96,76 @@ export class HandlerCaller {
     for (const cancel of this.timers) cancel();
   }
 
-  /** A synchronous handler needs no promise per message. */
-  private async callEach(calls: HandlerCalls, indices: readonly number[], handler: Handler, blocked: BlockedKeys) {
-    for (const index of indices) {
-      if (!start(calls, index, blocked)) continue;
-
-      const call = new HandlerCall(calls.signal, calls.attemptOf(index), this.options.log);
-      try {
-        const message = calls.messageAt(index);
-        const returned = this.invoke(calls, call, [message], (context) => handler(message, context));
-        calls.onResult(index, toResults(isThenable(returned) ? await returned : returned, message, this.options));
-      } catch (error) {
-        fail(calls, index, error, blocked);
-      } finally {
-        call.end();
-      }
-
-      const pause = this.yielder.yieldIfDue();
-      if (pause) await pause;
-    }
+  private inSlot(work: () => Promise<void>): Promise<void> {
+    return this.slots.run(work).finally(() => this.onSlotReleased());
   }
 
-  /**
-   * Each worker takes the next message. If another worker is busy with its key, the message joins that worker's backlog. Old
-   * messages are thus handled first, which lets a cumulative position advance.
-   */
-  private async callConcurrently(calls: HandlerCalls, handler: Handler, queue: HandlerQueue): Promise<void> {
+  /** Each worker takes the next message. If another worker is busy with its key, the message joins that worker's backlog. */
+  private async callEach(calls: HandlerCalls, handler: Handler): Promise<void> {
     const blocked: BlockedKeys = new Set();
     const remaining = calls.indices.values();
-    const backlogs = new Map<unknown, number[]>();
+    const backlogs = new Map<string | number, number[]>();
+    const laneOf = (index: number): string | number => calls.keys?.[index] ?? index;
 
     const work = async (): Promise<void> => {
       for (const next of remaining) {
-        const key = calls.keys ? calls.keys[next] : next;
-        const backlog = backlogs.get(key) ?? [];
+        const lane = laneOf(next);
+        const backlog = backlogs.get(lane) ?? [];
         backlog.push(next);
         if (backlog.length > 1) continue;
 
-        backlogs.set(key, backlog);
-        for (const index of backlog) {
-          await queue.run(keysOf(calls, [index]), () => this.callEach(calls, [index], handler, blocked));
-        }
-        backlogs.delete(key);
+        backlogs.set(lane, backlog);
+        for (const index of backlog) await this.callWithMessage(calls, index, handler, blocked);
+        backlogs.delete(lane);
       }
     };
-    await Promise.all(Array.from({ length: Math.min(queue.limit, calls.indices.length) }, work));
+
+    const { concurrency } = this.options;
+    const workers = concurrency === 1 ? 1 : Math.min(concurrency, new Set(calls.indices.map(laneOf)).size);
+    await Promise.all(Array.from({ length: workers }, () => this.inSlot(work)));
+  }
+
+  private async callWithMessage(calls: HandlerCalls, index: number, handler: Handler, blocked: BlockedKeys) {
+    const keys = keysAt(calls, [index]);
+    for (let wait = this.obstacle(keys); wait; wait = this.obstacle(keys)) await wait;
+    if (!start(calls, index, blocked)) return;
+
+    const call = new HandlerCall(calls.signal, calls.attemptOf(index), this.options.log);
+    try {
+      const message = calls.messageAt(index);
+      const returned = this.invoke(calls, call, [message], (context) => handler(message, context));
+      const result = isThenable(returned) ? await this.whileRunning(keys, returned) : returned;
+      calls.onResult(index, toResults(result, message, this.options));
+    } catch (error) {
+      fail(calls, index, error, blocked);
+    } finally {
+      call.end();
+    }
+  }
+
+  /** Returns what a call with these keys must wait for: a running call of one of them, or a turn of the event loop. */
+  private obstacle(keys: readonly string[]): Promise<unknown> | undefined {
+    const busyKey = keys.find((key) => this.running.has(key));
+    if (busyKey === undefined) return this.yielder.yieldIfDue();
+    return this.running.get(busyKey)?.catch(() => {});
+  }
+
+  private async whileRunning(keys: readonly string[], returned: unknown): Promise<unknown> {
+    const call = Promise.resolve(returned);
+    for (const key of keys) this.running.set(key, call);
+    try {
+      return await call;
+    } finally {
+      for (const key of keys) this.running.delete(key);
+    }
   }
 
   private callWithBatch(calls: HandlerCalls, handler: BatchHandler): Promise<void> {
     const blocked: BlockedKeys = new Set();
 
     const write = async (candidates: readonly number[]) => {
-      const pause = this.yielder.yieldIfDue();
-      if (pause) await pause;
+      const keys = keysAt(calls, candidates);
+      for (let wait = this.obstacle(keys); wait; wait = this.obstacle(keys)) await wait;
 
       const indices = candidates.filter((index) => start(calls, index, blocked));
       try {
@@ -167,7 +195,8 @@ export class HandlerCaller {
     const call = new HandlerCall(calls.signal, attempt, this.options.log);
     let returned: unknown;
     try {
-      returned = await this.invoke(calls, call, messages, (context) => handler.batch(messages, context));
+      const pending = this.invoke(calls, call, messages, (context) => handler.batch(messages, context));
+      returned = await this.whileRunning(keysAt(calls, indices), pending);
     } finally {
       call.end();
     }
@@ -181,7 +210,10 @@ export class HandlerCaller {
     const failedKeys: BlockedKeys = new Set();
     for (const [at, index] of indices.entries()) {
       // It must take effect after the failed message of its key, so it is passed to the handler again.
-      if (calls.keys && failedKeys.has(calls.keys[index])) continue;
+      if (isBlocked(calls, index, failedKeys)) {
+        calls.onSkipped(index);
+        continue;
+      }
 
       const result = this.toBatchResult(returned[at], messages[at]!);
       if (isError(result)) fail(calls, index, result, failedKeys);
@@ -234,16 +266,25 @@ export class HandlerCaller {
   }
 }
 
-function keysOf({ keys }: HandlerCalls, indices: readonly number[]): (string | undefined)[] {
-  return keys ? indices.map((index) => keys[index]) : [];
+function keysAt({ keys }: HandlerCalls, indices: readonly number[]): string[] {
+  return keys ? indices.map((index) => keys[index]).filter((key) => key !== undefined) : [];
+}
+
+function isBlocked({ keys }: HandlerCalls, index: number, blocked: BlockedKeys): boolean {
+  const key = keys?.[index];
+  return key !== undefined && blocked.has(key);
+}
+
+function block({ keys }: HandlerCalls, index: number, blocked: BlockedKeys): void {
+  const key = keys?.[index];
+  if (key !== undefined) blocked.add(key);
 }
 
 function start(calls: HandlerCalls, index: number, blocked: BlockedKeys): boolean {
-  if (!calls.keys) return calls.start(index);
+  if (!isBlocked(calls, index, blocked) && calls.start(index)) return true;
 
-  const key = calls.keys[index];
-  if (!blocked.has(key) && calls.start(index)) return true;
-  blocked.add(key);
+  block(calls, index, blocked);
+  calls.onSkipped(index);
   return false;
 }
 
@@ -253,7 +294,7 @@ function fail(calls: HandlerCalls, index: number, error: unknown, blocked: Block
   // `new Message({ … })` is a bug in the handler like any other TypeError, and no reason to drop the message.
   const isBug = codeOf(error) === coreErrors.NOT_BYTES.code;
   const isUnsettled = calls.onError(index, isBug ? new TypeError(describeError(error)) : error, suspects);
-  if (isUnsettled && calls.keys) blocked.add(calls.keys[index]);
+  if (isUnsettled) block(calls, index, blocked);
 }
 
 function isThenable(value: unknown): value is Promise<unknown> {

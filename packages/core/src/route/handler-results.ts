@@ -1,5 +1,5 @@
-import { isMap, typeName } from "../config/value-type.ts";
 import { coreErrors } from "../errors/errors.ts";
+import { isMessage, toMessage } from "../message/body.ts";
 import { Message } from "../message/message.ts";
 import { inheritOrigin, SOURCE_PART } from "../message/origin.ts";
 import { PartIdentity } from "../message/parts.ts";
@@ -7,8 +7,6 @@ import { PartIdentity } from "../message/parts.ts";
 /** What the results of a handler must fit. */
 export interface ResultOptions {
   readonly route: string;
-  /** The config path of a `handler` middleware, or `handler`. */
-  readonly path: string;
   /** See `InputCapabilities.originKeys`. */
   readonly originKeys: readonly string[] | undefined;
   /** See `OpenContext.positions`. */
@@ -20,28 +18,22 @@ export interface ResultOptions {
 const NO_RESULTS: readonly Message[] = [];
 
 /**
- * Converts the return value of a handler to the messages to publish.
+ * Converts the return value of a handler to the messages to publish. See `HandlerResult`.
  * @throws A `config` error for a value of the wrong type. That is a bug in the handler, so the message must not be dropped for it.
  */
 export function toResults(returned: unknown, original: Message, options: ResultOptions): readonly Message[] {
   const { route, replyOnly } = options;
   if (returned === undefined || returned === null) return NO_RESULTS;
-  if (isMessage(returned)) return [inherit(returned, original, options)];
-  if (!Array.isArray(returned)) throw coreErrors.HANDLER_RESULT({ route, what: describe(returned) });
 
-  const results = Array.from(returned, (entry: unknown) => {
-    if (isMessage(entry)) return inherit(entry, original, options);
-    throw coreErrors.HANDLER_RESULT({ route, what: `an array that contains ${describe(entry)}` });
-  });
+  const isSeveral = Array.isArray(returned) && returned.every(isMessage);
+  if (!isSeveral) return [inherit(toMessage(returned, "the handler", original), original, options)];
+
+  const results = Array.from(returned, (entry) => inherit(toMessage(entry, "the handler"), original, options));
 
   // A request has one reply, so here an empty array can only be a query that found nothing.
   if (replyOnly && results.length === 0) return [original.with({ payload: "[]" })];
   if (replyOnly && results.length > 1) throw coreErrors.SEVERAL_REPLIES({ route, count: results.length });
   return results.length > 1 ? toParts(results, original, options) : results;
-}
-
-function describe(value: unknown): string {
-  return isMap(value) ? "an object that is not a Message" : typeName(value);
 }
 
 function inherit(returned: Message, original: Message, { originKeys }: ResultOptions): Message {
@@ -53,8 +45,8 @@ function inherit(returned: Message, original: Message, { originKeys }: ResultOpt
   return result.with({ metadata: { traceparent, tracestate: original.metadata.get("tracestate") } });
 }
 
-function toParts(results: readonly Message[], original: Message, { path, positions }: ResultOptions): Message[] {
-  const identity = new PartIdentity(original, path);
+function toParts(results: readonly Message[], original: Message, { positions }: ResultOptions): Message[] {
+  const identity = new PartIdentity(original, "handler");
   const outerPart = original.metadata.get(SOURCE_PART);
   const usedIds = new Set([original.id]);
 
@@ -66,11 +58,4 @@ function toParts(results: readonly Message[], original: Message, { path, positio
     if (positions) metadata.set(SOURCE_PART, outerPart === undefined ? `${index}` : `${outerPart}.${index}`);
     return new Message(result.payload, metadata, id);
   });
-}
-
-/** Also true for a message of another copy of core. */
-function isMessage(value: unknown): value is Message {
-  if (value instanceof Message) return true;
-  const message = value as Partial<Message> | null | undefined;
-  return ArrayBuffer.isView(message?.payload) && typeof message.id === "string" && message.metadata instanceof Map;
 }

@@ -1,7 +1,6 @@
 import type { Clock } from "../contract/clock.ts";
 import type { Accounting } from "./accounting.ts";
 import { FailureLog } from "./failure-log.ts";
-import { isHandlerFailure } from "./handler.ts";
 import { cameFromHandler } from "./handler-caller.ts";
 import type { FailureLocation, RouteStatus } from "./status.ts";
 
@@ -79,7 +78,7 @@ export class HealthMonitor {
 
   /** Messages could not be sent or committed. Cleared when a batch passes through the whole route. */
   deliveryFailed(error: unknown): void {
-    this.record(error, { step: isHandlerFailure(error) || cameFromHandler(error) ? "handler" : "output" });
+    this.record(error, { step: cameFromHandler(error) ? "handler" : "output" });
     this.deliveryFailure = { error, since: this.clock.monotonic() };
   }
 

@@ -5,7 +5,7 @@ import type { InputCapabilities, OutputCapabilities } from "../contract/capabili
 export interface RouteOrder {
   /**
    * - `all`: nothing overtakes a failed message.
-   * - `key`: no message with the same `handlerKey` does.
+   * - `key`: no message with the same key of the handler does.
    * - `none`: later messages continue.
    */
   readonly scope: "all" | "key" | "none";

@@ -2,10 +2,8 @@ import type { RoutePlan } from "../config/check-route.ts";
 import { isOneToOne } from "../config/delivery-policy.ts";
 import { formatPath } from "../config/path.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
-import { withDescendants } from "../config/stored-positions.ts";
 import type { Clock } from "../contract/clock.ts";
 import type { Slice, SlowStep } from "../contract/slow-step.ts";
-import type { RouteHandler } from "./handler.ts";
 
 /** The time after which finished work is published and acknowledged. */
 export const SLICE_MS = 1000;
@@ -45,12 +43,6 @@ export class Pacer {
   private readonly finishesAtStop: boolean;
   /** The output components above which nothing is harmed by receiving a message twice. */
   private readonly interruptible: ReadonlySet<string>;
-  private readonly plan: RoutePlan;
-  /** The paths of the output middlewares that call application code. */
-  private readonly handlerPaths: ReadonlySet<string>;
-  /** The highest concurrency of the route's handler and those middlewares. */
-  private handlerConcurrency: number;
-  private openHandlerSlices = 0;
   /** Innermost first, which is the order in which they open. */
   private readonly steps: RegisteredStep[] = [];
   private concurrency: number;
@@ -59,25 +51,13 @@ export class Pacer {
   private largestSlice = 0;
   private sliceMs = SLICE_MS;
 
-  constructor(plan: RoutePlan, handler: RouteHandler | undefined, clock: Clock) {
+  constructor(plan: RoutePlan, clock: Clock) {
     this.clock = clock;
-    this.hasHandler = handler !== undefined;
-    this.finishesAtStop = plan.delivery.countsMessages || leavesGaps(plan, handler);
-    this.concurrency = handler?.queue?.limit ?? 1;
+    this.hasHandler = plan.handler !== undefined;
+    this.finishesAtStop = plan.delivery.countsMessages || leavesGaps(plan);
+    this.concurrency = this.hasHandler ? plan.options.concurrency : 1;
     this.keepsBatches = plan.delivery.keepsBatches;
     this.interruptible = interruptiblePaths(plan.output);
-    this.plan = plan;
-    this.handlerPaths = handlerPaths(plan.output);
-    this.handlerConcurrency = this.concurrency;
-  }
-
-  /** The number of batches that must be in flight to keep a responder's handler busy, because each may have one request. */
-  get concurrentRequests(): number {
-    return this.plan.delivery.repliesOvertake ? this.handlerConcurrency : 1;
-  }
-
-  get isInHandlerMiddleware(): boolean {
-    return this.openHandlerSlices > 0;
   }
 
   /** A sink writes each message separately, so the failure of one says nothing about the next. */
@@ -91,7 +71,6 @@ export class Pacer {
    */
   readSize(received: number): number {
     if (this.keepsBatches) return Number.POSITIVE_INFINITY;
-    if (this.readsSingleRequests) return 1;
 
     const startsSlowly = this.finishesAtStop && (this.hasHandler || this.steps.length > 0);
     const size = startsSlowly ? Math.min(this.messagesPerSlice, FIRST_READ + received) : this.measuredSize;
@@ -115,11 +94,7 @@ export class Pacer {
     // An endpoint with a templated destination opens one sink per destination.
     if (!this.hasStep(step.path)) this.steps.push(step);
     this.concurrency = Math.max(this.concurrency, concurrency);
-    if (this.handlerPaths.has(step.path)) this.handlerConcurrency = Math.max(this.handlerConcurrency, concurrency);
-    return {
-      begin: () => this.beginSlice(step, concurrency > 1 ? concurrency * ROUNDS.slice : 1),
-      hasSlowSink: this.writesEachMessage,
-    };
+    return { begin: () => this.beginSlice(step, concurrency > 1 ? concurrency * ROUNDS.slice : 1) };
   }
 
   /** Records that `count` messages have spent `ms` milliseconds in slow work. */
@@ -134,18 +109,8 @@ export class Pacer {
   }
 
   /** Records how long a concurrent step has waited for its slowest message after starting its last one. */
-  measuredTail(ms: number): void {
+  private measuredTail(ms: number): void {
     this.sliceMs = Math.min(TAIL.maxSliceMs, Math.max(SLICE_MS, ms * TAIL.factor, this.sliceMs * TAIL.decay));
-  }
-
-  /**
-   * A `handler` middleware returns the replies of a batch together. A sequential route that also writes to a sink keeps its
-   * batches, because it would otherwise make one write after another.
-   */
-  private get readsSingleRequests(): boolean {
-    const { plan } = this;
-    if (this.handlerPaths.size === 0 || !plan.delivery.repliesOvertake) return false;
-    return plan.output.output!.replyOnly === true || Math.max(plan.options.concurrency, this.handlerConcurrency) > 1;
   }
 
   private get messagesPerSlice(): number {
@@ -161,9 +126,7 @@ export class Pacer {
     const elapsedMs = (): number => this.clock.monotonic() - startedAt;
     const endsSlices = this.endsSlices(step);
     const stopping = endsSlices ? this.stopping() : undefined;
-    const isHandler = this.handlerPaths.has(step.path);
     let lastStartMs: number | undefined;
-    if (isHandler) this.openHandlerSlices += 1;
 
     return {
       stopping,
@@ -176,7 +139,6 @@ export class Pacer {
       end: (reservedMs = 0) => {
         const ms = elapsedMs();
         this.busyMs += ms;
-        if (isHandler) this.openHandlerSlices -= 1;
         // A step that ends its own slices does not depend on their predicted size.
         if (!endsSlices) this.reservedMs += reservedMs;
         if (minimum > 1 && lastStartMs !== undefined) this.measuredTail(ms - lastStartMs);
@@ -186,14 +148,8 @@ export class Pacer {
 }
 
 /** Whether messages finish far out of order, although they can only be acknowledged in order. */
-function leavesGaps({ input, delivery, options }: RoutePlan, handler: RouteHandler | undefined): boolean {
-  const runsKeysAhead = handler?.handlerKey !== undefined && (handler.queue?.limit ?? 1) > 1;
-  return delivery.acksCumulatively && !input.input!.listener && (options.concurrency > 1 || runsKeysAhead);
-}
-
-function handlerPaths(output: ResolvedEndpoint): Set<string> {
-  const middlewares = withDescendants(output).flatMap((endpoint) => endpoint.middlewares);
-  return new Set(middlewares.filter(({ definition }) => definition.loadsCode).map(({ path }) => formatPath(path)));
+function leavesGaps({ input, delivery, options }: RoutePlan): boolean {
+  return delivery.acksCumulatively && !input.input!.listener && options.concurrency > 1;
 }
 
 function interruptiblePaths(output: ResolvedEndpoint): Set<string> {

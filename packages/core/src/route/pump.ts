@@ -94,8 +94,8 @@ const HELD_BATCH_BYTES = 1024;
 const DETACH_SHARE = 0.25;
 /** Attempts without progress after which a route is unhealthy. */
 const UNHEALTHY_ATTEMPTS = 3;
-/** While messages wait for a retry, reading pauses at this many of them, or at this many unacknowledged messages. */
-const RETRY_WINDOW = { waiting: 1000, unsettled: 100_000 };
+/** While batches are parked, reading pauses at this many messages in them, or at this many unacknowledged messages. */
+const PARKED_WINDOW = { waiting: 1000, unsettled: 100_000 };
 /** Grace period for sends and commits in flight after an endpoint fails. */
 const FAILURE_GRACE_MS = 5000;
 /** Grace period for `send` to settle after its signal aborts. */
@@ -158,7 +158,7 @@ export class Pump {
       send,
       hasSinkFailed: () => this.hasSinkFailed,
     };
-    dispatcher.raiseConcurrency(pacer.concurrentRequests);
+    if (handler) handler.onSlotReleased = () => this.wake();
     // The results of a handler are finished work, which a stop still publishes.
     pacer.stopping = () => (handler ? dispatcher.assignment.halted : dispatcher.assignment.interrupted).signal;
   }
@@ -179,8 +179,7 @@ export class Pump {
 
   /** The step for which an overdue batch waits. */
   get overdueStep(): keyof typeof OVERDUE {
-    const { handler, pacer } = this.settings;
-    return pacer.isInHandlerMiddleware || (handler && this.pendingSends === 0) ? "handler" : "output";
+    return this.settings.handler && this.pendingSends === 0 ? "handler" : "output";
   }
 
   /** Runs until the pump is done. Never rejects. */
@@ -630,8 +629,12 @@ export class Pump {
     const { batches, publishing, held, bytes, messages } = this.inFlight;
     const { commitConcurrencyLimit, maxInFlightBytes } = this.options;
     const { parked, concurrency } = this.settings.dispatcher;
-    if (parked.batches > 0 && (parked.messages >= RETRY_WINDOW.waiting || messages >= RETRY_WINDOW.unsettled))
+    if (parked.batches > 0 && (parked.messages >= PARKED_WINDOW.waiting || messages >= PARKED_WINDOW.unsettled))
       return false;
+
+    // Read nothing that could not start now. It would be withheld from other readers, or overtake a failed message.
+    const { handler, plan, attempts } = this.settings;
+    if (handler && (handler.isSaturated || (plan.order.scope === "all" && attempts.isRetrying))) return false;
     return (
       (publishing - parked.batches < concurrency || this.lookahead.needsMore) &&
       batches - publishing - held < commitConcurrencyLimit &&

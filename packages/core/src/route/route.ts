@@ -2,8 +2,8 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { disposeSessions } from "../bridge/close.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope } from "../bridge/scope.ts";
-import type { RouteCode, RoutePlan } from "../config/check-route.ts";
-import { sleep } from "../contract/abort.ts";
+import type { RoutePlan } from "../config/check-route.ts";
+import { orAborted, sleep } from "../contract/abort.ts";
 import type { Injection } from "./injector.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { Session } from "../contract/session.ts";
@@ -21,7 +21,8 @@ import { Attempts } from "./failure/attempts.ts";
 import { RetryLog } from "./failure/retry-log.ts";
 import { FinishedWork } from "./finished-work.ts";
 import { describeGuarantee } from "./guarantee.ts";
-import { type HandlerOptions, toRouteHandler } from "./handler.ts";
+import { openHandler } from "./handler.ts";
+import type { HandlerCaller } from "./handler-caller.ts";
 import { HealthMonitor } from "./health.ts";
 import { LagTracker } from "./lag.ts";
 import { OpenTimeout } from "./open-timeout.ts";
@@ -36,7 +37,7 @@ import {
   roleOf,
 } from "./status.ts";
 
-export interface RouteRunOptions extends Omit<RouteCode, "handler" | "handlerKey">, HandlerOptions {
+export interface RouteRunOptions {
   /** Endpoints for `ref` that this route uses instead of the bridge's endpoints of the same name. */
   readonly endpoints?: Readonly<Record<string, unknown>>;
   /** Ends the route after exactly this many delivered messages. A positive integer. */
@@ -113,12 +114,14 @@ export class RouteRun {
   private readonly retryLog: RetryLog;
   private readonly stopping = new AbortController();
   private readonly backoff: ReturnType<typeof createBackoff>;
-  private readonly settings: ConnectionSettings;
+  private readonly settings: Omit<ConnectionSettings, "handler">;
   private readonly backlog: BacklogPoller;
   private readonly observers = new Set<(batch: MessageBatch) => void>();
   private resolveDone: (result: RouteResult) => void = () => {};
   private current: RouteState = "idle";
   private connection: Connection | undefined;
+  /** Set from the start on, if the route has a handler. It outlives connections, like the calls that one has abandoned. */
+  private handler: HandlerCaller | undefined;
   /** `start` has no result yet, so the startup timeout limits the attempts to connect. */
   private isStarting = true;
   private wasConnected = false;
@@ -163,7 +166,6 @@ export class RouteRun {
       fieldChecks: run.requireFields ? { checks: new Set(), onlyTypos: run.requireFields === "typos" } : undefined,
       requireColumns: run.requireColumns ?? false,
       interactive: run.interactive ?? false,
-      handler: toRouteHandler(run, plan, bridge),
       health,
       lag,
       remaining,
@@ -289,7 +291,8 @@ export class RouteRun {
   }
 
   /**
-   * Returns the open publisher that the dead-letter middleware at `path` wraps, or `undefined` if it is not open.
+   * Returns the open publisher that the dead-letter middleware at `path` wraps, or `undefined` if it is not open. The path
+   * `handler` names the route's handler, followed by its output.
    * Requires the `interactive` option. Use the result for one `send`, because a reconnect replaces it.
    */
   reentry(path: string): Reentry | undefined {
@@ -359,6 +362,8 @@ export class RouteRun {
     const { startupTimeoutMs, reconnectIntervalMs } = options;
     const startPause = Math.max(START_BACKOFF_MS.min, Math.min(reconnectIntervalMs, START_BACKOFF_MS.max));
     log.info(`route ${this.name}: ${guarantee.level} (${guarantee.reason})`);
+    if (this.plan.handler) await this.loadHandler();
+
     const deadline = clock.monotonic() + startupTimeoutMs;
     const openTimeout = new OpenTimeout(startupTimeoutMs);
     const reportOnce = (startOutcome: StartOutcome): void => {
@@ -394,6 +399,16 @@ export class RouteRun {
     this.finish(end, reportStart);
     // A startup failure is reported to the caller of `start` instead.
     if (end.reason === "failed" && !this.isStarting) this.logFailure(end.error);
+  }
+
+  /** Returns early at a stop, because the top-level code of a module may never finish. */
+  private async loadHandler(): Promise<void> {
+    const { signal } = this.stopping;
+    try {
+      this.handler = await orAborted(openHandler(this.plan, this.bridge), signal);
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
   }
 
   /**
@@ -437,7 +452,7 @@ export class RouteRun {
 
   /** One connection: opens both ends, pumps, closes both. */
   private async connectOnce(openMs: number, opened: (state: "running" | "standby") => void): Promise<PumpEnd> {
-    const connection = new Connection(this.settings);
+    const connection = new Connection({ ...this.settings, handler: this.handler });
     this.connection = connection;
     this.connectedAt = undefined;
     let cancelProbation: (() => void) | undefined;
@@ -497,7 +512,7 @@ export class RouteRun {
     this.current = outcome;
     this.lastError = outcome === "failed" ? error : undefined;
     this.cancelGrace?.();
-    this.settings.handler?.caller.cancelTimeouts();
+    this.handler?.cancelTimeouts();
     const { accounting, drops } = this.status();
     const abandoned = this.abandoned > 0 && { abandoned: this.abandoned };
     this.resolveDone({ outcome, ...(error === undefined ? {} : { error }), ...abandoned, accounting, drops });

@@ -8,6 +8,10 @@ export class Semaphore {
     this.free = limit;
   }
 
+  get hasWaiters(): boolean {
+    return this.waiting.size > 0;
+  }
+
   /** Returns a promise to await, or `undefined` if the caller is admitted immediately. */
   acquire(): Promise<void> | undefined {
     if (this.free === 0) return new Promise((resolve) => this.waiting.add(resolve));

@@ -18,6 +18,7 @@ import type { FinalOutcome } from "./publish.ts";
 export class Task {
   /** In the received batch. */
   readonly index: number;
+  /** `undefined` if the message is independent of all others. */
   readonly key: string | undefined;
   state: "new" | "handling" | "ready" | "split" | "letter" | "nack" | "written" | "finished";
   /** What the handler returned. It is kept until it is published, so that a retry of the output does not call it again. */
@@ -37,6 +38,8 @@ export class Task {
   blocksOutput = false;
   /** The sink skipped it in its latest send, because the messages before it had met an outage. */
   missedTurn = false;
+  /** It needs no further call, so the next message of its key may be handled. */
+  isHandled = false;
   /** It goes back to the source unfinished, so its key is never released. */
   isReturned = false;
   /** Set from the state `split` on. */
@@ -104,13 +107,14 @@ export function selectCalls(tasks: readonly Task[], { scope, limit, isDue }: Sel
   for (const task of tasks) {
     if (selected.length >= Math.min(limit, selected[0]?.maxGroup ?? limit) || task.blocksOutput) break;
     if (scope === "all" && selected[0]?.failure && !task.failure) break;
-    if (scope === "key" && blockedKeys.has(task.key)) continue;
+    if (task.key !== undefined && blockedKeys.has(task.key)) continue;
 
-    const isHandled = task.state === "ready" && !task.failure;
-    if (isHandled) continue;
+    const isAwaitingWrite = task.state === "ready" && !task.failure;
+    if (isAwaitingWrite) continue;
 
+    const hasFailed = task.failure !== undefined || (task.state !== "new" && task.state !== "handling");
     if (task.state === "new" && isDue(task)) selected.push(task);
-    else if (scope === "all") break;
+    else if (scope === "all" && hasFailed) break;
     else blockedKeys.add(task.key);
   }
   return selected;
@@ -131,7 +135,7 @@ export function selectSends(tasks: readonly Task[], selection: SendSelection): T
   let { limit } = selection;
 
   for (const task of tasks) {
-    if (scope === "key" && blockedKeys.has(task.key)) continue;
+    if (scope === "key" && task.key !== undefined && blockedKeys.has(task.key)) continue;
 
     if (task.state !== "ready" || !isDue(task)) {
       if (scope === "all" || task.blocksOutput || isExpected(task)) break;
@@ -162,12 +166,13 @@ export function pauseForOutage(tasks: readonly Task[], skipped: readonly Task[])
 /**
  * A few records that always get HTTP 504 look like an outage, and would keep the sink from ever trying those behind them. So
  * they wait until the skipped messages have had their turn. The oldest one stays, because its failures set the backoff.
+ * @returns The messages that must wait.
  */
-export function inRotation(tasks: readonly Task[]): readonly Task[] {
-  if (!tasks.some(({ missedTurn }) => missedTurn)) return tasks;
+export function yieldingToSkipped(tasks: readonly Task[]): ReadonlySet<Task> {
+  if (!tasks.some(({ missedTurn }) => missedTurn)) return new Set();
 
-  const oldest = tasks.find(waitsForSink);
-  return tasks.filter((task) => task === oldest || task.missedTurn || !waitsForSink(task));
+  const [, ...younger] = tasks.filter(waitsForSink);
+  return new Set(younger.filter(({ missedTurn }) => !missedTurn));
 }
 
 function waitsForSink({ state, failure, error }: Task): boolean {
