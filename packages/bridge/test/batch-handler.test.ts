@@ -11,13 +11,8 @@ it("passes only the valid messages to one call, and maps its results back", asyn
   const handle = vi.fn((values: readonly { n: number }[]) => values.map(({ n }) => (n === 4 ? { twice: 8 } : null)));
   const results = (await batchCommand(schema, handle).batch(messages, context))!;
   expect(handle.mock.calls).toEqual([[[{ n: 1 }, { n: 4 }], [messages[0], messages[3]], context]]);
-  expect(results.slice(0, 3)).toMatchObject([
-    null,
-    { code: "MQB_BRIDGE_NOT_JSON" },
-    { code: "MQB_BRIDGE_INVALID" },
-  ]);
-  const result = results[3] as Message;
-  expect([result.text(), result.id]).toEqual(['{"twice":8}', messages[3]!.id]);
+  expect(results.slice(0, 3)).toMatchObject([null, { code: "MQB_CORE_NOT_JSON" }, { code: "MQB_BRIDGE_INVALID" }]);
+  expect(results[3]).toEqual({ twice: 8 });
 });
 
 it("does not call the function if no message is valid", async () => {

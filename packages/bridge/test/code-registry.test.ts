@@ -1,16 +1,11 @@
-import { createBridge } from "@mqb/core";
 import { batchOf, codeOf, describeError, Message, MqbError } from "@mqb/core/plugin";
-import standard from "@mqb/standard";
-import { describe, expect, expectTypeOf, it } from "vitest";
-import { type CodeEndpoint, createCodeRegistry, EndOfStream } from "../src/index.ts";
-import { NEVER } from "./setup.ts";
+import { describe, expect, expectTypeOf, it, vi } from "vitest";
+import { type Bridge, type CodeEndpoint, createBridge, EndOfStream } from "../src/index.ts";
+import { NEVER, texts } from "./setup.ts";
 
 interface Settings {
   readonly topic: string;
 }
-
-const texts = (messages: readonly Message[]): string[] => messages.map((message) => message.text());
-const open = (registry = createCodeRegistry([standard])) => ({ registry, bridge: createBridge({ registry }) });
 
 /** Returns each batch once, then nothing. */
 function listed(...batches: unknown[][]): CodeEndpoint & { words: string[][]; closed: number } {
@@ -32,7 +27,7 @@ function kept(): CodeEndpoint & { got: string[] } {
   return endpoint;
 }
 
-async function run(bridge: ReturnType<typeof open>["bridge"], route: object) {
+async function run(bridge: Bridge, route: object) {
   const created = bridge.route("r", { exit_on_empty: true, ...route });
   await created.start().catch(() => {});
   return await created.done;
@@ -40,11 +35,11 @@ async function run(bridge: ReturnType<typeof open>["bridge"], route: object) {
 
 describe("a custom endpoint", () => {
   it("drains a route and calls each factory once with the route and configuration", async () => {
-    const { registry, bridge } = open();
+    const bridge = createBridge();
     const calls: unknown[] = [];
     const from = listed([new Message("a"), "b"], [Buffer.from("c"), { d: 1 }]);
     const to = kept();
-    registry.registerEndpoint<Settings>("shelf", (route, config, { side }) => {
+    bridge.registerEndpoint<Settings>("shelf", (route, config, { side }) => {
       expectTypeOf(config).toEqualTypeOf<Settings>();
       calls.push([route, config, side]);
       return side === "input" ? from : to;
@@ -67,9 +62,9 @@ describe("a custom endpoint", () => {
   });
 
   it("reports failures and replies by index", async () => {
-    const { registry, bridge } = open();
+    const bridge = createBridge();
     const bad = Object.assign(new Error("bad"), { retryable: false });
-    registry.registerEndpoint("sink", () => ({
+    bridge.registerEndpoint("sink", () => ({
       sendBatch: (messages) => messages.map((_, i) => [undefined, bad, new Message("re")][i]),
     }));
     const publisher = await bridge.openPublisher({ sink: {} });
@@ -82,15 +77,15 @@ describe("a custom endpoint", () => {
   });
 
   it("dead-letters messages after a non-retryable error", async () => {
-    const { registry, bridge } = open();
-    registry.registerEndpoint("from", () => listed(["a", "b"]));
-    registry.registerEndpoint("to", () => ({
+    const bridge = createBridge();
+    bridge.registerEndpoint("from", () => listed(["a", "b"]));
+    bridge.registerEndpoint("to", () => ({
       sendBatch() {
         throw Object.assign(new Error("no good"), { retryable: false });
       },
     }));
     const dead = kept();
-    registry.registerEndpoint("dead", () => dead);
+    bridge.registerEndpoint("dead", () => dead);
     const output = { to: {}, middlewares: [{ dlq: { endpoint: { dead: {} } } }] };
     const result = await run(bridge, { input: { from: {} }, output });
     expect(result.accounting).toMatchObject({ deadLettered: 2, dropped: 0 });
@@ -98,9 +93,9 @@ describe("a custom endpoint", () => {
   });
 
   it("ends permanently on EndOfStream", async () => {
-    const { registry, bridge } = open();
+    const bridge = createBridge();
     const batches = [["a"]];
-    registry.registerEndpoint("from", () => ({
+    bridge.registerEndpoint("from", () => ({
       receiveBatch() {
         const batch = batches.shift();
         if (!batch) throw new EndOfStream();
@@ -112,12 +107,12 @@ describe("a custom endpoint", () => {
   });
 
   it("receives nacks by index when the sink rejects messages", async () => {
-    const { registry, bridge } = open();
+    const bridge = createBridge();
     const from = listed(["a", "b"], ["b"]);
-    registry.registerEndpoint("from", () => from, { input: { orderedCommit: false } });
+    bridge.registerEndpoint("from", () => from, { input: { orderedCommit: false } });
     const lost = new MqbError("MQB_TEST", "connection", "the connection is lost");
     let times = 0;
-    registry.registerEndpoint("to", () => ({
+    bridge.registerEndpoint("to", () => ({
       sendBatch: (messages) => messages.map((one) => (one.text() === "b" && times++ === 0 ? lost : null)),
     }));
     const result = await run(bridge, { input: { from: {} }, output: { to: {} }, reconnect_interval_ms: 1 });
@@ -126,9 +121,9 @@ describe("a custom endpoint", () => {
   });
 
   it("is rejected and closed if it lacks the method for its side", async () => {
-    const { registry, bridge } = open();
+    const bridge = createBridge();
     const from = listed();
-    registry.registerEndpoint("shelf", () => from);
+    bridge.registerEndpoint("shelf", () => from);
     const result = await run(bridge, { input: { shelf: {} }, output: { shelf: {} } });
     expect(result.outcome).toBe("failed");
     expect(codeOf(result.error)).toBe("MQB_BRIDGE_NO_METHOD");
@@ -144,18 +139,18 @@ describe("a custom endpoint", () => {
     ["a string instead of a list", () => ({ receiveBatch: () => "abc" }), "MQB_BRIDGE_NO_LIST"],
     ["bytes instead of a list", () => ({ receiveBatch: () => Buffer.from("abc") }), "MQB_BRIDGE_NO_LIST"],
     ["a number instead of a list", () => ({ receiveBatch: () => 3 }), "MQB_BRIDGE_NO_LIST"],
-    ["a value that is not a message", () => ({ receiveBatch: () => [() => {}] }), "MQB_BRIDGE_WRONG_TYPE"],
+    ["a value that is not a message", () => ({ receiveBatch: () => [() => {}] }), "MQB_CORE_WRONG_TYPE"],
   ])("is rejected for %s", async (_, factory, code) => {
-    const { registry, bridge } = open();
-    registry.registerEndpoint("shelf", factory as never);
+    const bridge = createBridge();
+    bridge.registerEndpoint("shelf", factory as never);
     const result = await run(bridge, { input: { shelf: {} } });
     expect(result.outcome).toBe("failed");
     expect(codeOf(result.error)).toBe(code);
   });
 
   it("aborts a pending receive on close", async () => {
-    const { registry, bridge } = open();
-    registry.registerEndpoint("shelf", () => ({
+    const bridge = createBridge();
+    bridge.registerEndpoint("shelf", () => ({
       receiveBatch: (_, signal) =>
         new Promise((resolve) => signal.addEventListener("abort", () => resolve([]), { once: true })),
     }));
@@ -166,9 +161,9 @@ describe("a custom endpoint", () => {
   });
 
   it("declares its capabilities", () => {
-    const { registry, bridge } = open();
-    registry.registerEndpoint("plain", () => ({}));
-    registry.registerEndpoint("lossy", () => ({}), {
+    const bridge = createBridge();
+    bridge.registerEndpoint("plain", () => ({}));
+    bridge.registerEndpoint("lossy", () => ({}), {
       input: { redelivery: "none" },
       output: { idempotent: { key: ["id"] } },
     });
@@ -180,13 +175,15 @@ describe("a custom endpoint", () => {
     });
   });
 
-  it("can be written as a URI", () => {
-    const { registry } = open();
-    registry.registerEndpoint("shelf", () => ({}));
-    const config = (body: string, params: [string, string][] = []) =>
-      registry.scheme("shelf")?.definition.config({ scheme: "shelf", body, params }, "input");
-    expect(config("//letters", [["size", "3"]])).toEqual({ url: "shelf://letters", size: "3" });
-    expect(config("")).toEqual({});
+  it.each([
+    ["shelf://letters?size=3", { url: "shelf://letters", size: "3" }],
+    ["shelf:", {}],
+  ])("can be written as the URI %s", async (uri, expected) => {
+    await using bridge = createBridge();
+    const factory = vi.fn((_route: string, _config: unknown) => kept());
+    bridge.registerEndpoint("shelf", factory);
+    await bridge.send(uri, "x");
+    expect(factory.mock.calls[0]![1]).toEqual(expected);
   });
 });
 
@@ -195,12 +192,12 @@ describe("a custom middleware", () => {
     messages.map((one) => (one.text().startsWith("x") ? null : one.text().toUpperCase()));
 
   async function with_(side: "input" | "output", middleware: object, ...batches: string[][]) {
-    const { registry, bridge } = open();
+    const bridge = createBridge();
     const from = listed(...batches);
     const to = kept();
-    registry.registerEndpoint("from", () => from);
-    registry.registerEndpoint("to", () => to);
-    registry.registerMiddleware("change", () => middleware);
+    bridge.registerEndpoint("from", () => from);
+    bridge.registerEndpoint("to", () => to);
+    bridge.registerMiddleware("change", () => middleware);
     const on = (which: string) => (which === side ? { middlewares: [{ change: {} }] } : {});
     const result = await run(bridge, { input: { from: {}, ...on("input") }, output: { to: {}, ...on("output") } });
     return { result, from, to };
@@ -236,13 +233,13 @@ describe("a custom middleware", () => {
   });
 
   it("is closed once, after the inner endpoint", async () => {
-    const { registry, bridge } = open();
+    const bridge = createBridge();
     const order: string[] = [];
-    registry.registerEndpoint(
+    bridge.registerEndpoint(
       "end",
       () => ({ sendBatch() {}, receiveBatch() {}, close: () => void order.push("end") }) as never,
     );
-    registry.registerMiddleware("change", () => ({ close: () => void order.push("change") }));
+    bridge.registerMiddleware("change", () => ({ close: () => void order.push("change") }));
     const endpoint = { end: {}, middlewares: [{ change: {} }] };
     for (const opened of [await bridge.openPublisher(endpoint), await bridge.openConsumer(endpoint)]) {
       await Promise.all([opened.close(), opened.close()]);
@@ -261,33 +258,33 @@ describe("a custom middleware", () => {
     ["payload", "output", {}, "at_least_once"],
     ["payload", "output", { deterministic: true }, "effectively_once"],
   ] as const)("with a sink keyed by %s, on the %s with %j, is %s", (key, side, options, level) => {
-    const { registry, bridge } = open();
-    registry.registerEndpoint("from", () => ({}), { input: { stableIds: true, positions: "replayable" } });
-    registry.registerEndpoint("to", () => ({}), { output: { idempotent: { key: [key] } } });
-    registry.registerMiddleware("change", () => ({ onReceive: upper }), options);
+    const bridge = createBridge();
+    bridge.registerEndpoint("from", () => ({}), { input: { stableIds: true, positions: "replayable" } });
+    bridge.registerEndpoint("to", () => ({}), { output: { idempotent: { key: [key] } } });
+    bridge.registerMiddleware("change", () => ({ onReceive: upper }), options);
     const on = (which: string) => (which === side ? { middlewares: [{ change: {} }] } : {});
     const { plan } = bridge.check("r", { input: { from: {}, ...on("input") }, output: { to: {}, ...on("output") } });
     expect(plan?.guarantee.level).toBe(level);
   });
 
   it("works with a sink that names by position", () => {
-    const { registry, bridge } = open();
-    registry.registerEndpoint("from", () => ({}), { input: { positions: "replayable" } });
-    registry.registerEndpoint("to", () => ({}), {
+    const bridge = createBridge();
+    bridge.registerEndpoint("from", () => ({}), { input: { positions: "replayable" } });
+    bridge.registerEndpoint("to", () => ({}), {
       output: { idempotent: { key: ["position"] }, requiresPositions: "name_by: position" },
     });
-    registry.registerMiddleware("change", () => ({ onReceive: upper }));
+    bridge.registerMiddleware("change", () => ({ onReceive: upper }));
     const input = { from: {}, middlewares: [{ change: {} }] };
     const { plan, problems } = bridge.check("r", { input, output: { to: {} } });
     expect([problems, plan?.guarantee.level]).toEqual([[], "at_least_once"]);
   });
 
   it.each([true, false])("gives replacements the original id with keepIds: %s", async (keepIds) => {
-    const { registry, bridge } = open();
+    const bridge = createBridge();
     const sent = [new Message("a"), new Message("b"), new Message("c")];
     const own = new Message("B", new Map([["own", "yes"]]));
-    registry.registerEndpoint("from", () => listed(sent));
-    registry.registerMiddleware("change", () => ({ onReceive: ([a]) => [a, own, null] as const }), { keepIds });
+    bridge.registerEndpoint("from", () => listed(sent));
+    bridge.registerMiddleware("change", () => ({ onReceive: ([a]) => [a, own, null] as const }), { keepIds });
     const consumer = await bridge.openConsumer({ from: {}, middlewares: [{ change: {} }] });
     const { batch } = await consumer.receive(10, NEVER);
     const got = [...batch];
@@ -298,13 +295,13 @@ describe("a custom middleware", () => {
   });
 
   it("keeps the id and the metadata of a message whose payload it changes", async () => {
-    const { registry, bridge } = open();
-    registry.registerMiddleware("change", (route, config, { path }) => {
+    const bridge = createBridge();
+    bridge.registerMiddleware("change", (route, config, { path }) => {
       expect([route, config, path]).toEqual(["direct", { by: 1 }, "output.middlewares[0].change"]);
       return { onSend: async (messages) => messages.map(() => "new") };
     });
     const got: Message[] = [];
-    registry.registerEndpoint("to", () => ({ sendBatch: (messages) => void got.push(...messages) }));
+    bridge.registerEndpoint("to", () => ({ sendBatch: (messages) => void got.push(...messages) }));
     const publisher = await bridge.openPublisher({ to: {}, middlewares: [{ change: { by: 1 } }] });
     const sent = new Message("old", new Map([["k", "v"]]));
     await publisher.send(batchOf([sent]), NEVER);
@@ -315,41 +312,40 @@ describe("a custom middleware", () => {
 });
 
 describe("names", () => {
+  const isKnown = (bridge: Bridge, output: object) =>
+    bridge.check("r", { input: { static: "x" }, output }).plan !== undefined;
+
   it("cannot be registered twice", () => {
-    const registry = createCodeRegistry([standard]);
-    const first = () => ({});
-    registry.registerEndpoint("shelf", first);
-    const before = registry.endpoint("shelf");
+    const bridge = createBridge();
+    bridge.registerEndpoint("shelf", () => ({}));
     for (const name of ["shelf", "memory", "custom"]) {
-      expect(() => registry.registerEndpoint(name, () => ({})), name).toThrow(MqbError);
+      expect(() => bridge.registerEndpoint(name, () => ({})), name).toThrow(MqbError);
     }
-    expect(() => registry.registerMiddleware("retry", () => ({}))).toThrow(/"retry" is provided by two/);
-    expect(registry.endpoint("shelf")).toBe(before);
-    expect(registry.names("endpoint").filter((name) => name === "shelf")).toHaveLength(1);
+    expect(() => bridge.registerMiddleware("retry", () => ({}))).toThrow(/"retry" is provided by two/);
+
     // An endpoint and a middleware may have one name.
-    registry.registerMiddleware("shelf", () => ({}));
-    expect(registry.middleware("shelf")?.name).toBe("shelf");
+    bridge.registerMiddleware("shelf", () => ({}));
+    expect(isKnown(bridge, { shelf: {}, middlewares: [{ shelf: {} }] })).toBe(true);
   });
 
   it("can be unregistered, which reports whether they existed", () => {
-    const registry = createCodeRegistry([standard]);
-    registry.registerEndpoint("shelf", () => ({}));
-    registry.registerMiddleware("mask", () => ({}));
-    expect(registry.unregisterEndpoint("mask")).toBe(false);
-    expect(registry.unregisterEndpoint("memory")).toBe(false);
-    expect(registry.unregisterEndpoint("shelf")).toBe(true);
-    expect(registry.unregisterEndpoint("shelf")).toBe(false);
-    expect(registry.unregisterMiddleware("mask")).toBe(true);
-    expect(registry.endpoint("shelf")).toBeUndefined();
-    expect(registry.scheme("shelf")).toBeUndefined();
-    registry.registerEndpoint("shelf", () => ({}));
-    expect(registry.endpoint("shelf")).toBeDefined();
+    const bridge = createBridge();
+    bridge.registerEndpoint("shelf", () => ({}));
+    bridge.registerMiddleware("mask", () => ({}));
+    expect(bridge.unregisterEndpoint("mask")).toBe(false);
+    expect(bridge.unregisterEndpoint("memory")).toBe(false);
+    expect(bridge.unregisterEndpoint("shelf")).toBe(true);
+    expect(bridge.unregisterEndpoint("shelf")).toBe(false);
+    expect(bridge.unregisterMiddleware("mask")).toBe(true);
+    expect(isKnown(bridge, { shelf: {} })).toBe(false);
+    bridge.registerEndpoint("shelf", () => ({}));
+    expect(isKnown(bridge, { shelf: {} })).toBe(true);
   });
 
   it("need a function", () => {
-    const registry = createCodeRegistry();
-    expect(() => registry.registerEndpoint("a", {} as never)).toThrow(TypeError);
-    expect(() => registry.registerMiddleware("a", undefined as never)).toThrow(TypeError);
-    expect(registry.names("endpoint")).toEqual([]);
+    const bridge = createBridge();
+    expect(() => bridge.registerEndpoint("a", {} as never)).toThrow(TypeError);
+    expect(() => bridge.registerMiddleware("a", undefined as never)).toThrow(TypeError);
+    expect(isKnown(bridge, { a: {} })).toBe(false);
   });
 });

@@ -21,42 +21,9 @@ async function failure(run: () => unknown): Promise<unknown> {
 }
 
 describe("a command", () => {
-  it.each([
-    ["a string", "answer", "answer"],
-    ["bytes", Buffer.from([1, 2]), "\x01\x02"],
-    ["an object", { total: 3 }, '{"total":3}'],
-    ["a list", [1, 2], "[1,2]"],
-    ["a number", 7, "7"],
-    ["false", false, "false"],
-  ])("publishes %s with the input's id and metadata", async (_, returned, payload) => {
-    const published = (await command(() => returned)(received, context)) as Message;
-    expect(published.text()).toBe(payload);
-    expect(published.id).toBe(received.id);
-    expect([...published.metadata]).toEqual([["trace", "t"]]);
-  });
-
-  it("publishes a message as it is, and nothing when it returns nothing", async () => {
-    const reply = new Message("x");
-    expect(await command(() => reply)(received, context)).toBe(reply);
-    for (const nothing of [undefined, null]) expect(await command(() => nothing)(received, context)).toBeUndefined();
-    expect(await command(async () => {})(received, context)).toBeUndefined();
-  });
-
   it("stays synchronous for a synchronous function", () => {
-    expect(command(() => "x")(received, context)).toBeInstanceOf(Message);
-    expect(command(order, () => undefined)(received, context)).toBeUndefined();
-    expect(command(async () => "x")(received, context)).toBeInstanceOf(Promise);
-  });
-
-  it("blames the program if its result cannot be converted to a message", async () => {
-    const circular: Record<string, unknown> = {};
-    circular["self"] = circular;
-    const opaque = [new Map([[1, 2]]), { tags: new Set([1]) }, [Promise.resolve(1)], new Error("x"), [1].values()];
-    for (const invalid of [() => {}, circular, [received, { a: 1 }], { event: received }, ...opaque]) {
-      const error = await failure(() => command(() => invalid)(received, context));
-      expect(codeOf(error)).toBe("MQB_BRIDGE_WRONG_TYPE");
-      expect(kindOf(error, "retryable")).toBe("config");
-    }
+    expect(command(order, ({ id }) => id)(received, context)).toBe(1);
+    expect(command(order, async ({ id }) => id)(received, context)).toBeInstanceOf(Promise);
   });
 
   it("propagates errors", async () => {
@@ -87,7 +54,7 @@ describe("a handler with a schema", () => {
       expectTypeOf(message).toEqualTypeOf<Message>();
       return `${value.id} ${value.items[0]} ${message.metadata.get("trace")}`;
     });
-    expect(((await handle(received, context)) as Message).text()).toBe("1 a t");
+    expect(await handle(received, context)).toBe("1 a t");
   });
 
   it("supports transforming and asynchronous schemas", async () => {
@@ -101,7 +68,7 @@ describe("a handler with a schema", () => {
   });
 
   it.each([
-    ["not json", "MQB_BRIDGE_NOT_JSON", /not valid JSON/],
+    ["not json", "MQB_CORE_NOT_JSON", /not valid JSON/],
     ['{"id":"1","items":[2]}', "MQB_BRIDGE_INVALID", /id: .*items\.0: /],
     ['{"id":1,"items":[],"more":1}', "MQB_BRIDGE_INVALID", /more/],
   ])("rejects %s permanently with the reason", async (payload, code, reason) => {
@@ -116,7 +83,7 @@ describe("a handler with a schema", () => {
   it("uses a custom parser", async () => {
     const parse = (message: Message) => ({ id: Number(message.text()), items: [] });
     const handle = command(order, ({ id }) => `${id}`, { parse });
-    expect(((await handle(new Message("12"), context)) as Message).text()).toBe("12");
+    expect(await handle(new Message("12"), context)).toBe("12");
   });
 
   it("works with handlerByKind", async () => {

@@ -1,16 +1,14 @@
 import { batchOf, type Consumer, type Delivery, type Disposition, Message, MqbError } from "@mqb/core/plugin";
 import { FakeClock, isPending, within } from "@mqb/testkit";
 import { describe, expect, expectTypeOf, it } from "vitest";
-import { EndOfStream, openReceiver, openSender } from "../src/index.ts";
-import { bridgeOf } from "./setup.ts";
+import { createBridge, EndOfStream, openReceiver } from "../src/index.ts";
 
 const INPUT = { memory: { topic: "t", enable_nack: true } };
 
 async function receiverWith(...texts: string[]) {
-  const bridge = bridgeOf();
-  const sender = await openSender(bridge, { memory: { topic: "t" } });
-  for (const text of texts) await sender.send(text);
-  return { bridge, sender };
+  const bridge = createBridge();
+  for (const text of texts) await bridge.send("memory://t", text);
+  return { bridge };
 }
 
 describe("a receiver", () => {
@@ -31,7 +29,7 @@ describe("a receiver", () => {
   });
 
   it("times out without leaking a timer", async () => {
-    const { bridge, sender } = await receiverWith();
+    const { bridge } = await receiverWith();
     const clock = new FakeClock();
     await using receiver = await openReceiver(bridge, INPUT, { clock });
     const late = receiver.receive({ timeoutMs: 1000 });
@@ -40,7 +38,7 @@ describe("a receiver", () => {
     await clock.advance(1);
     expect((await within(late, "the end of the wait")).length).toBe(0);
     const pendingReceive = receiver.receive({ timeoutMs: 1000 });
-    await sender.send("x");
+    await bridge.send("memory://t", "x");
     expect((await pendingReceive).length).toBe(1);
     expect(clock.pending).toBe(0);
   });

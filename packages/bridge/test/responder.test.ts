@@ -1,36 +1,35 @@
-import type { Message, RouteRunOptions } from "@mqb/core";
+import type { HandlerOptions } from "@mqb/core";
 import { expect, it, onTestFinished } from "vitest";
-import { command, openSender } from "../src/index.ts";
-import { bridgeOf } from "./setup.ts";
+import { command, createBridge, type Message, ReplyError, silentLogger } from "../src/index.ts";
 
-const KEYED = { handlerConcurrency: 4, handlerKey: (message: Message) => message.text()[0] };
+const KEYED = { key: (message: Message) => message.text()[0] };
 
 /** Starts a responder that echoes its requests, but holds those that end in "slow" until `release`. */
-async function startResponder(options: RouteRunOptions, config: object = {}) {
+async function startResponder(options: HandlerOptions) {
   let release = () => {};
   const released = new Promise<void>((resolve) => (release = resolve));
   const calls: string[] = [];
-  const handler = command(async (message) => {
+  const run = command(async (message) => {
     calls.push(message.text());
     if (message.text().endsWith("slow")) await released;
+    if (message.text() === "error") throw new ReplyError("out_of_stock", "none left");
     return message.text() === "list" ? [] : message;
   });
 
-  const bridge = bridgeOf();
+  const bridge = createBridge({ log: silentLogger });
   const ends = { input: { memory: { topic: "requests" } }, output: { response: {} } };
-  const route = bridge.route("responder", { ...ends, ...config }, { handler, ...options });
-  const sender = await openSender(bridge, { memory: { topic: "requests", request_reply: true } });
+  const route = bridge.route("responder", { ...ends, concurrency: 4, handler: { run, ...options } });
+  const target = { memory: { topic: "requests", request_reply: true } };
   await route.start();
-  onTestFinished(async () => void (await Promise.all([route.stop(), sender.close()])));
-  return { route, calls, release, request: async (text: string) => (await sender.request(text)).text() };
+  onTestFinished(async () => void (await bridge.stop()));
+  return { route, calls, release, request: async (text: string) => (await bridge.request(target, text)).text() };
 }
 
 it.each([
-  ["handlerConcurrency", { handlerConcurrency: 2 }, {}],
-  ["concurrency", {}, { concurrency: 2 }],
-  ["handlerKey", KEYED, {}],
-])("with %s, a slow request delays neither its own batch nor a later one", async (_, options, config) => {
-  const { request, release } = await startResponder(options, config);
+  ["no key", {}],
+  ["a key", KEYED],
+])("with %s, a slow request delays neither its own batch nor a later one", async (_, options) => {
+  const { request, release } = await startResponder(options);
   const slow = request("a slow");
   expect([await request("b"), await request("c")]).toEqual(["b", "c"]);
   release();
@@ -54,4 +53,11 @@ it("answers a request that waits for its key, even if the route stops meanwhile"
 it("replies with an empty list", async () => {
   const { request } = await startResponder({});
   expect(await request("list")).toBe("[]");
+});
+
+it("throws an error reply as a ReplyError", async () => {
+  const { request } = await startResponder({});
+  const error = await request("error").catch((thrown: unknown) => thrown);
+  expect(error).toBeInstanceOf(ReplyError);
+  expect(error).toMatchObject({ code: "out_of_stock" });
 });
