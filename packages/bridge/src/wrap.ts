@@ -1,10 +1,4 @@
-import {
-  type BatchHandler,
-  type Handler,
-  type HandlerContext,
-  type HandlerWrapper,
-  type Message,
-} from "@mqb/core/plugin";
+import type { BatchHandler, Handler, HandlerContext, HandlerWrapper, Message } from "@mqb/core/plugin";
 import { callWrapped } from "@mqb/core/unstable";
 import { errors } from "./errors.ts";
 

@@ -78,7 +78,10 @@ function setUp(capabilities: Partial<OutputCapabilities> = {}, options: BridgeOp
         return {
           send: (batch) => sink.send(batch),
           status: () => ({ healthy: true, target: "orders", ...sink.status }),
-          flush: () => (events.push("flush"), sink.flush()),
+          flush() {
+            events.push("flush");
+            return sink.flush();
+          },
           close: async () => void events.push("close"),
         };
       },

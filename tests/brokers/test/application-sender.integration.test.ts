@@ -110,7 +110,12 @@ it.each([
   const { output } = await behindProxy(channel);
   const bridge = openBridge();
   const writes: number[] = [];
-  bridge.registerMiddleware("count", () => ({ onSend: (messages) => (writes.push(messages.length), messages) }));
+  bridge.registerMiddleware("count", () => ({
+    onSend(messages) {
+      writes.push(messages.length);
+      return messages;
+    },
+  }));
 
   const target = { ...output, middlewares: [{ count: {} }, ...own] };
   await Promise.all(numbers(300).map((text) => bridge.send(target, text)));
