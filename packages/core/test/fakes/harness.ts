@@ -3,6 +3,7 @@ import type { EndpointHints, InputCapabilities, OutputCapabilities } from "../..
 import type { OpenContext } from "../../src/contract/context.ts";
 import type { EndpointDefinition, MiddlewareDefinition } from "../../src/contract/definition.ts";
 import type { Consumer, Publisher } from "../../src/contract/endpoint.ts";
+import type { HandlerConfig } from "../../src/contract/handler.ts";
 import { createRegistry } from "../../src/plugin/registry.ts";
 import type { Route, RouteRunOptions } from "../../src/route/route.ts";
 import { FakeClock } from "./clock.ts";
@@ -21,7 +22,8 @@ export interface HarnessOptions<C extends Consumer, P extends Publisher> {
   readonly hints?: EndpointHints;
   readonly middlewares?: Readonly<Record<string, MiddlewareDefinition>>;
   readonly endpoints?: Readonly<Record<string, EndpointDefinition>>;
-  /** Fields of the route. */
+  readonly handler?: HandlerConfig | undefined;
+  /** Further fields of the route. */
   readonly route?: Readonly<Record<string, unknown>>;
   readonly run?: RouteRunOptions;
 }
@@ -55,7 +57,7 @@ export function harness<C extends Consumer = FakeConsumer, P extends Publisher =
   const registry = createRegistry([plugin({ endpoints, middlewares: options.middlewares ?? {} })]);
   const waits = options.waitMs !== undefined && { drainWaitsUntil: clock.monotonic() + options.waitMs };
   const bridge = createBridge({ registry, clock, log, baseDir: "/nowhere", ...waits });
-  const config = { input: { source: {} }, output: { sink: {} }, ...options.route };
+  const config = { input: { source: {} }, handler: options.handler, output: { sink: {} }, ...options.route };
   const route = bridge.route("r", config, options.run);
   return { bridge, route, clock, log, consumer: consumer as C, publisher: publisher as P };
 }

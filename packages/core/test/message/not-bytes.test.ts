@@ -47,7 +47,7 @@ describe("a payload that is neither bytes nor a string", () => {
   it("does not cost the message if a handler creates it", async () => {
     const consumer = new FakeConsumer([["a", "b", "c"]]);
     const handler = (message: Message): Message => (message.text() === "b" ? createMessage(3) : message);
-    const { route, clock, publisher } = harness({ consumer, run: { handler } });
+    const { route, clock, publisher } = harness({ consumer, handler });
     await route.start();
     await until(() => publisher.texts.length === 2);
     const { accounting } = await clock.run(route.stop());

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type BatchHandler, type Message, MqbError, type RouteRunOptions } from "../../src/index.ts";
+import { type BatchHandler, type HandlerOptions, type Message, MqbError } from "../../src/index.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { harness, runToEnd } from "../fakes/harness.ts";
 import { sink } from "../fakes/plugin.ts";
@@ -8,7 +8,7 @@ import { FakePublisher } from "../fakes/publisher.ts";
 const invalid = new MqbError("X", "permanent", "invalid");
 const withDeadLetter = { dead_letter: { dead: {} }, max_attempts: 3 };
 
-async function run(texts: string[], batch: BatchHandler["batch"], options: RouteRunOptions = {}, route = {}) {
+async function run(texts: string[], batch: BatchHandler["batch"], options: HandlerOptions = {}, route = {}) {
   const calls: string[] = [];
   const dead = new FakePublisher();
   const recording: BatchHandler["batch"] = (messages, context) => {
@@ -19,7 +19,7 @@ async function run(texts: string[], batch: BatchHandler["batch"], options: Route
     consumer: new FakeConsumer([texts], { ends: true }),
     endpoints: { dead: sink(() => dead) },
     route: { exit_on_empty: true, ...route },
-    run: { handler: { batch: recording }, ...options },
+    handler: { run: { batch: recording }, ...options },
   });
   return { ...h, calls, dead, result: await runToEnd(h) };
 }
@@ -84,14 +84,14 @@ describe("a batch handler", () => {
     let fails = 1;
     const batch = (all: readonly Message[]) =>
       all.map((one) => (one.text() === "a1" && fails-- > 0 ? new Error("x") : one));
-    const { calls, publisher } = await run(["a1", "b1", "a2"], batch, { handlerKey: (one) => one.text()[0] });
+    const { calls, publisher } = await run(["a1", "b1", "a2"], batch, { key: (one) => one.text()[0] });
     expect(calls).toEqual(["a1 b1 a2", "a1 a2"]);
     expect(publisher.texts).toEqual(["b1", "a1", "a2"]);
   });
 
   it("with a key, calls nothing after a message that stops the route", async () => {
     const batch = (all: readonly Message[]) => (has(all, "a2") ? Promise.reject(invalid) : all);
-    const options = { handlerKey: () => "a" };
+    const options = { key: () => "a" };
     const { calls, consumer, result } = await run(["a1", "a2", "a3", "a4"], batch, options, { on_error: "fail" });
     expect([calls, consumer.acked]).toEqual([["a1 a2 a3 a4", "a1 a2", "a1", "a2"], ["a1"]]);
     expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_CORE_MESSAGE_FAILED" } });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { orAborted } from "../../src/contract/abort.ts";
 import { type Consumer, sleep } from "../../src/plugin.ts";
-import { FakeConsumer, untilAborted } from "../fakes/consumer.ts";
+import { FakeConsumer } from "../fakes/consumer.ts";
 import { deferred } from "../fakes/deferred.ts";
 import { harness, runToEnd } from "../fakes/harness.ts";
 import { middleware } from "../fakes/plugin.ts";
@@ -59,7 +60,7 @@ describe("a drain", () => {
         return {
           close: () => source.close(),
           async receive(max, signal) {
-            await Promise.race([window.promise, untilAborted(signal)]);
+            await orAborted(window.promise, signal);
             window = deferred();
             return source.receive(max, signal);
           },

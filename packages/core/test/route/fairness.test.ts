@@ -41,7 +41,7 @@ describe("a route whose endpoints are always ready", () => {
   it("does not starve them with a slow synchronous handler either", async () => {
     const consumer = new FakeConsumer([Array.from({ length: 400 }, () => "x")]);
     const handler = (): void => busyFor(5);
-    const { route, clock } = harness({ consumer, run: { handler } });
+    const { route, clock } = harness({ consumer, handler });
     const delay = eventLoopDelay();
     await route.start();
     expect(await delay).toBeLessThan(500);

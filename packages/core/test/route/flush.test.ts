@@ -60,11 +60,9 @@ describe("sends that wait for a fuller batch", () => {
       consumer: new FakeConsumer([["a"], ["b"]]),
       publisher,
       route: { concurrency: 2 },
-      run: {
-        handler: async (message) => {
-          if (message.text() === "b") await handled.promise;
-          return message;
-        },
+      handler: async (message) => {
+        if (message.text() === "b") await handled.promise;
+        return message;
       },
     });
     await h.route.start();

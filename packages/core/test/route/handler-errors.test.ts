@@ -13,7 +13,7 @@ function setUp(error: Error, deadLetters: FakePublisher, texts = ["bad", "good"]
     consumer: new FakeConsumer([texts], { ends: true }),
     endpoints: { deadLetters: sink(() => deadLetters) },
     route: { exit_on_empty: true, dead_letter: { deadLetters: {} }, max_attempts: 3 },
-    run: { handler },
+    handler,
   });
   return { ...h, handler };
 }
@@ -46,7 +46,7 @@ it("a bridge without a logger reports dropped messages on stderr", async () => {
   const write = vi.spyOn(console, "error").mockReturnValue();
   const endpoints = { a: source(() => new FakeConsumer([["x"]], { ends: true })), b: sink(() => new FakePublisher()) };
   const bridge = createBridge({ registry: createRegistry([plugin({ endpoints })]) });
-  const route = bridge.route("r", { input: { a: {} }, output: { b: {} } }, { handler: () => Promise.reject(invalid) });
+  const route = bridge.route("r", { input: { a: {} }, output: { b: {} }, handler: () => Promise.reject(invalid) });
   await route.start();
   await route.done;
   expect(write).toHaveBeenCalledWith(expect.stringContaining(invalid.message));

@@ -11,7 +11,7 @@ import { until } from "../fakes/until.ts";
 
 async function handling(handler: Handler, texts: string[], publisher = new FakePublisher()) {
   const consumer = new FakeConsumer([texts]);
-  const h = harness({ consumer, publisher, route: { max_attempts: 2 }, run: { handler } });
+  const h = harness({ consumer, publisher, route: { max_attempts: 2 }, handler });
   await h.route.start();
   await h.clock.advance(1000);
   await until(() => consumer.commits.length === 1);
@@ -117,18 +117,28 @@ describe("a handler", () => {
   });
 
   it.each([
-    ["a string", "x"],
-    ["a number", 5],
-    ["an object", { a: 1 }],
-    ["an array that contains a number", [1]],
-  ])("that returns %s fails the route and keeps the message", async (what, result) => {
+    ["x", "x"],
+    [5, "5"],
+    [{ id: 1234567890123456789n }, '{"id":1234567890123456789}'],
+    [[1, 2], "[1,2]"],
+    [Buffer.from("bytes"), "bytes"],
+  ])("that returns %o publishes the payload %s", async (result, payload) => {
+    const { publisher } = await handling(() => result, ["a"]);
+    expect(publisher.texts).toEqual([payload]);
+  });
+
+  it.each([
+    ["a Map", new Map([["a", 1]])],
+    ["a promise in an object", { price: Promise.resolve(1) }],
+    ["an array that mixes messages and values", [new Message("a"), 1]],
+  ])("that returns %s fails the route and keeps the message", async (_, result) => {
     const consumer = new FakeConsumer([["a"]]);
-    const { route, clock } = harness({ consumer, run: { handler: () => result as never } });
+    const { route, clock } = harness({ consumer, handler: () => result });
     await route.start();
 
     const { outcome, error, accounting } = await clock.run(route.done);
     expect([outcome, consumer.acked, accounting.dropped]).toEqual(["failed", [], 0]);
-    expect(String(error)).toContain(`the handler of route "r" returned ${what}`);
+    expect(error).toMatchObject({ code: "MQB_CORE_WRONG_TYPE" });
   });
 
   it("may return a message of another copy of core", async () => {
@@ -142,7 +152,7 @@ describe("a handler", () => {
     const handler = () => {
       throw new MqbError("MQB_DB", "connection", "database is away");
     };
-    const { route, clock } = harness({ consumer, run: { handler } });
+    const { route, clock } = harness({ consumer, handler });
     await route.start();
     await until(() => route.state === "reconnecting");
     expect(consumer.nacked).toEqual(["a"]);
@@ -190,7 +200,7 @@ describe("a handler", () => {
     const { route, clock, publisher } = harness({
       consumer: script,
       output: { ordered: true },
-      run: { handler },
+      handler,
     });
     await route.start();
     await clock.advance(60_000);

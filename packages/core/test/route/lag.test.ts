@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { orAborted } from "../../src/contract/abort.ts";
 import type { SourceBacklog } from "../../src/contract/backlog.ts";
 import type { OpenContext } from "../../src/contract/context.ts";
 import type { Consumer, Delivery } from "../../src/contract/endpoint.ts";
@@ -27,7 +28,7 @@ function redelivering(): () => Consumer {
     };
     return {
       async receive(_, signal) {
-        if (isInFlight) await Promise.race([settlement.promise, untilAborted(signal)]);
+        if (isInFlight) await orAborted(settlement.promise, signal);
         if (isAcked) return await untilAborted(signal);
         isInFlight = true;
         settlement = deferred();

@@ -136,7 +136,7 @@ describe("a limit", () => {
       handled.push(message.text());
       return message;
     };
-    const h = harness({ consumer: numbers(), ...tripling, run: { limit: 4, handler } });
+    const h = harness({ consumer: numbers(), ...tripling, handler, run: { limit: 4 } });
     await runToEnd(h);
     expect(handled).toEqual(["0a", "0b", "0c", "1a"]);
   });

@@ -116,12 +116,10 @@ describe("sends", () => {
       publisher,
       output: { ordered: true },
       route: { ...route, exit_on_empty: true },
-      run: {
-        handler: async (message) => {
-          if (message.text() === "0") await slow.promise;
-          handled.push(message.text());
-          return message;
-        },
+      handler: async (message) => {
+        if (message.text() === "0") await slow.promise;
+        handled.push(message.text());
+        return message;
       },
     });
     await h.route.start();
@@ -185,11 +183,9 @@ describe("sends", () => {
       input: { orderedCommit: true },
       output: { ordered: true },
       route: { ...route, empty_batch_delay_ms: 0 },
-      run: {
-        handler: (message) => {
-          if (message.text() === "throws") throw new MqbError("X", "permanent", "no");
-          return message.text() === "skip" ? undefined : message;
-        },
+      handler: (message) => {
+        if (message.text() === "throws") throw new MqbError("X", "permanent", "no");
+        return message.text() === "skip" ? undefined : message;
       },
     });
     await h.route.start();

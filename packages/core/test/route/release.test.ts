@@ -78,6 +78,6 @@ describe("the memory of a batch", () => {
   });
 
   it("is not recycled if a handler has seen it", async () => {
-    expect(await eventsOf({ run: { handler: (message) => message } })).toEqual(["commit"]);
+    expect(await eventsOf({ handler: (message) => message })).toEqual(["commit"]);
   });
 });

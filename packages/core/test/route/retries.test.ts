@@ -19,7 +19,7 @@ const failing =
 async function start(
   length: number,
   send: Send,
-  options: Pick<HarnessOptions<never, never>, "route" | "run" | "input" | "output"> = {},
+  options: Pick<HarnessOptions<never, never>, "route" | "handler" | "run" | "input" | "output"> = {},
 ) {
   const partition = new FakePartition(length);
   const dead = new FakePublisher();
@@ -82,7 +82,7 @@ describe("a message that always fails", () => {
       handled.add(message.text());
       return message.text() === "3" ? Promise.reject(new Error("bug")) : message;
     };
-    const { clock, publisher, partition } = await start(800, () => undefined, { output: KEYED, run: { handler } });
+    const { clock, publisher, partition } = await start(800, () => undefined, { output: KEYED, handler });
     await clock.advance(60_000);
     expect([[...handled], publisher.texts, partition.committed]).toEqual([offsets(4), offsets(3), 3]);
   });
@@ -263,7 +263,7 @@ it.each([
     calls += 1;
     return message;
   };
-  const { clock, dead, route } = await start(20, send, { route: { ...DEAD_LETTER, batch_size: 5 }, run: { handler } });
+  const { clock, dead, route } = await start(20, send, { route: { ...DEAD_LETTER, batch_size: 5 }, handler });
   await clock.advance(300_000);
   expect(route.status().healthy).toBe(false);
 
@@ -352,7 +352,7 @@ it("makes no letter while the handler's connection is refused", async () => {
   const handler = (): never => {
     throw new TypeError("fetch failed", { cause: Object.assign(new Error("refused"), { code: "ECONNREFUSED" }) });
   };
-  const { clock, dead, route } = await start(3, () => undefined, { route: DEAD_LETTER, run: { handler } });
+  const { clock, dead, route } = await start(3, () => undefined, { route: DEAD_LETTER, handler });
   await clock.advance(120_000);
 
   expect([dead.texts, route.status().healthy]).toEqual([[], false]);
@@ -368,7 +368,7 @@ it("keeps the order of change events that the output only passes on", async () =
   const options = {
     input: { ...PARTITION, changes: true },
     output: { ordered: false, replies: false },
-    run: { handler },
+    handler,
   };
   const { clock, publisher } = await start(3, () => undefined, options);
   await clock.advance(1000);

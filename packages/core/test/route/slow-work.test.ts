@@ -1,13 +1,5 @@
 import { describe, expect, it } from "vitest";
-import {
-  ACCEPTED,
-  failed,
-  type Message,
-  MqbError,
-  type Outcome,
-  type RouteRunOptions,
-  sleep,
-} from "../../src/index.ts";
+import { ACCEPTED, failed, type HandlerOptions, type Message, MqbError, type Outcome, sleep } from "../../src/index.ts";
 import { harness } from "../fakes/harness.ts";
 import { FakePartition, PARTITION } from "../fakes/partition.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
@@ -17,13 +9,13 @@ const SKIPPED = failed(new MqbError("MQB_NOT_ATTEMPTED", "connection", "skipped"
 interface Setup {
   readonly handlerMs?: (offset: number) => number;
   readonly sinkMs?: number;
-  readonly run?: RouteRunOptions;
+  readonly key?: HandlerOptions["key"];
   readonly input?: object;
   readonly route?: object;
   readonly length?: number;
 }
 
-async function start({ handlerMs, sinkMs, run, input, route, length = 1000 }: Setup) {
+async function start({ handlerMs, sinkMs, key, input, route, length = 1000 }: Setup) {
   const log = new FakePartition(length);
   const handled: string[] = [];
   const written: string[] = [];
@@ -51,7 +43,7 @@ async function start({ handlerMs, sinkMs, run, input, route, length = 1000 }: Se
         return outcomes;
       });
     },
-    run: handlerMs ? { handler, ...run } : {},
+    handler: handlerMs && { run: handler, key },
   });
   await h.route.start();
   return { ...h, log, handled, written };
@@ -86,9 +78,9 @@ describe.each<[string, Setup]>([
 });
 
 it("a stop closes the gaps between the keys of a concurrent handler", async () => {
-  const handlerKey = (message: Message) => Number(message.text()) % 2;
+  const key = (message: Message) => Number(message.text()) % 2;
   const handlerMs = (offset: number) => (offset % 2 === 0 ? 50 : 20);
-  const { clock, log, route, handled } = await start({ handlerMs, run: { handlerKey, handlerConcurrency: 2 } });
+  const { clock, log, route, handled } = await start({ handlerMs, key, route: { concurrency: 2 } });
   await clock.advance(1000);
   await clock.run(route.stop());
   expect(log.committed).toBe(handled.length);
@@ -103,9 +95,17 @@ it.each([500, 5000])("a stop after %i ms closes the gaps between concurrent batc
 
 it("a few slow calls do not leave a concurrent handler idle", async () => {
   const handlerMs = (offset: number) => (offset % 50 === 7 ? 3000 : 50);
-  const { clock, route, handled } = await start({ handlerMs, run: { handlerConcurrency: 20 }, length: 5000 });
+  const { clock, route, handled } = await start({ handlerMs, route: { concurrency: 20 }, length: 5000 });
   await clock.advance(30_000);
-  expect(handled.length).toBeGreaterThan(2500);
+  expect(handled.length).toBeGreaterThan(4500);
+  await clock.run(route.stop());
+});
+
+it("a handler that is busy leaves the other messages to further readers", async () => {
+  const setup = { handlerMs: () => 1000, input: { orderedCommit: false }, route: { concurrency: 16, batch_size: 20 } };
+  const { clock, route } = await start(setup);
+  await clock.advance(500);
+  expect(route.status().accounting.received).toBe(40);
   await clock.run(route.stop());
 });
 

@@ -59,7 +59,7 @@ describe("a stop ends", () => {
   });
 
   it("although a handler never settles", async () => {
-    const h = harness({ consumer: new FakeConsumer([["a"]]), run: { handler: () => never() } });
+    const h = harness({ consumer: new FakeConsumer([["a"]]), handler: () => never() });
     await h.route.start();
     expect(await stopping(h)).toMatchObject({ ms: 5000, result: { accounting: { nacked: 1, inFlight: 0 } } });
   });

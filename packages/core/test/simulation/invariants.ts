@@ -1,4 +1,4 @@
-import { isOrdered, KEYS, type Scenario } from "./scenario.ts";
+import { isOrdered, keyOf, MESSAGES, predecessorOf, type Scenario } from "./scenario.ts";
 import type { SourceObserver } from "./source.ts";
 
 const FIRST_BACKOFF_MS = 20;
@@ -23,6 +23,8 @@ export class Invariants implements SourceObserver {
   /** The payloads that the handler and the sink have accepted, in order. */
   private readonly accepted = { handler: [] as string[], sink: [] as string[] };
   private readonly letters = new Set<string>();
+  /** The messages of the running calls. */
+  private readonly calls = new Set<readonly number[]>();
   private readonly foundInvalid = new Set<number>();
   /** The times at which each message has failed by itself since its latest delivery. */
   private readonly attempts = new Map<number, number[]>();
@@ -71,14 +73,52 @@ export class Invariants implements SourceObserver {
 
     // The redelivery of the earlier message would replace this one.
     const isWritten = this.accepted.sink.some((payload) => messageOf(payload) === number);
-    if (!isWritten || !isOrdered(this.scenario) || this.scenario.source === "lossy" || number < KEYS) return;
-    this.check(this.mayBeAcked(number - KEYS), `message ${number} was acked before the earlier one of its key`);
+    const earlier = predecessorOf(number, this.scenario);
+    if (!isWritten || !isOrdered(this.scenario) || this.scenario.source === "lossy" || earlier === undefined) return;
+    this.check(this.mayBeAcked(earlier), `message ${number} was acked before the earlier one of its key`);
   }
 
   nacked(number: number): void {
     this.log(`nack ${number}`);
     const { source, route } = this.scenario;
     if (source === "queue" && this.attemptsOf(number).length < route.max_attempts) this.nackedEarly = number;
+  }
+
+  /** Returns the function to call when the call has ended. */
+  called(numbers: readonly number[]): () => void {
+    const { scenario, calls } = this;
+    this.log(`call ${numbers.join(" ")}`);
+    this.check(calls.size < scenario.route.concurrency, "too many calls have overlapped");
+
+    const busyKeys = new Set([...calls].flat().map((number) => keyOf(number, scenario)));
+    for (const number of scenario.handler.includes("key") ? numbers : []) {
+      const key = keyOf(number, scenario);
+      this.check(key === undefined || !busyKeys.has(key), `two calls of key ${key} have overlapped`);
+
+      const earlier = predecessorOf(number, scenario);
+      if (earlier === undefined || numbers.includes(earlier) || scenario.source === "lossy") continue;
+      const isDone = this.accepted.handler.includes(String(earlier)) || this.mayBeAcked(earlier);
+      this.check(isDone, `message ${number} was handled before the earlier one of its key`);
+    }
+
+    calls.add(numbers);
+    return () => calls.delete(numbers);
+  }
+
+  /** The calls of a route that has ended do not count against the next one. */
+  forgetCalls(): void {
+    this.calls.clear();
+  }
+
+  /** Call it when a slow call ends that nothing but its own key had to wait for. */
+  checkOthersHandled(slow: number): void {
+    const { scenario } = this;
+    const slowKey = scenario.handler.includes("key") ? keyOf(slow, scenario) : undefined;
+
+    for (let number = 0; number < MESSAGES; number++) {
+      const mayWait = number === slow || (slowKey !== undefined && keyOf(number, scenario) === slowKey);
+      this.check(mayWait || this.accepted.handler.includes(String(number)), `message ${number} waited for a slow call`);
+    }
   }
 
   succeeded(step: "handler" | "sink", payload: string): void {
@@ -137,8 +177,9 @@ export class Invariants implements SourceObserver {
     }
     if (source === "lossy" || !isOrdered(this.scenario)) return;
 
-    for (let key = 0; key < KEYS; key++) {
-      const versions = this.accepted.sink.filter((payload) => messageOf(payload) % KEYS === key).map(Number);
+    const keyOfPayload = (payload: string) => keyOf(messageOf(payload), this.scenario);
+    for (const key of new Set(this.accepted.sink.map(keyOfPayload).filter((key) => key !== undefined))) {
+      const versions = this.accepted.sink.filter((payload) => keyOfPayload(payload) === key).map(Number);
       const last = versions.at(-1);
       this.check(last === Math.max(...versions), `key ${key} ends at the old version ${last}`);
     }

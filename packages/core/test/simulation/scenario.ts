@@ -1,15 +1,37 @@
 import type { Random } from "../fakes/random.ts";
 
 export const MESSAGES = 40;
-export const KEYS = 5;
+const KEYS = 5;
+export const SLOW_CALL_MS = 20_000;
 
 export type Scenario = ReturnType<typeof chooseScenario>;
 
-/** Chooses a route, one fault and an ending. Messages are numbered from 0, and the key of each is its number modulo `KEYS`. */
+/** Chooses a route, one fault and an ending. Messages are numbered from 0. */
 export function chooseScenario(random: Random) {
+  const scenario = combineFreely(random);
+  const { handler, sink, slowMessage } = scenario;
+
+  // A batch handler and a slow sink take a batch in steps, which a slow call delays.
+  const couldContinue = slowMessage !== undefined && handler !== "keyed batch" && sink !== "per request";
+  if (!couldContinue || random.chance(0.5)) return { ...scenario, onlyKeyWaits: false };
+
+  // With free slots, room to read and only brief failures, the slow call must hold back nothing but its own key.
+  const room = { concurrency: 4, max_attempts: 3, commit_concurrency_limit: 4096, max_in_flight_bytes: 1_000_000 };
+  return {
+    ...scenario,
+    route: { ...scenario.route, ...room },
+    fault: "failing twice",
+    faultyStep: "handler",
+    disturbance: "none",
+    ending: random.pick("drain", "run"),
+    onlyKeyWaits: true,
+  } as const;
+}
+
+function combineFreely(random: Random) {
   const source = random.pick("queue", "log", "lossy");
   const sink = random.pick("append", "upsert", "per request");
-  const handler = random.pick("none", "none", "plain", "concurrent", "keyed", "keyed batch");
+  const handler = random.pick("none", "none", "plain", "source key", "keyed", "keyed batch");
   const fault = random.pick("invalid", "always failing", "failing twice", "overload", "disconnect");
   const ending = random.pick("drain", "run", "stop");
   const isOutage = fault === "overload" || fault === "disconnect";
@@ -32,11 +54,15 @@ export function chooseScenario(random: Random) {
     failsWholly: sink !== "per request" && random.chance(0.5),
     handler,
     resultsPerMessage: handler === "none" ? 1 : random.pick(1, 1, 3),
+    /** Three of four messages have the same key. */
+    hasBusyKey: random.chance(0.3),
+    /** The first call with this message takes `SLOW_CALL_MS`. */
+    slowMessage: handler !== "none" && random.chance(0.4) ? random.int(0, 9) : undefined,
     /** Each call of the sink and of the handler takes up to this long. */
     maxLatencyMs: random.pick(0, 30, 400),
     deadLetter: random.pick("none", "none", "writable", "writable", "failing"),
     route: {
-      concurrency: random.pick(1, 1, 4),
+      concurrency: random.pick(1, 4),
       batch_size: random.pick(1, 7, 512),
       on_error: random.pick("drop", "fail"),
       max_attempts: random.pick(1, 3, 10),
@@ -59,5 +85,18 @@ export function chooseScenario(random: Random) {
 
 /** Whether later messages must wait for a failed one, at least those of its key. */
 export function isOrdered({ sink, handler }: Scenario): boolean {
-  return sink === "upsert" || handler.startsWith("keyed");
+  return sink === "upsert" || handler.includes("key");
+}
+
+/** Returns the key of a message. Some of the source's records have none. */
+export function keyOf(number: number, { handler, hasBusyKey }: Scenario): number | undefined {
+  if (handler === "source key" && number % 7 === 6) return undefined;
+  return hasBusyKey && number % 4 !== 3 ? 0 : number % KEYS;
+}
+
+/** Returns the previous message with the same key. */
+export function predecessorOf(number: number, scenario: Scenario): number | undefined {
+  const key = keyOf(number, scenario);
+  const earlier = Array.from({ length: key === undefined ? 0 : number }, (_, other) => other);
+  return earlier.findLast((other) => keyOf(other, scenario) === key);
 }

@@ -2,7 +2,7 @@
 // To repeat one seed: pnpm vitest run packages/core/test/route/simulation -t 'seed 17$'
 
 import { expect, it, vi } from "vitest";
-import { ACCEPTED, failed, type Message, MqbError, type RouteRunOptions, sleep } from "../../src/index.ts";
+import { ACCEPTED, failed, type HandlerConfig, type Message, MqbError, sleep } from "../../src/index.ts";
 import type { FakeClock } from "../fakes/clock.ts";
 import { never } from "../fakes/deferred.ts";
 import { harness } from "../fakes/harness.ts";
@@ -10,11 +10,12 @@ import { sink } from "../fakes/plugin.ts";
 import { FakePublisher, type Send } from "../fakes/publisher.ts";
 import { Random } from "../fakes/random.ts";
 import { Invariants, messageOf, resultsOf } from "./invariants.ts";
-import { chooseScenario, KEYS, type Scenario } from "./scenario.ts";
+import { chooseScenario, type Scenario, SLOW_CALL_MS } from "./scenario.ts";
 import { CAPABILITIES, SimulatedSource } from "./source.ts";
 
 /** Long enough for a route to finish all that it can. */
 const RUN_MS = 150_000;
+const RUN_STEP_MS = 15_000;
 const REBALANCE_MS = 5000;
 
 /** Defines one test for each seed from `first` to `last`. */
@@ -36,10 +37,6 @@ export function simulateSeeds(first: number, last: number): void {
   });
 }
 
-function keyOf(message: Message): number {
-  return messageOf(message.text()) % KEYS;
-}
-
 class Simulation {
   readonly invariants: Invariants;
   private readonly scenario: Scenario;
@@ -47,6 +44,7 @@ class Simulation {
   private readonly source: SimulatedSource;
   private clock!: FakeClock;
   private isRepaired = false;
+  private hadSlowCall = false;
   private hangsNextSend = false;
   private outageStart: number | undefined;
   private letterWrites = 0;
@@ -66,6 +64,7 @@ class Simulation {
     if (scenario.disturbance === "none" && !mayReconnect && outcome !== "failed") invariants.checkNoRepeats();
 
     invariants.log("repair");
+    invariants.forgetCalls();
     this.isRepaired = true;
     this.hangsNextSend = false;
     source.failsNext = undefined;
@@ -83,7 +82,9 @@ class Simulation {
     await route.start();
     if (!this.isRepaired) clock.timer(scenario.disturbanceAtMs, () => this.disturb());
 
-    if (ending !== "drain") await clock.advance(ending === "run" ? RUN_MS : scenario.stopAtMs);
+    // Work that needs no timer gets only a few turns of the event loop per advance, so a long run takes several.
+    if (ending === "run") for (let ms = 0; ms < RUN_MS; ms += RUN_STEP_MS) await clock.advance(RUN_STEP_MS);
+    if (ending === "stop") await clock.advance(scenario.stopAtMs);
     const isStuck = ending === "run" && scenario.source !== "lossy" && source.unacked.size > 0;
     invariants.check(!(isStuck && route.status().healthy), "a stuck route is healthy");
 
@@ -108,7 +109,7 @@ class Simulation {
     const publishers: FakePublisher[] = [];
     const { route, clock } = harness({
       consumer: (context) => source.open(context),
-      input: CAPABILITIES[scenario.source],
+      input: { ...CAPABILITIES[scenario.source], orderKeys: scenario.handler === "source key" ? ["key"] : undefined },
       publisher: (context) => {
         if (scenario.sink === "per request") context.slowStep(1);
         const publisher = new FakePublisher(this.write);
@@ -125,26 +126,27 @@ class Simulation {
         exit_on_empty: draining,
         dead_letter: scenario.deadLetter === "none" ? null : { dead: {} },
       },
-      run: this.handlerOptions(),
+      handler: this.handler(),
     });
     this.clock = clock;
     return { route, clock, publishers };
   }
 
-  private handlerOptions(): RouteRunOptions {
+  private handler(): HandlerConfig | undefined {
+    const key = (message: Message) => message.metadata.get("key");
     const batch = async (messages: readonly Message[]) => {
       const { clock } = this;
-      await this.latency();
+      await this.work(messages.map((message) => messageOf(message.text())));
       // A call that its route has abandoned takes no effect on the next one.
       if (clock !== this.clock) return never<never>();
 
-      const failedKeys = new Set<number>();
+      const failedKeys = new Set<string | undefined>();
       return messages.map((message) => {
         // The route discards the results behind a failed message of their key, so a second failure there is no attempt.
-        if (failedKeys.has(keyOf(message)) && this.fails("handler", message.text())) return new Error("not attempted");
+        if (failedKeys.has(key(message)) && this.fails("handler", message.text())) return new Error("not attempted");
 
         const error = this.attempt("handler", message.text());
-        if (error) failedKeys.add(keyOf(message));
+        if (error) failedKeys.add(key(message));
         return error ?? this.results(message);
       });
     };
@@ -153,15 +155,29 @@ class Simulation {
       if (result instanceof Error) throw result;
       return result;
     };
-    const keyed = { handlerConcurrency: 3, handlerKey: keyOf };
 
     return {
-      none: {},
-      plain: { handler },
-      concurrent: { handler, handlerConcurrency: 3 },
-      keyed: { handler, ...keyed },
-      "keyed batch": { handler: { batch }, ...keyed },
+      none: undefined,
+      plain: handler,
+      "source key": handler,
+      keyed: { run: handler, key },
+      "keyed batch": { run: { batch }, key },
     }[this.scenario.handler];
+  }
+
+  /** Takes the time of one call of the handler. */
+  private async work(numbers: readonly number[]): Promise<void> {
+    const { scenario, invariants, clock } = this;
+    const slow = this.hadSlowCall || this.isRepaired ? undefined : numbers.find((one) => one === scenario.slowMessage);
+    const end = invariants.called(numbers);
+
+    if (slow === undefined) await this.latency();
+    else {
+      this.hadSlowCall = true;
+      await sleep(clock, SLOW_CALL_MS);
+      if (scenario.onlyKeyWaits) invariants.checkOthersHandled(slow);
+    }
+    end();
   }
 
   private results(message: Message): Message[] {
@@ -254,7 +270,8 @@ class Simulation {
       source.revoke(disturbance === "rebalance" ? "release" : "lose");
       clock.timer(REBALANCE_MS, () => {
         if (!source.isRevoked) return;
-        invariants.check(source.uncommittedDeliveries === 0, "a rebalance has left deliveries uncommitted");
+        const isCommitted = source.uncommittedDeliveries === 0;
+        invariants.check(isCommitted || this.hadSlowCall, "a rebalance has left deliveries uncommitted");
         source.resume();
       });
     }

@@ -8,7 +8,7 @@ import type { Ownership } from "../../src/contract/ownership.ts";
 import { batchOf } from "../../src/message/batch.ts";
 import { Message } from "../../src/message/message.ts";
 import { PARTITION } from "../fakes/partition.ts";
-import { isOrdered, MESSAGES, type Scenario } from "./scenario.ts";
+import { isOrdered, keyOf, MESSAGES, type Scenario } from "./scenario.ts";
 
 export const CAPABILITIES: Record<Scenario["source"], Partial<InputCapabilities>> = {
   queue: {},
@@ -104,7 +104,7 @@ export class SimulatedSource {
   private deliver(numbers: readonly number[], checkConnection: (call: "commit") => void): Delivery {
     this.observer.delivered(numbers);
     this.uncommittedDeliveries += 1;
-    const batch = batchOf(numbers.map((number) => new Message(String(number))));
+    const batch = batchOf(numbers.map((number) => this.messageOf(number)));
     batch.locate = (index) => `message ${numbers[index]}`;
 
     const commit: Delivery["commit"] = async (dispositions) => {
@@ -118,6 +118,11 @@ export class SimulatedSource {
       for (const number of numbers.filter((_, index) => dispositions[index])) this.settleEarly(number);
     };
     return { batch, commit, commitPart: this.scenario.commitsParts ? commitPart : undefined };
+  }
+
+  private messageOf(number: number): Message {
+    const key = keyOf(number, this.scenario);
+    return new Message(String(number), key === undefined ? {} : { key: String(key) });
   }
 
   private settle(number: number, disposition: Disposition | undefined): void {
