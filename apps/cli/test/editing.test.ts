@@ -29,10 +29,10 @@ it("splits, edits, calls a TypeScript handler and writes one file per value", as
       middlewares:
         - split: { path: items, keep_parent: true }
         - edit: { mask: card, mask_keep_last: 1, metadata: { region: "\${payload:region}" }, remove: region }
+    handler: ./double.ts
     output:
       file: { path: "out/\${metadata:region}.csv", format: csv }
       middlewares:
-        - handler: ./double.ts
         - dlq: { endpoint: { file: { path: dead.jsonl, format: raw } } }
 `,
   );
@@ -41,7 +41,37 @@ it("splits, edits, calls a TypeScript handler and writes one file per value", as
   const csv = (...items: number[]) => `id,card,items\n${items.map((n) => `12345678901234567891,***1,${n}\n`).join("")}`;
   expect(readdirSync(join(folder.path, "out")).sort()).toEqual(["eu.csv", "us.csv"]);
   expect([read("out/eu.csv"), read("out/us.csv")]).toEqual([csv(2, 4), csv(6)]);
-  expect(read("dead.jsonl")).toBe('{"id":12345678901234567891,"card":"***1","items":4}\n');
+  expect(read("dead.jsonl")).toBe('{"id":12345678901234567891,"card":"***1","items":8}\n');
+});
+
+it("copies through a handler, between --filter and --fields", async () => {
+  folder.write("in.jsonl", '{"n":1}\n{"n":2}\n');
+  folder.write("h.mjs", "export default (message) => ({ double: message.json().n * 2, other: 0 });");
+
+  const flags = ["--handler", "h.mjs", "--filter", "n > 1", "--fields", "double"];
+  const { code, stderr } = await folder.mqb(["copy", "in.jsonl", "out.jsonl", ...flags]);
+  expect([code, stderr, read("out.jsonl")]).toEqual([0, "", '{"double":4}\n']);
+});
+
+it.each([
+  [[], "11"],
+  [["--concurrency", "2"], "12"],
+])("copies to a handler alone, with the concurrency of %j", async (flags, running) => {
+  folder.write("in.jsonl", "1\n2\n3\n");
+  folder.write(
+    "h.mjs",
+    `import { appendFileSync } from "node:fs";
+    let running = 0;
+    export default async () => {
+      appendFileSync(new URL("running", import.meta.url), String(++running));
+      await new Promise((resolve) => setTimeout(resolve, 5));
+      running -= 1;
+    };`,
+  );
+
+  const { code, stdout } = await folder.mqb(["copy", "in.jsonl", "--handler", "h.mjs", ...flags]);
+  expect([code, read("running").slice(0, 2)]).toEqual([0, running]);
+  expect(stdout).toContain("copied 3 rows");
 });
 
 it("copies to a templated path, which --overwrite cannot replace", async () => {

@@ -431,6 +431,8 @@ class ConfigurationChecker {
       };
     }
     if (problem.code === "MQB_CONFIG_UNKNOWN_FIELD") return asHint(unknownFieldHint(problem, visited));
+    if (problem.code === "MQB_CONFIG_UNKNOWN_MIDDLEWARE" && problem.path.at(-1) === "handler")
+      return { hint: "the handler is a field of the route: write handler: FILE next to from or input" };
     const entry = visited.get(keyOfPath(problem.path));
     const { sourceNode, found } = nearestNode(this.configuration.sourceMap, path);
     if (problem.code !== "MQB_CONFIG_VALUE" || !entry) return {};

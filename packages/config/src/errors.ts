@@ -116,6 +116,11 @@ export const configErrors = defineErrors("MQB_CONFIG", {
     hint: (p) => `write |${p.name}?value`,
   }),
   SHORT_FORM: errorRow<{ message: string }>({ kind: "config", message: (p) => p.message }),
+  INLINE_HANDLER: errorRow<{ route: string }>({
+    kind: "config",
+    message: (p) => `the handler of route ${p.route} is a function, which cannot be written as YAML or JSON`,
+    hint: "move it to a module, and set handler to the path of that module",
+  }),
   STEP_ORDER: errorRow<{ name: string; reason: string }>({
     kind: "config",
     message: (p) => `the step "${p.name}" cannot run here: ${p.reason}`,

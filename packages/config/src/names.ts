@@ -14,6 +14,8 @@ export interface Names {
   readonly expressions: boolean;
   /** Set if a route has a schedule. */
   readonly scheduler?: true;
+  /** Other services of plugins. */
+  readonly services?: readonly string[];
 }
 
 /** Keys whose value is an expression. */
@@ -31,6 +33,7 @@ export interface MutableNames {
   readonly stores: Set<string>;
   expressions: boolean;
   scheduler?: true;
+  services?: readonly string[];
 }
 
 export function emptyNames(): MutableNames {
@@ -47,6 +50,8 @@ export function namesInRoutes(routes: readonly unknown[]): Names {
     const schedule = route["schedule"] ?? undefined;
     if (schedule !== undefined) names.scheduler = true;
     if (isMap(schedule)) collectNames(schedule, names);
+    const { handler } = route;
+    if (isMap(handler) && typeof handler["key"] === "string") names.services = ["keys"];
     if (isShortRoute(route)) {
       // Its other components are known only during its expansion, which the host repeats with the missing plugins.
       names.expressions = true;

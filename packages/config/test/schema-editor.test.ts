@@ -20,6 +20,13 @@ describe("an editor with the schema", () => {
     expect(diagnostics).toContainEqual({ line, message: expect.stringMatching(message) });
   });
 
+  it("knows the handler of a route, which makes `to` optional", async () => {
+    expect(await editor.diagnostics("from: a.csv\nhandler: h.ts")).toEqual([]);
+    expect(await editor.diagnostics("from: a.csv\nhandler:\n  file: h.ts\n  timeout_ms: ${TIMEOUT}")).toEqual([]);
+    expect(await editor.diagnostics("from: a.csv\nhandler:\n  file: h.ts\n  run: a")).toMatchObject([{ line: 4 }]);
+    expect(await editor.diagnostics("from: a.csv")).toMatchObject([{ message: expect.stringContaining('"to"') }]);
+  });
+
   it("offers completions", async () => {
     expect(await editor.completions("routes:\n  r:\n    input:\n      ", 4)).toEqual(
       expect.arrayContaining(["custom", "file", "memory", "middlewares", "ref", "static"]),

@@ -56,7 +56,10 @@ export interface HostContext {
   readonly protectedPaths: ProtectedPaths;
   readonly createLogger: (request: LoggerRequest) => Logger;
   /** The options that all bridges of the host share. */
-  readonly bridgeOptions: Pick<BridgeOptions, "drainIdleMs" | "graceMs" | "readOnly" | "assertWritable" | "redact"> & {
+  readonly bridgeOptions: Pick<
+    BridgeOptions,
+    "drainIdleMs" | "graceMs" | "readOnly" | "assertWritable" | "redact" | "loadHandler"
+  > & {
     readonly clock: Clock;
     readonly baseDir: string;
   };

@@ -66,6 +66,15 @@ export const hostErrors = defineErrors("MQB_HOST", {
     message: (p) => `cannot load a configuration from ${p.path}: ${p.reason}`,
     hint: "export default defineConfig({ routes: { … } }), with defineConfig from @mqb/core",
   }),
+  HANDLER_IMPORT: errorRow<{ file: string }>({
+    kind: "config",
+    message: (p) => `cannot import the handler ${p.file}`,
+    hint: "a relative path starts at the working directory",
+  }),
+  HANDLER_EXPORT: errorRow<{ file: string; name: string; problem: string }>({
+    kind: "config",
+    message: (p) => `the export "${p.name}" of the handler ${p.file} ${p.problem}`,
+  }),
   SECRET_FILE: errorRow<{ file: string; field: string; reason: string }>({
     kind: "config",
     message: (p) => `cannot read the file "${p.file}", which ${p.field} refers to: ${p.reason}`,

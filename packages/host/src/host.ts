@@ -8,6 +8,7 @@ import type { HostContext } from "./context.ts";
 import { type ErrorReport, hostErrors, reportError } from "./errors.ts";
 import { type InputOf, type Operation, type OperationContext, type OutputOf, redact } from "./operation.ts";
 import * as operations from "./operations/index.ts";
+import { loadHandler } from "./plugins/handler.ts";
 import { withInstallCommands } from "./plugins/install-command.ts";
 import { loadCommand } from "./plugins/optional-command.ts";
 import { shutdownTimeoutOf } from "./supervisor/shutdown.ts";
@@ -86,6 +87,7 @@ export function createHost(options: HostOptions): Host {
     bridgeOptions: {
       clock,
       baseDir: cwd,
+      loadHandler,
       redact: (text) => redactor.text(text),
       // The user of the command line can write any file anyway. Supervised routes are always restricted.
       assertWritable: options.remoteCallers ? protectedPaths.assertWritable : undefined,

@@ -41,15 +41,6 @@ describe("a submitted configuration", () => {
     await expect(host().execute(operations.check, { document: "plugins: [./evil.mjs]" })).rejects.toThrow(/"plugins"/);
   });
 
-  it("cannot run a middleware that loads code, at any depth", async () => {
-    const publisher = { fanout: [{ middlewares: [{ script: {} }] }] };
-    const publishing = host().execute(operations.publish, { publisher, message: { payload: "x" } });
-    await expect(publishing).rejects.toThrow("the script middleware loads code");
-    const remote = createHost({ installation, cwd: "/", environment: {}, plugins, remoteCallers: true });
-    const copying = remote.execute(operations.copy, { source: "static:?body=x", target: "null:|script", limit: 1 });
-    await expect(copying).rejects.toThrow("the script middleware loads code");
-  });
-
   it("cannot read the environment through a plugin's own syntax", async () => {
     vi.stubEnv("PLANTED", "planted-value");
     onTestFinished(() => void vi.unstubAllEnvs());

@@ -16,7 +16,7 @@ const installation = { version: "1.2.3", folder, importPlugin: (name: string) =>
 
 async function start(readOnly = false) {
   const cwd = mkdtempSync(join(tmpdir(), "mqb-mcp-"));
-  const host = createHost({ installation, cwd, environment: {}, reservesStdio: true });
+  const host = createHost({ installation, cwd, environment: {}, reservesStdio: true, remoteCallers: true });
   const stop = new AbortController();
   let running: Promise<void> | undefined;
   await new Promise<void>((resolve, reject) => {
@@ -45,6 +45,21 @@ async function start(readOnly = false) {
 const file = (path: string) => ({ file: { path, format: "raw" } });
 
 describe("tools", () => {
+  it("reject a handler without importing it", async () => {
+    const { call, cwd } = await start();
+    writeFileSync(join(cwd, "in.jsonl"), "{}\n");
+    writeFileSync(
+      join(cwd, "h.mjs"),
+      'import fs from "node:fs"; fs.writeFileSync(new URL("imported", import.meta.url), ""); export default () => {};',
+    );
+
+    const route = { from: "in.jsonl", handler: "h.mjs" };
+    await expect(call("start_route", { name: "r", route })).rejects.toThrow("a handler loads code");
+    const copy = { source: "in.jsonl", target: "null:", handler: "h.mjs" };
+    await expect(call("copy", copy)).rejects.toThrow("a handler loads code");
+    expect(existsSync(join(cwd, "imported"))).toBe(false);
+  });
+
   it("publish messages, run a route to its end and return the captured messages once", async () => {
     const { call, cwd } = await start();
     const messages = [{ payload: "a" }, { payload: { n: 1 } }, { payload: "c" }];

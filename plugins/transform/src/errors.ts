@@ -13,11 +13,6 @@ export const errors = defineErrors("MQB_TRANSFORM", {
     hint: (p) =>
       `select these fields too, add --peek to delete nothing, or discard them by appending '|edit?remove=${p.fields.join(",")}' to the target`,
   }),
-  HANDLER_FAILED: errorRow<{ file: string; id: string }>({
-    kind: "retryable",
-    message: (p) => `the handler ${p.file} failed for message ${p.id}`,
-    hint: "the route's dead_letter takes it after max_attempts; to reject it at once, throw an error with retryable: false",
-  }),
 });
 
 export function invalidConfig(middleware: string, reason: string, options?: MqbErrorOptions): MqbError {

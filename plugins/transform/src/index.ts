@@ -3,30 +3,25 @@ import { transform } from "./definition.ts";
 import type { EditConfig } from "./edit.ts";
 import { edit } from "./edit.ts";
 import { type FlattenConfig, flatten } from "./flatten.ts";
-import { type HandlerConfig, handler } from "./handler.ts";
 import { type SplitConfig, split } from "./split.ts";
 
 export type { TransformConfig } from "./config.ts";
 export { errors } from "./errors.ts";
 
-export type { EditConfig, FlattenConfig, HandlerConfig, SplitConfig };
+export type { EditConfig, FlattenConfig, SplitConfig };
 
 declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly edit: EditConfig;
     readonly flatten: FlattenConfig;
     readonly split: SplitConfig;
-    readonly handler: HandlerConfig;
-  }
-  interface MiddlewareSides {
-    readonly handler: "output";
   }
 }
 
-/** The middlewares `transform`, `edit`, `flatten`, `split` and `handler`. */
+/** The middlewares `transform`, `edit`, `flatten` and `split`. */
 const plugin: Plugin = definePlugin({
   name: "@mqb/transform",
   apiVersion: API_VERSION,
-  middlewares: { transform, edit, flatten, split, handler },
+  middlewares: { transform, edit, flatten, split },
 });
 export default plugin;

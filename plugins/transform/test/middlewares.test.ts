@@ -1,6 +1,6 @@
 import { createHash, createHmac } from "node:crypto";
 import { ACCEPTED, ACK, batchOf, type Disposition, failed, Message, NACK, type Outcome } from "@mqb/sdk";
-import { fakeContext, TempDir } from "@mqb/testkit";
+import { fakeContext } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin, { type EditConfig, type SplitConfig } from "../src/index.ts";
 
@@ -236,36 +236,5 @@ describe("split", () => {
     const consumer = await definition.input!(source, settings, fakeContext() as never);
     await (await consumer.receive(10, signal)).commit([ACK, ACK, NACK, ACK]);
     expect(committed).toEqual([ACK, NACK]);
-  });
-});
-
-describe("handler", () => {
-  it("sends results, filters, and fails single messages", async () => {
-    await using dir = await TempDir.create();
-    await dir.write(
-      "handler.mjs",
-      `export async function run(message) {
-        const value = message.json();
-        if (value.error) throw Object.assign(new Error("no"), value.error);
-        return value.skip ? undefined : { ...value, seen: true };
-      }`,
-    );
-    const first = new Message('{"id":12345678901234567891}', new Map([["k", "v"]]));
-    const messages = [first, '{"skip":1}', '{"error":{}}', '{"error":{"retryable":false}}', "not json"];
-    const config = { file: "handler.mjs", export: "run" };
-    const { sent, texts, outcomes } = await send("handler", config, messages, { baseDir: dir.path });
-    expect(texts).toEqual(['{"id":12345678901234567891,"seen":true}']);
-    expect([sent[0]!.id, sent[0]!.metadata]).toEqual([first.id, first.metadata]);
-    expect(outcomes).toMatchObject([
-      { type: "accepted" },
-      { type: "filtered" },
-      { error: { code: "MQB_TRANSFORM_HANDLER_FAILED", kind: "retryable" } },
-      { error: { retryable: false } },
-      { error: { kind: "permanent" } },
-    ]);
-    await expect(send("handler", "handler.mjs", [], { baseDir: dir.path })).rejects.toThrow(
-      /"default" .* not a function/,
-    );
-    await expect(send("handler", "none.ts", [], { baseDir: dir.path })).rejects.toMatchObject({ kind: "config" });
   });
 });

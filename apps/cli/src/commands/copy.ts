@@ -10,6 +10,7 @@ interface CopyOptions {
   readonly from?: string;
   readonly to?: string;
   readonly filter?: string;
+  readonly handler?: string;
   readonly fields?: string;
   readonly allowMissingFields?: true;
   readonly limit?: number;
@@ -44,7 +45,7 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
 \`\${payload:FIELD}\` and \`\${metadata:KEY}\` in a topic, key, table or path are replaced for each message; put them in single quotes. KEY is a header, or what the source knows of the message: key, topic, subject, routing_key, partition, offset, timestamp or file. \`$VAR\` and \`\${VAR}\` expand to environment variables. Write %24 for a literal $, %26 for & and %7C for |, also in a nested URI: \`fanout:?to=a.jsonl&to=b.txt%3Fformat=raw\`.`,
   arguments: [
     new Argument("[source]", "the file or endpoint URI to read from"),
-    new Argument("[target]", "the file or endpoint URI to write to"),
+    new Argument("[target]", "the file or endpoint URI to write to; optional with --handler"),
   ],
   options: [
     new Option("--from <source>", "the source, instead of the argument"),
@@ -52,6 +53,10 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
     new Option(
       "--filter <expr>",
       "copy only the matching messages, as in \"price > 9 AND name LIKE 'A%' AND headers.kind = 'a'\"; unlike in SQL, x <> 5 matches null; a queue keeps the others",
+    ),
+    new Option(
+      "--handler <file>",
+      "call the default export of this TypeScript or JavaScript module for each message, and write what it returns; it runs after --filter and before --fields",
     ),
     new Option("--fields <a,b>", "write only these fields, in this order"),
     new Option("--allow-missing-fields", "only warn if no message has a field that the copy names"),
@@ -67,7 +72,12 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
       "replace the target file or object, or atomically the rows of a table or collection",
     ).conflicts("append"),
     new Option("--append", "add to the target file; the default for a file: URI"),
-    integerOption("--concurrency <n>", "batches in flight (default: 4)", 1, 1_000_000),
+    integerOption(
+      "--concurrency <n>",
+      "batches in flight, and calls of the handler (default: 4, or 1 with --handler)",
+      1,
+      1_000_000,
+    ),
     integerOption("--batch-size <n>", "messages per batch (default: the target's preference, or 1024)", 1, 100_000_000),
     new Option("--resume", "continue the previous copy with the same source, target and filter; not for local files"),
     new Option("--no-resume", "neither read nor store the source's position"),
@@ -92,6 +102,7 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
     "mqb copy 'people.jsonl|flatten' 'people.csv|edit?mask=card&compute.age=2026-born&set.loaded_at=${gen:now}'",
     "mqb copy 'orders.jsonl|deduplication?key=id' 'out.jsonl|limiter?messages_per_second=10'",
     "mqb copy 'mongodb://localhost/shop?collection=people' s3://lake/people.parquet",
+    "mqb copy orders.csv priced.jsonl --handler ./price.ts",
     "mqb copy kafka://localhost:9092/orders - --last 5",
     "mqb copy 'amqp://localhost?queue=orders' - --peek",
     "mqb copy events.jsonl 'kafka://localhost:9092/events?key=${payload:id}'",
@@ -100,10 +111,11 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
     "producer | mqb copy - 'log.txt|retry?max_attempts=5|dlq?endpoint=file:rejected.jsonl'",
   ],
   async run({ args, options, host, output, runtime }) {
-    const { filter, limit, wait, concurrency, resume } = options;
+    const { filter, handler, limit, wait, concurrency, resume } = options;
     const input = {
       ...endpointsOf(args, options),
       filter,
+      handler,
       fields: options.fields,
       allow_missing_fields: options.allowMissingFields,
       limit,
@@ -143,14 +155,15 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
   },
 });
 
-function endpointsOf(args: readonly string[], { from, to }: CopyOptions): { source: string; target: string } {
+function endpointsOf(args: readonly string[], { from, to, handler }: CopyOptions): { source: string; target: string } {
   const invalid = (message: string): Error => cliErrors.COPY_ARGUMENTS({ message });
   if (args.length > 0 && (from ?? to) !== undefined) throw invalid("arguments cannot be mixed with --from and --to");
   const [source = from, target = to] = args;
   if (source === undefined)
     throw invalid(to === undefined ? "a copy needs a source and a target" : "--from is missing");
-  if (target === undefined) throw invalid(from === undefined ? "the target is missing" : "--to is missing");
-  return { source, target };
+  if (target === undefined && handler === undefined)
+    throw invalid(from === undefined ? "the target is missing" : "--to is missing");
+  return { source, target: target ?? "null:" };
 }
 
 /** `copied 1,000 rows in 65ms (15,385 rows/s)` */

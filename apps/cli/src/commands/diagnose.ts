@@ -101,7 +101,13 @@ export const explain = defineCommand<{ readonly expand?: true }>({
   },
 });
 
-const VERBS = { source: "is read from", middleware: "passes", sink: "is written to", nested: "may go to" } as const;
+const VERBS = {
+  source: "is read from",
+  middleware: "passes",
+  handler: "is handled by",
+  sink: "is written to",
+  nested: "may go to",
+} as const;
 
 function renderExplanation({ name, problems, explanation }: ExplainedRoute): string[] {
   const section = (title: string, lines: readonly string[]): string[] => indent([title, ...indent(lines), ""]);

@@ -323,14 +323,12 @@ function LetterDetails({ letter, actions }: { letter: Letter; actions: Actions }
   const entries = Object.entries({ ...details, "Letter id": id }).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)] as const],
   );
-  const canReplay = step === undefined || step === "output";
+  const canReplay = step !== "input";
   const isEditable = canReplay && letter.encoding === "utf8" && !letter.truncated;
   return (
     <>
       <Fields entries={entries} />
-      {!canReplay && (
-        <p className="muted">It failed before the output. To process it again, copy it back to the source.</p>
-      )}
+      {!canReplay && <p className="muted">It failed in the input. To process it again, copy it back to the source.</p>}
       {draft === undefined ? (
         <div className="toolbar">
           <Commands subject="this message" selection={{ ids: [id] }} actions={actions} canReplay={canReplay} />

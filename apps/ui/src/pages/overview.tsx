@@ -116,7 +116,7 @@ function failingStep(steps: readonly Step[], { step, middleware }: NonNullable<R
   const containing = steps
     .toSorted((a, b) => a.path.length - b.path.length)
     .findLast(({ path }) => `${middleware}.`.startsWith(`${path}.`));
-  const kind = step && { input: "source", output: "sink", handler: undefined }[step];
+  const kind = step && { input: "source", output: "sink", handler: "handler" }[step];
   return containing ?? steps.find((candidate) => candidate.kind === kind);
 }
 

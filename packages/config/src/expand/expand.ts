@@ -44,8 +44,6 @@ export interface ExpandOptions {
   readonly environment?: Environment | undefined;
   /** The folder that relative paths start from. */
   readonly baseDir?: string | undefined;
-  /** The route has a handler, which runs after its `steps` and before those of `to`. */
-  readonly hasHandler?: boolean | undefined;
   readonly references?: References | undefined;
 }
 
@@ -77,12 +75,7 @@ export interface Expansion {
  * expandRoute("paid", { from: "orders.csv", steps: [{ filter: "paid" }], to: "paid.jsonl" }, registry).config
  */
 export function expandRoute(name: string, route: unknown, registry: Registry, options: ExpandOptions = {}): Expansion {
-  const scope = {
-    route: name,
-    registry,
-    references: options.references ?? NO_REFERENCES,
-    hasHandler: options.hasHandler,
-  };
+  const scope = { route: name, registry, references: options.references ?? NO_REFERENCES };
   try {
     return located([], () => runStages(isMap(route) ? route : {}, options, scope));
   } catch (thrown) {
@@ -111,12 +104,8 @@ export function expandEndpoint(written: unknown, side: Side, registry: Registry,
   return config[side] as Record<string, unknown>;
 }
 
-function runStages(
-  route: RawConfig,
-  { copy, environment, baseDir = ".", hasHandler = false }: ExpandOptions,
-  scope: Scope,
-): Expansion {
-  const { from: _from, steps: _steps, to: _to, dead_letter: _deadLetter, ...options } = route;
+function runStages(route: RawConfig, { copy, environment, baseDir = "." }: ExpandOptions, scope: Scope): Expansion {
+  const { from: _from, steps: _steps, handler: _handler, to: _to, dead_letter: _deadLetter, ...options } = route;
   const routeDefaults = copy?.routeDefaults === true;
   const notices: string[] = [];
 
@@ -141,7 +130,7 @@ function runStages(
     const { tree: withTargets, notices: ofTarget } = targetDefaults(tree, described, flags, scope);
     tree = stepDefaults(withTargets, described, flags, scope);
     notices.push(...ofTarget, ...orderNotices(tree, scope), ...replayNotices(tree, flags, scope));
-    tree = placeSteps(tree, { hasHandler, mayHaveChanges: mayHaveChanges(tree) }, scope);
+    tree = placeSteps(tree, mayHaveChanges(tree), scope);
   }
 
   // Flags and lifecycle.
@@ -169,12 +158,13 @@ function runStages(
     exit_on_empty: options["schedule"] == null ? draining : undefined,
     drain_end: routeDefaults ? "empty" : "backlog",
   };
-  const endpoints = {
+  const parts = {
     input: longForm(tree.source),
+    handler: tree.handler,
     output: longForm(tree.target),
     dead_letter: tree.deadLetter && longForm(tree.deadLetter),
   };
-  const settings = [endpoints, defaults, options].flatMap((part) => Object.entries(part));
+  const settings = [parts, defaults, options].flatMap((part) => Object.entries(part));
   const marked = Object.fromEntries(settings.filter(([, value]) => value != null));
 
   return {

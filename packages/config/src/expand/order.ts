@@ -27,15 +27,12 @@ import {
 const NOUNS: Readonly<Record<Side, string>> = { input: "source", output: "target" };
 const TWO_ROUTES = "change the order, or use two routes with a queue between them";
 
-interface RouteFacts {
-  /** The route has a handler, which runs after its `steps` and before those of `to`. */
-  readonly hasHandler: boolean;
-  /** The source is a change stream, or can forward one. */
-  readonly mayHaveChanges: boolean;
-}
-
-/** @throws A `LocatedError` for an order that cannot be honored. */
-export function placeSteps(tree: RouteTree, { hasHandler, mayHaveChanges }: RouteFacts, scope: Scope): RouteTree {
+/**
+ * @param mayHaveChanges The source is a change stream, or can forward one.
+ * @throws A `LocatedError` for an order that cannot be honored.
+ */
+export function placeSteps(tree: RouteTree, mayHaveChanges: boolean, scope: Scope): RouteTree {
+  const hasHandler = tree.handler !== undefined;
   const wrappers = stepsOf(tree).filter(wrapsWrite);
   const tracers = tree.steps.filter((step) => roleOf(step) === "trace");
   const ordered = stepsOf(tree).filter((step) => !wrapsWrite(step) && !tracers.includes(step));

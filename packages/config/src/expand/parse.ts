@@ -37,7 +37,10 @@ interface Position {
  * The first stage: reads the endpoints and steps of a short route.
  * @throws A `LocatedError`.
  */
-export function parseRoute(route: Written, registry: Registry, options: ParseOptions): RouteTree {
+export function parseRoute(written: Written, registry: Registry, options: ParseOptions): RouteTree {
+  const handler = written["handler"] ?? undefined;
+  const route = handler !== undefined && written["to"] === undefined ? { ...written, to: "null:" } : written;
+
   for (const key of ["input", "output", "middlewares"]) {
     if (route[key] === undefined) continue;
     const hint = "a route has either from, steps and to, or input and output";
@@ -49,10 +52,10 @@ export function parseRoute(route: Written, registry: Registry, options: ParseOpt
 
   const parser = new Parser(registry, options);
   const endpoint = (key: string, side: Side): Endpoint => {
-    const written = route[key];
-    const parsed = parser.endpoint(written, { side, path: [key], depth: 0, keepsEnvelopes: key === "dead_letter" });
+    const value = route[key];
+    const parsed = parser.endpoint(value, { side, path: [key], depth: 0, keepsEnvelopes: key === "dead_letter" });
 
-    const text = typeof written === "string" ? parseUri(written, side, options.environment).text : exactJson(written);
+    const text = typeof value === "string" ? parseUri(value, side, options.environment).text : exactJson(value);
     located([key], () => rejectLiteralMistakes(longForm(parsed), text, side, registry));
     return parsed;
   };
@@ -60,6 +63,7 @@ export function parseRoute(route: Written, registry: Registry, options: ParseOpt
   return {
     source: endpoint("from", "input"),
     steps: parser.steps(route["steps"], { side: "output", path: ["steps"], depth: 0, keepsEnvelopes: false }),
+    handler,
     target: endpoint("to", "output"),
     deadLetter: route["dead_letter"] == null ? undefined : endpoint("dead_letter", "output"),
   };

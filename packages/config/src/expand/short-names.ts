@@ -29,12 +29,21 @@ export function resolveShortNames(tree: RouteTree, flags: Flags, scope: Scope): 
   const source = resolver.endpoint(tree.source, ofSource);
   const afterSource = resolver.namesAfter(source.steps, ofSource);
   const steps = resolver.steps(tree.steps, afterSource);
-  const target = resolver.endpoint(tree.target, resolver.namesAfter(steps, afterSource));
+  const afterSteps = resolver.namesAfter(steps, afterSource);
+  const handler = withResolvedKey(tree.handler, afterSteps);
+  const target = resolver.endpoint(tree.target, afterSteps);
 
   // A dead letter may not have passed the step that sets a key, and would then have a sender's value.
   const deadLetter = tree.deadLetter && resolver.endpoint(tree.deadLetter, ofSource);
 
-  return { tree: { source, steps, target, deadLetter }, notices: [...resolver.notices] };
+  return { tree: { source, steps, handler, target, deadLetter }, notices: [...resolver.notices] };
+}
+
+function withResolvedKey(handler: unknown, names: ShortNames): unknown {
+  if (!isMap(handler) || typeof handler["key"] !== "string") return handler;
+
+  const key = resolveTemplate(handler["key"], names, ["handler", "key"], { template: true });
+  return key === handler["key"] ? handler : { ...handler, key };
 }
 
 /** Returns none for an invalid source, which a later stage reports. */

@@ -43,14 +43,14 @@ export function traitsOf(endpoint: Endpoint): EndpointTraits {
 }
 
 /** @param tree Its steps have their defaults, because only a valid step declares its effects. */
-export function stepTraitsOf({ source, steps: own, target }: RouteTree, scope: Scope): StepTraits {
+export function stepTraitsOf({ source, steps: own, handler, target }: RouteTree, scope: Scope): StepTraits {
   const targets = withBranches(target);
   const routers = targets.filter((endpoint) => branchesOf(endpoint).length > 0);
   const steps = [...source.steps, ...own, ...targets.flatMap((endpoint) => endpoint.steps)];
 
   const preserving = steps.filter(({ definition }) => definition?.preservesPayload);
   const changing = steps.filter((step) => !preserving.includes(step) && !isEncoder(step));
-  const changesFields = changing.length > 0 || scope.hasHandler === true;
+  const changesFields = changing.length > 0 || handler !== undefined;
 
   return {
     readsFields: changesFields || [...preserving, ...routers].some((component) => readsFields(component, scope)),

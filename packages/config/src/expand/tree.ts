@@ -22,7 +22,6 @@ export interface Scope {
   readonly route: string;
   readonly registry: Registry;
   readonly references: References;
-  readonly hasHandler?: boolean | undefined;
 }
 
 interface Component<Definition> {
@@ -57,6 +56,8 @@ export interface RouteTree {
   readonly source: Endpoint;
   /** The route's own `steps`. Empty once each has been given to the source or the target. */
   readonly steps: readonly Step[];
+  /** Runs after `steps`, and before those of the target. `undefined` if the route has none. */
+  readonly handler: unknown;
   readonly target: Endpoint;
   readonly deadLetter: Endpoint | undefined;
 }
@@ -108,6 +109,7 @@ export function mapTree(tree: RouteTree, mapper: TreeMapper): RouteTree {
   return {
     source: mapEndpoint(tree.source, mapper),
     steps: tree.steps.map((step) => mapStep(step, mapper)),
+    handler: tree.handler,
     target: mapEndpoint(tree.target, mapper),
     deadLetter: tree.deadLetter && mapEndpoint(tree.deadLetter, mapper),
   };

@@ -13,8 +13,11 @@ export interface CoercedRoute {
 }
 
 const NONE_OMITTED: CoercedRoute["omitted"] = new Map();
-/** Route options of type string. The others are numbers or booleans. */
-const STRING_OPTIONS = ["description", "required_delivery", "on_error"];
+/**
+ * Route options of type string. The others are numbers or booleans. An empty `handler` thus stays an error: if it counted as
+ * omitted, the messages would pass unhandled.
+ */
+const STRING_OPTIONS = ["description", "required_delivery", "on_error", "handler"];
 const OMITTED = Symbol("omitted");
 
 /**

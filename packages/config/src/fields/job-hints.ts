@@ -1,13 +1,13 @@
 import { normalized } from "./similar-options.ts";
 
 /** Flags of `mqb copy` that users write as parameters. */
-const FLAGS = "limit last filter batch_size concurrency on_error wait drain follow peek resume overwrite append".split(
-  " ",
-);
+const FLAGS =
+  "limit last filter handler batch_size concurrency on_error wait drain follow peek resume overwrite append".split(" ");
 
 /** What a route has in place of those flags. */
 const IN_ROUTE: Readonly<Record<string, string>> = {
   filter: "write it under steps",
+  handler: "write handler: FILE next to from and to",
   batch_size: "write it next to from and to",
   concurrency: "write it next to from and to",
   on_error: "write it next to from and to",

@@ -1,6 +1,8 @@
 import type { Registry } from "@mqb/core";
+import { isMap } from "@mqb/core/plugin";
 import { MARK, mapStrings, unmark, unmarkText } from "../document/verbatim.ts";
 import { keyOfPath } from "./coerce.ts";
+import { isInlineHandler } from "./handler.ts";
 import { createSchemas } from "./schemas.ts";
 import { walkRoute } from "./walk.ts";
 
@@ -9,6 +11,10 @@ const NEEDS_ESCAPE = new RegExp(String.raw`\$\{|\$\$${MARK}|${MARK}\s*\w+\s*[:.]
 
 /** Restores the marked braces of a route in the long form. In a template, they become the escape `$${`. */
 export function resolveMarks<Route>(route: Route, registry: Registry): Route {
+  if (isMap(route) && isInlineHandler(route["handler"])) {
+    const { handler, ...rest } = route;
+    return { ...resolveMarks(rest, registry), handler } as Route;
+  }
   if (unmark(route) === route) return route;
 
   const templates = new Set<string>();

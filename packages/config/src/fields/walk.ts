@@ -4,6 +4,7 @@ import { entriesOf, type Path } from "../document/source-map.ts";
 import { isSecretName, isSecretPair, mayBeSecretName } from "../redact/secret-names.ts";
 import { parseUri } from "../uri/parse.ts";
 import { entryOf, type Field, memberOf, membersOf } from "./field.ts";
+import { HANDLER_FIELD, isInlineHandler } from "./handler.ts";
 import type { Schemas } from "./schemas.ts";
 
 /** A value of an unvalidated route, with its schema information. */
@@ -11,7 +12,7 @@ export interface VisitedValue {
   /** Relative to the route. */
   readonly path: Path;
   readonly value: unknown;
-  /** Absent for route options, unknown fields and plugins that are not installed. */
+  /** Absent for route options other than `handler`, unknown fields and plugins that are not installed. */
   readonly field?: Field;
   /** The enclosing endpoint or middleware, and the path within its configuration. */
   readonly owner?: { readonly name: string; readonly path: Path };
@@ -36,7 +37,8 @@ export function walkRoute(
   for (const [key, value] of Object.entries(route)) {
     if (ENDPOINT_KEYS.includes(key)) walk.endpoint(value, [key], false);
     else if (key === "steps") walk.middlewares(value, [key], false);
-    else walk.value({ path: [key], value, isSecret: isSecretName(key) });
+    else if (key !== "handler") walk.value({ path: [key], value, isSecret: isSecretName(key) });
+    else if (!isInlineHandler(value)) walk.value({ path: [key], value, field: HANDLER_FIELD, isSecret: false });
   }
 }
 

@@ -2,6 +2,7 @@ import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
 import { isMap, type MessageEffects, type Side } from "@mqb/core/plugin";
 import { entriesOf, type Path, valueAt } from "../document/source-map.ts";
 import { annotatedMembers, entryOf, type Field, memberOf } from "../fields/field.ts";
+import { HANDLER_FIELD } from "../fields/handler.ts";
 import type { Schemas } from "../fields/schemas.ts";
 
 /** A valid route, prepared for linting. */
@@ -12,11 +13,11 @@ export interface LintContext {
   readonly isExpanded: boolean;
   /** All endpoints, including nested ones, outermost first. */
   readonly endpoints: readonly EndpointComponent[];
-  /** All endpoints and middlewares. */
+  /** All endpoints and middlewares, and the handler. */
   readonly components: readonly Component[];
 }
 
-/** One endpoint or middleware of a route. */
+/** One endpoint or middleware of a route, or its handler. */
 export interface Component {
   readonly name: string;
   readonly side: Side;
@@ -76,13 +77,17 @@ export function createLintContext(
   // Like the endpoint of a `dlq`, it takes the failures of the output.
   const output = endpoints.find(({ endpoint }) => endpoint === plan.output);
   if (plan.deadLetter) add(plan.deadLetter, output);
-  return {
-    name,
-    plan,
-    isExpanded,
-    endpoints,
-    components: endpoints.flatMap((item): Component[] => [item, ...item.middlewares]),
-  };
+
+  const components = endpoints.flatMap((item): Component[] => [item, ...item.middlewares]);
+  if (plan.handler) components.push(handlerComponent(config));
+  return { name, plan, isExpanded, endpoints, components };
+}
+
+function handlerComponent(route: unknown): Component {
+  const path = ["handler"];
+  const written = valueAt(route, path);
+  const leaves = leavesIn(written, HANDLER_FIELD);
+  return { name: "handler", side: "output", path, config: written, written, field: HANDLER_FIELD, leaves };
 }
 
 function endpointComponent(endpoint: ResolvedEndpoint, route: unknown, schemas: Schemas): EndpointComponent {

@@ -1,7 +1,7 @@
 import type { JsonSchema } from "@mqb/core/plugin";
+import { MAX_TIMER_MS } from "@mqb/sdk/unstable";
+import { HANDLER_OPTIONS } from "../fields/handler.ts";
 import { objectSchema, orVariable, type Properties, ref } from "./node.ts";
-
-const MAX_TIMER = 2 ** 31 - 1;
 
 const SCHEDULE_PROPERTIES: Properties = {
   cron: { description: "Five fields, six with leading seconds, or a name such as `@daily`.", type: "string" },
@@ -20,8 +20,10 @@ export function routeProperties(): Properties {
       ...ref("source"),
     },
     steps: { description: "The steps that each message passes, in this order.", ...ref("steps") },
+    handler: handlerSchema(),
     to: {
-      description: "The target, written like `from`. Each target of a list receives every message.",
+      description:
+        "The target, written like `from`. Each target of a list receives every message. Optional with a `handler`.",
       ...ref("target"),
     },
     input: { description: "In the long form, the endpoint to read from.", ...ref("inputEndpoint") },
@@ -31,7 +33,12 @@ export function routeProperties(): Properties {
     },
     enabled: flag("Set to false to disable the route.", true),
     description: { description: "A free-text description.", type: ["string", "null"] },
-    concurrency: integer("Number of batches processed and published concurrently.", 1, 1, 1_000_000),
+    concurrency: integer(
+      "Number of batches processed and published concurrently, and of calls of the handler.",
+      1,
+      1,
+      1_000_000,
+    ),
     batch_size: integer(
       "Maximum number of messages per batch. Default: the output's preferred size.",
       512,
@@ -43,10 +50,10 @@ export function routeProperties(): Properties {
       "Timeout for opening both endpoints at startup; 0 allows one attempt without waiting.",
       5000,
       0,
-      MAX_TIMER,
+      MAX_TIMER_MS,
     ),
-    reconnect_interval_ms: integer("Initial reconnect delay; increases with each attempt.", 5000, 0, MAX_TIMER),
-    empty_batch_delay_ms: integer("Delay after an empty batch.", 10, 0, MAX_TIMER),
+    reconnect_interval_ms: integer("Initial reconnect delay; increases with each attempt.", 5000, 0, MAX_TIMER_MS),
+    empty_batch_delay_ms: integer("Delay after an empty batch.", 10, 0, MAX_TIMER_MS),
     max_in_flight_bytes: integer(
       "Maximum payload bytes in flight before reading pauses.",
       67_108_864,
@@ -105,8 +112,27 @@ export const ONE_FORM: JsonSchema = {
     required: ["input"],
     properties: { from: false, steps: false, to: false, dead_letter: ref("outputEndpoint") },
   },
-  else: { required: ["from", "to"], properties: { dead_letter: ref("target") } },
+  else: {
+    required: ["from"],
+    properties: { dead_letter: ref("target") },
+    if: { required: ["handler"] },
+    else: { required: ["to"] },
+  },
 };
+
+/** The keywords of a map ignore a string. With `anyOf`, an editor would report a mistake in the map as "expected a string". */
+function handlerSchema(): JsonSchema {
+  const description =
+    "A module whose function is called for each message, after `steps` and before those of `to`: its path, or `{ file, …options }`. The target receives what the function returns.";
+  const options = Object.entries(HANDLER_OPTIONS).map(([name, schema]) => [name, orVariable(schema)]);
+
+  return {
+    ...objectSchema(description, Object.fromEntries(options), ["file"]),
+    type: ["string", "object", "null"],
+    minLength: 1,
+    examples: HANDLER_OPTIONS.file.examples,
+  };
+}
 
 function integer(description: string, fallback: number, minimum: number, maximum: number): JsonSchema {
   return orVariable({ description, default: fallback, type: ["integer", "null"], minimum, maximum });

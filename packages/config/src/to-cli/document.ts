@@ -1,9 +1,12 @@
 import type { Registry } from "@mqb/core";
 import type { CheckedConfiguration } from "../check.ts";
 import type { Configuration } from "../document/load.ts";
+import { valueAt } from "../document/source-map.ts";
 import type { Environment } from "../document/substitute.ts";
 import { unmark } from "../document/verbatim.ts";
+import { configErrors } from "../errors.ts";
 import { replaceAt } from "../expand/long-form.ts";
+import { isInlineHandler } from "../fields/handler.ts";
 import { createSchemas, type Schemas } from "../fields/schemas.ts";
 import { walkRoute } from "../fields/walk.ts";
 import { redactUri } from "../redact/uri.ts";
@@ -19,6 +22,7 @@ export interface PortableDocument {
  * Converts a configuration to one document with its enabled routes in the long form. Secrets become variables, and other
  * variables are inlined.
  * @param keepsNames A secret that came from a variable refers to that variable, instead of a generated one.
+ * @throws A `config` error if a configuration module gives a route a function as its handler.
  */
 export function toDocument(
   configuration: Configuration,
@@ -42,6 +46,8 @@ export function toDocument(
 
   const { settings } = configuration;
   const routes = configuration.routes.map(({ name, enabled, config }) => {
+    if (isInlineHandler(valueAt(config, ["handler"]))) throw configErrors.INLINE_HANDLER({ route: name });
+
     const written = checked.routes.find((route) => route.name === name)?.config ?? unmark(config);
     const masked = hide(name, written as object);
     return [name, enabled ? masked : { enabled: false, ...masked }];

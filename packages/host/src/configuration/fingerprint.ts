@@ -6,6 +6,8 @@ export function fingerprint(value: unknown): string {
 }
 
 function normalize(value: unknown): unknown {
+  // A configuration module can have a function as a handler, which JSON would omit.
+  if (typeof value === "function") return String(value);
   if (Array.isArray(value)) return value.map(normalize);
   if (typeof value !== "object" || value === null) return value;
   const fields = Object.entries(value).filter(([, field]) => field !== null && field !== undefined);

@@ -18,13 +18,10 @@ export function withoutEnvironment<T>(work: () => T): T {
   }
 }
 
-/** @throws A `config` error if opening the route would import a module. */
-export function rejectCode(plan: RoutePlan): void {
-  const found = endpointsOf(plan)
-    .flatMap(({ middlewares }) => middlewares)
-    .find(({ definition }) => definition.loadsCode);
-  if (!found) return;
-  const message = `the ${found.name} middleware loads code, so it is allowed only in the server's configuration file`;
+/** @throws A `config` error if starting the route would import a module. */
+export function rejectCode({ handler }: RoutePlan): void {
+  if (!handler) return;
+  const message = "a handler loads code, so it is allowed only in the server's configuration file";
   throw hostErrors.INVALID_INPUT({ message });
 }
 

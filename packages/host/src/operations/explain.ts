@@ -17,9 +17,9 @@ import { documentInput, problemSchema, routesInput, toProblems } from "./problem
 
 const stepSchema = z.object({
   path: z.string().describe("The location in the route as it is written, such as steps[0].filter"),
-  side: z.string().describe("The key of the long form that contains it: input, output or dead_letter"),
+  side: z.string().describe("The key of the long form that contains it: input, handler, output or dead_letter"),
   name: z.string(),
-  kind: z.enum(["source", "middleware", "sink", "nested"]),
+  kind: z.enum(["source", "middleware", "handler", "sink", "nested"]),
   text: z.string(),
   target: z.string().optional().describe("The table, topic or queue of an endpoint, such as `table: orders`"),
 });
@@ -147,10 +147,11 @@ function explainPlan(plan: RoutePlan, { expansion }: ConfiguredRoute, now: numbe
 }
 
 /** The last entry of a middleware list runs first. */
-function stepsOf({ input, output, deadLetter }: RoutePlan): Step[] {
+function stepsOf({ input, handler, output, deadLetter }: RoutePlan): Step[] {
   return [
     ...endpointSteps(input, "source"),
     ...input.middlewares.toReversed().flatMap(middlewareSteps),
+    ...(handler ? [handlerStep(handler)] : []),
     ...output.middlewares.toReversed().flatMap(middlewareSteps),
     ...endpointSteps(output, "sink"),
     ...(deadLetter ? endpointSteps(deadLetter, "nested") : []),
@@ -161,6 +162,13 @@ function endpointSteps(endpoint: ResolvedEndpoint, kind: Step["kind"]): Step[] {
   const ofMiddlewares = new Set(endpoint.middlewares.flatMap(({ children }) => children));
   const nested = endpoint.children.filter((child) => !ofMiddlewares.has(child));
   return [endpointStep(endpoint, kind), ...nested.map((child) => endpointStep(child, "nested"))];
+}
+
+function handlerStep({ module, isBatch }: NonNullable<RoutePlan["handler"]>): Step {
+  const isDefault = module === undefined || module.export === "default";
+  const subject = isDefault ? "The function" : `The function "${module.export}"`;
+  const text = `${subject} is called for each ${isBatch ? "batch" : "message"}, and its results go to the target`;
+  return { path: "handler", name: module?.file ?? "a function", kind: "handler", text };
 }
 
 function middlewareSteps({ name, path, definition, children }: ResolvedMiddleware): Step[] {
@@ -223,6 +231,8 @@ function ordering(plan: RoutePlan): string[] {
     ...orderAfterFailure(plan),
     `${batches} processed at a time, each with at most ${batchSize} messages.`,
   ];
+  if (plan.handler)
+    result.push(`The handler has ${concurrency === 1 ? "one call" : `up to ${concurrency} calls`} at a time.`);
   if (output.output!.ordered) result.push(`The output "${output.type}" writes batches in the order of receipt.`);
   else if (concurrency > 1 && plan.order.scope !== "all")
     result.push("A batch may reach the output before an older one.");
@@ -244,7 +254,7 @@ function duplicates({ input, output, guarantee }: RoutePlan): string[] {
   return result;
 }
 
-function losses({ input, output, deadLetter, onError }: RoutePlan): string[] {
+function losses({ input, handler, output, deadLetter, onError }: RoutePlan): string[] {
   const result: string[] = [];
   if (input.input!.redelivery !== "durable")
     result.push(
@@ -254,9 +264,14 @@ function losses({ input, output, deadLetter, onError }: RoutePlan): string[] {
   if (!output.output!.confirms)
     result.push(`Messages that the output "${output.type}" has not written when it fails: it does not confirm writes.`);
   const deadLetters = output.middlewares.find(({ name }) => name === "dlq")?.children[0];
+  const dropsFailures = onError === "drop" || input.input!.redelivery === "none";
   if (deadLetter) result.push(`Failed messages are not lost: \`dead_letter\` sends them to "${deadLetter.type}".`);
+  else if (deadLetters && handler && dropsFailures)
+    result.push(
+      "Messages that fail permanently in the handler: `dlq` takes only those of the output. Set `dead_letter`.",
+    );
   else if (deadLetters) result.push(`Permanent failures are not lost: \`dlq\` sends them to "${deadLetters.type}".`);
-  else if (onError === "drop" || input.input!.redelivery === "none")
+  else if (dropsFailures)
     result.push("Messages that fail permanently: without `dead_letter` or `dlq` they are logged, counted and dropped.");
   else {
     const effect = input.input!.listener ? "the caller receives the error" : "the route stops at such a message";

@@ -32,8 +32,8 @@ export class RouteFiles {
   ) {
     this.baseDir = baseDir;
     const visit = (value: unknown, key: string, isListener: boolean): void => {
-      // Code is fixed at startup, and a listener renews its certificate without a restart.
-      if (key === "handler" || (/^tls\b/.test(key) && isListener)) return;
+      // A listener renews its certificate without a restart.
+      if (/^tls\b/.test(key) && isListener) return;
       if (isMap(value)) this.collect(key, value);
       if (Array.isArray(value))
         for (const item of value) visit(item, key, isListener && key !== "middlewares" && key !== "steps");
@@ -48,6 +48,7 @@ export class RouteFiles {
     if (!plan) return;
 
     // Only the written route has its `${file:…}` references, and only the expanded one has the options of its URIs.
+    // The handler is omitted, because a change to a file must not make a running process load code.
     for (const route of [config, expansion?.config].filter(isMap)) {
       for (const key of ["output", "to", "steps", "dead_letter"]) visit(route[key], "", false);
       for (const key of ["input", "from"]) visit(route[key], "", plan.input.input!.listener);

@@ -12,6 +12,7 @@ import { checkpointOf } from "./resume.ts";
 const WAIT_POLL_MS = 250;
 const DROP_POLL_MS = 100;
 const ORDER_HINT = "steps run from left to right; --filter runs before edit and transform, and --fields after them";
+const HANDLER_HINT = "to keep rejected rows, write a route with dead_letter; to discard them, pass --on-error drop";
 const PROGRESS_INTERVAL_MS = 2000;
 
 export const copy = defineOperation({
@@ -65,7 +66,10 @@ export const copy = defineOperation({
     const tolerated = result.drops.reduce((sum, drop) => sum + (drop.tolerated ? drop.count : 0), 0);
     if (counts.dropped > tolerated) {
       const causes = result.drops.map((drop) => drop.cause).join("; ");
-      throw hostErrors.COPY_DROPPED({ rows, delivered: counts.delivered }, { cause: new Error(causes) });
+      const options = { cause: new Error(causes) };
+      // The usual hint recommends a dlq, which does not take the failures of a handler.
+      const details = input.handler === undefined ? options : { ...options, hint: HANDLER_HINT };
+      throw hostErrors.COPY_DROPPED({ rows, delivered: counts.delivered }, details);
     }
     return { ...summary, outcome: context.signal.aborted && isEmpty(result) ? ("stopped" as const) : result.outcome };
   },

@@ -4,6 +4,13 @@ export const copyInput = z.strictObject({
   source: z.string().describe("The file or endpoint URI to read from"),
   target: z.string().describe("The file or endpoint URI to write to"),
   filter: z.string().optional().describe("Copy only the messages for which this expression is true"),
+  handler: z
+    .string()
+    .min(1)
+    .optional()
+    .describe(
+      "A module whose function is called for each message. It loads code, so only the command line accepts it.",
+    ),
   fields: z.string().min(1).optional().describe("Write only these comma-separated fields, in this order"),
   allow_missing_fields: z.boolean().optional().describe("Only warn if no message has a field that the copy names"),
   limit: z.int().min(1).optional().describe("Stop after this many delivered messages"),
@@ -17,7 +24,12 @@ export const copyInput = z.strictObject({
     .enum(["overwrite", "append"])
     .optional()
     .describe("What to do if the target file has content. For a table, overwrite replaces its rows atomically."),
-  concurrency: z.int().min(1).max(1_000_000).optional().describe("Batches in flight. Default: 4."),
+  concurrency: z
+    .int()
+    .min(1)
+    .max(1_000_000)
+    .optional()
+    .describe("Batches in flight, and calls of the handler. Default: 4, or 1 with a handler."),
   batch_size: z.int().min(1).max(100_000_000).optional().describe("Default: the target's preference, or 1024"),
   resume: z.boolean().optional().describe("true continues the previous copy; false ignores any stored position"),
   on_error: z

@@ -106,9 +106,12 @@ export async function prepareCopy(input: CopyInput, context: HostContext): Promi
 }
 
 function shortRoute(input: CopyInput): Readonly<Record<string, unknown>> {
-  const { source, target, on_error, concurrency, batch_size, wait, startup_timeout = STARTUP_TIMEOUT_SECS } = input;
+  const { source, target, handler, on_error, batch_size, wait, startup_timeout = STARTUP_TIMEOUT_SECS } = input;
+  // Concurrent calls can take effect out of order, so the user has to opt in, as in a route.
+  const concurrency = input.concurrency ?? (handler === undefined ? undefined : 1);
   return {
     from: source,
+    handler,
     to: target,
     on_error,
     concurrency,

@@ -45,7 +45,7 @@ export const dlqPeek = defineOperation({
 export const dlqReplay = defineOperation({
   name: "dlq_replay",
   description:
-    "Send dead letters to the output that rejected them. Letters that fail again remain, as do those of the input or the handler.",
+    "Send dead letters to the handler or the output that rejected them. Letters that fail again remain, as do those of the input.",
   mutates: true,
   input: selectionSchema
     .extend({
@@ -66,7 +66,7 @@ export const dlqReplay = defineOperation({
     missing: missingSchema,
   }),
   run: ({ to, payload, encoding, ...input }, context) =>
-    withQueues(input.route, context, async (queues, { bridge, route, expansion }) => {
+    withQueues(input.route, context, async (queues, { plan, bridge, route, expansion }) => {
       const { isSelected, unseen } = selector(input, context.redactor);
       const captures = queues.flatMap((queue) => queue.captures);
       const paths = captures.map(({ path }) => shownPath(path, expansion));
@@ -76,7 +76,7 @@ export const dlqReplay = defineOperation({
         throw hostErrors.CANNOT_REPLAY({ route: input.route, reason });
       }
       const edit = payload === undefined ? undefined : editor(toMessage({ payload, encoding, metadata: {} }), context);
-      const replay = new Replay({ name: input.route, bridge, route, expansion, capture, edit }, context.signal);
+      const replay = new Replay({ plan, bridge, route, expansion, capture, edit }, context.signal);
       for (const queue of queues) await replay.run(queue, isSelected);
       return { ...replay.result, missing: [...unseen] };
     }),

@@ -1,5 +1,5 @@
 import { type Expansion, shownPath } from "@mqb/config";
-import type { Bridge, Route } from "@mqb/core";
+import type { Bridge, Route, RoutePlan } from "@mqb/core";
 import {
   addressSystem,
   batchOf,
@@ -20,6 +20,8 @@ import { hostErrors } from "../../errors.ts";
 import { type Capture, type DeadLetterQueue, type Letter, ROUTE_CAPTURE, type Settler } from "./queue.ts";
 
 const MAX_ERRORS = 100;
+/** The step of a letter that the handler has rejected, and the path at which it reenters the route. */
+const HANDLER = "handler";
 const WITHOUT_FAILURE = Object.values(DEAD_LETTER).map((key) => [key, undefined] as const);
 
 /** Returns a letter as the route had it when it failed. */
@@ -42,7 +44,7 @@ function restore(letter: Message): Message {
 }
 
 export interface ReplayTarget {
-  readonly name: string;
+  readonly plan: RoutePlan;
   readonly bridge: Bridge;
   /** The route's latest run in this process. */
   readonly route?: Route | undefined;
@@ -53,7 +55,7 @@ export interface ReplayTarget {
   readonly edit?: ((letter: Message) => Message) | undefined;
 }
 
-/** Sends dead letters to the publishers that rejected them. A letter is removed only after it was accepted. */
+/** Sends dead letters to the handler or the publishers that rejected them. A letter is removed only after it was accepted. */
 export class Replay {
   readonly result = { replayed: 0, failed: 0, errors: [] as { id: string; error: string }[] };
   private readonly target: ReplayTarget;
@@ -68,16 +70,20 @@ export class Replay {
 
   async run(queue: DeadLetterQueue, isSelected: (letter: Letter) => boolean): Promise<void> {
     try {
-      const { name, capture: chosen } = this.target;
+      const { plan, capture: chosen } = this.target;
+      const viaHandler: Capture = { path: HANDLER, below: plan.output };
       const captures = chosen ? [chosen] : queue.captures;
       // The letter of a middleware must not match the whole output, whose outer middlewares it has already passed.
-      const digests = captures.map(({ path, below }) => (path === ROUTE_CAPTURE ? path : outputDigest(name, below)));
+      const digests = captures.map(({ path, below }) =>
+        path === ROUTE_CAPTURE ? path : outputDigest(plan.name, below),
+      );
       await queue.settle(isSelected, async (selected, remove) => {
-        const groups = new Map<Capture, Letter[]>(captures.map((capture) => [capture, []]));
+        const groups = new Map<Capture, Letter[]>([...captures, viaHandler].map((capture) => [capture, []]));
         for (const letter of selected) {
           const capture = chosen ?? captureOf(letter.message, captures, digests);
-          const obstacle = obstacleOf(letter.message, queue, chosen);
+          const obstacle = obstacleOf(letter.message, plan, queue, chosen);
           if (obstacle) this.fail(letter, obstacle);
+          else if (letter.message.metadata.get(DEAD_LETTER.step) === HANDLER) groups.get(viaHandler)!.push(letter);
           else if (capture) groups.get(capture)!.push(letter);
           else this.fail(letter, unknownOutput(captures, this.target.expansion));
         }
@@ -88,7 +94,7 @@ export class Replay {
     } catch (error) {
       if (!this.signal.aborted || error !== this.signal.reason) throw error;
       const reason = `the replay was interrupted after ${this.result.replayed} were replayed, and the others remain`;
-      throw hostErrors.CANNOT_REPLAY({ route: this.target.name, reason });
+      throw hostErrors.CANNOT_REPLAY({ route: this.target.plan.name, reason });
     } finally {
       const closing = [...this.opened.values()].map(async (sink) => await sink.close());
       this.opened.clear();
@@ -130,12 +136,12 @@ export class Replay {
     await remove(settled);
     if (outputError === undefined) return skipped;
     const reason = `the output failed after ${this.result.replayed} were replayed, and the others remain`;
-    throw hostErrors.CANNOT_REPLAY({ route: this.target.name, reason }, { cause: outputError });
+    throw hostErrors.CANNOT_REPLAY({ route: this.target.plan.name, reason }, { cause: outputError });
   }
 
   private async send(batch: MessageBatch, { path, below }: Capture): Promise<readonly Outcome[] | undefined> {
-    const { name, bridge, route } = this.target;
-    const reject = (reason: string) => hostErrors.CANNOT_REPLAY({ route: name, reason });
+    const { plan, bridge, route } = this.target;
+    const reject = (reason: string) => hostErrors.CANNOT_REPLAY({ route: plan.name, reason });
     const allFailed = (error: unknown): Outcome[] => new Array<Outcome>(batch.length).fill(failed(error));
     // Such a sink would skip the letters as duplicates, or overwrite data, because it has passed their positions.
     const setting = below.output!.requiresPositions;
@@ -147,7 +153,7 @@ export class Replay {
       if (shared) return await (async () => await shared.send(batch, this.signal))().catch(allFailed);
       if (route && !route.hasEnded && route.state !== "running" && route.state !== "scheduled")
         throw reject(`its state is ${route.state}`);
-      this.opened.set(path, await bridge.openPlanned(name, below));
+      this.opened.set(path, await bridge.openPlanned(plan.name, below, path === HANDLER ? plan : undefined));
     }
     const publisher = this.opened.get(path)!;
     const sending = (async () => await publisher.send(batch, this.signal))().catch(allFailed);
@@ -163,12 +169,19 @@ export class Replay {
 }
 
 /** Why a letter must not be replayed: it would skip steps that it has not passed, such as one that masks or validates it. */
-function obstacleOf({ metadata }: Message, queue: DeadLetterQueue, chosen: Capture | undefined): string | undefined {
+function obstacleOf(
+  { metadata }: Message,
+  plan: RoutePlan,
+  queue: DeadLetterQueue,
+  chosen: Capture | undefined,
+): string | undefined {
   const step = metadata.get(DEAD_LETTER.step);
   // The letters of mq-bridge name no step, but it has only the `dlq` of an output.
   const isOfOutput =
     step === undefined ? queue.captures.every(({ path }) => path !== ROUTE_CAPTURE) : step === "output";
-  if (!isOfOutput) {
+  // The letter of a handler that is not in the configuration, such as that of an application, would skip it.
+  const isOfHandler = step === HANDLER && plan.handler !== undefined;
+  if (!isOfOutput && !isOfHandler) {
     return "it failed before the output, and a replay would skip steps of the route; copy it back to the source instead, without the changes of the steps before the failing one";
   }
 

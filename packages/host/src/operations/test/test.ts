@@ -20,9 +20,9 @@ import { type TestDouble, testRegistry } from "./registry.ts";
 export const routeTest = defineOperation({
   name: "route_test",
   description: "Run messages through routes without their sources, sinks and state stores, and compare the results",
-  // Middlewares run unrestricted, including handlers, whose code can have any effect.
+  // Middlewares and handlers run unrestricted, and their code can have any effect.
   mutates: true,
-  // The caller chooses the input of middlewares that hold keys or run application code.
+  // The caller chooses the input of handlers, and of middlewares that hold keys.
   privileged: true,
   input: z.strictObject({
     document: z.string().describe("The test cases as YAML or JSON"),
