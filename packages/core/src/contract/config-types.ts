@@ -55,7 +55,12 @@ export type EndpointConfig<S extends Side = Side> = Components<EndpointConfigs, 
 export type UriConfig = string;
 
 /** A route in either form, unless `Config` is `unknown` or a plain record, which is validated only at run time. */
-export type RouteArgument<Config> = "uncheckedRoutes" extends keyof TypeOptions
+export type RouteArgument<Config> = RouteShape<Config> & WithHandlerTypes;
+
+/** Accepts every value. It gives the parameters of an inline handler their types, which a conditional type cannot. */
+type WithHandlerTypes = Pick<RouteConfig, "handler"> | NonNullable<unknown> | null | undefined;
+
+type RouteShape<Config> = "uncheckedRoutes" extends keyof TypeOptions
   ? unknown
   : unknown extends Config
     ? Config

@@ -1,10 +1,10 @@
-import { createBridge, createRegistry, type Message } from "@mqb/core";
+import { createBridge, createRegistry } from "@mqb/core";
 import shelf from "./author.ts";
 
 const bridge = createBridge({ registry: createRegistry([shelf]) });
 const route = bridge.route("upper", {
   input: { shelf: { topic: "letters" } },
-  handler: (message: Message) => message.text().toUpperCase(),
+  handler: (message) => message.text().toUpperCase(),
   output: { shelf: { topic: "capitals" } },
   exit_on_empty: true,
 });
