@@ -186,8 +186,7 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   if (outer.bridge.readOnly) checkReadOnly(resolved);
 
   const ownCapabilities = (middlewares[0]?.below ?? capabilities) as OutputCapabilities;
-  const hasKeyOrder = outer.hasKeyOrder || capabilities.keepsOrder !== ownCapabilities.keepsOrder;
-  const scope = { ...scopeBelow(middlewares, outer), hasKeyOrder };
+  const scope = scopeBelow(middlewares, outer);
   const transportContext = { ...contextFor(resolved, "output", scope), declared: capabilities };
   scope.guarded?.collect(resolved);
   let sink = await openUnlessAborted(scope, () => definition.output!.open(config, transportContext));

@@ -32,7 +32,7 @@ export const ERROR_REPLIES = {
 } as const;
 
 /**
- * A handler throws it to choose the code and message of the error reply, and `sender.request` rejects with it.
+ * A handler throws it to choose the code and message of the error reply, and `bridge.request` rejects with it.
  * @example
  * throw new ReplyError("OUT_OF_STOCK", "only 3 items are left");
  */

@@ -76,7 +76,7 @@ export interface RunOwner {
  * - Nothing from `haltAt` on starts, and nothing is retried once it is set or the assignment is no longer active. When no more
  *   work is possible, the unfinished messages are returned to the source.
  * - On an ordered route, no written message is acknowledged before the failed ones in front of it are settled.
- * - The key of a returned message is never released, so no later batch of the assignment handles it.
+ * - The key of a returned message is never released, so no later batch of the assignment writes it.
  */
 export class BatchRun {
   /** Set if a verdict ends the connection or the route. */
@@ -170,8 +170,8 @@ export class BatchRun {
 
   /** At a stop: whether a message may still be finished, as soon as an earlier batch has finished its key. */
   private get awaitsKey(): boolean {
-    const { isActive, unfinished, members } = this.assignment;
-    return !isActive && this.unfinished.some(({ key }) => members.has(unfinished.waitsFor(key, this) as BatchRun));
+    const { assignment } = this;
+    return !assignment.isActive && this.unfinished.some(({ key }) => assignment.isKeyPending(key, this));
   }
 
   private get mayRetry(): boolean {

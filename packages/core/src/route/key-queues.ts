@@ -1,7 +1,7 @@
 import { getOrCreate } from "../bridge/get-or-create.ts";
 
 /** A batch that can wait for a key. */
-export interface KeyHolder {
+interface KeyHolder {
   /** Called when it has become the owner of a key. */
   wakeSoon(): void;
 }
@@ -10,11 +10,11 @@ export interface KeyHolder {
  * For each key, the batches that hold messages of it, in the order of receipt. The first one owns the key.
  * Messages without a key are independent, so every method ignores `undefined`.
  */
-export class KeyQueues {
-  private readonly queues = new Map<string, { readonly holder: KeyHolder; messages: number }[]>();
+export class KeyQueues<Holder extends KeyHolder> {
+  private readonly queues = new Map<string, { readonly holder: Holder; messages: number }[]>();
 
   /** Adds one message. Add all those of a batch before the next batch. */
-  add(key: string | undefined, holder: KeyHolder): void {
+  add(key: string | undefined, holder: Holder): void {
     if (key === undefined) return;
 
     const queue = getOrCreate(this.queues, key, () => []);
@@ -24,7 +24,7 @@ export class KeyQueues {
   }
 
   /** Removes one message. After the owner's last one, the key passes to the next batch. */
-  remove(key: string | undefined, holder: KeyHolder): void {
+  remove(key: string | undefined, holder: Holder): void {
     if (key === undefined) return;
 
     const queue = this.queues.get(key)!;
@@ -39,7 +39,7 @@ export class KeyQueues {
   }
 
   /** Returns the earlier batch for which `holder` must wait, or `undefined` if it owns the key. */
-  waitsFor(key: string | undefined, holder: KeyHolder): KeyHolder | undefined {
+  waitsFor(key: string | undefined, holder: Holder): Holder | undefined {
     const owner = key === undefined ? undefined : this.queues.get(key)?.[0]?.holder;
     return owner === holder ? undefined : owner;
   }

@@ -15,7 +15,7 @@ export interface Unsent {
 
 /**
  * Keeps the results of an output stage for the messages that will be sent again. A retry then repeats neither the stage's work,
- * such as a handler call or a count, nor the parts that were accepted. Messages are recognized by identity; a miss only repeats work.
+ * such as a lookup or a count, nor the parts that were accepted. Messages are recognized by identity; a miss only repeats work.
  */
 export class UnsentResults {
   private readonly context: Pick<OpenContext, "clock" | "keepsOrder">;
