@@ -80,16 +80,7 @@ function planOf(
   const written = checkHandler(raw["handler"], known.registry, problems.at("handler"));
   const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = options;
   const scope = { ...known, route: name, draining, allowFaultInjection, requiredDelivery };
-  const rawInput = raw["input"] ?? undefined;
-  if (rawInput === undefined)
-    problems
-      .at("input")
-      .error(
-        "MQB_CONFIG_MISSING",
-        `route "${name}" has no "input"`,
-        raw["input"] === null ? "null can only be an output" : undefined,
-      );
-  const input = rawInput === undefined ? undefined : resolveEndpoint(rawInput, "input", scope, problems.at("input"));
+  const input = resolveInput(raw["input"], scope, problems.at("input"));
   const middlewares = input?.middlewares.map((one) => one.name) ?? [];
   const upstream = input && {
     upstream: { type: input.type, input: input.input!, middlewares, concurrency: options.concurrency },
@@ -153,6 +144,13 @@ function planOf(
     schedule,
   };
   return { ...route, delivery: deliveryPolicy(route) };
+}
+
+function resolveInput(raw: unknown, scope: ResolveScope, problems: Problems): ResolvedEndpoint | undefined {
+  if (raw != null) return resolveEndpoint(raw, "input", scope, problems);
+
+  const hint = raw === null ? "null can only be an output" : undefined;
+  return problems.error("MQB_CONFIG_MISSING", `route "${scope.route}" has no "input"`, hint);
 }
 
 /** Reports a sink that requires positions from a source that has none. */
