@@ -10,7 +10,7 @@ import {
 import { Backlog } from "./backlog.ts";
 import { type Client, sumAttributes, takeSnapshot } from "./client.ts";
 import { type Config, MAX_ENTRIES } from "./config.ts";
-import { toMessage } from "./convert.ts";
+import { GROUP_ID, toMessage } from "./convert.ts";
 import { entryError, type FailedEntry } from "./errors.ts";
 import { openPeek } from "./peek.ts";
 import { SlowStart } from "./slow-start.ts";
@@ -38,6 +38,8 @@ export const source = pollSource<Config, Client, SqsMessage>({
     orderedCommit: false,
     // A FIFO queue withholds a group from every reader while one of its messages is in flight.
     order: queue_url?.endsWith(".fifo") ? "kept" : "none",
+    // A standard queue can have groups too, but uses them only for fair delivery.
+    orderKeys: queue_url?.endsWith(".fifo") ? [GROUP_ID] : [],
     originKeys: [
       "mqb.src.sqs_message_group_id",
       "mqb.src.sqs_message_deduplication_id",

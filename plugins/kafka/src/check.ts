@@ -18,7 +18,6 @@ const REMOVING_MIDDLEWARES: ReadonlySet<string> = new Set([
   "aggregate",
   "deduplication",
   "filter",
-  "handler",
   "pack",
   "weak_join",
 ]);

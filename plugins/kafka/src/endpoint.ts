@@ -62,6 +62,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
       tracksPositions: commits(config),
       originKeys: Object.values(SOURCE),
       metadataKeys: ["*", RECORD.key, RECORD.timestamp],
+      orderKeys: [RECORD.key, RECORD.keyBase64],
       system: { name: "kafka" },
       bounded: true,
       advances: commits(config),
