@@ -62,14 +62,25 @@ export const copy: CopyDefinition = {
         ...(!isFromKafka && !isPlaced && { partitions: 1 }),
         ...(isFromKafka && { id_header: false, copy_topic_config: true }),
         ...(preservesPartition && { preserve_partition: true }),
-        ...written,
+        ...uncompressedByDefault(written),
         topic,
       },
       ...(written["topic"] == null &&
         !isFromKafka && { notice: "each record goes to the topic that it was saved from" }),
     };
   },
+
+  deadLetter: (written) => ({ config: uncompressedByDefault(written) }),
 };
+
+/** Turns compression off unless a codec is set, because kafkajs consumers cannot read the long form's lz4 without a plugin. */
+function uncompressedByDefault(written: RawConfig): RawConfig {
+  const options = written["producer_options"] ?? [];
+  const hasCodec = hasProperty(options, "compression.type") || hasProperty(options, "compression.codec");
+  if (hasCodec || !Array.isArray(options)) return written;
+
+  return { ...written, producer_options: [...(options as unknown[]), ["compression.type", "none"]] };
+}
 
 function describe(config: RawConfig, group: string | undefined, { resume }: CopyRequest): Omit<CopySource, "config"> {
   const ends = "the last record that existed at the start";

@@ -1,7 +1,5 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
-import { openPayloadCodec } from "@mqb/codecs";
-import { GrowingBuffer } from "@mqb/core/unstable";
 import { eventually } from "@mqb/testkit";
 import kafkajs, { type Admin, type ITopicConfig, type Message } from "kafkajs";
 import { MongoClient } from "mongodb";
@@ -11,16 +9,7 @@ import { lockServer } from "../../../scripts/testing/server-control.ts";
 import { postgresDatabase, uniqueName } from "./databases.ts";
 import { createShell, ROOT, recipe, serverUrl } from "./shell.ts";
 
-const { Kafka, logLevel, CompressionCodecs, CompressionTypes, ConfigResourceTypes } = kafkajs;
-// kafkajs supports only gzip by itself.
-const lz4 = await openPayloadCodec("lz4");
-CompressionCodecs[CompressionTypes.LZ4] = () => ({
-  decompress(bytes: Buffer) {
-    const out = new GrowingBuffer(bytes.length);
-    lz4.decompress(bytes, 0, bytes.length, { maxBytes: 1_000_000, maxRatio: 1000 }, out);
-    return out.written();
-  },
-});
+const { Kafka, logLevel, ConfigResourceTypes } = kafkajs;
 
 const command = recipe("connectors/kafka");
 const outboxCommand = recipe("routes/outbox");

@@ -46,7 +46,7 @@ export async function requireCompression(name: CompressionName): Promise<void> {
     await loadCodec(CODECS[name]);
   } catch (error) {
     if (!isMqbError(error)) throw error;
-    const hint = `${error.hint}: set compression.type to gzip or none in producer_options (the default is lz4)`;
+    const hint = `${error.hint}: set compression.type to gzip or none in producer_options (the long form's default is lz4)`;
     throw errors.INVALID_CONFIG({ target: "kafka", reason: error.message }, { cause: error.cause, hint });
   }
 }
