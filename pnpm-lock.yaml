@@ -371,6 +371,7 @@ catalogs:
 
 overrides:
   '@mqb/ibmmq>ibmmq': '-'
+  msgpackr>msgpackr-extract: '-'
 
 packageExtensionsChecksum: sha256-mUove3XFfCNOkrGcIePXnwqP2MOFifJQNSPF+r8khS0=
 
@@ -683,12 +684,6 @@ importers:
       '@mqb/bridge':
         specifier: workspace:*
         version: link:../packages/bridge
-      '@mqb/config':
-        specifier: workspace:*
-        version: link:../packages/config
-      '@mqb/core':
-        specifier: workspace:*
-        version: link:../packages/core
       '@mqb/file':
         specifier: workspace:*
         version: link:../plugins/file
@@ -719,9 +714,6 @@ importers:
       '@mqb/sqlite':
         specifier: workspace:*
         version: link:../plugins/sqlite
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../plugins/standard
       '@mqb/websocket':
         specifier: workspace:*
         version: link:../plugins/websocket
@@ -813,13 +805,20 @@ importers:
         version: 1.66.1
 
   packages/bridge:
+    dependencies:
+      '@mqb/config':
+        specifier: workspace:*
+        version: link:../config
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
     devDependencies:
       '@mqb/core':
         specifier: workspace:*
         version: link:../core
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../../plugins/standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../testkit
@@ -2363,9 +2362,6 @@ importers:
       '@mqb/state':
         specifier: workspace:*
         version: link:../../packages/state
-      msgpackr:
-        specifier: 'catalog:'
-        version: 2.1.4
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -2376,15 +2372,15 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      msgpackr:
+        specifier: 'catalog:'
+        version: 2.1.4
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
 
   plugins/transform:
     dependencies:
-      '@mqb/bridge':
-        specifier: workspace:*
-        version: link:../../packages/bridge
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
@@ -2394,9 +2390,6 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
-      jiti:
-        specifier: 'catalog:'
-        version: 2.7.0
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -2560,12 +2553,6 @@ importers:
       '@mqb/bridge':
         specifier: workspace:*
         version: link:../../packages/bridge
-      '@mqb/config':
-        specifier: workspace:*
-        version: link:../../packages/config
-      '@mqb/core':
-        specifier: workspace:*
-        version: link:../../packages/core
       '@mqb/file':
         specifier: workspace:*
         version: link:../../plugins/file
@@ -2575,9 +2562,6 @@ importers:
       '@mqb/prometheus':
         specifier: workspace:*
         version: link:../../packages/prometheus
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../../plugins/standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -2647,9 +2631,6 @@ importers:
       '@mqb/compression':
         specifier: workspace:*
         version: link:../../plugins/compression
-      '@mqb/config':
-        specifier: workspace:*
-        version: link:../../packages/config
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
@@ -2837,9 +2818,6 @@ importers:
       '@mqb/clickhouse':
         specifier: workspace:*
         version: link:../../plugins/clickhouse
-      '@mqb/codecs':
-        specifier: workspace:*
-        version: link:../../packages/codecs
       '@mqb/compression':
         specifier: workspace:*
         version: link:../../plugins/compression
@@ -4848,36 +4826,6 @@ packages:
 
   '@mongodb-js/saslprep@1.6.6':
     resolution: {integrity: sha512-8YBBSPM/akRk9Rw8UKWfI4v9vLsNVWq+93+Wp6eI4VW8gORXvht99dVQtAk7O5pX0YIxEMfXXi4XLIrJal7h6g==}
-
-  '@msgpackr-extract/msgpackr-extract-darwin-arm64@3.0.7':
-    resolution: {integrity: sha512-2zPHLn+MuGJ6GP/5jDrwa9Jy0CI+D3Ibpvopf5SFfmc1G9gdofR4uB7YrJAAp4vodn/7iDOciyv8bgkRPLw7cA==}
-    cpu: [arm64]
-    os: [darwin]
-
-  '@msgpackr-extract/msgpackr-extract-darwin-x64@3.0.7':
-    resolution: {integrity: sha512-of1miwFfEdgs5nythewsEoocfpbjzUf8PC996YDe3kAyv0ZJiMJs5NXlYhE6IdjxfNEPqUXj/BYBnpD8kRdfeQ==}
-    cpu: [x64]
-    os: [darwin]
-
-  '@msgpackr-extract/msgpackr-extract-linux-arm64@3.0.7':
-    resolution: {integrity: sha512-jcRydYARTW0gX5idJhxV7m3KkRUD7KtZLYFF1ZY18HrPqpGY0TCqPUTJCwka2kVfVOwfKs3ZmlPSmQb4S6xj7w==}
-    cpu: [arm64]
-    os: [linux]
-
-  '@msgpackr-extract/msgpackr-extract-linux-arm@3.0.7':
-    resolution: {integrity: sha512-aDPbiEkFHs3H68705JKxJ15IT41wFdvDhba1pL8ygfdoshboL5dsXtiu76/CqhLWYneE+9hwBE+0abqNOiQ4Bw==}
-    cpu: [arm]
-    os: [linux]
-
-  '@msgpackr-extract/msgpackr-extract-linux-x64@3.0.7':
-    resolution: {integrity: sha512-A9xOmARctmUvHrBj5GGzGAigsZFnqE4kld5oprX3PyPbkVALV4jwBc17gPZrhSOvnXQc81hE9K7S2hDUCgialA==}
-    cpu: [x64]
-    os: [linux]
-
-  '@msgpackr-extract/msgpackr-extract-win32-x64@3.0.7':
-    resolution: {integrity: sha512-PRBiOqK4mcR0rvm6nybO7pSOYRR2Zza0+43UK2IvbVGelzMqZViiZJmOWGuWOX678QKESO6YrHx36z43nSS6iQ==}
-    cpu: [x64]
-    os: [win32]
 
   '@napi-rs/snappy-android-arm-eabi@7.4.3':
     resolution: {integrity: sha512-IUcqhinktWCfA3Cu/PaDNjixAt5hAn1sQlnl03qpQWNuv2PLju6LQqOa5kDoXnTFrLzu1/jpRexjR/KR8+ERog==}
@@ -8510,10 +8458,6 @@ packages:
   ms@2.1.3:
     resolution: {integrity: sha512-6FlzubTLZG3J2a/NVCAleEhjzq5oxgHyaCU9yYXvcLsvoVaHJq/s5xXI6/XXP6tz7R9xAOtHnSO/tXtF3WRTlA==}
 
-  msgpackr-extract@3.0.7:
-    resolution: {integrity: sha512-/dOQboWnkR1cjm88XyH/cGSivECGgyQu3814+bNUAq5wACQC8Ya/CViB9WApvWJ5Hya/JJQQmUeBFOZj8MLjGA==}
-    hasBin: true
-
   msgpackr@2.1.4:
     resolution: {integrity: sha512-TvP18sX5U3MXoHHSUZen/FagaNTEJObyb8OlnJcNbqN6Ux/oCwYJrHhCOzi31bItyW/Efz1IDnRDKQ23j4ZuvA==}
 
@@ -8583,10 +8527,6 @@ packages:
     peerDependenciesMeta:
       encoding:
         optional: true
-
-  node-gyp-build-optional-packages@5.2.2:
-    resolution: {integrity: sha512-s+w+rBWnpTMwSFbaE0UXsRlg7hU4FjekKU4eyAih5T8nJuNZT1nNsskXpxmeqSK9UzkBl6UgRlnKc8hz8IEqOw==}
-    hasBin: true
 
   node-gyp-build@4.8.4:
     resolution: {integrity: sha512-LA4ZjwlnUblHVgq0oBF3Jl/6h/Nvs5fzBLwdEF4nuxnFdsfajde4WfxtJr3CaiH+F6ewcIB/q4jQ4UzPyid+CQ==}
@@ -11599,24 +11539,6 @@ snapshots:
   '@mongodb-js/saslprep@1.6.6':
     dependencies:
       sparse-bitfield: 3.0.3
-
-  '@msgpackr-extract/msgpackr-extract-darwin-arm64@3.0.7':
-    optional: true
-
-  '@msgpackr-extract/msgpackr-extract-darwin-x64@3.0.7':
-    optional: true
-
-  '@msgpackr-extract/msgpackr-extract-linux-arm64@3.0.7':
-    optional: true
-
-  '@msgpackr-extract/msgpackr-extract-linux-arm@3.0.7':
-    optional: true
-
-  '@msgpackr-extract/msgpackr-extract-linux-x64@3.0.7':
-    optional: true
-
-  '@msgpackr-extract/msgpackr-extract-win32-x64@3.0.7':
-    optional: true
 
   '@napi-rs/snappy-android-arm-eabi@7.4.3':
     optional: true
@@ -15064,21 +14986,7 @@ snapshots:
 
   ms@2.1.3: {}
 
-  msgpackr-extract@3.0.7:
-    dependencies:
-      node-gyp-build-optional-packages: 5.2.2
-    optionalDependencies:
-      '@msgpackr-extract/msgpackr-extract-darwin-arm64': 3.0.7
-      '@msgpackr-extract/msgpackr-extract-darwin-x64': 3.0.7
-      '@msgpackr-extract/msgpackr-extract-linux-arm': 3.0.7
-      '@msgpackr-extract/msgpackr-extract-linux-arm64': 3.0.7
-      '@msgpackr-extract/msgpackr-extract-linux-x64': 3.0.7
-      '@msgpackr-extract/msgpackr-extract-win32-x64': 3.0.7
-    optional: true
-
-  msgpackr@2.1.4:
-    optionalDependencies:
-      msgpackr-extract: 3.0.7
+  msgpackr@2.1.4: {}
 
   mysql2@3.24.6(@types/node@20.19.43):
     dependencies:
@@ -15138,11 +15046,6 @@ snapshots:
   node-fetch@2.7.0:
     dependencies:
       whatwg-url: 5.0.0
-
-  node-gyp-build-optional-packages@5.2.2:
-    dependencies:
-      detect-libc: 2.1.2
-    optional: true
 
   node-gyp-build@4.8.4: {}
 

@@ -17,9 +17,10 @@ packageExtensions:
 overrides:
   # An optional peer that pnpm would otherwise install. Its install script downloads the IBM MQ client.
   "@mqb/ibmmq>ibmmq": "-"
+  # @mqb/standard bundles msgpackr without this addon, so the tests must not have it either.
+  msgpackr>msgpackr-extract: "-"
 allowBuilds:
   esbuild: true
-  msgpackr-extract: false
   protobufjs: false
   zeromq: false
   "@photostructure/sqlite": false

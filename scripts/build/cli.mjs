@@ -1,8 +1,9 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { init, parse } from "es-module-lexer";
 import { build } from "esbuild";
 import { root } from "../workspace.mjs";
+import { notices } from "./notices.mjs";
 import { COMMON_OPTIONS, writeOutput } from "./package.mjs";
 
 const FOLDER = "apps/cli";
@@ -51,7 +52,7 @@ export async function bundleCli() {
   const code = (main.outputFiles[0]?.text ?? "").replace(DEFERRED_REQUIRE, "requireOnUse");
   writeOutput(join(root, BUNDLE), await asFunction(code));
   writeOutput(join(root, BIN), bin.outputFiles[0]?.text ?? "", 0o755);
-  writeOutput(join(root, FOLDER, "dist/THIRD-PARTY-NOTICES.txt"), notices(inputs));
+  writeOutput(join(root, FOLDER, "dist/THIRD-PARTY-NOTICES.txt"), notices("main.cjs", inputs));
   return { sources: inputs.filter((file) => !file.includes("node_modules")), outputs: [BIN, BUNDLE] };
 }
 
@@ -99,18 +100,4 @@ function withoutZodLocales() {
     setup: ({ onLoad }) =>
       onLoad({ filter: /zod[/\\]v4[/\\]locales[/\\]index\.js$/ }, () => ({ contents: "export {};" })),
   };
-}
-
-/** @param {string[]} inputs The files in the bundle. */
-function notices(inputs) {
-  const directories = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []));
-  const sections = [...directories].map((relative) => {
-    const directory = resolve(root, relative);
-    const { name, version, license } = readPackage(directory);
-    const files = readdirSync(directory).filter((file) => /^(?:licen[cs]e|notice|copying)/i.test(file));
-    if (files.length === 0 && !license) throw new Error(`${name} is bundled, but has no license`);
-    const texts = files.map((file) => readFileSync(join(directory, file), "utf8").trim());
-    return [`${name} ${version} (${license ?? "see below"})`, ...texts].join("\n\n");
-  });
-  return `${["main.cjs contains the following third-party packages.", ...sections.sort()].join(`\n\n${"-".repeat(80)}\n\n`)}\n`;
 }

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import { dirname, join, relative, resolve } from "node:path";
 import { build } from "esbuild";
 import { root } from "../workspace.mjs";
+import { notices } from "./notices.mjs";
 
 /**
  * The files that a part of the build read and wrote, relative to the root.
@@ -31,13 +32,14 @@ export function entryPoints({ folder, manifest }) {
 
 /**
  * Bundles a package into `dist`: one ES module per entry point, and chunks for shared and lazily imported code.
- * Every other package stays external. Chunks are directly in `dist`, so a URL relative to `import.meta.url` is only valid in
- * a source file that is directly in `src`.
+ * Other packages stay external, except for the imports that the manifest lists under `bundled`. Chunks are directly in `dist`,
+ * so a URL relative to `import.meta.url` is only valid in a source file that is directly in `src`.
  * @param {import("../workspace.mjs").WorkspacePackage} found
  * @returns {Promise<BuildFiles>}
  */
 export async function bundlePackage(found) {
   const dist = join(root, found.folder, "dist");
+  const bundled = found.manifest.bundled ?? [];
   const { outputFiles, metafile } = await build({
     ...COMMON_OPTIONS,
     entryPoints: entryPoints(found),
@@ -45,7 +47,7 @@ export async function bundlePackage(found) {
     outdir: dist,
     format: "esm",
     splitting: true,
-    packages: "external",
+    plugins: [externalExcept(bundled)],
     sourcemap: true,
     sourcesContent: false,
   });
@@ -57,7 +59,24 @@ export async function bundlePackage(found) {
     if (/\.js(?:\.map)?$/.test(name) && !current.has(resolve(dist, name))) rmSync(join(dist, name));
   }
   const outputs = Object.keys(metafile.outputs).filter((file) => file.endsWith("/dist/index.js"));
-  return { sources: Object.keys(metafile.inputs), outputs };
+  const inputs = Object.keys(metafile.inputs);
+  if (bundled.length > 0) writeOutput(join(dist, "THIRD-PARTY-NOTICES.txt"), notices(found.name, inputs));
+  return { sources: inputs.filter((file) => !file.includes("node_modules")), outputs };
+}
+
+/**
+ * Leaves the imports of packages in the output, except those in `bundled`.
+ * @param {string[]} bundled
+ * @returns {import("esbuild").Plugin}
+ */
+function externalExcept(bundled) {
+  return {
+    name: "external-packages",
+    setup: ({ onResolve }) =>
+      onResolve({ filter: /^[^.#]/ }, ({ path, kind }) =>
+        kind === "entry-point" || bundled.includes(path) ? undefined : { external: true },
+      ),
+  };
 }
 
 /**

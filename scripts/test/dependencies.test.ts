@@ -1,4 +1,5 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { root, workspacePackages } from "../workspace.mjs";
@@ -32,6 +33,31 @@ it.each([
   expect(installedWith(base)).not.toContain(dependency);
   expect(installedWith(optional)).toContain(dependency);
   expect(installedWith("@mqb/all")).toContain(optional);
+});
+
+/** Collects the packages that are installed with the one in `folder`, by their folders. */
+function collectInstalled(folder: string, installed = new Map<string, { name: string; scripts?: object }>()) {
+  if (installed.has(folder)) return installed;
+
+  const path = join(folder, "package.json");
+  const manifest = JSON.parse(readFileSync(path, "utf8"));
+  installed.set(folder, manifest);
+  for (const name of Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies })) {
+    const candidates = createRequire(path).resolve.paths(`${name}/`)!;
+    const found = candidates.map((parent) => join(parent, name)).find(existsSync);
+    // The binaries of other platforms are absent.
+    if (found) collectInstalled(realpathSync(found), installed);
+  }
+  return installed;
+}
+
+// pnpm fails an installation until the user has approved or denied each script.
+it.each(["packages/bridge", "plugins/kafka"])("%s installs no package with an install script", (folder) => {
+  const withScript = [...collectInstalled(join(root, folder))].filter(([directory, { scripts = {} }]) => {
+    const hasScript = ["preinstall", "install", "postinstall"].some((name) => name in scripts);
+    return hasScript || existsSync(join(directory, "binding.gyp"));
+  });
+  expect(withScript.map(([, { name }]) => name)).toEqual([]);
 });
 
 // It is outside the workspace, so that it can be copied. In a clone it runs with the dependencies of examples/package.json.

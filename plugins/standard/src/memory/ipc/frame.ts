@@ -1,6 +1,7 @@
 import { acceptMetadata, batchOf, idFromText, Message, type MessageBatch } from "@mqb/sdk";
 import { savedKey } from "@mqb/sdk/unstable";
-import { Packr } from "msgpackr";
+// This entry has no native addon. The build copies it into the package: see `bundled` in package.json.
+import { Packr } from "msgpackr/pack";
 
 /** A frame is a length in 4 bytes, big-endian, and that many bytes of MessagePack. */
 const HEADER_BYTES = 4;
