@@ -127,29 +127,26 @@ describe("single-writer states modified by another process", () => {
       await written;
       return message;
     };
-    const route = bridge.route(
-      "r",
-      {
-        exit_on_empty: true,
-        batch_size: 20,
-        input: {
-          file: { path: "in.jsonl", format: "raw" },
-          middlewares: [
-            {
-              aggregate: {
-                store: "file:states.json",
-                consistency: "single_writer",
-                key,
-                into: "a",
-                fields: { n: "count" },
-              },
+    const route = bridge.route("r", {
+      exit_on_empty: true,
+      batch_size: 20,
+      input: {
+        file: { path: "in.jsonl", format: "raw" },
+        middlewares: [
+          {
+            aggregate: {
+              store: "file:states.json",
+              consistency: "single_writer",
+              key,
+              into: "a",
+              fields: { n: "count" },
             },
-          ],
-        },
-        output: { file: { path: "out.jsonl", format: "raw" } },
+          },
+        ],
       },
-      { handler },
-    );
+      output: { file: { path: "out.jsonl", format: "raw" } },
+      handler,
+    });
     await route.start();
     expect(await route.done).toMatchObject({ outcome: "completed", drops: [] });
     expect(statesIn(await dir.read("states.json"))).toEqual({ [STATE]: `[${ROWS + 1_000_000}.0]` });

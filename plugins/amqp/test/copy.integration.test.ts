@@ -143,7 +143,7 @@ it("drains the whole backlog of a priority queue although newer messages overtak
     if (body) await withChannel((channel) => channel.basicPublish("", queue, body, { priority: 2 }));
     return message;
   };
-  const copied = await drain({ input, drain_end: "backlog" }, { handler });
+  const copied = await drain({ input, drain_end: "backlog", handler });
   expect(copied.map((message) => message.text())).toEqual(expect.arrayContaining(BODIES));
 });
 

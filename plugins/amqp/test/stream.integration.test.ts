@@ -28,8 +28,8 @@ describe.each([{}, { stream_offset: "first" }])("a route from a stream queue wit
   it("replies to each request", async () => {
     const [queue, replyTo] = [await createQueue(STREAM), await createQueue()];
     const handler = (request: Message): Message => new Message(request.text().toUpperCase());
-    const config = { input: amqp({ queue, ...options }), output: { response: {} } };
-    const { route } = createRoute(config, undefined, { handler });
+    const config = { input: amqp({ queue, ...options }), output: { response: {} }, handler };
+    const { route } = createRoute(config);
     await route.start();
 
     await withChannel(async (channel) => {

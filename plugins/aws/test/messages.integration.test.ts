@@ -112,7 +112,7 @@ describe("SQS input", () => {
       if (message.text() === "poison") throw new Error("cannot process it");
       return message;
     };
-    await route({ ...queue, wait_time_seconds: 0 }, {}, { handler }).start();
+    await route({ ...queue, wait_time_seconds: 0 }, { handler }).start();
     const moved = async () => (await elasticmq.attribute(dead.queue_url, "ApproximateNumberOfMessages")) === "1";
     await eventually(moved, "the message in the dead-letter queue", WAIT_MS);
     await sink.collected(1);

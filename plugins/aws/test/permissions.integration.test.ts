@@ -64,7 +64,7 @@ it("leaves a dropped message to a redrive policy that it may not read", async ()
     throw errors.REJECTED({ target: "the handler" });
   };
   const input = { ...queue, endpoint_url: await allowOnly(elasticmq, SOURCE), wait_time_seconds: 0 };
-  await testBridge().route(input, { on_error: "drop" }, { handler }).start();
+  await testBridge().route(input, { on_error: "drop", handler }).start();
   await expect.poll(() => elasticmq.attribute(dead.queue_url, "ApproximateNumberOfMessages")).toBe("1");
 });
 

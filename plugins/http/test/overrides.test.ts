@@ -74,7 +74,7 @@ describe("the metadata of any other input", () => {
     const memory = { topic: "in" };
     const input = { memory, middlewares: options.packed ? [{ unpack: {} }] : [] };
     const { handler } = options;
-    const route = bridge.route("r", { input, output: output(url) } as never, handler && { handler });
+    const route = bridge.route("r", { input, output: output(url), handler } as never);
     onTestFinished(async () => void (await route.stop()));
     await route.start();
     const publisher = await bridge.openPublisher({ memory, middlewares: options.packed ? [{ pack: {} }] : [] });

@@ -126,7 +126,7 @@ await withKafka(() => {
         if (++calls === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, sessionMs);
         return message;
       };
-      const route = createBridge({ registry }).route("r", config, { handler });
+      const route = createBridge({ registry }).route("r", { ...config, handler });
 
       await route.start();
       await eventually(async () => (await committed(input.topic))[0] === 1, "the commit", 60_000);

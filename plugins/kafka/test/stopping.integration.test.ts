@@ -45,7 +45,7 @@ await withKafka(() => {
           if (message.text() === "25") void route.stop({ graceMs: 60_000 });
           throw new Error("busy");
         };
-        const route = createBridge({ registry: createRegistry([plugin]) }).route("r", config, { handler });
+        const route = createBridge({ registry: createRegistry([plugin]) }).route("r", { ...config, handler });
         await route.start();
         await route.done;
         await expect.poll(() => committedTotal(topic)).toBe(committed);
@@ -72,7 +72,7 @@ async function run(topic: string, stopAfter?: number) {
     if (stopAfter !== undefined) await pause(5);
     return message;
   };
-  const route = createBridge({ registry }).route("r", config, { handler });
+  const route = createBridge({ registry }).route("r", { ...config, handler });
   await route.start();
   const { outcome, error } = await route.done;
   expect(outcome, describeError(error)).toBe(stopAfter === undefined ? "completed" : "stopped");

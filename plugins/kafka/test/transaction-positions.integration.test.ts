@@ -54,7 +54,7 @@ async function routeOf(
     ...extra,
   };
   const bridge = createBridge({ registry: createRegistry([plugin, standard]) });
-  return { route: bridge.route("r", config, handler ? { handler } : {}), proxy };
+  return { route: bridge.route("r", { ...config, ...(handler && { handler }) }), proxy };
 }
 
 const plainCommits = ({ requestCounts }: AdvertisingProxy): number => requestCounts.get(API.OFFSET_COMMIT) ?? 0;

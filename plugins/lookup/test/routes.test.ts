@@ -23,11 +23,12 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
     const bridge = createBridge({ registry, baseDir: dir.path, drainIdleMs: 20 });
     const options = { concurrency, batch_size: 64 };
     const from = { memory: { topic: "users", request_reply: true } };
-    bridge.route(
-      "users",
-      { ...options, input: { memory: { topic: "users" } }, output: { response: {} } },
-      { handler: users },
-    );
+    bridge.route("users", {
+      ...options,
+      input: { memory: { topic: "users" } },
+      output: { response: {} },
+      handler: users,
+    });
     const rows = Array.from({ length: ROWS }, (_, n) => `{"n":${n},"user":${n % 100}}`);
     await dir.write("in.jsonl", rows.map((row) => `${row}\n`).join(""));
     const cache = { key: "${payload:user}" };
@@ -79,7 +80,7 @@ it("a retry listed after a lookup repeats only the retryable requests", async ()
     const first = remote.filter((one) => one === text).length === 1;
     return new Message("1", new Map(first && text === '{"n":1}' ? [["http_status_code", "503"]] : []));
   };
-  bridge.route("users", { input: { memory: { topic: "users" } }, output: { response: {} } }, { handler });
+  bridge.route("users", { input: { memory: { topic: "users" } }, output: { response: {} }, handler });
   await dir.write("in.jsonl", '{"n":0}\n{"n":1}\n{"n":2}\n');
   const route = bridge.route("r", {
     exit_on_empty: true,

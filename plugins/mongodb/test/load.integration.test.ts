@@ -55,7 +55,7 @@ describe("load_mode: replace", () => {
   it("changes nothing if two documents have the same _id", async () => {
     const { to, config } = await setUp();
     const handler = (message: Message) => new Message(message.text().replace(/"_id":\d/, '"_id":1'));
-    const route = testBridge().bridge.route("conflict", config, { handler });
+    const route = testBridge().bridge.route("conflict", { ...config, handler });
     await route.start();
     const { error } = await route.done;
     expect(describeError(error)).toContain("duplicate key");

@@ -280,11 +280,11 @@ await withServer("nats", url, () => {
     it("replies to each of 100 requests", async () => {
       const bridge = createBridge({ registry: createRegistry([plugin, standard]) });
       const subject = freshName();
-      const responder = bridge.route(
-        "answering",
-        { input: { nats: { url, stream: "any", subject, no_jetstream: true } }, output: { response: {} } },
-        { handler: (message) => message.with({ payload: Buffer.from(`re ${message.text()}`) }) },
-      );
+      const responder = bridge.route("answering", {
+        input: { nats: { url, stream: "any", subject, no_jetstream: true } },
+        output: { response: {} },
+        handler: (message) => message.with({ payload: Buffer.from(`re ${message.text()}`) }),
+      });
       await responder.start();
       await using endpoints = new Endpoints();
       const publisher = await endpoints.output({ url, subject, request_reply: true });

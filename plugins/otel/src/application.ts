@@ -1,5 +1,5 @@
 // Inside mqb, the trace context travels in metadata. Application code has an active span instead. This module converts
-// between the two where mqb calls a handler and where the application calls a sender.
+// between the two where mqb calls a handler and where the application sends.
 
 import { batchOf, type MessageBatch, type OpenContext } from "@mqb/sdk";
 import { type HandlerWrapper, withMetadata } from "@mqb/sdk/unstable";
@@ -10,7 +10,7 @@ import { startBatchSpan, startMessageSpan, type Tracing } from "./tracing.ts";
 /** All `otel` middlewares of a route use one key, so that a call gets one span. */
 const KEY = "@mqb/otel";
 
-/** Traces the handlers of this route, and the callers of this sender. */
+/** Traces the handlers of this route, and the code that sends to this target. */
 export function traceApplication(tracing: Tracing, { path, handlerWrappers, beforeSend }: OpenContext): void {
   beforeSend?.set(KEY, (batch) => withActiveSpan(tracing, batch));
 

@@ -70,7 +70,7 @@ describe.runIf(process.platform === "linux")("an application with another SQLite
     database.close();
     const relayed = new Set<string>();
     const config = { input, output: { null: null }, startup_timeout_ms: 60_000, reconnect_interval_ms: 5 };
-    await bridge.route("relay", config, { handler: (message) => void relayed.add(message.text()) }).start();
+    await bridge.route("relay", { ...config, handler: (message) => void relayed.add(message.text()) }).start();
     const relay = async (payload: string): Promise<void> => {
       const connection = open();
       connection.exec(insert(payload));

@@ -12,8 +12,8 @@ const handler = (message) => {
   return message;
 };
 const routes = [
-  bridge.route("ws", { input: { websocket: { url } }, output }, { handler }),
-  bridge.route("http", { input: { http: { url } }, output }, { handler }),
+  bridge.route("ws", { input: { websocket: { url } }, output, handler }),
+  bridge.route("http", { input: { http: { url } }, output, handler }),
 ];
 process.once("SIGTERM", () => {
   for (const route of routes) void route.stop();

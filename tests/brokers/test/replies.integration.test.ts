@@ -1,11 +1,10 @@
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { AMQPClient } from "@cloudamqp/amqp-client";
-import { createBridge, createRegistry, type Handler, kindOf, Message, type RouteRunOptions } from "@mqb/core";
+import { type Body, command, createBridge, jsonMessage, Message, openReceiver, ReplyError } from "@mqb/bridge";
+import { kindOf } from "@mqb/core";
 import dedup from "@mqb/dedup";
-import { command, jsonMessage, openReceiver, openSender, ReplyError } from "@mqb/bridge";
 import lookup from "@mqb/lookup";
-import standard from "@mqb/standard";
 import { eventually, freePort, isPending, recordingLogger, TempDir } from "@mqb/testkit";
 import { Kafka, type KafkaMessage, logLevel, Partitioners } from "kafkajs";
 import { connect, headers, ServiceError } from "nats";
@@ -16,7 +15,6 @@ import { PLUGINS } from "./routes.ts";
 const NATS_URL = process.env["MQB_TEST_NATS_URL"] ?? "";
 const AMQP_URL = process.env["MQB_TEST_RABBITMQ_URL"] ?? "";
 const KAFKA_URL = process.env["MQB_TEST_KAFKA_URL"] ?? "";
-const registry = createRegistry([...PLUGINS, standard, dedup, lookup]);
 
 const INTERNAL = { code: "MQB_REPLY_INTERNAL", message: "the request failed in the service", retryable: true };
 const CHOSEN = { code: "OUT_OF_STOCK", message: "größe\r\nX: sold out", retryable: false };
@@ -68,16 +66,9 @@ async function tempFile(name: string, content: string): Promise<string> {
   return path;
 }
 
-/** Returns a module that calls a function of the test. */
-function moduleOf(handler: Handler): Promise<string> {
-  const name = unique();
-  Reflect.set(globalThis, name, handler);
-  return tempFile("handler.mjs", `export default globalThis.${name};`);
-}
-
 function setup() {
   const log = recordingLogger();
-  const bridge = createBridge({ registry, log });
+  const bridge = createBridge({ plugins: [...PLUGINS, dedup, lookup], log });
   onTestFinished(async () => void (await bridge.stop({ graceMs: 0 })));
 
   const calls: string[] = [];
@@ -93,77 +84,67 @@ function setup() {
     return { action };
   });
 
-  async function start(config: object, options: RouteRunOptions = { handler }) {
-    const route = bridge.route(
-      unique(),
-      { output: { response: {} }, startup_timeout_ms: 60_000, ...config } as never,
-      options,
-    );
+  async function start(config: object) {
+    const defaults = { handler, output: { response: {} }, startup_timeout_ms: 60_000 };
+    const route = bridge.route(unique(), { ...defaults, ...config } as never);
     await route.start();
     return route;
   }
 
-  async function open(client: object) {
-    const sender = await openSender(bridge, client as never);
-    onTestFinished(() => sender.close());
-    return sender;
-  }
+  const open = (client: object) => ({
+    request: (body: Body) => bridge.request(client as never, body),
+    send: (body: Body) => bridge.send(client as never, body),
+  });
 
   return { bridge, log, calls, release, handler, start, open };
 }
 
-describe.each(Object.entries(links))("over %s", (_, link) => {
-  describe.each(["route", "middleware"])("the handler of a %s", (place) => {
-    async function serve(timeoutMs: number) {
-      const test = setup();
-      const { handler } = test;
-      const { input, client } = await link();
-      const middlewares = [{ handler: { file: await moduleOf(handler), concurrency: 4, timeout_ms: timeoutMs } }];
-      const route = await (place === "route"
-        ? test.start({ input }, { handler, handlerConcurrency: 4, handlerTimeoutMs: timeoutMs })
-        : test.start({ input, output: { response: {}, middlewares } }, {}));
-      return { ...test, route, sender: await test.open(client) };
-    }
+describe.each(Object.entries(links))("a handler over %s", (_, link) => {
+  async function serve(timeoutMs: number) {
+    const test = setup();
+    const { input, client } = await link();
+    const route = await test.start({ input, handler: { run: test.handler, timeout_ms: timeoutMs }, concurrency: 4 });
+    return { ...test, route, sender: test.open(client) };
+  }
 
-    it("gives its caller an error if it fails or hangs", async () => {
-      const { sender, calls, route, log } = await serve(50);
+  it("gives its caller an error if it fails or hangs", async () => {
+    const { sender, calls, route, log } = await serve(50);
 
-      await expect(sender.request({ action: "throw" })).rejects.toMatchObject(INTERNAL);
-      await expect(sender.request({ action: "wait" })).rejects.toMatchObject({
-        code: "MQB_REPLY_TIMEOUT",
-        retryable: true,
-      });
-      await expect(sender.request({ action: "choose" })).rejects.toMatchObject(CHOSEN);
-      await expect(sender.send({ action: "property" })).rejects.toMatchObject(CHOSEN);
-      await expect(sender.request({ action: "permanent" })).rejects.toMatchObject({ code: "MQB_REPLY_REJECTED" });
-      await expect(sender.request({})).rejects.toMatchObject({ code: "MQB_REPLY_INVALID_REQUEST", retryable: false });
-
-      expect(calls).toEqual(["throw", "wait", "choose", "property", "permanent"]);
-      expect(route.status()).toMatchObject({ healthy: true, accounting: { received: 6, rejected: 6 } });
-      expect(log.entries.map(({ fields }) => fields?.["stack"]).join()).toMatch(/private text\n\s+at /);
+    await expect(sender.request({ action: "throw" })).rejects.toMatchObject(INTERNAL);
+    await expect(sender.request({ action: "wait" })).rejects.toMatchObject({
+      code: "MQB_REPLY_TIMEOUT",
+      retryable: true,
     });
+    await expect(sender.request({ action: "choose" })).rejects.toMatchObject(CHOSEN);
+    await expect(sender.send({ action: "property" })).rejects.toMatchObject({ cause: CHOSEN });
+    await expect(sender.request({ action: "permanent" })).rejects.toMatchObject({ code: "MQB_REPLY_REJECTED" });
+    await expect(sender.request({})).rejects.toMatchObject({ code: "MQB_REPLY_INVALID_REQUEST", retryable: false });
 
-    it("answers other requests while a slow one runs", async () => {
-      const { sender, release } = await serve(600_000);
+    expect(calls).toEqual(["throw", "wait", "choose", "property", "permanent"]);
+    expect(route.status()).toMatchObject({ healthy: true, accounting: { received: 6, rejected: 6 } });
+    expect(log.entries.map(({ fields }) => fields?.["stack"]).join()).toMatch(/private text\n\s+at /);
+  });
 
-      const slow = sender.request({ action: "wait" });
-      const simultaneous = [sender.request({ action: "fast" }), sender.request({ action: "throw" })];
-      expect(await Promise.allSettled(simultaneous)).toMatchObject([{ status: "fulfilled" }, { reason: INTERNAL }]);
-      expect((await sender.request({ action: "later" })).json()).toEqual({ action: "later" });
+  it("answers other requests while a slow one runs", async () => {
+    const { sender, release } = await serve(600_000);
 
-      expect(await isPending(slow)).toBe(true);
-      release();
-      expect((await slow).json()).toEqual({ action: "wait" });
-    });
+    const slow = sender.request({ action: "wait" });
+    const simultaneous = [sender.request({ action: "fast" }), sender.request({ action: "throw" })];
+    expect(await Promise.allSettled(simultaneous)).toMatchObject([{ status: "fulfilled" }, { reason: INTERNAL }]);
+    expect((await sender.request({ action: "later" })).json()).toEqual({ action: "later" });
+
+    expect(await isPending(slow)).toBe(true);
+    release();
+    expect((await slow).json()).toEqual({ action: "wait" });
   });
 });
 
 it("a slow request does not use up the prefetch of a queue that might have been a stream", async () => {
-  const { start, open, handler, release } = setup();
+  const { start, open, release } = setup();
   const { input, client } = links.rabbitmq();
   const amqp = { ...input.amqp, stream_offset: "first", prefetch_count: 4 };
-  await start({ input: { amqp }, commit_concurrency_limit: 4 }, { handler, handlerConcurrency: 2 });
-  const sender = await open(client);
+  await start({ input: { amqp }, commit_concurrency_limit: 4, concurrency: 2 });
+  const sender = open(client);
 
   const slow = sender.request({ action: "wait" });
   for (let count = 0; count < 12; count++) await sender.request({ action: "fast" });
@@ -174,8 +155,8 @@ it("a slow request does not use up the prefetch of a queue that might have been 
 it.each(["nats", "rabbitmq"] as const)("a reply that is too large for %s becomes an error reply", async (name) => {
   const { start, open } = setup();
   const { input, client } = links[name]();
-  await start({ input }, { handler: () => new Message(Buffer.alloc(17 * 1024 * 1024)) });
-  await expect((await open(client)).request("large")).rejects.toMatchObject({ code: INTERNAL.code });
+  await start({ input, handler: () => new Message(Buffer.alloc(17 * 1024 * 1024)) });
+  await expect(open(client).request("large")).rejects.toMatchObject({ code: INTERNAL.code });
 });
 
 describe("independent clients", () => {
@@ -200,12 +181,12 @@ describe("independent clients", () => {
     for (const [name, value] of Object.entries(metadata)) forged.set(name, value);
     const echo = await connection.request(own, '{"action":"ok"}', { timeout: 60_000, headers: forged });
     expect(echo.headers?.keys().join()).not.toMatch(/error/i);
-    await (await open(links.nats(own).client)).request(jsonMessage({ action: "ok" }, { metadata }));
+    await open(links.nats(own).client).request(jsonMessage({ action: "ok" }, { metadata }));
 
     const service = await connection.services.add({ name: foreign, version: "1.0.0" });
     service.addEndpoint(foreign, (_, request) => void request.respondError(Number(request.string()), "no"));
     await connection.flush();
-    const sender = await open(links.nats(foreign).client);
+    const sender = open(links.nats(foreign).client);
     await expect(sender.request("400")).rejects.toMatchObject({ code: "400", message: "no", retryable: false });
     await expect(sender.request("503")).rejects.toMatchObject({ code: "503", retryable: true });
   });
@@ -272,21 +253,19 @@ describe("a failed request", () => {
     const { start, open } = setup();
     const { input, client } = links.memory();
     const route = await start({ input, on_error: "fail" });
-    const sender = await open(client);
+    const sender = open(client);
 
     for (let i = 0; i < 12; i++) await expect(sender.request("{")).rejects.toBeInstanceOf(ReplyError);
     expect(route.status()).toMatchObject({ state: "running", healthy: true });
   });
 
-  it.each(["dead_letter", "dlq"])("is answered and kept by %s", async (kind) => {
-    const { start, open, handler, bridge, calls } = setup();
+  it("is answered and kept by dead_letter", async () => {
+    const { start, open, bridge, calls } = setup();
     const { input, client } = links.memory();
     const endpoint = { memory: { topic: "letters" } };
-    const middlewares = [{ handler: await moduleOf(handler) }, { dlq: { endpoint } }];
-    if (kind === "dlq") await start({ input, output: { response: {}, middlewares } }, {});
-    else await start({ input, dead_letter: endpoint });
+    await start({ input, dead_letter: endpoint });
 
-    await expect((await open(client)).request({ action: "throw" })).rejects.toMatchObject(INTERNAL);
+    await expect(open(client).request({ action: "throw" })).rejects.toMatchObject(INTERNAL);
     await using letters = await openReceiver(bridge, endpoint);
     expect((await letters.receive())?.messages.map((letter) => letter.json())).toEqual([{ action: "throw" }]);
     expect(calls).toEqual(["throw"]);
@@ -297,7 +276,7 @@ describe("a failed request", () => {
     const { input, client } = links.memory();
     const deduplication = { store: "memory://keys", ttl_seconds: 600, replay_response: true };
     await start({ input: { ...input, middlewares: [{ deduplication }] } });
-    const sender = await open(client);
+    const sender = open(client);
     const request = jsonMessage({ action: "flaky" });
 
     await expect(sender.request(request)).rejects.toMatchObject(INTERNAL);
@@ -311,16 +290,23 @@ describe("a failed request", () => {
       const { start, open, calls } = setup();
       const [service, { input, client }] = [links.memory(), links.nats()];
       await start({ input: service.input });
-      const downstream = await open(service.client);
+      const downstream = open(service.client);
 
-      if (step === "handler") await start({ input }, { handler: ({ payload }) => downstream.request(payload) });
+      if (step === "handler") await start({ input, handler: ({ payload }: Message) => downstream.request(payload) });
       if (step === "lookup")
-        await start({ input: { ...input, middlewares: [{ lookup: { from: service.client, into: "x" } }] } }, {});
+        await start({
+          input: { ...input, middlewares: [{ lookup: { from: service.client, into: "x" } }] },
+          handler: undefined,
+        });
       if (step === "request")
-        await start({ input, output: { request: { to: service.client, forward_to: { response: {} } } } }, {});
-      if (step === "output") await start({ input, output: service.client }, {});
+        await start({
+          input,
+          output: { request: { to: service.client, forward_to: { response: {} } } },
+          handler: undefined,
+        });
+      if (step === "output") await start({ input, output: service.client, handler: undefined });
 
-      const sender = await open(client);
+      const sender = open(client);
       await expect(sender.request({ action: "throw" })).rejects.toMatchObject(INTERNAL);
       await expect(sender.request({ action: "choose" })).rejects.toMatchObject({
         code: "MQB_REPLY_REJECTED",
@@ -334,17 +320,19 @@ describe("a failed request", () => {
     const { start, open } = setup();
     const [service, relay] = [await links.http(), links.memory()];
     await start({ input: service.input });
-    await start({ input: relay.input, output: service.client }, {});
+    await start({ input: relay.input, output: service.client, handler: undefined });
 
-    expect((await (await open(relay.client)).request({ action: "flaky" })).json()).toEqual({ action: "flaky" });
+    expect((await open(relay.client).request({ action: "flaky" })).json()).toEqual({ action: "flaky" });
   });
 
   it("is answered when a programming error stops a route that cannot keep it", async () => {
     const { start, open } = setup();
     const { input, client } = links.nats();
-    await start({ input }, { handler: () => ({}) as Message });
+    await start({ input, handler: () => new Map() });
 
-    const error = await (await open(client)).request("").catch((thrown: unknown) => thrown);
+    const error = await open(client)
+      .request("")
+      .catch((thrown: unknown) => thrown);
     expect(error).toMatchObject(INTERNAL);
     expect(kindOf(error, "permanent")).toBe("retryable");
   });
@@ -354,7 +342,7 @@ it("a message that only looks like a request is retried", async () => {
   const { start, open, calls } = setup();
   await start({ input: links.memory("events").input });
 
-  const sender = await open({ memory: { topic: "events" } });
+  const sender = open({ memory: { topic: "events" } });
   await sender.send(new Message('{"action":"flaky"}', { correlation_id: "1", reply_to: "elsewhere" }));
   await eventually(() => calls.length === 2, "the retry");
 });

@@ -1,8 +1,4 @@
-import { writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import type { RouteRunOptions } from "@mqb/core";
-import type { Message } from "@mqb/core/plugin";
-import { batchCommand, command, event, jsonMessage, openReceiver, openSender } from "@mqb/bridge";
+import { type Body, batchCommand, command, event, jsonMessage, type Message, openReceiver } from "@mqb/bridge";
 import { eventually } from "@mqb/testkit";
 import { SpanStatusCode, trace } from "@opentelemetry/api";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
@@ -11,17 +7,17 @@ import { tracedBridge } from "./traces.ts";
 
 const traceOf = ({ metadata }: Message) => metadata.get("traceparent")?.split("-")[1];
 
-/** An application with its own provider, and a traced sender for the topic `in`. */
+/** An application with its own provider, and a traced `send` to the topic `in`. */
 async function application() {
-  const { bridge, baseDir } = await tracedBridge();
+  const { bridge } = await tracedBridge();
   const exporter = new InMemorySpanExporter();
   trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }));
-  const sender = await openSender(bridge, "memory://in|otel");
+  // The provider has no context manager. The first `otel` that opens installs one.
+  await (await bridge.openPublisher("memory://in|otel")).close();
+  const send = (body: Body) => bridge.send("memory://in|otel", body);
 
-  const start = (route: object, options?: RouteRunOptions) =>
-    bridge
-      .route("work", { from: "memory://in", steps: ["otel"], to: "memory://out", ...route } as never, options)
-      .start();
+  const start = (route: object) =>
+    bridge.route("work", { from: "memory://in", steps: ["otel"], to: "memory://out", ...route } as never).start();
   const spans = (name: string) => exporter.getFinishedSpans().filter((span) => span.name === name);
 
   async function take(uri: string, count: number): Promise<Message[]> {
@@ -30,7 +26,7 @@ async function application() {
     for await (const message of receiver) if (messages.push(message) === count) break;
     return messages;
   }
-  return { bridge, baseDir, sender, start, spans, take };
+  return { bridge, send, start, spans, take };
 }
 
 /** Runs `work` in a new trace, and returns the id of that trace. */
@@ -51,13 +47,9 @@ it.each([
   ["an ordered sink", "spool:out|otel", "spool:out"],
 ])("keeps concurrent sends in the traces of their callers through %s", async (_, target, source) => {
   const { bridge, take } = await application();
-  await using sender = await openSender(bridge, target as never);
+  const send = (body: Body) => bridge.send(target as never, body);
 
-  const traces = await Promise.all([
-    inRequest(() => sender.send("a")),
-    sender.send("b"),
-    inRequest(() => sender.send("c")),
-  ]);
+  const traces = await Promise.all([inRequest(() => send("a")), send("b"), inRequest(() => send("c"))]);
 
   const received = (await take(source, 3)).map(traceOf);
   expect(received).toEqual([traces[0], expect.any(String), traces[2]]);
@@ -65,21 +57,21 @@ it.each([
 });
 
 it("does not pass the span of start() or of a sender to the handler of an untraced route", async () => {
-  const { sender, start, take } = await application();
+  const { send, start, take } = await application();
   const handler = command(() => ({ hasSpan: trace.getActiveSpan() !== undefined }));
-  await inRequest(() => start({ steps: [] }, { handler }));
-  await inRequest(() => sender.send("a"));
+  await inRequest(() => start({ steps: [], handler }));
+  await inRequest(() => send("a"));
 
   expect((await take("memory://out", 1))[0]?.text()).toBe('{"hasSpan":false}');
 });
 
 it("makes a handler's send a child of its process span, and names a templated destination", async () => {
-  const { bridge, sender, start, spans } = await application();
+  const { bridge, send, start, spans } = await application();
   await using _reader = await openReceiver(bridge, "memory://audit.eu");
   const topic = "audit.${payload:region}";
-  await using audit = await openSender(bridge, { memory: { topic }, middlewares: [{ otel: {} }] });
-  await sender.send({ region: "eu" });
-  await start({}, { handler: event((message) => audit.send(message)) });
+  const audit = { memory: { topic }, middlewares: [{ otel: {} }] };
+  await send({ region: "eu" });
+  await start({ handler: event((message) => bridge.send(audit, message)) });
   await eventually(() => spans("work process").length === 1, "the process span");
 
   expect(spans("direct send")[1]).toMatchObject({
@@ -89,41 +81,35 @@ it("makes a handler's send a child of its process span, and names a templated de
 });
 
 it("links a batch handler to its messages, whose results and forwarded copies stay in their traces", async () => {
-  const { bridge, sender, start, spans, take } = await application();
-  await using audit = await openSender(bridge, "memory://audit|otel");
-  const traces = [await inRequest(() => sender.send("a")), await inRequest(() => sender.send("b"))];
+  const { bridge, send, start, spans, take } = await application();
+  const traces = [await inRequest(() => send("a")), await inRequest(() => send("b"))];
   const handler = batchCommand(async (messages) => {
-    await audit.sendBatch(messages);
+    await bridge.sendBatch("memory://audit|otel", messages);
     return messages.map(() => jsonMessage({}));
   });
-  await start({}, { handler });
+  await start({ handler });
 
   expect((await take("memory://out", 2)).map(traceOf)).toEqual(traces);
   expect((await take("memory://audit", 2)).map(traceOf)).toEqual(traces);
   expect(spans("work process").map(({ links }) => links.map(({ context }) => context.traceId))).toEqual([traces]);
 });
 
-it("traces the handler middleware on both sides, and the reply", async () => {
-  const { bridge, baseDir, start, spans } = await application();
-  await writeFile(join(baseDir, "step.mjs"), "export default (message) => message;");
-  const step = { handler: { file: "./step.mjs" } };
-  await start({ steps: ["otel", step], to: { uri: "response:", steps: [step] } });
-  await using client = await openSender(bridge, {
-    memory: { topic: "in", request_reply: true },
-    middlewares: [{ otel: {} }],
-  });
+it("traces a handler and its reply", async () => {
+  const { bridge, start, spans } = await application();
+  await start({ handler: (message: Message) => message, to: "response:" });
+  const client = { memory: { topic: "in", request_reply: true }, middlewares: [{ otel: {} }] };
 
   const replies: Message[] = [];
-  const traceId = await inRequest(async () => replies.push(await client.request({})));
+  const traceId = await inRequest(async () => replies.push(await bridge.request(client, {})));
 
   expect(replies.map(traceOf)).toEqual([traceId]);
-  expect(spans("work process").map((span) => span.spanContext().traceId)).toEqual([traceId, traceId]);
+  expect(spans("work process").map((span) => span.spanContext().traceId)).toEqual([traceId]);
 });
 
 it("continues a trace after a reply without headers", async () => {
-  const { sender, start, take } = await application();
+  const { send, start, take } = await application();
   await start({ to: { request: { to: { static: "ok" }, forward_to: out } } });
-  const traceId = await inRequest(() => sender.send("a"));
+  const traceId = await inRequest(() => send("a"));
 
   expect((await take("memory://out", 1)).map(traceOf)).toEqual([traceId]);
 });
@@ -131,12 +117,12 @@ it("continues a trace after a reply without headers", async () => {
 const LEAK = 'postgres://app:hunter22@db/shop?api_key=hunter22 {"password":"a hunter22"} Bearer hunter22';
 
 it.each([
-  ["RangeError", { handler: () => Promise.reject(new RangeError(LEAK)) }],
-  ["MQB_CORE_HANDLER_TIMEOUT", { handler: () => new Promise<undefined>(() => {}), handlerTimeoutMs: 10 }],
-])("records %s without secrets, and keeps the dead letter in the trace", async (type, options) => {
-  const { sender, start, spans, take } = await application();
-  await start({ dead_letter: "memory://letters", max_attempts: 1 }, options);
-  const traceId = await inRequest(() => sender.send("a"));
+  ["RangeError", () => Promise.reject(new RangeError(LEAK))],
+  ["MQB_CORE_HANDLER_TIMEOUT", { run: () => new Promise<undefined>(() => {}), timeout_ms: 10 }],
+])("records %s without secrets, and keeps the dead letter in the trace", async (type, handler) => {
+  const { send, start, spans, take } = await application();
+  await start({ dead_letter: "memory://letters", max_attempts: 1, handler });
+  const traceId = await inRequest(() => send("a"));
 
   expect((await take("memory://letters", 1)).map(traceOf)).toEqual([traceId]);
   const [span] = spans("work process");

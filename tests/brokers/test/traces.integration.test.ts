@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { command, jsonMessage, openSender } from "@mqb/bridge";
+import { command, jsonMessage } from "@mqb/bridge";
 import { eventually, freePort } from "@mqb/testkit";
 import { context, ROOT_CONTEXT, trace } from "@opentelemetry/api";
 import { Kafka, logLevel } from "kafkajs";
@@ -65,13 +65,14 @@ it("exports one trace for a message that passes through each transport and a han
   });
   for (const [index, { uri, options }] of [...hops.entries()].reverse()) {
     const to = hops[index + 1]?.uri ?? "null:";
-    const route = { from: { uri, ...options }, steps: ["otel"], to, startup_timeout_ms: 60_000 };
-    await bridge.route(`hop${index}`, route as never, { handler }).start();
+    const route = { from: { uri, ...options }, steps: ["otel"], handler, to, startup_timeout_ms: 60_000 };
+    await bridge.route(`hop${index}`, route as never).start();
   }
 
-  await using sender = await openSender(bridge, `memory://${name}|otel`);
   const request = { traceId: hex(16), spanId: hex(8), traceFlags: 1 };
-  await context.with(trace.setSpanContext(ROOT_CONTEXT, request), () => sender.send({ id: 1 }));
+  await context.with(trace.setSpanContext(ROOT_CONTEXT, request), () =>
+    bridge.send(`memory://${name}|otel`, { id: 1 }),
+  );
   await eventually(() => collectedSpans(request.traceId).length === 1 + 3 * hops.length, "all spans of the trace");
 
   const spans = collectedSpans(request.traceId);

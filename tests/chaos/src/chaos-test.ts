@@ -140,6 +140,7 @@ function setup(
     directory,
     plugins: [...open.plugins, ...faultPlugins],
     route: (draining) => ({
+      handler: open.handler,
       concurrency: open.concurrency,
       batch_size: BATCH,
       commit_concurrency_limit: COMMIT_LIMIT,

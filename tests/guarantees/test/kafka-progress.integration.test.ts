@@ -38,7 +38,7 @@ it("a slow handler sees each record once through three restarts and a second rep
       await pause(50);
       return message;
     };
-    const route = newBridge().route("r", config, { handler, deterministic: true });
+    const route = newBridge().route("r", { ...config, handler: { run: handler, deterministic: true } });
     await route.start();
     await eventually(() => calls >= count / 25 || handled.length >= count, "some calls", DEADLINE_MS);
     return route;

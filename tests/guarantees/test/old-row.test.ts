@@ -1,12 +1,4 @@
-import {
-  batchOf,
-  createBridge,
-  createRegistry,
-  endOfInput,
-  Message,
-  type RouteRunOptions,
-  silentLogger,
-} from "@mqb/core";
+import { batchOf, createBridge, createRegistry, endOfInput, type Handler, Message, silentLogger } from "@mqb/core";
 import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { plugins } from "./plugins.ts";
@@ -19,12 +11,7 @@ const UPDATE = new Message('{"id":1,"secret":"new secret","items":[1]}', {
 });
 
 /** @param oldRows Whether the route's own input has `old_values`; otherwise a broker has carried the old row. */
-async function pass(
-  message: Message,
-  route: { input?: object; output?: object },
-  oldRows = true,
-  options?: RouteRunOptions,
-) {
+async function pass(message: Message, route: { input?: object; output?: object; handler?: Handler }, oldRows = true) {
   const queue = [message];
   const consumer = {
     async receive() {
@@ -38,7 +25,7 @@ async function pass(
   const bridge = createBridge({ registry: createRegistry([...plugins, endpoints]), log: silentLogger });
   const input = { from: {}, middlewares: route.input ? [route.input] : [] };
   const output = { to: {}, middlewares: route.output ? [route.output] : [] };
-  const running = bridge.route<unknown>("r", { input, output, exit_on_empty: true }, options);
+  const running = bridge.route<unknown>("r", { input, output, handler: route.handler, exit_on_empty: true });
   await running.start();
   await running.done;
   await bridge.stop();
@@ -96,7 +83,7 @@ describe("the old row of a change event", () => {
     ["its own old row", (message: Message) => message.with({ payload: "{}", metadata: { [OLD_ROW]: "{}" } }), "{}"],
     ["the same message", (message: Message) => message, UPDATE.metadata.get(OLD_ROW)],
   ])("after a handler that returns %s", async (_, handler, expected) => {
-    const { metadata } = await pass(UPDATE, {}, true, { handler });
+    const { metadata } = await pass(UPDATE, { handler });
     expect([metadata.get("mqb.change.operation"), metadata.get(OLD_ROW)]).toEqual(["update", expected]);
   });
 });

@@ -41,7 +41,7 @@ describe.each(["file", "object_store"] as const)("%s with name_by: source_positi
   it("stores the new messages that a handler returns", async () => {
     const { output, read } = await partsTarget(type);
     const handler: Handler = () => new Message(String(Math.random()));
-    await expectReplayIsAbsorbed({ input: await orderFile(), output }, read, { handler });
+    await expectReplayIsAbsorbed({ input: await orderFile(), output, handler }, read);
   });
 
   it.each(["input", "output"] as const)("stores every part of a split on the %s, in order", async (side) => {
@@ -60,8 +60,6 @@ interface Case {
   readonly upserts?: readonly Side[];
   readonly count?: number;
 }
-
-const module = async (code: string) => (await tempDir()).write("handler.mjs", code);
 
 async function readOnlyLookup() {
   const { url } = await sqliteDatabase();
@@ -102,9 +100,6 @@ const REPLAY_SAFE: Readonly<Record<string, Case>> = {
   extended_json: { config: {} },
   filter: { config: "n > 1", count: 2 },
   flatten: { config: {} },
-  handler: {
-    config: async () => ({ file: await module("export default (m) => ({ ...m.json(), n: 0 });"), deterministic: true }),
-  },
   id: { config: "${payload:order_id}" },
   limiter: { config: { messages_per_second: 1_000_000 } },
   lookup: { config: readOnlyLookup, upserts: [] },
@@ -231,7 +226,6 @@ describe("required_delivery: effectively_once", () => {
     ["a generated table name", [], { sqlx: { ...upsert.sqlx, table: "t_${gen:counter}" } }, "uses a generated value"],
     ["a packed output", [], { ...upsert, middlewares: [{ pack: {} }] }, "may combine other messages"],
     ["a random nonce", [], { ...upsert, middlewares: [{ encryption: { key: KEY } }] }, "different payload"],
-    ["an unknown handler", [], { ...upsert, middlewares: [{ handler: "h.mjs" }] }, "deterministic: true"],
     [
       "one leg that appends",
       [],
@@ -254,8 +248,8 @@ describe("required_delivery: effectively_once", () => {
     const { output, read } = await upsertTarget(await sqliteDatabase());
     const handler: Handler = (message) => new Message(message.payload);
     const route = { input: QUEUE, output, required_delivery: "effectively_once" };
-    await expect(drain(route, { handler })).rejects.toThrow("the handler may produce a different payload");
-    await expectReplayIsAbsorbed(route, read, { handler, deterministic: true });
+    await expect(drain({ ...route, handler })).rejects.toThrow("the handler may produce a different payload");
+    await expectReplayIsAbsorbed({ ...route, handler: { run: handler, deterministic: true } }, read);
   });
 
   it("fails a message without a key instead of inserting NULL, which never conflicts", async () => {
@@ -295,16 +289,7 @@ describe("a new message from a handler", () => {
   it("keeps mqb.id", async () => {
     const { output, read } = await insertTarget(await sqliteDatabase(), DO_NOTHING, "${metadata:mqb.id}");
     const handler: Handler = () => new Message(`{"body":"${Math.random()}"}`);
-    await expectReplayIsAbsorbed({ input: { ...QUEUE, middlewares: [BY_ORDER] }, output }, read, { handler });
-  });
-
-  it("keeps its position if the handler is a middleware", async () => {
-    const { output, read } = await partsTarget("file");
-    const file = await module("export default (m) => new m.constructor(String(Math.random()));");
-    await expectReplayIsAbsorbed(
-      { input: await orderFile(), output: { ...output, middlewares: [{ handler: file }] } },
-      read,
-    );
+    await expectReplayIsAbsorbed({ input: { ...QUEUE, middlewares: [BY_ORDER] }, output, handler }, read);
   });
 
   it("remains a delete", async () => {
@@ -314,7 +299,7 @@ describe("a new message from a handler", () => {
     const metadata = { "mqb.change.operation": "delete", "mqb.change.key": '{"order_id":"A1"}' };
     const input = { static: { body: '{"order_id":"A1"}', metadata } };
     const output = { sqlx: { url: database.url, table, columns: "auto", key: "order_id", apply_changes: true } };
-    await drain({ input, output }, { handler: (message) => new Message(message.payload) });
+    await drain({ input, output, handler: (message: Message) => new Message(message.payload) });
     expect(await read()).toEqual([]);
   });
 });

@@ -1,12 +1,4 @@
-import {
-  batchOf,
-  createBridge,
-  createRegistry,
-  endOfInput,
-  Message,
-  type RouteRunOptions,
-  silentLogger,
-} from "@mqb/core";
+import { batchOf, createBridge, createRegistry, endOfInput, Message, silentLogger } from "@mqb/core";
 import { fakePlugin, TempDir } from "@mqb/testkit";
 import { expect, onTestFinished } from "vitest";
 import { plugins } from "./plugins.ts";
@@ -64,9 +56,9 @@ export async function orderFile(lines: readonly string[] = ORDERS) {
 }
 
 /** Drains a route in a new bridge, as a restarted process does. */
-export async function drain(config: RouteConfig, options: RouteRunOptions = {}) {
+export async function drain(config: RouteConfig) {
   const settings = { exit_on_empty: true, startup_timeout_ms: 60_000, ...config };
-  const route = newBridge().route<unknown>("r", settings, options);
+  const route = newBridge().route<unknown>("r", settings);
   await route.start();
   const result = await route.done;
   expect(result, String(result.error)).toMatchObject({ outcome: "completed", drops: [] });
@@ -77,12 +69,12 @@ export async function drain(config: RouteConfig, options: RouteRunOptions = {}) 
 export async function expectReplayIsAbsorbed(
   config: RouteConfig,
   read: () => Promise<readonly unknown[]>,
-  { count = ORDERS.length, ...options }: RouteRunOptions & { readonly count?: number | undefined } = {},
+  { count = ORDERS.length }: { readonly count?: number | undefined } = {},
 ): Promise<void> {
   const route = { ...config, required_delivery: "effectively_once" };
-  await drain(route, options);
+  await drain(route);
   const first = await read();
   expect(first).toHaveLength(count);
-  await drain({ ...route, batch_size: 2 }, options);
+  await drain({ ...route, batch_size: 2 });
   expect(await read()).toEqual(first);
 }

@@ -40,7 +40,6 @@ describe("metadata that may be present", () => {
     ["the metadata of an envelope", { file: { path: "in", format: "normal" } }, topic("region")],
     ["a key from an input middleware", { ...FILE, middlewares: [edit] }, topic("region")],
     ["a key from an outer middleware", FILE, { fanout: [topic("region")], middlewares: [edit] }],
-    ["a key from a handler", FILE, { ...topic("region"), middlewares: [{ handler: "h.mjs" }] }],
     ["a key of a reply", FILE, { request: { to: { http: { url: "http://h" } }, forward_to: topic("region") } }],
     ["a key of one phase", { sequence: { endpoints: [FILE, AMQP] } }, topic("mqb.src.amqp_routing_key")],
     ["an optional value", FILE, { static: "${metadata:region}" }],
@@ -52,7 +51,7 @@ describe("metadata that may be present", () => {
     const dir = await tempDir();
     const route = { input: await orderFile(), output: { file: { path: dir.file("${metadata:region}") } } };
     await expect(drain(route)).rejects.toThrow('needs the metadata "region"');
-    await drain(route, { handler: (message) => new Message(message.payload, { region: "eu" }) });
+    await drain({ ...route, handler: (message: Message) => new Message(message.payload, { region: "eu" }) });
     expect(await readdir(dir.path)).toEqual(["eu"]);
   });
 });

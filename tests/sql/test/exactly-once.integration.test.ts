@@ -113,7 +113,7 @@ describe("from Kafka", () => {
       return new Message(JSON.stringify({ id: 1, n }));
     };
     const fanout = [sink(database), sink(database, { table: "latest", columns: "auto", key: "id" })];
-    await drain({ input: topic.input(), output: { fanout } }, { handler });
+    await drain({ input: topic.input(), output: { fanout }, handler });
     expect([await numbers(database), await numbers(database, "latest")]).toEqual([[1, 2, 3, 4], [4]]);
   });
 

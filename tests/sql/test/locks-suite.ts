@@ -81,10 +81,13 @@ export function testStalledScan(server: Server, url = (database: Database) => da
     await fill(source);
     const target = stall();
     const input = { sqlx: { url: url(source), table: "t" } };
-    const { route } = createRoute(
-      { input, output: { null: {} }, exit_on_empty: true, batch_size: 1 },
-      { handler: target.handler },
-    );
+    const { route } = createRoute({
+      input,
+      output: { null: {} },
+      exit_on_empty: true,
+      batch_size: 1,
+      handler: target.handler,
+    });
     await route.start();
     await target.reached();
 
@@ -101,7 +104,7 @@ export function testStalledMirror(server: Server): void {
     const mirror = await createMirror(server, "sqlite", "CREATE TABLE t (id int PRIMARY KEY, v text)");
     await fill(mirror.source);
     const target = stall();
-    const { route } = createRoute({ ...mirror.route, batch_size: 16 }, { handler: target.handler });
+    const { route } = createRoute({ ...mirror.route, batch_size: 16, handler: target.handler });
     await route.start();
     await target.reached();
 
@@ -120,10 +123,14 @@ export function testStalledKeylessSnapshot(server: Server): void {
     const input = {
       [isPostgres(server) ? "postgres_cdc" : "mysql_cdc"]: { url: source.url, tables: "t", consume: "snapshot" },
     };
-    const { route } = createRoute(
-      { input, output: { null: {} }, exit_on_empty: true, batch_size: 16, reconnect_interval_ms: 10 },
-      { handler: target.handler },
-    );
+    const { route } = createRoute({
+      input,
+      output: { null: {} },
+      exit_on_empty: true,
+      batch_size: 16,
+      reconnect_interval_ms: 10,
+      handler: target.handler,
+    });
     await route.start();
     await target.reached();
 
@@ -139,7 +146,7 @@ export function testIdleSnapshot(server: Server): void {
   it(`ends a snapshot of ${server} that is stalled between two tables`, TIMEOUT, async () => {
     const mirror = await createMirror(server, "sqlite", ...TABLES);
     const target = stall();
-    const { route } = createRoute(mirror.route, { handler: target.handler });
+    const { route } = createRoute({ ...mirror.route, handler: target.handler });
     await route.start();
     await target.reached();
 

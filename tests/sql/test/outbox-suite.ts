@@ -40,7 +40,7 @@ export function relay(
   onTestFinished(async () => void (await bridge.stop()));
 
   const config = { input: inputOf(db), output: { sink: {} }, reconnect_interval_ms: 20, startup_timeout_ms: 60_000 };
-  const route = bridge.route(name, { ...config, ...options }, handler && { handler });
+  const route = bridge.route(name, { ...config, ...options, ...(handler && { handler }) });
   return { route, sink, texts: () => sink.messages.map((message) => message.text()) };
 }
 

@@ -1,4 +1,3 @@
-import { fileURLToPath } from "node:url";
 import { integer, pick, type Random } from "@mqb/testkit";
 import { randomSubset } from "./random.ts";
 
@@ -11,7 +10,7 @@ export interface Pipeline {
   readonly shape: "plain" | "switch" | "fanout" | "nested";
   /** The middlewares of one sink inside the `nested` shape. */
   readonly branch: readonly object[];
-  readonly handler: "none" | "route" | "keyed route" | "middleware" | "keyed middleware";
+  readonly handler: "none" | "plain" | "keyed";
   /** Each message becomes one message per entry of `PARTS`. */
   readonly splits: boolean;
   /** The sinks replace records by `k`. */
@@ -45,7 +44,6 @@ export const STUCK = 17;
 export const PARTS = [0, 1, 2];
 
 const KEY = Buffer.alloc(32, 7).toString("base64");
-const HANDLER = fileURLToPath(new URL("handler.ts", import.meta.url));
 const SPLIT = { split: { path: "part", keep_parent: true } };
 const FILTER = { filter: `k != ${FILTERED_KIND}` };
 const DEDUPLICATION = { deduplication: { store: "memory:", ttl_seconds: 3600, key: "${payload:id} ${payload:part}" } };
@@ -83,7 +81,7 @@ export function generatePipeline(random: Random): Pipeline {
   const filters = chance(0.4);
   const deduplicates = chance(0.35);
   const deadLetters = pick(random, ["none", "dlq", "route"] as const);
-  const handler = pick(random, ["none", "none", "route", "keyed route", "middleware", "keyed middleware"] as const);
+  const handler = pick(random, ["none", "plain", "keyed"] as const);
   const splits = chance(0.3);
   const retries = chance(0.5);
 
@@ -93,9 +91,6 @@ export function generatePipeline(random: Random): Pipeline {
   if (filters) into(chance(0.5) ? inputs : outputs, FILTER);
   if (deduplicates) into(inputs, DEDUPLICATION);
   if (splits) into(chance(0.5) ? inputs : outputs, SPLIT);
-  if (handler === "middleware") into(outputs, { handler: HANDLER });
-  if (handler === "keyed middleware")
-    into(outputs, { handler: { file: HANDLER, key: "${payload:k}", concurrency: 3 } });
   if (retries) into(outputs, { retry: { max_attempts: integer(random, 1, 4), initial_interval_ms: 1 } });
   if (deadLetters === "dlq") {
     // A later entry wraps the earlier ones. Outside the retry, it receives the messages whose attempts are exhausted.

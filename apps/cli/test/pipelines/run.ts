@@ -63,7 +63,6 @@ class World {
   readonly dead: Sink;
   private readonly clock = new FakeClock();
   private readonly bridge;
-  private readonly code;
   private readonly routes: Readonly<Record<"main" | "reader", unknown>>;
 
   constructor(pipeline: Pipeline, random: Random, plugins: readonly Plugin[] = []) {
@@ -76,7 +75,6 @@ class World {
     this.sink = new Sink(faults, pipeline.faults, errorOf);
     this.other = new Sink(faults, pipeline.faults, errorOf);
     this.dead = new Sink(faults, { busy: 0, disconnect: pipeline.faults.disconnect / 2 });
-    this.code = codeOf(pipeline, faults);
 
     const output = pipeline.keyed ? { ordered: true, keepsOrder: "replaces records by key" } : {};
     const fakes = fakePlugin({
@@ -90,12 +88,12 @@ class World {
     });
     const registry = createRegistry([...PLUGINS, ...plugins, fakes]);
     this.bridge = createBridge({ registry, clock: this.clock });
-    this.routes = routesOf(pipeline);
+    this.routes = routesOf(pipeline, handlerOf(pipeline, faults));
   }
 
   /** Runs until the source is empty or the route is aborted. */
   async run(name: "main" | "reader", abortAfter: number | undefined): Promise<RouteResult> {
-    const route = this.bridge.route(name, this.routes[name], name === "main" ? this.code : {});
+    const route = this.bridge.route(name, this.routes[name]);
     const started = route.start().catch(() => {});
     if (abortAfter !== undefined) {
       for (let tick = 0; tick < abortAfter; tick++) await new Promise(setImmediate);
@@ -107,18 +105,17 @@ class World {
   }
 }
 
-function codeOf(pipeline: Pipeline, faults: Faults) {
-  const handler = async (message: Message): Promise<Message> => {
+function handlerOf(pipeline: Pipeline, faults: Faults) {
+  const run = async (message: Message): Promise<Message> => {
     if (faults.shouldFail(pipeline.faults.busy)) throw busy();
     return message;
   };
 
-  if (pipeline.handler === "route") return { handler };
-  if (pipeline.handler !== "keyed route") return {};
-  return { handler, handlerKey: (message: Message) => rowOf(message).k, handlerConcurrency: 3 };
+  const handlers = { none: undefined, plain: run, keyed: { run, key: (message: Message) => rowOf(message).k } };
+  return handlers[pipeline.handler];
 }
 
-function routesOf(pipeline: Pipeline): Readonly<Record<"main" | "reader", unknown>> {
+function routesOf(pipeline: Pipeline, handler: unknown): Readonly<Record<"main" | "reader", unknown>> {
   const { input, output, wire, shape, concurrency, batchSize } = pipeline;
   const options = {
     concurrency,
@@ -128,7 +125,7 @@ function routesOf(pipeline: Pipeline): Readonly<Record<"main" | "reader", unknow
     ...(pipeline.deadLetters === "route" && { dead_letter: { dead: {} }, max_attempts: 3 }),
     startup_timeout_ms: 24 * 60 * 60 * 1000,
   };
-  const main = { ...options, input: { source: {}, middlewares: input } };
+  const main = { ...options, input: { source: {}, middlewares: input }, handler };
   const topic = { memory: { topic: "wire", capacity: 10_000, enable_nack: true } };
   const whole = { sink: {}, middlewares: output };
   if (wire.out.length > 0) {
@@ -191,7 +188,7 @@ function misplaced(
 
 /** The first of two routes writes to a topic, which needs no order. */
 function keepsOrder({ keyed, handler, wire }: Pipeline): boolean {
-  return wire.out.length === 0 && (keyed || handler.startsWith("keyed"));
+  return wire.out.length === 0 && (keyed || handler === "keyed");
 }
 
 /** Finds keys whose last write is older than an earlier one. A dead letter gives up its position in the order. */

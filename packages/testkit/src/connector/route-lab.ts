@@ -1,4 +1,4 @@
-import { type Bridge, createBridge, createRegistry, type Handler, type Route } from "@mqb/core";
+import { type Bridge, createBridge, createRegistry, type Route } from "@mqb/core";
 import {
   type Clock,
   type Consumer,
@@ -31,7 +31,6 @@ interface InputOptions extends Options {
   readonly middlewares?: readonly unknown[];
   /** Overrides the target's configuration. */
   readonly config?: unknown;
-  readonly handler?: Handler;
   readonly limit?: number;
   /** Simulates a process restart: the route does not share the session of the test. Default: false. */
   readonly newSession?: boolean;
@@ -95,7 +94,7 @@ export class RouteLab {
   }
 
   private fromInput(fakes: Plugin, options: InputOptions & { readonly dead_letter?: unknown }): Route {
-    const { middlewares, config = this.target.input, handler, limit, newSession, readOnly, clock, ...rest } = options;
+    const { middlewares, config = this.target.input, limit, newSession, readOnly, clock, ...rest } = options;
     const route = {
       startup_timeout_ms: STARTUP_TIMEOUT_MS,
       ...rest,
@@ -103,7 +102,7 @@ export class RouteLab {
       output: { testkit_sink: {} },
     };
     const bridge = this.bridge(fakes, clock, newSession, readOnly);
-    return bridge.route<unknown>("test", route, { ...(handler && { handler }), ...(limit !== undefined && { limit }) });
+    return bridge.route<unknown>("test", route, limit === undefined ? {} : { limit });
   }
 
   /** A route from a fake source into the tested sink. */

@@ -30,7 +30,7 @@ it("a handler's letter has its failure and no credentials, and the log has the s
   function priceOrder(): never {
     throw new Error("no price");
   }
-  const route = createBridge({ registry }).route<unknown>("orders", ROUTE, { handler: priceOrder });
+  const route = createBridge({ registry }).route<unknown>("orders", { ...ROUTE, handler: priceOrder });
   await route.start();
   await letters.collected(1);
   await route.stop();

@@ -93,7 +93,7 @@ describe("the middleware lists in the documentation", () => {
     };
     source.push(json("good", "bad")).pushEnd();
     const config = { input: { source: {} }, output: { sink: {}, middlewares: [RETRY, DLQ] }, exit_on_empty: true };
-    const route = bridge.route("r", config, { handler });
+    const route = bridge.route("r", { ...config, handler });
     await route.start();
     expect((await within(route.done, "it ends")).accounting).toMatchObject({
       delivered: 1,

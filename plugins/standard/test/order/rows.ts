@@ -1,4 +1,3 @@
-import { fileURLToPath } from "node:url";
 import type { Side } from "@mqb/core/plugin";
 
 /** The test configuration of a middleware. */
@@ -35,7 +34,6 @@ export const ROWS: Readonly<Record<string, Row>> = {
   filter: { config: 'meta.n != "none"' },
   extended_json: { config: {} },
   flatten: { config: {} },
-  handler: { config: fileURLToPath(new URL("identity-handler.ts", import.meta.url)) },
   id: { config: "${metadata:n}" },
   limiter: { config: { messages_per_second: 1_000_000 } },
   lookup: { config: { from: { static: { body: "{}", raw: true } }, into: "$" } },

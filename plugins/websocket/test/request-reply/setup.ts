@@ -43,7 +43,7 @@ export class Routes implements AsyncDisposable {
   }
 
   async start(name: string, config: object, handler?: Handler): Promise<Route> {
-    const route = this.bridge.route(name, { startup_timeout_ms: 60_000, ...config }, handler ? { handler } : {});
+    const route = this.bridge.route(name, { startup_timeout_ms: 60_000, ...config, ...(handler && { handler }) });
     this.routes.push(route);
     await within(route.start(), `the start of ${name}`);
     return route;

@@ -42,6 +42,8 @@ export interface OpenPair {
   readonly output: object;
   readonly inputMiddlewares?: readonly object[];
   readonly outputMiddlewares?: readonly object[];
+  /** The route's `handler`. */
+  readonly handler?: object;
   /** The route's `concurrency`. */
   readonly concurrency: number;
   /** The fraction of the planned rows to use, for slow pairs. Default: 1. */

@@ -30,10 +30,10 @@ export const fileToZeromq: Pair = {
     await writeFile(handler.file, "export default (message) => message;");
 
     return {
-      plugins: [pluginDirectory("zeromq"), pluginDirectory("transform")],
+      plugins: [pluginDirectory("zeromq")],
       input: positionedInput(input),
       output: { zeromq: { url, socket_type: "req", format: "raw", request_timeout_ms: 2000 } },
-      outputMiddlewares: [{ handler }],
+      handler,
       concurrency: 1,
       rowScale: BROKER_ROW_SCALE,
       source: fileSource(input),

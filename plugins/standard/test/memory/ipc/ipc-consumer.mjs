@@ -20,11 +20,12 @@ const clock = {
   },
 };
 const bridge = createBridge({ registry: createRegistry([standard]), drainIdleMs: 500, clock, log });
-const route = bridge.route(
-  "in",
-  { input: { memory: { url } }, output: null, exit_on_empty: mode === "drain" },
-  { handler: (message) => appendFileSync(out, `${message.text()}\n`) },
-);
+const route = bridge.route("in", {
+  input: { memory: { url } },
+  output: null,
+  exit_on_empty: mode === "drain",
+  handler: (message) => appendFileSync(out, `${message.text()}\n`),
+});
 await route.start();
 process.on("SIGTERM", () => void route.stop());
 process.stdout.write("ready\n");

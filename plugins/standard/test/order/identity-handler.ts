@@ -1,1 +1,0 @@
-export default <T>(message: T): T => message;
