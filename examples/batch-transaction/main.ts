@@ -1,7 +1,5 @@
-import { createBridge, createRegistry } from "@mqb/core";
+import { batchEvent, createBridge } from "@mqb/bridge";
 import file from "@mqb/file";
-import { batchEvent } from "@mqb/bridge";
-import standard from "@mqb/standard";
 import pg from "pg";
 import * as z from "zod";
 
@@ -31,20 +29,17 @@ const bookPayments = batchEvent(paymentSchema, async (payments) => {
   console.log(`committed payments ${payments.map(({ id }) => id).join(", ")}`);
 });
 
-const bridge = createBridge({ registry: createRegistry([standard, file]) });
+const bridge = createBridge({ plugins: [file] });
 
 /** A payment that overdraws its account is dead-lettered, and the rest of its batch is booked. */
-const route = bridge.route(
-  "payments",
-  {
-    input: { file: { path: "payments.jsonl", format: "raw" } },
-    dead_letter: { file: { path: "out/failed.jsonl" } },
-    max_attempts: 3,
-    batch_size: 4,
-    exit_on_empty: true,
-  },
-  { handler: bookPayments },
-);
+const route = bridge.route("payments", {
+  input: { file: { path: "payments.jsonl", format: "raw" } },
+  handler: bookPayments,
+  dead_letter: { file: { path: "out/failed.jsonl" } },
+  max_attempts: 3,
+  batch_size: 4,
+  exit_on_empty: true,
+});
 
 await route.start();
 const { accounting } = await route.done;

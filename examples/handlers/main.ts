@@ -1,19 +1,17 @@
-import { createBridge, type HandlerWrapper } from "@mqb/core";
 import {
-  type CodeRegistry,
   command,
-  createCodeRegistry,
+  createBridge,
   EndOfStream,
   event,
+  type HandlerWrapper,
   handlerByKind,
   jsonMessage,
   openReceiver,
-  openSender,
   wrapHandler,
 } from "@mqb/bridge";
-import standard from "@mqb/standard";
 import * as z from "zod";
 
+const bridge = createBridge();
 const orderSchema = z.object({ id: z.string(), amount: z.number().positive() });
 
 /** Publishes one message per item of a basket. */
@@ -37,9 +35,8 @@ const handler = handlerByKind({
 });
 
 /** A source and a middleware defined as functions. */
-function customRegistry(): CodeRegistry {
-  const registry = createCodeRegistry([standard]);
-  registry.registerEndpoint<{ readonly upTo: number }>("counter", (_route, { upTo }) => {
+function registerFunctions(): void {
+  bridge.registerEndpoint<{ readonly upTo: number }>("counter", (_route, { upTo }) => {
     let next = 1;
     return {
       receiveBatch(max) {
@@ -51,28 +48,22 @@ function customRegistry(): CodeRegistry {
       },
     };
   });
-  registry.registerMiddleware<{ readonly above: number }>("large", (_route, { above }) => ({
+  bridge.registerMiddleware<{ readonly above: number }>("large", (_route, { above }) => ({
     onReceive: (messages) =>
       messages.map((message) => ((message.json() as { amount: number }).amount > above ? message : null)),
   }));
-  return registry;
 }
-
-const bridge = createBridge({ registry: customRegistry() });
 
 /** A route from the counter, through the handler, into a topic. */
 async function runRoute(): Promise<void> {
-  const route = bridge.route(
-    "orders",
-    {
-      input: {
-        custom: { name: "counter", config: { upTo: 3 } },
-        middlewares: [{ custom: { name: "large", config: { above: 100 } } }],
-      },
-      output: { memory: { topic: "gross" } },
+  const route = bridge.route("orders", {
+    input: {
+      custom: { name: "counter", config: { upTo: 3 } },
+      middlewares: [{ custom: { name: "large", config: { above: 100 } } }],
     },
-    { handler },
-  );
+    output: { memory: { topic: "gross" } },
+    handler,
+  });
   await route.start();
   const { outcome, accounting } = await route.done;
   console.log(`${outcome}: ${accounting.delivered} delivered, ${accounting.filtered} filtered`);
@@ -86,19 +77,16 @@ async function readTopic(): Promise<void> {
 
 /** A route that replies, and a request to it. */
 async function requestReply(): Promise<void> {
-  const route = bridge.route(
-    "responder",
-    { input: { memory: { topic: "requests" } }, output: { response: {} } },
-    { handler },
-  );
-  await route.start();
-  await using sender = await openSender(bridge, { memory: { topic: "requests", request_reply: true } });
-  const response = await sender.request(jsonMessage({ id: "o9", amount: 10 }, { kind: "order" }));
+  await bridge.route("responder", { from: "memory://requests", handler, to: { response: {} } }).start();
+
+  const target = { memory: { topic: "requests", request_reply: true } };
+  const response = await bridge.request(target, jsonMessage({ id: "o9", amount: 10 }, { kind: "order" }));
   console.log(`response: ${response.text()}`);
-  await sender.send(jsonMessage("are you there?", { kind: "ping" }));
-  await route.stop();
+  await bridge.send(target, jsonMessage("are you there?", { kind: "ping" }));
 }
 
+registerFunctions();
 await runRoute();
 await readTopic();
 await requestReply();
+await bridge.stop();

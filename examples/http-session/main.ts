@@ -1,9 +1,8 @@
-import { createBridge, createRegistry, type Message } from "@mqb/core";
+import { createBridge, type Message } from "@mqb/bridge";
 import file from "@mqb/file";
 import http from "@mqb/http";
-import standard from "@mqb/standard";
 
-const bridge = createBridge({ registry: createRegistry([standard, file, http]) });
+const bridge = createBridge({ plugins: [file, http] });
 let sessions = 0;
 
 /** A service that creates a session for each new client and recognizes returning ones. */
@@ -16,11 +15,11 @@ function greet(message: Message): Message {
   return message.with({ payload: Buffer.from(`welcome, ${name}`), metadata: { "set-cookie": `sid=${sessions}` } });
 }
 
-const service = bridge.route(
-  "service",
-  { input: { http: { url: "127.0.0.1:0", path: "/greet", method: "POST" } }, output: { response: {} } },
-  { handler: greet },
-);
+const service = bridge.route("service", {
+  input: { http: { url: "127.0.0.1:0", path: "/greet", method: "POST" } },
+  handler: greet,
+  output: { response: {} },
+});
 await service.start();
 const address = String(service.status().input!.details!["bound_addr"]);
 
@@ -45,4 +44,4 @@ const anonymous = await fetch(`http://${address}/greet`, { method: "POST", body:
 console.log(`without a name: ${anonymous.status} ${await anonymous.text()}`);
 const wrong = await fetch(`http://${address}/greet`);
 console.log(`GET: ${wrong.status}, allowed is ${wrong.headers.get("allow")}`);
-await service.stop();
+await bridge.stop();

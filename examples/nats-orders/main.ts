@@ -1,10 +1,9 @@
-import { createBridge, createRegistry } from "@mqb/core";
+import { createBridge } from "@mqb/bridge";
 import file from "@mqb/file";
 import nats from "@mqb/nats";
-import standard from "@mqb/standard";
 
 const url = process.env["NATS_URL"] ?? "nats://127.0.0.1:4222";
-const bridge = createBridge({ registry: createRegistry([standard, file, nats]) });
+const bridge = createBridge({ plugins: [file, nats] });
 
 // The stream is created if it is missing. Beyond its limit it discards the oldest messages.
 const orders = { url, stream: "example_orders", subject: "example_orders.new" };
@@ -18,16 +17,14 @@ console.log(`${(await publish.done).accounting.delivered} orders are in the stre
 
 // A responder on core NATS, which stores nothing.
 const prices = { url, subject: "example.prices", no_jetstream: true };
-const responder = bridge.route(
-  "responder",
-  { input: { nats: { ...prices, stream: "prices" } }, output: { response: {} } },
-  {
-    handler(request) {
-      const { item, count } = request.json() as { readonly item: string; readonly count: number };
-      return request.with({ payload: Buffer.from(JSON.stringify({ item, cents: count * item.length * 10 })) });
-    },
+const responder = bridge.route("responder", {
+  input: { nats: { ...prices, stream: "prices" } },
+  handler(request) {
+    const { item, count } = request.json() as { readonly item: string; readonly count: number };
+    return { item, cents: count * item.length * 10 };
   },
-);
+  output: { response: {} },
+});
 await responder.start();
 
 // Each order becomes a request, and is acknowledged when its reply is in the file.
@@ -44,4 +41,4 @@ const price = bridge.route("price", {
 });
 await price.start();
 console.log(`${(await price.done).accounting.delivered} orders have a price`);
-await responder.stop();
+await bridge.stop();

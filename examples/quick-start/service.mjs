@@ -1,12 +1,11 @@
-import { uris } from "@mqb/config/uri";
-import { createBridge, createRegistry, Message } from "@mqb/core";
+import { createBridge } from "@mqb/bridge";
 import file from "@mqb/file";
-import standard from "@mqb/standard";
 
-const bridge = createBridge({ registry: createRegistry([standard, file, uris]) });
-const route = bridge.route(
-  "greetings",
-  { from: "examples/quick-start/orders.csv", to: "-", exit_on_empty: true },
-  { handler: (message) => new Message(`Thank you, ${message.json().customer}!`) },
-);
+const bridge = createBridge({ plugins: [file] });
+const route = bridge.route("greetings", {
+  from: "examples/quick-start/orders.csv",
+  handler: (message) => `Thank you, ${message.json().customer}!`,
+  to: "-",
+  exit_on_empty: true,
+});
 await route.start();

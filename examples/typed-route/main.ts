@@ -1,22 +1,17 @@
-import { uris } from "@mqb/config/uri";
-import { createBridge, createRegistry } from "@mqb/core";
+import { createBridge } from "@mqb/bridge";
 import file from "@mqb/file";
-import standard from "@mqb/standard";
 import { price } from "./price.ts";
 
 async function main(): Promise<void> {
-  const bridge = createBridge({ registry: createRegistry([standard, file, uris]) });
-  const route = bridge.route(
-    "orders",
-    {
-      from: process.env["ORDERS"] ?? "orders.jsonl", // any URI of an installed connector
-      to: "out/totals.jsonl",
-      dead_letter: "out/dead.jsonl",
-      max_attempts: 3,
-      exit_on_empty: process.argv.includes("--drain"),
-    },
-    { handler: price },
-  );
+  const bridge = createBridge({ plugins: [file] });
+  const route = bridge.route("orders", {
+    from: process.env["ORDERS"] ?? "orders.jsonl", // any URI of an installed connector
+    handler: price,
+    to: "out/totals.jsonl",
+    dead_letter: "out/dead.jsonl",
+    max_attempts: 3,
+    exit_on_empty: process.argv.includes("--drain"),
+  });
 
   // Stopping finishes the messages in flight, and then resolves route.done.
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void bridge.stop());

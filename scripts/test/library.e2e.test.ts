@@ -20,13 +20,16 @@ const ROUTES: readonly (readonly [args: string, named?: string])[] = [
   [`{ from: "a.csv", steps: ["metrics", { filter: "a" }], to: ["-", ${FILE}], dead_letter: "dead.jsonl" }`],
   [`{ from: { uri: "a", format: "csv" }, to: { switch: { when: [{ if: "a", to: "a.csv" }], cases: { b: "-" } } } }`],
   [`{ from: "a.csv", to: { uri: "-", steps: [{ dlq: { endpoint: "dead.jsonl" } }] } }`],
-  [`{ from: "a.csv" }`, "'to' is missing"],
   [`{ from: "a.csv", to: "-", output: ${FILE} }`, "'output'"],
   [`{ from: "a.csv", steps: [{ fitler: "a" }], to: "-" }`, "'fitler'"],
   [`{ from: "a.csv", steps: [{ retry: { max_atempts: 1 } }], to: "-" }`, "'max_atempts'"],
   [`{ input: "a.csv" }`, "EndpointConfig"],
   [`JSON.parse("{}") as unknown`],
-  [`{ input: ${FILE} }, { handler: () => new Message("x", { a: "b" }).with({ payload: "y" }) }`],
+  [`{ input: ${FILE}, handler: () => new Message("x", { a: "b" }).with({ payload: "y" }) }`],
+  [`{ from: "a.csv", handler: (message) => ({ text: message.text() }), concurrency: 2 }`],
+  [`{ from: "a.csv", handler: { run: (message) => message.text(), key: (message) => message.id, timeout_ms: 5 } }`],
+  [`{ from: "a.csv", handler: { run() {}, timeoutMs: 5 } }`, "'timeoutMs'"],
+  [`{ from: "a.csv", to: "-" }, { handler() {} }`, "'handler'"],
   ["{ inptu: 5 }", "'inptu'"],
   [`{ output: ${FILE} }`, "'input' is missing"],
   [`{ input: { memory: { topci: "a" } } }`, "'topci'"],
@@ -43,7 +46,7 @@ const ROUTES: readonly (readonly [args: string, named?: string])[] = [
 it("the compiler names the wrong field of a route", async () => {
   const folder = scratch();
   symlinkSync(join(root, "examples/node_modules"), join(folder, "node_modules"));
-  const head = `import { createBridge, createRegistry, Message } from "@mqb/core"; import file from "@mqb/file"; import standard from "@mqb/standard"; const bridge = createBridge({ registry: createRegistry([standard, file]) });`;
+  const head = `import { createBridge, Message } from "@mqb/bridge"; import file from "@mqb/file"; const bridge = createBridge({ plugins: [file] });`;
   writeFileSync(join(folder, "app.mts"), [head, ...ROUTES.map(([args]) => `bridge.route("r", ${args});`)].join("\n"));
   const compilerOptions = {
     ...{ strict: true, noEmit: true, skipLibCheck: true, module: "nodenext", types: [] },

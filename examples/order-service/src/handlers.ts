@@ -1,4 +1,5 @@
-import { command, ReplyError, type Sender } from "@mqb/bridge";
+import { type Bridge, command, ReplyError } from "@mqb/bridge";
+import { prices } from "./endpoints.ts";
 import { type Invoice, itemSchema, orderSchema, quoteSchema } from "./model.ts";
 
 const PRICES_IN_CENTS = new Map([
@@ -14,11 +15,11 @@ export const quotePrice = command(itemSchema, ({ sku, quantity }) => {
 });
 
 /** Turns an order event into a row of `invoices`. */
-export function createInvoiceHandler(prices: Sender) {
+export function createInvoiceHandler(bridge: Bridge) {
   return command(orderSchema, async (order, _message, { signal, log }): Promise<Invoice> => {
     const { id, status, version, sku, quantity } = order;
     try {
-      const reply = await prices.request({ sku, quantity }, { signal });
+      const reply = await bridge.request(prices.target, { sku, quantity }, { signal });
       return { id, status, version, ...quoteSchema.parse(reply.json()) };
     } catch (error) {
       // The route retries other failures, such as a timeout.

@@ -1,4 +1,4 @@
-import type { Bridge } from "@mqb/core";
+import type { Bridge } from "@mqb/bridge";
 import { registerMetrics } from "@mqb/prometheus";
 import type { FastifyInstance } from "fastify";
 import { Counter, collectDefaultMetrics, Registry } from "prom-client";

@@ -1,9 +1,6 @@
-import { uris } from "@mqb/config/uri";
-import { type Bridge, createBridge, createRegistry } from "@mqb/core";
-import { event, openSender, type Sender } from "@mqb/bridge";
+import { type Bridge, createBridge, event } from "@mqb/bridge";
 import nats from "@mqb/nats";
 import { registerMetrics } from "@mqb/prometheus";
-import standard from "@mqb/standard";
 import fastify, { type FastifyInstance } from "fastify";
 import { collectDefaultMetrics, register } from "prom-client";
 import * as z from "zod";
@@ -16,26 +13,24 @@ const handler = event(order, ({ id }, _message, { log }) => {
 
 async function main(ordersUrl: string): Promise<void> {
   const app = fastify({ logger: true });
-  const bridge = createBridge({ registry: createRegistry([standard, nats, uris]), log: app.log });
+  const bridge = createBridge({ plugins: [nats], log: app.log });
 
-  const sender = await openSender(bridge, ordersUrl, { unreachable: "keep" });
-  await bridge.route("orders", { from: ordersUrl, to: "null:" }, { handler, unreachable: "keep" }).start();
+  await bridge.route("orders", { from: ordersUrl, handler }, { unreachable: "keep" }).start();
 
   app.post("/orders", async (request, reply) => {
-    await sender.send(order.parse(request.body));
+    await bridge.send(ordersUrl, order.parse(request.body));
     return reply.code(202).send();
   });
   serveHealth(app, bridge);
   serveMetrics(app, bridge);
 
-  for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void shutDown(app, bridge, sender));
+  for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void shutDown(app, bridge));
   await app.listen({ port: Number(process.env["PORT"] ?? 3000) });
 }
 
-async function shutDown(app: FastifyInstance, bridge: Bridge, sender: Sender): Promise<void> {
+async function shutDown(app: FastifyInstance, bridge: Bridge): Promise<void> {
   await app.close();
   await bridge.stop();
-  await sender.close();
 }
 
 function serveHealth(app: FastifyInstance, bridge: Bridge): void {

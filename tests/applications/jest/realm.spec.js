@@ -4,14 +4,9 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { uris } from "@mqb/config/uri";
-import { createBridge, createRegistry, silentLogger } from "@mqb/core";
+import { command, createBridge, silentLogger } from "@mqb/bridge";
 import file from "@mqb/file";
-import { command, openSender } from "@mqb/bridge";
 import nats from "@mqb/nats";
-import standard from "@mqb/standard";
-
-const registry = createRegistry([standard, file, nats, uris]);
 
 test("a refused connection in a handler is an outage, and bytes stay bytes", async () => {
   const baseDir = await mkdtemp(join(tmpdir(), "mqb-jest-"));
@@ -23,7 +18,7 @@ test("a refused connection in a handler is an outage, and bytes stay bytes", asy
   });
 
   const config = { from: "in.jsonl", to: "out.jsonl", dead_letter: "dead.jsonl", max_attempts: 1, exit_on_empty: true };
-  const route = createBridge({ registry, baseDir, log: silentLogger }).route("r", config, { handler });
+  const route = createBridge({ plugins: [file], baseDir, log: silentLogger }).route("r", { ...config, handler });
   await route.start();
 
   expect((await route.done).accounting).toMatchObject({ delivered: 1, deadLettered: 0 });
@@ -32,10 +27,7 @@ test("a refused connection in a handler is an outage, and bytes stay bytes", asy
 });
 
 test("a connector imports its client", async () => {
-  const sender = await openSender(
-    createBridge({ registry }),
-    `${process.env.MQB_TEST_NATS_URL}/jest?no_jetstream=true`,
-  );
-  await sender.send("hello");
-  await sender.close();
+  const bridge = createBridge({ plugins: [nats] });
+  await bridge.send(`${process.env.MQB_TEST_NATS_URL}/jest?no_jetstream=true`, "hello");
+  await bridge.stop();
 });

@@ -1,8 +1,6 @@
 import { Console } from "node:console";
 import { Writable } from "node:stream";
-import { type Bridge, createBridge, createRegistry, type Handler, type Logger } from "@mqb/core";
-import { openReceiver, openSender } from "@mqb/bridge";
-import standard from "@mqb/standard";
+import { type Bridge, createBridge, type Handler, type Logger, openReceiver } from "@mqb/bridge";
 import fastify from "fastify";
 import { pino } from "pino";
 import { expect, it, vi } from "vitest";
@@ -23,20 +21,19 @@ async function outputOf(createLogger: (stream: Writable) => Logger): Promise<str
     },
   });
   const redact = (text: string) => text.replaceAll("s3cret", "***");
-  const bridge = createBridge({ registry: createRegistry([standard]), log: createLogger(stream), redact });
+  const bridge = createBridge({ log: createLogger(stream), redact });
 
-  await using sender = await openSender(bridge, { memory: { topic: "orders" } });
-  await sender.send("order");
+  await bridge.send("memory://orders", "order");
   const route = bridge.route(
     "orders",
-    { input: { memory: { topic: "orders", enable_nack: true } } },
     {
-      limit: 1,
+      input: { memory: { topic: "orders", enable_nack: true } },
       handler(message, { attempt, log }) {
         log.info("charging", { order: 7 });
         return attempt === 1 ? chargeCard() : message;
       },
     },
+    { limit: 1 },
   );
   await route.start();
   await route.done;
@@ -80,10 +77,9 @@ it("console gets the stack, and no secrets", async () => {
 
 /** Runs a handler for one message, and returns the ended route. */
 async function handleOne(bridge: Bridge, handler: Handler, config: object = {}) {
-  await using sender = await openSender(bridge, { memory: { topic: "in" } });
-  await sender.send("order");
+  await bridge.send("memory://in", "order");
   const input = { memory: { topic: "in" } };
-  const route = bridge.route("orders", { input, exit_on_empty: true, ...config }, { handler });
+  const route = bridge.route("orders", { input, handler, exit_on_empty: true, ...config });
   await route.start();
   await route.done;
   return route;
@@ -92,7 +88,7 @@ async function handleOne(bridge: Bridge, handler: Handler, config: object = {}) 
 it("a handler's log keeps arguments in the style of console and pino", async () => {
   const entries: unknown[] = [];
   const log = pino({ level: "error" }, { write: (line) => void entries.push(JSON.parse(line)) });
-  await handleOne(createBridge({ registry: createRegistry([standard]), log, drainIdleMs: 1 }), (_message, context) => {
+  await handleOne(createBridge({ log, drainIdleMs: 1 }), (_message, context) => {
     const untyped = context.log as Console;
     untyped.error("failed", new Error("declined"));
     untyped.error(new Error("declined"));
@@ -110,7 +106,7 @@ it("a handler's log keeps arguments in the style of console and pino", async () 
 
 it("the default logger, the status and dead letters mask the same secrets", async () => {
   using stderr = vi.spyOn(console, "error").mockImplementation(() => {});
-  const newBridge = () => createBridge({ registry: createRegistry([standard]), drainIdleMs: 1 });
+  const newBridge = () => createBridge({ drainIdleMs: 1 });
   const fail = (): never => {
     throw Object.assign(new Error("postgres://u:hunter2@h/x password=hunter2"), { retryable: false });
   };

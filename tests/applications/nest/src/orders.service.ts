@@ -1,8 +1,5 @@
-import { uris } from "@mqb/config/uri";
-import { createBridge, createRegistry } from "@mqb/core";
-import { event, openSender, type Sender } from "@mqb/bridge";
+import { createBridge, event, type Route } from "@mqb/bridge";
 import nats from "@mqb/nats";
-import standard from "@mqb/standard";
 import { Injectable, Logger } from "@nestjs/common";
 import * as z from "zod";
 
@@ -14,7 +11,7 @@ export class OrdersService {
   private readonly url = process.env.ORDERS_URL ?? "nats://localhost:4222/orders.placed?stream=orders";
   private readonly logger = new Logger(OrdersService.name);
   private readonly bridge = createBridge({
-    registry: createRegistry([standard, nats, uris]),
+    plugins: [nats],
     log: {
       debug: (message) => this.logger.debug(message),
       info: (message) => this.logger.log(message),
@@ -22,33 +19,30 @@ export class OrdersService {
       error: (message) => this.logger.error(message),
     },
   });
-  private sender!: Sender;
+  private route?: Route;
 
   async place(order: Order): Promise<void> {
-    await this.sender.send(order);
+    await this.bridge.send(this.url, order);
   }
 
   async ship(order: Order): Promise<void> {
     this.logger.log(`shipping ${order.id}`);
   }
 
-  async onModuleInit(): Promise<void> {
-    this.sender = await openSender(this.bridge, this.url, { unreachable: "keep" });
-  }
-
   /** Every module is initialized by now, so the handler can use other providers. */
   async onApplicationBootstrap(): Promise<void> {
     const handler = event(orderSchema, (order) => this.ship(order));
-    await this.bridge.route("orders", { from: this.url, to: "null:" }, { handler, unreachable: "keep" }).start();
+    this.route = this.bridge.route("orders", { from: this.url, handler }, { unreachable: "keep" });
+    await this.route.start();
   }
 
   /** The first hook of a shutdown: handlers finish while the imported modules still work. */
   async onModuleDestroy(): Promise<void> {
-    await this.bridge.stop();
+    await this.route?.stop();
   }
 
-  /** The last hook: the HTTP server has closed, so no request needs the sender any more. */
+  /** The last hook: the HTTP server has closed, so no request sends any more. */
   async onApplicationShutdown(): Promise<void> {
-    await this.sender?.close();
+    await this.bridge.stop();
   }
 }
