@@ -9,6 +9,7 @@ const PACKAGING_TESTS = [
   "/duckdb-driver.e2e.test.ts",
   "/third-party-plugin.e2e.test.ts",
   "/order-service.integration.test.ts",
+  "/shipping.integration.test.ts",
 ];
 
 /** Vitest global setup: if the run has a packaging test, packs all packages into a folder that `MQB_TEST_TARBALLS` names. */

@@ -7,9 +7,9 @@ import { Kafka, logLevel } from "kafkajs";
 import pg from "pg";
 import { onTestFailed, onTestFinished } from "vitest";
 
-const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+export const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const EXAMPLE = join(ROOT, "examples/order-service");
-const manifest = JSON.parse(readFileSync(join(EXAMPLE, "package.json"), "utf8"));
+export const manifest = JSON.parse(readFileSync(join(EXAMPLE, "package.json"), "utf8"));
 
 /** The developer's own settings must not reach the service. */
 const UNSET = Object.fromEntries(
