@@ -179,7 +179,9 @@ ${connectorTable(brokers)}
 
 ## Handler
 
-A consumer group calls an empty asynchronous function for each message of 199 bytes. mqb runs as a library, from the clone.
+Keyed records of about 200 bytes on three partitions. mqb runs as a library, from the clone. Startup is excluded.
+For the handler that waits, mqb has \`concurrency: 64\`. kafkajs has \`partitionsConsumedConcurrently: 3\`, and its times are scaled from fewer records.
+Each send is one call of \`bridge.send\` or \`producer.send\`, and waits for all in-sync replicas.
 
 ${comparisonTable(handler)}
 
@@ -201,7 +203,7 @@ ${startup.length > 0 ? startupTable(startup) : ""}
 
 ## Missed targets
 
-The targets are those in the tables, 0.8 of the plain loop for a connector, 10 ms at the 99th percentile, and ${MAX_MEBIBYTES} MiB (300 for Parquet).
+The targets are those in the tables, 0.8 of the plain loop for a connector, 10 ms at the 99th percentile, and ${MAX_MEBIBYTES} MiB (250 for handlers, 300 for Parquet).
 The entries are self times on the main thread in one more run. While it is idle, mqb waits for a server, a core or the disk.
 
 ${missTable([...jobs, ...parquet, ...mirror, ...underLoad, ...outbox, ...brokers, ...handler, ...http, ...latency])}

@@ -21,14 +21,12 @@ const RESPONDERS = {
   },
 
   async mqb() {
-    const { createBridge, createRegistry } = await import("../packages/core/dist/index.js");
-    const { command } = await import("../packages/bridge/dist/index.js");
+    const { command, createBridge } = await import("../packages/bridge/dist/index.js");
     const { default: nats } = await import("../plugins/nats/dist/index.js");
-    const { default: standard } = await import("../plugins/standard/dist/index.js");
 
-    const bridge = createBridge({ registry: createRegistry([nats, standard]) });
+    const bridge = createBridge({ plugins: [nats] });
     const config = { input: { nats: { url, subject, stream: "bench", no_jetstream: true } }, output: { response: {} } };
-    await bridge.route("bench", config, { handler: command(order, price), handlerConcurrency: 64 }).start();
+    await bridge.route("bench", { ...config, handler: command(order, price), concurrency: 64 }).start();
   },
 
   async NestJS() {
