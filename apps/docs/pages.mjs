@@ -43,9 +43,9 @@ function apiPage(specifier, only) {
 
 /** The entry points of docs/stability.md. `@mqb/core/plugin` has no page, because the SDK exports its names. */
 export const apiEntries = [
+  apiPage("@mqb/bridge"),
   apiPage("@mqb/core"),
   apiPage("@mqb/config/uri", ["uris"]),
-  apiPage("@mqb/bridge"),
   apiPage("@mqb/prometheus"),
   apiPage("@mqb/sdk"),
   apiPage("@mqb/sdk/tables"),
