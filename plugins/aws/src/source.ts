@@ -39,7 +39,7 @@ export const source = pollSource<Config, Client, SqsMessage>({
     // A FIFO queue withholds a group from every reader while one of its messages is in flight.
     order: queue_url?.endsWith(".fifo") ? "kept" : "none",
     // A standard queue can have groups too, but uses them only for fair delivery.
-    orderKeys: queue_url?.endsWith(".fifo") ? [GROUP_ID] : [],
+    orderKeys: queue_url?.endsWith(".fifo") ? [GROUP_ID] : undefined,
     originKeys: [
       "mqb.src.sqs_message_group_id",
       "mqb.src.sqs_message_deduplication_id",
