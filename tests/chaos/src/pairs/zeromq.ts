@@ -25,7 +25,7 @@ export const fileToZeromq: Pair = {
     const url = `tcp://${sink.address.host}:${sink.address.port}`;
     const input = join(context.directory, "in.jsonl");
 
-    // Without a key, later messages would pass a request that has timed out.
+    // The key keeps later messages of that key from passing a request that has timed out.
     const handler = { file: join(context.directory, "forward.mjs"), key: "${payload:key}" };
     await writeFile(handler.file, "export default (message) => message;");
 
@@ -39,7 +39,7 @@ export const fileToZeromq: Pair = {
       source: fileSource(input),
       sink: { progress: async () => arrived.length, readAll: async () => arrived },
       faults: { sink, servers: [] },
-      order: "all",
+      order: "key",
       allowsDuplicates: true,
     };
   },
