@@ -13,7 +13,7 @@ const CODE = /^[\w.:-]{1,100}$/;
 /** In characters. NATS and gRPC send the message as a header. */
 const MAX_MESSAGE_LENGTH = 1000;
 const PAYLOAD_START = Buffer.from('{"error":');
-const INVALID_PAYLOAD_CODES = ["MQB_BRIDGE_INVALID", "MQB_BRIDGE_NOT_JSON"];
+const INVALID_PAYLOAD_CODES = ["MQB_BRIDGE_INVALID", "MQB_CORE_NOT_JSON"];
 
 /** What a requester learns about a failure. */
 export interface ErrorReply {
