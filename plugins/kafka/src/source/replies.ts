@@ -31,7 +31,8 @@ export class Replier {
   private hasCodec = true;
 
   constructor(client: KafkaClient, log: Logger) {
-    this.producer = new Producer(client, producerOptions(null).options);
+    // Every requester can read uncompressed records, whereas kafkajs needs a plugin for lz4.
+    this.producer = new Producer(client, { ...producerOptions(null).options, compression: "none" });
     this.log = log;
   }
 
