@@ -1,10 +1,8 @@
 import { createHash } from "node:crypto";
-import { codecErrors } from "@mqb/codecs";
 import { Message, systemClock } from "@mqb/core/plugin";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { KafkaClient } from "../src/client/client.ts";
 import { Replier } from "../src/source/replies.ts";
-import { Codecs } from "../src/wire/codecs.ts";
 
 const LIMIT = 300_000;
 
@@ -60,13 +58,6 @@ describe("replies", () => {
     expect(stored.reduce((sum, count) => sum + count, 0)).toBe(100);
     expect(Math.max(...rejected)).toBeLessThanOrEqual(1_000_000);
     expect(warnings).toEqual([]);
-  });
-
-  it("are sent without the package of their codec", async () => {
-    vi.spyOn(Codecs.prototype, "load").mockRejectedValue(codecErrors.NO_CODEC({ codec: "lz4", package: "lz4-napi" }));
-    const { replier, stored } = brokerOf();
-    await replier.send(responses(2, "answer", 10));
-    expect(stored).toEqual([2]);
   });
 
   it("are skipped with a warning if they are too large", async () => {

@@ -2,7 +2,7 @@ import { AbortScope } from "../contract/abort.ts";
 import { KeyQueues } from "./key-queues.ts";
 
 /** A batch in the handler or the output. */
-interface Member {
+export interface Member {
   /** Called when it may have to end. */
   wake(): void;
   /** Called when it may be able to continue. */
@@ -25,10 +25,7 @@ export class Assignment {
   /** The signal of sends. */
   readonly aborted = new AbortScope();
   readonly members = new Set<Member>();
-  /** The messages that have not passed the handler. Only the owner of a key calls the handler with it. */
-  readonly unhandled = new KeyQueues<Member>();
-  /** The messages that are not settled. Only the owner of a key writes its results. */
-  readonly unfinished = new KeyQueues<Member>();
+  readonly keys = new KeyQueues<Member>();
   isActive = true;
   /** The lowest sequence number that was returned to the source. On a route that keeps the order, no later one is written. */
   firstReturned = Number.POSITIVE_INFINITY;
@@ -68,12 +65,6 @@ export class Assignment {
   abort(reason: unknown): void {
     this.halt();
     this.aborted.abort(reason);
-  }
-
-  /** Whether a batch waits for a key that an earlier one may still release, because that one has not ended. */
-  isKeyPending(key: string | undefined, member: Member): boolean {
-    const owner = this.unfinished.waitsFor(key, member);
-    return owner !== undefined && this.members.has(owner);
   }
 
   /** Removes a batch that has ended. If it has returned messages, the batches that wait for their keys must end too. */

@@ -11,7 +11,7 @@ import { isNotAttempted, outageOf, rootCause } from "../errors/mqb-error.ts";
 import { batchOf, inheritPositions, type MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { partPosition } from "../message/parts.ts";
-import type { Assignment } from "./assignment.ts";
+import type { Assignment, Member } from "./assignment.ts";
 import type { Dispatcher, Turn } from "./dispatcher.ts";
 import type { Attempts } from "./failure/attempts.ts";
 import { decide, failureOf } from "./failure/decide.ts";
@@ -19,6 +19,7 @@ import { stopError } from "./failure/stop-error.ts";
 import { type FinishedWork, recordOf } from "./finished-work.ts";
 import { handlerFailure, keysOf } from "./handler.ts";
 import type { HandlerCaller, HandlerCalls } from "./handler-caller.ts";
+import type { KeyClaim } from "./key-queues.ts";
 import { type Pacer, SLICE_MS } from "./pacer.ts";
 import type { Ending, FinalOutcome, Success } from "./publish.ts";
 import { combinedOutcome, pauseForOutage, selectCalls, selectSends, Task, yieldingToSkipped } from "./worklist.ts";
@@ -89,6 +90,8 @@ export class BatchRun {
   private readonly assignment: Assignment;
   private readonly firstSequence: number;
   private readonly keys: readonly (string | undefined)[] | undefined;
+  /** By index, for the messages that have a key. */
+  private readonly claims: readonly (KeyClaim<Member> | undefined)[];
   private tasks: readonly Task[] = [];
   private unfinished: readonly Task[] = [];
   private unreported: Task[] = [];
@@ -114,10 +117,7 @@ export class BatchRun {
     this.reportedAt = context.clock.monotonic();
 
     this.keys = keysOf(batch, context.plan);
-    for (const key of this.keys ?? []) {
-      this.assignment.unhandled.add(key, this);
-      this.assignment.unfinished.add(key, this);
-    }
+    this.claims = this.keys?.map((key) => (key === undefined ? undefined : this.assignment.keys.add(key, this))) ?? [];
   }
 
   /**
@@ -170,8 +170,13 @@ export class BatchRun {
 
   /** At a stop: whether a message may still be finished, as soon as an earlier batch has finished its key. */
   private get awaitsKey(): boolean {
-    const { assignment } = this;
-    return !assignment.isActive && this.unfinished.some(({ key }) => assignment.isKeyPending(key, this));
+    const { isActive, members } = this.assignment;
+    if (isActive) return false;
+
+    return this.unfinished.some(({ index }) => {
+      const earlier = this.claims[index]?.previous;
+      return earlier !== undefined && members.has(earlier.holder);
+    });
   }
 
   private get mayRetry(): boolean {
@@ -258,9 +263,8 @@ export class BatchRun {
   }
 
   private mayCall(task: Task, now: number): boolean {
-    const { assignment } = this;
-    if (!this.isDue(task, now) || assignment.unhandled.waitsFor(task.key, this)) return false;
-    return assignment.mayStart(this.firstSequence + task.index);
+    if (!this.isDue(task, now) || this.claims[task.index]?.mayCall === false) return false;
+    return this.assignment.mayStart(this.firstSequence + task.index);
   }
 
   private nextCalls(): Task[] {
@@ -359,7 +363,8 @@ export class BatchRun {
   }
 
   private markHandled(task: Task): void {
-    if (!task.isHandled) this.assignment.unhandled.remove(task.key, this);
+    const claim = this.claims[task.index];
+    if (claim && !task.isHandled) this.assignment.keys.handled(claim);
     task.isHandled = true;
   }
 
@@ -387,8 +392,7 @@ export class BatchRun {
       scope: plan.order.scope,
       limit: pacer.sliceSize,
       onePerKey: pacer.writesEachMessage,
-      isDue: (task) =>
-        this.isDue(task, now) && !yielding?.has(task) && !this.assignment.unfinished.waitsFor(task.key, this),
+      isDue: (task) => this.isDue(task, now) && !yielding?.has(task) && this.claims[task.index]?.mayWrite !== false,
       isExpected: (task) => {
         // A call that hangs must not keep the results after it from being published at a stop.
         if (task.failure || this.assignment.halted.signal.aborted || policy.repliesOvertake) return false;
@@ -648,7 +652,8 @@ export class BatchRun {
       this.unreported.push(task);
 
     this.markHandled(task);
-    this.assignment.unfinished.remove(task.key, this);
+    const claim = this.claims[task.index];
+    if (claim) this.assignment.keys.finished(claim);
   }
 
   /** Returns the time until the next retry or delayed nack, or `Infinity`. */

@@ -7,37 +7,41 @@ import type { Message } from "../message/message.ts";
  * The context of one call. Each call has its own signal, so that a listener which the handler never removes is freed with it.
  * A signal is expensive and few handlers read it, so it is created on first use.
  */
-export class HandlerCall {
-  /** A plain object, so that a wrapper can spread it. */
-  readonly context: HandlerContext;
-  private readonly parent: AbortSignal;
-  private scope: AbortScope | undefined;
-  private hasEnded = false;
+export class HandlerCall implements HandlerContext {
+  /** An own property, so that a wrapper can spread the context. All calls share the getter, which keeps them one shape. */
+  static readonly #SIGNAL: PropertyDescriptor = {
+    enumerable: true,
+    get(this: HandlerCall): AbortSignal {
+      return this.#openScope().signal;
+    },
+  };
+
+  declare readonly signal: AbortSignal;
+  readonly attempt: number;
+  readonly log: Logger;
+  readonly #parent: AbortSignal;
+  #scope: AbortScope | undefined;
+  #hasEnded = false;
 
   constructor(parent: AbortSignal, attempt: number, log: Logger) {
-    const openScope = (): AbortScope => this.openScope();
-    this.parent = parent;
-    this.context = {
-      attempt,
-      log,
-      get signal() {
-        return openScope().signal;
-      },
-    };
+    this.#parent = parent;
+    this.attempt = attempt;
+    this.log = log;
+    Object.defineProperty(this, "signal", HandlerCall.#SIGNAL);
   }
 
   abort(reason: unknown): void {
-    this.openScope().abort(reason);
+    this.#openScope().abort(reason);
   }
 
   end(): void {
-    this.hasEnded = true;
-    this.scope?.release();
+    this.#hasEnded = true;
+    this.#scope?.release();
   }
 
-  private openScope(): AbortScope {
-    this.scope ??= new AbortScope(this.hasEnded ? undefined : this.parent);
-    return this.scope;
+  #openScope(): AbortScope {
+    this.#scope ??= new AbortScope(this.#hasEnded ? undefined : this.#parent);
+    return this.#scope;
   }
 }
 

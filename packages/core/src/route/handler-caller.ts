@@ -1,6 +1,6 @@
 import { bisect } from "../contract/bisect.ts";
 import type { Clock } from "../contract/clock.ts";
-import type { BatchHandler, Handler, HandlerContext, HandlerWrapper } from "../contract/handler.ts";
+import type { BatchHandler, Handler, HandlerWrapper } from "../contract/handler.ts";
 import type { Logger } from "../contract/log.ts";
 import { chain } from "../errors/chain.ts";
 import { coreErrors } from "../errors/errors.ts";
@@ -49,6 +49,16 @@ export interface HandlerCalls {
 /** The keys of the messages that were skipped, or have failed and are not settled. */
 type BlockedKeys = Set<string>;
 
+/** Holds one slot, and makes one call after another. */
+interface Worker {
+  readonly calls: HandlerCalls;
+  /** Shared by the workers of one run. */
+  readonly blocked: BlockedKeys;
+  /** The messages of its latest call, and what the handler returned. */
+  indices: readonly number[];
+  returned: unknown;
+}
+
 /** A handler's error keeps its own kind and code, so only its identity tells where it came from. */
 const handlerErrors = new WeakSet<object>();
 
@@ -69,8 +79,7 @@ export class HandlerCaller {
   private readonly options: HandlerCallerOptions;
   private readonly slots: Semaphore;
   private readonly yielder = new Yielder();
-  /** The running call of each key. The route never overlaps two, but one that it has abandoned at a reconnect may continue. */
-  private readonly running = new Map<string, Promise<unknown>>();
+  private readonly workers = new Set<Worker>();
   /** Cancels the timeout of each running call. */
   private readonly timers = new Set<() => void>();
 
@@ -88,7 +97,7 @@ export class HandlerCaller {
   run(calls: HandlerCalls): Promise<void> {
     const { handler } = this.options;
     if (typeof handler === "function") return this.callEach(calls, handler);
-    return this.inSlot(() => this.callWithBatch(calls, handler));
+    return this.startWorker(calls, new Set(), (worker) => this.callWithBatch(worker, handler));
   }
 
   /** Call it when the route ends, so that the timeout of an abandoned call does not keep the process alive. */
@@ -96,18 +105,58 @@ export class HandlerCaller {
     for (const cancel of this.timers) cancel();
   }
 
-  private inSlot(work: () => Promise<void>): Promise<void> {
-    return this.slots.run(work).finally(() => this.onSlotReleased());
+  private async startWorker(calls: HandlerCalls, blocked: BlockedKeys, work: (worker: Worker) => Promise<void>) {
+    const worker: Worker = { calls, blocked, indices: [], returned: undefined };
+    this.workers.add(worker);
+    try {
+      await this.slots.run(() => work(worker));
+    } finally {
+      this.workers.delete(worker);
+      this.onSlotReleased();
+    }
+  }
+
+  /**
+   * Returns the calls that the route has abandoned at a reconnect or a rebalance and that are still running, by key. The next
+   * call of such a key waits for it, or the older message could take effect last.
+   */
+  private abandonedCalls(): Map<string | undefined, Promise<unknown>> {
+    const running = new Map<string | undefined, Promise<unknown>>();
+    for (const { calls, indices, returned } of this.workers) {
+      if (!calls.signal.aborted) continue;
+      for (const index of indices) running.set(calls.keys?.[index], Promise.allSettled([returned]));
+    }
+    running.delete(undefined);
+    return running;
   }
 
   /** Each worker takes the next message. If another worker is busy with its key, the message joins that worker's backlog. */
   private async callEach(calls: HandlerCalls, handler: Handler): Promise<void> {
-    const blocked: BlockedKeys = new Set();
+    const abandoned = this.abandonedCalls();
     const remaining = calls.indices.values();
     const backlogs = new Map<string | number, number[]>();
     const laneOf = (index: number): string | number => calls.keys?.[index] ?? index;
 
-    const work = async (): Promise<void> => {
+    const callInOrder = async (worker: Worker, indices: readonly number[]): Promise<void> => {
+      for (const index of indices) {
+        const wait = abandoned.get(calls.keys?.[index]) ?? this.yielder.yieldIfDue();
+        if (wait) await wait;
+        if (!start(calls, index, worker.blocked)) continue;
+
+        const call = new HandlerCall(calls.signal, calls.attemptOf(index), this.options.log);
+        try {
+          const message = calls.messageAt(index);
+          const returned = this.invoke(worker, [index], call, [message], () => handler(message, call));
+          calls.onResult(index, toResults(isThenable(returned) ? await returned : returned, message, this.options));
+        } catch (error) {
+          fail(calls, index, error, worker.blocked);
+        } finally {
+          call.end();
+        }
+      }
+    };
+
+    const takeNext = async (worker: Worker): Promise<void> => {
       for (const next of remaining) {
         const lane = laneOf(next);
         const backlog = backlogs.get(lane) ?? [];
@@ -115,61 +164,31 @@ export class HandlerCaller {
         if (backlog.length > 1) continue;
 
         backlogs.set(lane, backlog);
-        for (const index of backlog) await this.callWithMessage(calls, index, handler, blocked);
+        await callInOrder(worker, backlog);
         backlogs.delete(lane);
       }
     };
 
-    const { concurrency } = this.options;
-    const workers = concurrency === 1 ? 1 : Math.min(concurrency, new Set(calls.indices.map(laneOf)).size);
-    await Promise.all(Array.from({ length: workers }, () => this.inSlot(work)));
-  }
-
-  private async callWithMessage(calls: HandlerCalls, index: number, handler: Handler, blocked: BlockedKeys) {
-    const keys = keysAt(calls, [index]);
-    for (let wait = this.obstacle(keys); wait; wait = this.obstacle(keys)) await wait;
-    if (!start(calls, index, blocked)) return;
-
-    const call = new HandlerCall(calls.signal, calls.attemptOf(index), this.options.log);
-    try {
-      const message = calls.messageAt(index);
-      const returned = this.invoke(calls, call, [message], (context) => handler(message, context));
-      const result = isThenable(returned) ? await this.whileRunning(keys, returned) : returned;
-      calls.onResult(index, toResults(result, message, this.options));
-    } catch (error) {
-      fail(calls, index, error, blocked);
-    } finally {
-      call.end();
-    }
-  }
-
-  /** Returns what a call with these keys must wait for: a running call of one of them, or a turn of the event loop. */
-  private obstacle(keys: readonly string[]): Promise<unknown> | undefined {
-    const busyKey = keys.find((key) => this.running.has(key));
-    if (busyKey === undefined) return this.yielder.yieldIfDue();
-    return this.running.get(busyKey)?.catch(() => {});
-  }
-
-  private async whileRunning(keys: readonly string[], returned: unknown): Promise<unknown> {
-    const call = Promise.resolve(returned);
-    for (const key of keys) this.running.set(key, call);
-    try {
-      return await call;
-    } finally {
-      for (const key of keys) this.running.delete(key);
-    }
-  }
-
-  private callWithBatch(calls: HandlerCalls, handler: BatchHandler): Promise<void> {
     const blocked: BlockedKeys = new Set();
+    const { concurrency } = this.options;
+    if (concurrency === 1) return await this.startWorker(calls, blocked, (only) => callInOrder(only, calls.indices));
+
+    const workers = Math.min(concurrency, new Set(calls.indices.map(laneOf)).size);
+    await Promise.all(Array.from({ length: workers }, () => this.startWorker(calls, blocked, takeNext)));
+  }
+
+  private async callWithBatch(worker: Worker, handler: BatchHandler): Promise<void> {
+    const { calls, blocked } = worker;
+    const abandoned = this.abandonedCalls();
+    if (abandoned.size > 0) await Promise.all(calls.indices.map((index) => abandoned.get(calls.keys?.[index])));
 
     const write = async (candidates: readonly number[]) => {
-      const keys = keysAt(calls, candidates);
-      for (let wait = this.obstacle(keys); wait; wait = this.obstacle(keys)) await wait;
+      const pause = this.yielder.yieldIfDue();
+      if (pause) await pause;
 
       const indices = candidates.filter((index) => start(calls, index, blocked));
       try {
-        if (indices.length > 0) await this.callOnce(calls, indices, handler, blocked);
+        if (indices.length > 0) await this.callOnce(worker, indices, handler);
       } catch (error) {
         const mayBeOneMessage = kindOf(error, "permanent") === "permanent";
         if (mayBeOneMessage) return { error };
@@ -181,7 +200,7 @@ export class HandlerCaller {
       return undefined;
     };
 
-    return bisect(calls.indices, calls.indices, {
+    await bisect(calls.indices, calls.indices, {
       write,
       reject: (index, error) => fail(calls, index, error, blocked),
       stopIndex: () => Number.POSITIVE_INFINITY,
@@ -189,14 +208,14 @@ export class HandlerCaller {
     });
   }
 
-  private async callOnce(calls: HandlerCalls, indices: readonly number[], handler: BatchHandler, blocked: BlockedKeys) {
+  private async callOnce(worker: Worker, indices: readonly number[], handler: BatchHandler): Promise<void> {
+    const { calls, blocked } = worker;
     const messages = indices.map((index) => calls.messageAt(index));
     const attempt = indices.reduce((highest, index) => Math.max(highest, calls.attemptOf(index)), 1);
     const call = new HandlerCall(calls.signal, attempt, this.options.log);
     let returned: unknown;
     try {
-      const pending = this.invoke(calls, call, messages, (context) => handler.batch(messages, context));
-      returned = await this.whileRunning(keysAt(calls, indices), pending);
+      returned = await this.invoke(worker, indices, call, messages, () => handler.batch(messages, call));
     } finally {
       call.end();
     }
@@ -224,13 +243,17 @@ export class HandlerCaller {
 
   /** The wrappers are outside the timeout, so that they see it as the error of the call. */
   private invoke(
-    { wrappers }: HandlerCalls,
+    worker: Worker,
+    indices: readonly number[],
     call: HandlerCall,
     messages: readonly Message[],
-    handle: (context: HandlerContext) => unknown,
+    handle: () => unknown,
   ): unknown {
-    const timed = () => this.withTimeout(call, handle(call.context));
-    return wrappers.size === 0 ? timed() : callWrapped(wrappers.values(), timed, messages, call.context);
+    const { wrappers } = worker.calls;
+    const timed = () => this.withTimeout(call, handle());
+    worker.indices = indices;
+    worker.returned = wrappers.size === 0 ? timed() : callWrapped(wrappers.values(), timed, messages, call);
+    return worker.returned;
   }
 
   /** A call that times out frees its slot and its key, although it may still be running. Its late result or error is discarded. */
@@ -264,10 +287,6 @@ export class HandlerCaller {
       return asError(error);
     }
   }
-}
-
-function keysAt({ keys }: HandlerCalls, indices: readonly number[]): string[] {
-  return keys ? indices.map((index) => keys[index]).filter((key) => key !== undefined) : [];
 }
 
 function isBlocked({ keys }: HandlerCalls, index: number, blocked: BlockedKeys): boolean {

@@ -1,46 +1,77 @@
-import { getOrCreate } from "../bridge/get-or-create.ts";
-
 /** A batch that can wait for a key. */
 interface KeyHolder {
-  /** Called when it has become the owner of a key. */
+  /** Called when it may be able to continue with one of its keys. */
   wakeSoon(): void;
 }
 
-/**
- * For each key, the batches that hold messages of it, in the order of receipt. The first one owns the key.
- * Messages without a key are independent, so every method ignores `undefined`.
- */
+/** The messages that one batch has of one key. The claims to a key form a list, in the order of receipt. */
+export class KeyClaim<Holder> {
+  readonly key: string;
+  readonly holder: Holder;
+  /** The number of its messages that have not passed the handler, and of those that are not settled. */
+  unhandled = 0;
+  unfinished = 0;
+  previous: KeyClaim<Holder> | undefined;
+  next: KeyClaim<Holder> | undefined;
+
+  constructor(key: string, holder: Holder, previous: KeyClaim<Holder> | undefined) {
+    this.key = key;
+    this.holder = holder;
+    this.previous = previous;
+    if (previous) previous.next = this;
+  }
+
+  /** Whether the earlier batches have passed all their messages of this key through the handler. */
+  get mayCall(): boolean {
+    for (let earlier = this.previous; earlier; earlier = earlier.previous) if (earlier.unhandled > 0) return false;
+    return true;
+  }
+
+  /** Whether the earlier batches have settled all their messages of this key. */
+  get mayWrite(): boolean {
+    return this.previous === undefined;
+  }
+}
+
+/** Keeps the order of each key between batches. A batch keeps it among its own messages. */
 export class KeyQueues<Holder extends KeyHolder> {
-  private readonly queues = new Map<string, { readonly holder: Holder; messages: number }[]>();
+  /** The newest claim to each key that has an unfinished message. */
+  private readonly newest = new Map<string, KeyClaim<Holder>>();
 
-  /** Adds one message. Add all those of a batch before the next batch. */
-  add(key: string | undefined, holder: Holder): void {
-    if (key === undefined) return;
+  /** Adds one message, and returns its batch's claim. Add all messages of a batch before the next batch. */
+  add(key: string, holder: Holder): KeyClaim<Holder> {
+    let claim = this.newest.get(key);
+    if (claim?.holder !== holder) {
+      claim = new KeyClaim(key, holder, claim);
+      this.newest.set(key, claim);
+    }
 
-    const queue = getOrCreate(this.queues, key, () => []);
-    const last = queue.at(-1);
-    if (last?.holder === holder) last.messages += 1;
-    else queue.push({ holder, messages: 1 });
+    claim.unhandled += 1;
+    claim.unfinished += 1;
+    return claim;
   }
 
-  /** Removes one message. After the owner's last one, the key passes to the next batch. */
-  remove(key: string | undefined, holder: Holder): void {
-    if (key === undefined) return;
+  /** Records that one message needs no further call. After the last one, the next batch may call the handler. */
+  handled(claim: KeyClaim<Holder>): void {
+    claim.unhandled -= 1;
+    if (claim.unhandled > 0) return;
 
-    const queue = this.queues.get(key)!;
-    const position = queue.findIndex((entry) => entry.holder === holder);
-    const entry = queue[position]!;
-    entry.messages -= 1;
-    if (entry.messages > 0) return;
-
-    queue.splice(position, 1);
-    if (queue.length === 0) this.queues.delete(key);
-    else if (position === 0) queue[0]!.holder.wakeSoon();
+    let { next } = claim;
+    while (next?.unhandled === 0) next = next.next;
+    next?.holder.wakeSoon();
   }
 
-  /** Returns the earlier batch for which `holder` must wait, or `undefined` if it owns the key. */
-  waitsFor(key: string | undefined, holder: Holder): Holder | undefined {
-    const owner = key === undefined ? undefined : this.queues.get(key)?.[0]?.holder;
-    return owner === holder ? undefined : owner;
+  /** Records that one message is settled. After the last one, the claim ends and the next batch may write. */
+  finished(claim: KeyClaim<Holder>): void {
+    claim.unfinished -= 1;
+    if (claim.unfinished > 0) return;
+
+    const { key, previous, next } = claim;
+    if (previous) previous.next = next;
+    else next?.holder.wakeSoon();
+
+    if (next) next.previous = previous;
+    else if (previous) this.newest.set(key, previous);
+    else this.newest.delete(key);
   }
 }

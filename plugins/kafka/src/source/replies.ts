@@ -1,4 +1,3 @@
-import { codecErrors } from "@mqb/codecs";
 import { codeOf, type Logger, type Message, type Metadata } from "@mqb/sdk";
 import { ERROR_REPLY_KEY, groupBy } from "@mqb/sdk/unstable";
 import { errorName } from "../classify.ts";
@@ -28,7 +27,6 @@ export class Replier {
   private readonly producer: Producer;
   private readonly log: Logger;
   private readonly partitioner = partitionerOf("random");
-  private hasCodec = true;
 
   constructor(client: KafkaClient, log: Logger) {
     // Every requester can read uncompressed records, whereas kafkajs needs a plugin for lz4.
@@ -56,7 +54,6 @@ export class Replier {
       while (parts.length > 0 && !failure) {
         const rejected: (readonly number[])[] = [];
         const chunks = parts.flatMap((part) => this.encode(replies, part, partition));
-        await this.compress(chunks);
         await this.producer.write(topic, chunks, ({ positions }, written) => {
           if (written.type === "failed") failure ??= written.error;
           else if (written.type === "rejected" && positions.length > 1) rejected.push(positions);
@@ -73,17 +70,6 @@ export class Replier {
     if ([NO_TOPIC, INVALID_TOPIC, NOT_AUTHORIZED, WRITE_REJECTED].some(({ code }) => code === codeOf(failure)))
       this.drop(topic, replies.length, failure.message);
     else throw failure;
-  }
-
-  /** No option selects the codec of replies, so they are sent uncompressed if its package is missing. */
-  private async compress(chunks: readonly Chunk[]): Promise<void> {
-    if (!this.hasCodec) return;
-    try {
-      for (const chunk of chunks) await this.producer.compress(chunk);
-    } catch (error) {
-      if (codeOf(error) !== codecErrors.NO_CODEC.code) throw error;
-      this.hasCodec = false;
-    }
   }
 
   private encode(replies: readonly Reply[], part: readonly number[], partition: number): Chunk[] {
