@@ -22,8 +22,10 @@ async function runRoute(registry: Parameters<typeof registerMetrics>[1], output:
   onTestFinished(async () => void (await bridge.stop()));
   const unregister = registerMetrics(bridge, registry);
 
-  const config: unknown = { input: { source: {} }, output, on_error: "drop" };
-  const route = bridge.route("orders", config, {
+  const route = bridge.route<unknown>("orders", {
+    input: { source: {} },
+    output,
+    on_error: "drop",
     handler(message) {
       if (message.text() === "message 1") throw Object.assign(new Error("invalid"), { retryable: false });
       return message;

@@ -59,7 +59,8 @@ async function watchTopic(topic: string): Promise<string[]> {
   await admin.createTopics({ topics: [{ topic }] });
   onTestFinished(async () => {
     await consumer.disconnect();
-    await admin.deleteTopics({ topics: [topic, `${topic}.dead`] }).finally(() => admin.disconnect());
+    await admin.deleteTopics({ topics: [topic, `${topic}.dead`] });
+    await admin.disconnect();
   });
 
   const records: string[] = [];
@@ -83,7 +84,6 @@ it.each(["npm", "pnpm"] as const)(
     await service.line(/^shipping a$/);
     await expect.poll(() => records).toEqual(['a {"id":"a"}']);
 
-    service.kill("SIGTERM");
     expect(await service.kill("SIGTERM")).toEqual({ code: 0, signal: null });
     expect(service.stderr).toBe("");
   },

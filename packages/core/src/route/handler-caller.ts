@@ -180,7 +180,7 @@ export class HandlerCaller {
   private async callWithBatch(worker: Worker, handler: BatchHandler): Promise<void> {
     const { calls, blocked } = worker;
     const abandoned = this.abandonedCalls();
-    if (abandoned.size > 0) await Promise.all(calls.indices.map((index) => abandoned.get(calls.keys?.[index])));
+    for (const index of abandoned.size > 0 ? calls.indices : []) await abandoned.get(calls.keys?.[index]);
 
     const write = async (candidates: readonly number[]) => {
       const pause = this.yielder.yieldIfDue();
