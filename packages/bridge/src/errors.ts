@@ -24,6 +24,11 @@ export const errors = defineErrors("MQB_BRIDGE", {
     kind: "retryable",
     message: (p) => `cannot send to ${p.target}: ${p.reason}`,
   }),
+  NO_TARGET: errorRow<Record<string, never>>({
+    kind: "config",
+    message: () => "it is missing or names no endpoint",
+    hint: 'pass a URI or an endpoint configuration; to discard messages, pass "null:"',
+  }),
   OPEN_TIMEOUT: errorRow<{ ms: number }>({
     kind: "connection",
     message: (p) => `the target did not open within ${p.ms} ms`,

@@ -93,6 +93,9 @@ export class Targets {
   }
 
   private async open(target: Target): Promise<Publisher> {
+    // In a route, an empty output discards its messages. Here it is probably an unset variable.
+    if (Object.keys(target ?? {}).every((key) => key === "middlewares")) throw errors.NO_TARGET({});
+
     const { clock } = this;
     const beforeSend = new Map<string, (batch: MessageBatch) => MessageBatch>();
     const open = () => this.connect(target, beforeSend);

@@ -3,7 +3,16 @@ import { findMqbError } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
 import { expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
-import { batchCommand, command, createBridge, event, handlerByKind, jsonMessage, Message } from "../src/index.ts";
+import {
+  batchCommand,
+  command,
+  createBridge,
+  event,
+  handlerByKind,
+  jsonMessage,
+  Message,
+  silentLogger,
+} from "../src/index.ts";
 import { contents, texts, through } from "./setup.ts";
 
 it("a command publishes, an event acknowledges, and invalid messages are dropped and counted", async () => {
@@ -118,6 +127,19 @@ it("starts, handles a message and stops under fake timers", async () => {
   await bridge.send("memory://orders", "a");
   expect((await handled).text()).toBe("a");
   expect(await bridge.stop()).toMatchObject([{ accounting: { delivered: 1 } }]);
+});
+
+it("retries and ends a drain under fake timers that vi.waitFor advances", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const bridge = createBridge({ log: silentLogger });
+  const handler = vi.fn().mockRejectedValueOnce(new Error("busy"));
+  await bridge.send("memory://orders", "a");
+
+  const route = bridge.route("orders", { from: "memory://orders", handler, exit_on_empty: true });
+  await route.start();
+  await vi.waitFor(() => expect(route.hasEnded).toBe(true), 10_000);
+  expect(handler).toHaveBeenCalledTimes(2);
 });
 
 it("accepts the plugins that it includes anyway", () => {

@@ -123,6 +123,11 @@ describe("a send", () => {
     expect(unknown.message).not.toContain("hunter2");
   });
 
+  it.each([undefined, null, "", {}])("to the target %j rejects, instead of discarding the message", async (target) => {
+    const error = await rejection(setUp().bridge.send(target as Target, "x"));
+    expect(error).toMatchObject({ kind: "config", cause: { code: "MQB_BRIDGE_NO_TARGET" } });
+  });
+
   it.each([
     [["invalid"], "invalid"],
     [["busy"], "transient"],

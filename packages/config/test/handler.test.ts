@@ -24,6 +24,7 @@ describe("the handler of a document", () => {
       output: { type: "null" },
     });
     expect(check("{ from: in.jsonl, handler: h.ts, to: }").errors).toEqual([expect.stringContaining('no "to"')]);
+    expect(expandRoute("r", { from: "in.jsonl", handler: "h.ts", to: undefined }, registry).error).toBeDefined();
     expect(check("{ from: in.jsonl, handler: }").errors).toEqual([expect.stringContaining('no "to"')]);
   });
 

@@ -40,7 +40,7 @@ describe("shared states", () => {
     const instances = await Promise.all([1, 2, 3, 4].map(() => openOutput(config, context)));
     await Promise.all(
       instances.flatMap(({ publisher }) =>
-        Array.from({ length: 10 }, () => publisher.send(batchFrom([1, 2, 1].map(row)), never)),
+        Array.from({ length: 10 }, () => publisher.send(batchFrom([1, 2, 1].map(row)), new AbortController().signal)),
       ),
     );
     const [one, two] = await storeOf(context).getMany(["mqb_aggregate_test/a:1", "mqb_aggregate_test/a:2"]);

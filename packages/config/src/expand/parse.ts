@@ -39,7 +39,8 @@ interface Position {
  */
 export function parseRoute(written: Written, registry: Registry, options: ParseOptions): RouteTree {
   const handler = written["handler"] ?? undefined;
-  const route = handler !== undefined && written["to"] === undefined ? { ...written, to: "null:" } : written;
+  // `to: undefined` is an error, because an unset variable must not discard the handler's results.
+  const route = handler !== undefined && !Object.hasOwn(written, "to") ? { ...written, to: "null:" } : written;
 
   for (const key of ["input", "output", "middlewares"]) {
     if (route[key] === undefined) continue;

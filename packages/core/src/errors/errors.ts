@@ -29,6 +29,8 @@ const DLQ_OR_DROP =
 const WAYS_FORWARD = {
   attempts:
     "fix the cause, raise the route's max_attempts, or set such records aside with its dead_letter (mqb copy: append '|retry|dlq?endpoint=file:dead.jsonl' to the target)",
+  handler:
+    "fix the handler or the record, or set such records aside with a route's dead_letter; a dlq step does not take the failures of a handler",
   outage: "run it again when the server is available",
   letters: "fix the handler or the target: so many records have failed in a row that they are probably not at fault",
   output: `correct the record, add a dead_letter to the route ${DLQ_OR_DROP}`,

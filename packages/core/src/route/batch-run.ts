@@ -168,6 +168,11 @@ export class BatchRun {
     });
   }
 
+  /** Whether a batch that has nothing to do now can get work by waiting. */
+  private get mayContinue(): boolean {
+    return this.owner.turn.pending !== undefined || this.mayRetry || this.awaitsKey;
+  }
+
   /** At a stop: whether a message may still be finished, as soon as an earlier batch has finished its key. */
   private get awaitsKey(): boolean {
     const { isActive, members } = this.assignment;
@@ -221,10 +226,12 @@ export class BatchRun {
       if (hasNews && (plan.responds || now - this.reportedAt >= SLICE_MS / 2)) await this.report();
       else if (letters.length > 0) await this.writeLetters(letters);
       else if (sends.length > 0) this.recordSend(sends, await this.write(this.batchOf(sends)));
-      else if (this.startCalls()) await this.wait(Math.min(SLICE_MS, this.msUntilRetry(now)));
-      else if (!turn.pending && !this.mayRetry && !this.awaitsKey) break;
-      else if (hasNews) await this.report();
-      else await this.waitIdle(now);
+      else {
+        this.startCalls();
+        if (this.runningGroups > 0) await this.wait(Math.min(SLICE_MS, this.msUntilRetry(now)));
+        else if (!this.mayContinue) break;
+        else await (hasNews ? this.report() : this.waitIdle(now));
+      }
     }
     await this.returnUnfinished();
   }
@@ -287,12 +294,11 @@ export class BatchRun {
     return isIncomplete || this.runningGroups > 0 ? [] : selected;
   }
 
-  /** Passes the messages that may start to the handler. Returns whether any calls are running. */
-  private startCalls(): boolean {
+  /** Passes the messages that may start to the handler, in the background. */
+  private startCalls(): void {
     const { handler } = this.context;
     const selected = handler ? this.nextCalls() : [];
     if (handler && selected.length > 0) void this.call(handler, selected);
-    return this.runningGroups > 0;
   }
 
   /** Makes one attempt with each task. Never rejects. */

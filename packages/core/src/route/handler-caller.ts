@@ -49,11 +49,16 @@ export interface HandlerCalls {
 /** The keys of the messages that were skipped, or have failed and are not settled. */
 type BlockedKeys = Set<string>;
 
-/** Holds one slot, and makes one call after another. */
-interface Worker {
+/** What the workers of one `run` share. */
+interface Run {
   readonly calls: HandlerCalls;
-  /** Shared by the workers of one run. */
   readonly blocked: BlockedKeys;
+  /** See `abandonedCalls`. */
+  readonly abandoned: ReadonlyMap<string | undefined, Promise<unknown>>;
+}
+
+/** Holds one slot, and makes one call after another. */
+interface Worker extends Run {
   /** The messages of its latest call, and what the handler returned. */
   indices: readonly number[];
   returned: unknown;
@@ -94,10 +99,14 @@ export class HandlerCaller {
   }
 
   /** Resolves when every call has ended. Rejects only if a callback throws. */
-  run(calls: HandlerCalls): Promise<void> {
-    const { handler } = this.options;
-    if (typeof handler === "function") return this.callEach(calls, handler);
-    return this.startWorker(calls, new Set(), (worker) => this.callWithBatch(worker, handler));
+  async run(calls: HandlerCalls): Promise<void> {
+    const { handler, concurrency } = this.options;
+    const run: Run = { calls, blocked: new Set(), abandoned: this.abandonedCalls() };
+    if (typeof handler !== "function")
+      return await this.startWorker(run, (worker) => this.callWithBatch(worker, handler));
+
+    const shares = shareOut(calls, concurrency);
+    await Promise.all(shares.map((share) => this.startWorker(run, (worker) => this.callEach(worker, share, handler))));
   }
 
   /** Call it when the route ends, so that the timeout of an abandoned call does not keep the process alive. */
@@ -105,8 +114,8 @@ export class HandlerCaller {
     for (const cancel of this.timers) cancel();
   }
 
-  private async startWorker(calls: HandlerCalls, blocked: BlockedKeys, work: (worker: Worker) => Promise<void>) {
-    const worker: Worker = { calls, blocked, indices: [], returned: undefined };
+  private async startWorker(run: Run, work: (worker: Worker) => Promise<void>): Promise<void> {
+    const worker: Worker = { ...run, indices: [], returned: undefined };
     this.workers.add(worker);
     try {
       await this.slots.run(() => work(worker));
@@ -130,56 +139,33 @@ export class HandlerCaller {
     return running;
   }
 
-  /** Each worker takes the next message. If another worker is busy with its key, the message joins that worker's backlog. */
-  private async callEach(calls: HandlerCalls, handler: Handler): Promise<void> {
-    const abandoned = this.abandonedCalls();
-    const remaining = calls.indices.values();
-    const backlogs = new Map<string | number, number[]>();
-    const laneOf = (index: number): string | number => calls.keys?.[index] ?? index;
+  /** A synchronous handler needs no promise per message. */
+  private async callEach(worker: Worker, indices: Iterable<number>, handler: Handler): Promise<void> {
+    const { calls, blocked, abandoned } = worker;
 
-    const callInOrder = async (worker: Worker, indices: readonly number[]): Promise<void> => {
-      for (const index of indices) {
-        const wait = abandoned.get(calls.keys?.[index]) ?? this.yielder.yieldIfDue();
-        if (wait) await wait;
-        if (!start(calls, index, worker.blocked)) continue;
+    for (const index of indices) {
+      const earlier = abandoned.get(calls.keys?.[index]);
+      if (earlier) await earlier;
+      if (!start(calls, index, blocked)) continue;
 
-        const call = new HandlerCall(calls.signal, calls.attemptOf(index), this.options.log);
-        try {
-          const message = calls.messageAt(index);
-          const returned = this.invoke(worker, [index], call, [message], () => handler(message, call));
-          calls.onResult(index, toResults(isThenable(returned) ? await returned : returned, message, this.options));
-        } catch (error) {
-          fail(calls, index, error, worker.blocked);
-        } finally {
-          call.end();
-        }
+      const call = new HandlerCall(calls.signal, calls.attemptOf(index), this.options.log);
+      try {
+        const message = calls.messageAt(index);
+        const returned = this.invoke(worker, [index], call, [message], () => handler(message, call));
+        calls.onResult(index, toResults(isThenable(returned) ? await returned : returned, message, this.options));
+      } catch (error) {
+        fail(calls, index, error, blocked);
+      } finally {
+        call.end();
       }
-    };
 
-    const takeNext = async (worker: Worker): Promise<void> => {
-      for (const next of remaining) {
-        const lane = laneOf(next);
-        const backlog = backlogs.get(lane) ?? [];
-        backlog.push(next);
-        if (backlog.length > 1) continue;
-
-        backlogs.set(lane, backlog);
-        await callInOrder(worker, backlog);
-        backlogs.delete(lane);
-      }
-    };
-
-    const blocked: BlockedKeys = new Set();
-    const { concurrency } = this.options;
-    if (concurrency === 1) return await this.startWorker(calls, blocked, (only) => callInOrder(only, calls.indices));
-
-    const workers = Math.min(concurrency, new Set(calls.indices.map(laneOf)).size);
-    await Promise.all(Array.from({ length: workers }, () => this.startWorker(calls, blocked, takeNext)));
+      const pause = this.yielder.yieldIfDue();
+      if (pause) await pause;
+    }
   }
 
   private async callWithBatch(worker: Worker, handler: BatchHandler): Promise<void> {
-    const { calls, blocked } = worker;
-    const abandoned = this.abandonedCalls();
+    const { calls, blocked, abandoned } = worker;
     for (const index of abandoned.size > 0 ? calls.indices : []) await abandoned.get(calls.keys?.[index]);
 
     const write = async (candidates: readonly number[]) => {
@@ -287,6 +273,33 @@ export class HandlerCaller {
       return asError(error);
     }
   }
+}
+
+/**
+ * Returns the messages of each worker. They are assigned as the workers ask for them: a worker takes the oldest remaining one,
+ * unless another worker is busy with its key. Then the message joins that worker's backlog.
+ */
+function shareOut({ indices, keys }: HandlerCalls, concurrency: number): Iterable<number>[] {
+  if (concurrency === 1) return [indices];
+
+  const remaining = indices.values();
+  const backlogs = new Map<string | number, number[]>();
+  const laneOf = (index: number): string | number => keys?.[index] ?? index;
+
+  // A generator finds its backlog empty and removes it in one step, so no message can join it in between.
+  function* share(): Generator<number> {
+    for (const next of remaining) {
+      const lane = laneOf(next);
+      const backlog = backlogs.get(lane) ?? [];
+      backlog.push(next);
+      if (backlog.length > 1) continue;
+
+      backlogs.set(lane, backlog);
+      yield* backlog;
+      backlogs.delete(lane);
+    }
+  }
+  return Array.from({ length: Math.min(concurrency, new Set(indices.map(laneOf)).size) }, share);
 }
 
 function isBlocked({ keys }: HandlerCalls, index: number, blocked: BlockedKeys): boolean {

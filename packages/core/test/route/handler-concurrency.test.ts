@@ -4,6 +4,7 @@ import { FakeConsumer } from "../fakes/consumer.ts";
 import { harness, runToEnd } from "../fakes/harness.ts";
 import { sink } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
+import { Random } from "../fakes/random.ts";
 import { FakePartition } from "../fakes/partition.ts";
 
 const key = (message: Message) => message.text()[0];
@@ -126,6 +127,22 @@ describe("a configured key", () => {
     await runToEnd(h);
     expect(h.calls.started).toEqual(["a1-slow", "b1", "b2", "b3", "a2"]);
     expect(h.publisher.texts).toEqual(["a1-slow", "b1", "a2", "b2", "b3"]);
+  });
+
+  it.each([0, 1, 2, 3])("handles every message in order if calls end together, after %i awaits", async (awaits) => {
+    const random = new Random(awaits + 1);
+    const texts = Array.from({ length: 500 }, (_, index) => `${random.pick(..."abcdefghij")}${index}`);
+    const handled: string[] = [];
+    const run = async (message: Message): Promise<void> => {
+      for (let count = 0; count < awaits; count++) await Promise.resolve();
+      handled.push(message.text());
+    };
+
+    const consumer = new FakeConsumer([texts], { ends: true });
+    await runToEnd(harness({ consumer, handler: { run, key }, route: { exit_on_empty: true, concurrency: 4 } }));
+
+    const byKey = (a: string, b: string) => a[0]!.localeCompare(b[0]!);
+    expect(handled.toSorted(byKey)).toEqual(texts.toSorted(byKey));
   });
 
   it("retries a message while a slow call of its batch is running", async () => {

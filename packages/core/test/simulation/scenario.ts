@@ -54,8 +54,7 @@ function combineFreely(random: Random) {
     failsWholly: sink !== "per request" && random.chance(0.5),
     handler,
     resultsPerMessage: handler === "none" ? 1 : random.pick(1, 1, 3),
-    /** Three of four messages have the same key. */
-    hasBusyKey: random.chance(0.3),
+    keys: chooseKeys(random),
     /** The first call with this message takes `SLOW_CALL_MS`. */
     slowMessage: handler !== "none" && random.chance(0.4) ? random.int(0, 9) : undefined,
     /** Each call of the sink and of the handler takes up to this long. */
@@ -83,15 +82,21 @@ function combineFreely(random: Random) {
   } as const;
 }
 
+/** Returns a random key for each message. In some scenarios, most messages have the same one. */
+function chooseKeys(random: Random): number[] {
+  const busyShare = random.pick(0, 0, 0.75);
+  return Array.from({ length: MESSAGES }, () => (random.chance(busyShare) ? 0 : random.int(0, KEYS - 1)));
+}
+
 /** Whether later messages must wait for a failed one, at least those of its key. */
 export function isOrdered({ sink, handler }: Scenario): boolean {
   return sink === "upsert" || handler.includes("key");
 }
 
 /** Returns the key of a message. Some of the source's records have none. */
-export function keyOf(number: number, { handler, hasBusyKey }: Scenario): number | undefined {
+export function keyOf(number: number, { handler, keys }: Scenario): number | undefined {
   if (handler === "source key" && number % 7 === 6) return undefined;
-  return hasBusyKey && number % 4 !== 3 ? 0 : number % KEYS;
+  return keys[number];
 }
 
 /** Returns the previous message with the same key. */

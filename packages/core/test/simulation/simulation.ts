@@ -2,7 +2,16 @@
 // To repeat one seed: pnpm vitest run packages/core/test/route/simulation -t 'seed 17$'
 
 import { expect, it, vi } from "vitest";
-import { ACCEPTED, failed, type HandlerConfig, type Message, MqbError, sleep } from "../../src/index.ts";
+import {
+  ACCEPTED,
+  failed,
+  type HandlerConfig,
+  type HandlerContext,
+  type Message,
+  MqbError,
+  type Route,
+  sleep,
+} from "../../src/index.ts";
 import type { FakeClock } from "../fakes/clock.ts";
 import { never } from "../fakes/deferred.ts";
 import { harness } from "../fakes/harness.ts";
@@ -77,16 +86,13 @@ class Simulation {
 
   /** `FakeClock.run` rejects if a drain or a stop does not end. */
   private async runRoute(ending: Scenario["ending"]) {
-    const { scenario, invariants, source } = this;
+    const { scenario, invariants } = this;
     const { route, clock, publishers } = this.createRoute(ending === "drain");
     await route.start();
     if (!this.isRepaired) clock.timer(scenario.disturbanceAtMs, () => this.disturb());
 
-    // Work that needs no timer gets only a few turns of the event loop per advance, so a long run takes several.
-    if (ending === "run") for (let ms = 0; ms < RUN_MS; ms += RUN_STEP_MS) await clock.advance(RUN_STEP_MS);
+    if (ending === "run") await this.runForLong(route);
     if (ending === "stop") await clock.advance(scenario.stopAtMs);
-    const isStuck = ending === "run" && scenario.source !== "lossy" && source.unacked.size > 0;
-    invariants.check(!(isStuck && route.status().healthy), "a stuck route is healthy");
 
     if (ending !== "drain") invariants.log("stop");
     const result = await clock.run(ending === "drain" ? route.done : route.stop());
@@ -102,6 +108,19 @@ class Simulation {
       "too many sends have overlapped",
     );
     return result;
+  }
+
+  /** Work that needs no timer gets only a few turns of the event loop per advance, so this takes several. */
+  private async runForLong(route: Route): Promise<void> {
+    const { scenario, invariants, source, clock } = this;
+    let isStuck = false;
+
+    for (let ms = 0; ms < RUN_MS; ms += RUN_STEP_MS) {
+      const before = source.unacked.size;
+      await clock.advance(RUN_STEP_MS);
+      isStuck = scenario.source !== "lossy" && before > 0 && source.unacked.size === before;
+    }
+    invariants.check(!(isStuck && route.status().healthy), "a stuck route is healthy");
   }
 
   private createRoute(draining: boolean) {
@@ -134,11 +153,12 @@ class Simulation {
 
   private handler(): HandlerConfig | undefined {
     const key = (message: Message) => message.metadata.get("key");
-    const batch = async (messages: readonly Message[]) => {
+    const batch = async (messages: readonly Message[], { signal }: HandlerContext) => {
       const { clock } = this;
       await this.work(messages.map((message) => messageOf(message.text())));
       // A call that its route has abandoned takes no effect on the next one.
       if (clock !== this.clock) return never<never>();
+      signal.throwIfAborted();
 
       const failedKeys = new Set<string | undefined>();
       return messages.map((message) => {
@@ -150,8 +170,8 @@ class Simulation {
         return error ?? this.results(message);
       });
     };
-    const handler = async (message: Message) => {
-      const [result] = await batch([message]);
+    const handler = async (message: Message, context: HandlerContext) => {
+      const [result] = await batch([message], context);
       if (result instanceof Error) throw result;
       return result;
     };

@@ -63,7 +63,7 @@ it("json_format_error injects a non-JSON message that is counted and committed s
   const { context, source, consumer } = await setUp({ mode: "json_format_error" });
   const delivery = await consumer.receive(10, NEVER);
   expect(delivery.batch.length).toBe(1);
-  expect(() => delivery.batch.at(0).json()).toThrow(SyntaxError);
+  expect(() => delivery.batch.at(0).json()).toThrow("is not valid JSON");
   await delivery.commit();
   expect([source.requested, source.commits, context.accounting.get("received")]).toEqual([[], [], 1]);
 });

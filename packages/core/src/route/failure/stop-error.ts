@@ -15,6 +15,7 @@ export function stopError(record: string, cause: unknown, failure: Failure, poli
 
 function sideOf({ class: failureClass, step, onError }: Failure, { hasDeadLetter }: FailurePolicy) {
   if (failureClass === "outage") return "outage";
+  if (step === "handler" && !hasDeadLetter) return "handler";
   if (failureClass === "transient") return hasDeadLetter ? "letters" : "attempts";
   if (onError) return "component";
   return step === "input" ? "input" : "output";
