@@ -188,6 +188,12 @@ export class BatchRun {
     return this.assignment.isActive && this.haltAt === Number.POSITIVE_INFINITY;
   }
 
+  /** Results wait for the batch's turn, and for its other results if a component needs whole batches. */
+  private get defersWrites(): boolean {
+    const isIncomplete = this.runningGroups > 0 && this.context.policy.keepsBatches && this.assignment.isActive;
+    return this.owner.turn.pending !== undefined || isIncomplete;
+  }
+
   private get mayWrite(): boolean {
     const { aborted, firstReturned } = this.assignment;
     if (aborted.signal.aborted || this.context.hasSinkFailed()) return false;
@@ -209,9 +215,8 @@ export class BatchRun {
   }
 
   private async finishTasks(): Promise<void> {
-    const { clock, plan, policy } = this.context;
-    const { turn } = this.owner;
-    void turn.pending?.then(() => this.wake());
+    const { clock, plan } = this.context;
+    void this.owner.turn.pending?.then(() => this.wake());
 
     for (;;) {
       const now = clock.monotonic();
@@ -219,8 +224,7 @@ export class BatchRun {
       if (this.unfinished.length === 0 || this.assignment.aborted.signal.aborted) break;
 
       const letters = this.unfinished.filter(needsLetter);
-      const isDeferred = turn.pending || (this.runningGroups > 0 && policy.keepsBatches && this.assignment.isActive);
-      const sends = isDeferred ? [] : this.nextSends();
+      const sends = this.defersWrites ? [] : this.nextSends();
       const hasNews = this.unreported.length > 0;
 
       if (hasNews && (plan.responds || now - this.reportedAt >= SLICE_MS / 2)) await this.report();
@@ -230,7 +234,8 @@ export class BatchRun {
         this.startCalls();
         if (this.runningGroups > 0) await this.wait(Math.min(SLICE_MS, this.msUntilRetry(now)));
         else if (!this.mayContinue) break;
-        else await (hasNews ? this.report() : this.waitIdle(now));
+        else if (hasNews) await this.report();
+        else await this.waitIdle(now);
       }
     }
     await this.returnUnfinished();
