@@ -85,8 +85,8 @@ function shortRoute(models: readonly Model[], first: number, last: number) {
 
 const asLines = (rows: readonly object[]) => rows.map((row) => `${JSON.stringify(row)}\n`).join("");
 
-async function run(dir: TempDir, config: unknown, options = {}): Promise<unknown[]> {
-  const route = createBridge({ registry, baseDir: dir.path, log: silentLogger }).route("r", config, options);
+async function run(dir: TempDir, config: unknown): Promise<unknown[]> {
+  const route = createBridge({ registry, baseDir: dir.path, log: silentLogger }).route("r", config);
   await route.start();
   expect((await route.done).error).toBeUndefined();
 
@@ -124,7 +124,7 @@ it("runs a handler after the route's steps and before those of the target", asyn
   const route = { from: "in.jsonl", steps, to: "out.jsonl|edit?compute.n=n + 3", exit_on_empty: true };
   const handler = (message: Message) => new Message(JSON.stringify({ n: (message.json() as Row).n * 10 }));
 
-  expect(await run(dir, route, { handler })).toEqual([{ n: 23 }]);
+  expect(await run(dir, { ...route, handler })).toEqual([{ n: 23 }]);
 });
 
 it.each(["a.json", "./a*"])("unwraps the records of %s while it follows, as a copy does", async (from) => {
