@@ -58,7 +58,7 @@ export function checkHandler(raw: unknown, registry: Registry, problems: Problem
   };
 }
 
-/** Gives a handler without a key that of its source. See `InputCapabilities.orderKeys`. */
+/** Uses the source's key if the handler has none configured. See `InputCapabilities.orderKeys`. */
 export function withDefaultKey(handler: HandlerPlan, orderKeys: readonly string[] | undefined): HandlerPlan {
   if (handler.keyOf || !orderKeys) return handler;
 
@@ -75,7 +75,8 @@ function readFields(raw: unknown, problems: Problems): Fields | undefined {
   if (isHandler(raw) && !hasOptions(raw)) return { run: raw };
 
   if (!isMap(raw) || (raw["run"] == null && raw["file"] == null)) {
-    const message = `a handler is a function, the path of a module, or a map with "run" or "file", not ${typeName(raw)} like this`;
+    const actual = isMap(raw) ? "a map without them" : typeName(raw);
+    const message = `a handler is a function, the path of a module, or a map with "run" or "file", not ${actual}`;
     return problems.error("MQB_CONFIG_TYPE", message);
   }
 
@@ -104,7 +105,7 @@ function configuredKey(key: NonNullable<Fields["key"]>, registry: Registry, prob
     try {
       return read(batch, index) ?? MISSING_KEY;
     } catch {
-      // The handler decides whether the message is invalid.
+      // Treat an unreadable key as missing. The handler then decides whether the message is invalid.
       return MISSING_KEY;
     }
   };
@@ -125,7 +126,7 @@ function isHandler(value: unknown): value is Handler | BatchHandler {
   return typeof value === "function" || (isMap(value) && typeof value["batch"] === "function");
 }
 
-/** Detects `{ ...batchHandler, key }`, whose options would be ignored. The members of a class are its own business. */
+/** Detects `{ ...batchHandler, key }`, whose options would be ignored. An instance of a class may have such members. */
 function hasOptions(handler: Handler | BatchHandler): boolean {
   return Object.getPrototypeOf(handler) === Object.prototype && Object.keys(OPTIONS).some((name) => name in handler);
 }

@@ -67,7 +67,7 @@ export class Assignment {
     this.aborted.abort(reason);
   }
 
-  /** Removes a batch that has ended. If it has returned messages, the batches that wait for their keys must end too. */
+  /** Removes a batch that has ended. At a stop it wakes the others, which may be waiting for a key that it will never release. */
   leave(member: Member): void {
     this.members.delete(member);
     if (!this.isActive) for (const other of this.members) other.wakeSoon();

@@ -60,7 +60,7 @@ export interface RunOwner {
   readonly hasCaller: boolean;
   /** Called with messages that are settled while others of the batch are not. Must not reject. */
   onFinished(indices: readonly number[], outcomes: readonly FinalOutcome[]): Promise<void>;
-  /** Called when the run starts and stops to wait with nothing to do. */
+  /** Called with `true` when the run becomes idle, and with `false` when it continues. */
   onWaiting(isWaiting: boolean): void;
 }
 
@@ -284,7 +284,7 @@ export class BatchRun {
     const { turn } = this.owner;
     const now = clock.monotonic();
 
-    // A slice consists of the running calls, and of the results that cannot be written yet.
+    // Running calls and results that wait for the turn count toward the slice, which limits unpublished work.
     const isInSlice = ({ state, failure }: Task) =>
       state === "handling" || (turn.pending && state === "ready" && !failure);
     const selected = selectCalls(this.unfinished, {
@@ -683,7 +683,7 @@ export class BatchRun {
     const blocksLater = plan.order.scope === "all" || unfinished.some(({ blocksOutput }) => blocksOutput);
     const parks = owner.turn.pending !== undefined || !blocksLater;
 
-    // With its turn, a batch can only be waiting for a failed message. Later results may overtake that one.
+    // Give up the turn, so that later batches can write. An idle batch that has its turn is waiting for a failed message.
     if (parks && !owner.turn.pending) owner.turn.leave();
     if (parks) dispatcher.park(unfinished.length);
     owner.onWaiting(true);

@@ -8,7 +8,7 @@ import type { Message } from "../message/message.ts";
  * A signal is expensive and few handlers read it, so it is created on first use.
  */
 export class HandlerCall implements HandlerContext {
-  /** An own property, so that a wrapper can spread the context. All calls share the getter, which keeps them one shape. */
+  /** Defines `signal` as an own property, so that `{ ...context }` copies it. A new getter per call would be much slower. */
   static readonly #SIGNAL: PropertyDescriptor = {
     enumerable: true,
     get(this: HandlerCall): AbortSignal {

@@ -632,7 +632,8 @@ export class Pump {
     if (parked.batches > 0 && (parked.messages >= PARKED_WINDOW.waiting || messages >= PARKED_WINDOW.unsettled))
       return false;
 
-    // Read nothing that could not start now. It would be withheld from other readers, or overtake a failed message.
+    // Pause while all calls are busy, which leaves the messages to other readers. An ordered route also pauses during a
+    // retry, or the calls with later messages would overtake the failed one.
     const { handler, plan, attempts } = this.settings;
     if (handler && (handler.isSaturated || (plan.order.scope === "all" && attempts.isRetrying))) return false;
     return (

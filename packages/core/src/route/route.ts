@@ -120,7 +120,7 @@ export class RouteRun {
   private resolveDone: (result: RouteResult) => void = () => {};
   private current: RouteState = "idle";
   private connection: Connection | undefined;
-  /** Set from the start on, if the route has a handler. It outlives connections, like the calls that one has abandoned. */
+  /** Set by `start` if the route has a handler. It outlives connections, because a call may still run after a reconnect. */
   private handler: HandlerCaller | undefined;
   /** `start` has no result yet, so the startup timeout limits the attempts to connect. */
   private isStarting = true;

@@ -209,3 +209,13 @@ describe("a handler", () => {
     expect(route.status().accounting.inFlight).toBe(0);
   });
 });
+
+it.each([
+  [7, 'or a map with "run" or "file", not a number'],
+  [{ batch() {}, key: "id" }, 'or a map with "run" or "file", not a map without them'],
+  [{ run() {}, timeout_ms: 0 }, '"timeout_ms" must be an integer from 1'],
+  [{ run() {}, concurrency: 4 }, "set concurrency on the route"],
+  ["./ship.ts", "which only the mqb command loads"],
+])("the handler %j is rejected", (handler, reason) => {
+  expect(() => harness({ route: { handler } })).toThrow(reason);
+});
