@@ -72,6 +72,45 @@ describe("batchStage on an output", () => {
       { type: "accepted" },
     ]);
   });
+
+  // A fanout below it skips the parts that a leg has accepted. A repeated earlier part would then be that leg's last one.
+  it.each([
+    ["after the retry of another message", ["zy", "abc"], ["zy", "abc"], ["z", "c"]],
+    ["after a new message", ["abc"], ["n", "abc"], ["n", "c"]],
+    ["that has an invalid part", ["xbc"], ["xbc"], ["c"]],
+  ])("retries only the unfinished parts of a message %s, on an ordered route", async (_, first, second, expected) => {
+    const messages = new Map([...first, ...second].map((text) => [text, new Message(text)]));
+    const send = (payloads: string[]) => publisher.send(batchOf(payloads.map((text) => messages.get(text)!)), never);
+    const attempts: string[] = [];
+    const inner = new CollectingPublisher();
+    inner.failWhen((message) => {
+      attempts.push(message.text());
+      if (message.text() === "x") return errors.REJECTED({ target: "t" });
+      return "zc".includes(message.text()) ? errors.THROTTLED({ target: "t" }) : undefined;
+    });
+    const publisher = await split.output(inner, {}, { ...fakeContext({}), keepsOrder: true });
+
+    await send(first);
+    attempts.length = 0;
+    await send(second);
+
+    expect(attempts).toEqual(expected);
+  });
+
+  it("reports the invalid part of a message once its other parts are written", async () => {
+    const inner = new CollectingPublisher();
+    const failures = new Map([
+      ["x", errors.REJECTED({ target: "t" })],
+      ["y", errors.THROTTLED({ target: "t" })],
+    ]);
+    inner.failWhen((message) => failures.get(message.text()));
+    const publisher = await split.output(inner, {}, fakeContext({}));
+    const messages = batch("xy");
+    await publisher.send(messages, never);
+
+    failures.clear();
+    expect(await publisher.send(messages, never)).toMatchObject([{ error: { kind: "permanent" } }]);
+  });
 });
 
 it("stages compose", async () => {

@@ -134,7 +134,6 @@ async function sendWhole(inner: Publisher, batch: MessageBatch, signal: AbortSig
 /** Collects the parts that a retry has to send, by the index of their message. */
 function unsentOf({ batch, origins }: StageResult, sent: Sent, earlier: Earlier, context: OpenContext) {
   const entries = new Map<number, { batch: MessageBatch; parts: number[]; settled: Outcome | undefined }>();
-  let followsFailure = false;
 
   for (let part = 0; part < batch.length; part++) {
     const index = origins?.[part] ?? part;
@@ -144,12 +143,8 @@ function unsentOf({ batch, origins }: StageResult, sent: Sent, earlier: Earlier,
     entries.set(index, entry);
 
     const outcome = sent.ofParts ? sent.ofParts[part] : ACCEPTED;
-    const hasOvertaken = context.keepsOrder && followsFailure && outcome?.type !== "dead_lettered";
-    if (outcome && outcome.type !== "failed" && !hasOvertaken) entry.settled = combine(entry.settled, outcome, context);
-    else {
-      entry.parts.push(part);
-      followsFailure = true;
-    }
+    if (!outcome || isUnfinished(outcome)) entry.parts.push(part);
+    else entry.settled = combine(entry.settled, outcome, context);
   }
   return [...entries].filter(([, { parts }]) => parts.length > 0);
 }

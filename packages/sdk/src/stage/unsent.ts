@@ -18,7 +18,7 @@ export interface Unsent {
  * such as a lookup or a count, nor the parts that were accepted. Messages are recognized by identity; a miss only repeats work.
  */
 export class UnsentResults {
-  private readonly context: Pick<OpenContext, "clock" | "keepsOrder">;
+  private readonly context: Pick<OpenContext, "clock">;
   private entries = new WeakMap<Message, Unsent>();
   private size = 0;
   private expiresAt = 0;
@@ -46,9 +46,6 @@ export class UnsentResults {
       if (this.entries.delete(message)) this.size -= 1;
       return entry;
     });
-
-    // The stage may hold back a message, and can keep only those that it sees from overtaking it.
-    if (this.context.keepsOrder && found.includes(undefined)) found.fill(undefined, found.indexOf(undefined));
     return found.some(Boolean) ? found : undefined;
   }
 }
