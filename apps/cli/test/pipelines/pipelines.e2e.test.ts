@@ -1,6 +1,7 @@
 import { ACCEPTED, batchOf, defineMiddleware, type MessageBatch, type Publisher } from "@mqb/core/plugin";
 import { ANY_CONFIG, fakePlugin } from "@mqb/testkit";
 import { expect, it } from "vitest";
+import type { Pipeline } from "./pipeline.ts";
 import { runPipeline } from "./run.ts";
 
 /** Set MQB_PIPELINES=10000 for a longer run. */
@@ -47,6 +48,26 @@ const reversing: Send = async (inner, batch, signal) => {
   return outcomes?.toReversed();
 };
 
+/** An ordered route without injected failures, so that the result does not depend on timing. */
+const FAULT_FREE: Partial<Pipeline> = {
+  input: [],
+  output: [{ faulty: {} }],
+  wire: { out: [], in: [] },
+  shape: "plain",
+  handler: "none",
+  splits: false,
+  keyed: true,
+  concurrency: 1,
+  batchSize: 16,
+  messages: 60,
+  filters: false,
+  deduplicates: false,
+  deadLetters: "none",
+  hasStuck: false,
+  faults: { busy: 0, disconnect: 0, lostCommit: 0, brokenRead: 0 },
+  kills: 0,
+};
+
 it.each([
   ["reorders messages", reversing, "ends at an old version"],
   ["loses messages", losing, "was acknowledged and is nowhere"],
@@ -60,12 +81,9 @@ it.each([
       output: (inner) => ({ send: (batch, signal) => send(inner, batch, signal), close: () => inner.close() }),
     });
     const plugins = [fakePlugin({}, { middlewares: { faulty: definition } })];
-    const found: string[] = [];
-    for (let seed = 0; seed < 12; seed++) {
-      const { problems } = await runPipeline(seed, { output: { faulty: {} }, plugins });
-      found.push(...problems);
-    }
-    expect(found.join("; ")).toContain(complaint);
+
+    const { problems } = await runPipeline(0, { overrides: FAULT_FREE, plugins });
+    expect(problems.join("; ")).toContain(complaint);
   },
   TIMEOUT_MS,
 );

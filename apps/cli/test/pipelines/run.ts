@@ -26,16 +26,15 @@ export interface PipelineOutcome {
 }
 
 export interface PipelineMore {
-  /** An additional output middleware. */
-  readonly output?: object;
+  /** Replaces parts of the generated pipeline. */
+  readonly overrides?: Partial<Pipeline>;
   readonly plugins?: readonly Plugin[];
 }
 
 /** Generates a pipeline, drains it with failures and restarts, and accounts for every message. */
 export async function runPipeline(seed: number, more: PipelineMore = {}): Promise<PipelineOutcome> {
   const random = randomFrom(seed);
-  const generated = generatePipeline(random);
-  const pipeline = more.output ? { ...generated, output: [...generated.output, more.output] } : generated;
+  const pipeline = { ...generatePipeline(random), ...more.overrides };
   const world = new World(pipeline, random, more.plugins);
   const problems: string[] = [];
   let kills = pipeline.kills;
