@@ -323,7 +323,10 @@ describe.concurrent("a route whose target fails", () => {
     await run.waitFor(/; retrying/);
 
     const { warnings } = await run.stop();
-    expect(warnings.at(-1)).toMatch(/record 2 .* will be delivered again/);
+    // Closing a file source can be slow on a busy disk, which is another warning.
+    expect(warnings.filter((text) => text.includes("will be delivered again"))).toEqual([
+      expect.stringMatching(/record 2 /),
+    ]);
   });
 
   it("stays failed at an invalid message while another route runs", async ({ lab, expect }) => {
