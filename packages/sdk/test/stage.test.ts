@@ -57,7 +57,7 @@ describe("batchStage on an input", () => {
 });
 
 describe("batchStage on an output", () => {
-  it("prefers a transient failure of one part to a permanent failure of another", async () => {
+  it("reports a transient failure of one part first, and a permanent failure of another after the retry", async () => {
     const inner = new CollectingPublisher();
     const failures = new Map([
       ["x", errors.REJECTED({ target: "t" })],
@@ -65,15 +65,21 @@ describe("batchStage on an output", () => {
     ]);
     inner.failWhen((message) => failures.get(message.text()));
     const publisher = await split.output(inner, {}, fakeContext({}));
-    expect(await publisher.send(batch("xya", "", "invalid", "ab"), never)).toMatchObject([
+    const retried = new Message("xya");
+
+    expect(await publisher.send(batchOf([retried, ...batch("", "invalid", "ab")]), never)).toMatchObject([
       { error: { kind: "retryable" } },
       { type: "filtered" },
       { error: { kind: "permanent" } },
       { type: "accepted" },
     ]);
+
+    failures.clear();
+    expect(await publisher.send(batchOf([retried]), never)).toMatchObject([{ error: { kind: "permanent" } }]);
   });
 
-  // A fanout below it skips the parts that a leg has accepted. A repeated earlier part would then be that leg's last one.
+  // Each letter is a part: `x` is invalid, and `z` and `c` fail transiently. A retry must not repeat a finished part, because a
+  // fanout would skip the later parts that a leg already has, and leave that leg at the older one.
   it.each([
     ["after the retry of another message", ["zy", "abc"], ["zy", "abc"], ["z", "c"]],
     ["after a new message", ["abc"], ["n", "abc"], ["n", "c"]],
@@ -95,21 +101,6 @@ describe("batchStage on an output", () => {
     await send(second);
 
     expect(attempts).toEqual(expected);
-  });
-
-  it("reports the invalid part of a message once its other parts are written", async () => {
-    const inner = new CollectingPublisher();
-    const failures = new Map([
-      ["x", errors.REJECTED({ target: "t" })],
-      ["y", errors.THROTTLED({ target: "t" })],
-    ]);
-    inner.failWhen((message) => failures.get(message.text()));
-    const publisher = await split.output(inner, {}, fakeContext({}));
-    const messages = batch("xy");
-    await publisher.send(messages, never);
-
-    failures.clear();
-    expect(await publisher.send(messages, never)).toMatchObject([{ error: { kind: "permanent" } }]);
   });
 });
 

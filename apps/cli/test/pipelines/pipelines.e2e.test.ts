@@ -48,8 +48,8 @@ const reversing: Send = async (inner, batch, signal) => {
   return outcomes?.toReversed();
 };
 
-/** An ordered route without injected failures, so that the result does not depend on timing. */
-const FAULT_FREE: Partial<Pipeline> = {
+/** An ordered route whose only defect is the `faulty` middleware. Random failures would make the result depend on timing. */
+const DETERMINISTIC: Partial<Pipeline> = {
   input: [],
   output: [{ faulty: {} }],
   wire: { out: [], in: [] },
@@ -82,7 +82,7 @@ it.each([
     });
     const plugins = [fakePlugin({}, { middlewares: { faulty: definition } })];
 
-    const { problems } = await runPipeline(0, { overrides: FAULT_FREE, plugins });
+    const { problems } = await runPipeline(0, { overrides: DETERMINISTIC, plugins });
     expect(problems.join("; ")).toContain(complaint);
   },
   TIMEOUT_MS,
