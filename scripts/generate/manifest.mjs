@@ -17,7 +17,6 @@ export function pluginManifest(manifest, plugin) {
     stores: Object.keys(plugin.stores ?? {}),
     schemes: Object.keys(plugin.schemes ?? {}),
     ...(shared.length > 0 ? { shared } : {}),
-    ...(plugin.expressions ? { expressions: true } : {}),
     ...(plugin.services ? { services: Object.keys(plugin.services) } : {}),
     schema: "./schema.json",
   };

@@ -12,7 +12,7 @@ export function schemaFile(packageName, plugin) {
     middlewares: mapValues(plugin.middlewares, (middleware) => describeDefinition(packageName, middleware)),
     stores: mapValues(plugin.stores, ({ description, durable }) => ({ description, durable })),
     schemes: mapValues(plugin.schemes, ({ endpoint }) => ({ endpoint })),
-    ...(plugin.expressions ? { expressions: true } : {}),
+    ...(plugin.services?.expressions ? { expressions: true } : {}),
   };
 }
 

@@ -24,7 +24,6 @@ export function testManifest(runner: Runner, plugin: Plugin, packageJson: URL): 
       middlewares: names(Object.entries(plugin.middlewares ?? {})),
       stores: Object.keys(plugin.stores ?? {}),
       schemes: Object.keys(plugin.schemes ?? {}),
-      expressions: plugin.expressions !== undefined,
       services: Object.keys(plugin.services ?? {}),
     };
     for (const [key, value] of Object.entries(expected)) {

@@ -11,12 +11,14 @@ export { compileExpression, compileUnary, type Expression } from "./evaluate.ts"
 const plugin: Plugin = definePlugin({
   name: "@mqb/expression",
   apiVersion: API_VERSION,
-  expressions: {
-    predicate: compilePredicate,
-    evaluator: compileEvaluator,
-    computation: compileComputation,
-    reads: partsRead,
-    renameMetadata,
+  services: {
+    expressions: {
+      predicate: compilePredicate,
+      evaluator: compileEvaluator,
+      computation: compileComputation,
+      reads: partsRead,
+      renameMetadata,
+    },
   },
 });
 export default plugin;

@@ -2,7 +2,7 @@ import expression from "@mqb/expression";
 import { expect, test } from "vitest";
 import { bothForms } from "./messages.ts";
 
-const { predicate } = expression.expressions!;
+const { predicate } = expression.services!.expressions!;
 
 const VALUES = [
   "null",

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import expression from "../src/index.ts";
 import { bothForms } from "./messages.ts";
 
-const { computation } = expression.expressions!;
+const { computation } = expression.services!.expressions!;
 const batch = batchOf([new Message('{"v":1,"state":9,"meta":7}', new Map([["m", "x"]])), new Message('{"v":0.1}')]);
 
 /** The result for the first message, as JSON. */

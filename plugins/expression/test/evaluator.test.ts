@@ -2,7 +2,7 @@ import { Message } from "@mqb/core/plugin";
 import expression from "@mqb/expression";
 import { describe, expect, test } from "vitest";
 
-const { evaluator } = expression.expressions!;
+const { evaluator } = expression.services!.expressions!;
 const evaluate = (source: string, payload: string, metadata: Record<string, string> = {}): string =>
   Buffer.from(evaluator(source).evaluate(new Message(payload, new Map(Object.entries(metadata))))).toString();
 

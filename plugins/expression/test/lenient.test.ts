@@ -2,7 +2,7 @@ import { batchOf, Message } from "@mqb/core/plugin";
 import expression from "@mqb/expression";
 import { expect, test } from "vitest";
 
-const { evaluator, predicate, computation, renameMetadata } = expression.expressions!;
+const { evaluator, predicate, computation, renameMetadata } = expression.services!.expressions!;
 const OPTIONS = { lenient: true, isField: true };
 
 const ROWS = batchOf([

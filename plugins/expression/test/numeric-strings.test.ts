@@ -2,7 +2,7 @@ import { batchOf, Message } from "@mqb/core/plugin";
 import expression from "@mqb/expression";
 import { expect, test } from "vitest";
 
-const { predicate } = expression.expressions!;
+const { predicate } = expression.services!.expressions!;
 
 function failure(source: string, payload: string, metadata?: Record<string, string>): unknown {
   const message = new Message(payload, metadata && new Map(Object.entries(metadata)));

@@ -3,7 +3,7 @@ import expression from "@mqb/expression";
 import { describe, expect, test } from "vitest";
 import { bothForms } from "./messages.ts";
 
-const { predicate } = expression.expressions!;
+const { predicate } = expression.services!.expressions!;
 const ROWS = [
   '{"amount":25,"tier":"free","tags":["a","b"],"active":true,"note":null,"order":{"status":"new"},"zip":"01234"}',
   '{"amount":12500,"tier":"pro","tags":["b"],"active":false,"note":"urgent","order":{"status":"refunded"},"zip":"1234"}',

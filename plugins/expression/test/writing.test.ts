@@ -6,7 +6,7 @@ import { writeValue } from "../src/compile/writer.ts";
 import { Bytes } from "./bytes.ts";
 import { bothForms } from "./messages.ts";
 
-const { evaluator } = expression.expressions!;
+const { evaluator } = expression.services!.expressions!;
 
 const VALUES = [
   "null",

@@ -3,7 +3,7 @@ import expression, { compileExpression, compileUnary } from "@mqb/expression";
 import { parseJson } from "@mqb/json";
 import { expect, test } from "vitest";
 
-const { evaluator, predicate } = expression.expressions!;
+const { evaluator, predicate } = expression.services!.expressions!;
 const json = (text: string) => parseJson(Buffer.from(text));
 const evaluate = (source: string): unknown =>
   JSON.parse(compileExpression(source).evaluate(json('{"xs":[{"n":1},{"n":2}],"o":{"k":"v"}}')));

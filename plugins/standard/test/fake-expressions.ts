@@ -30,5 +30,5 @@ export const fakeCompiler: ExpressionCompiler = {
 export const fakeExpressions: Plugin = definePlugin({
   name: "fake-expressions",
   apiVersion: API_VERSION,
-  expressions: fakeCompiler,
+  services: { expressions: fakeCompiler },
 });

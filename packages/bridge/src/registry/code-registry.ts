@@ -42,9 +42,6 @@ export function createCodeRegistry(plugins: readonly unknown[]): { registry: Reg
     get plugins() {
       return current.plugins;
     },
-    get expressions() {
-      return current.expressions;
-    },
     endpoint: (name) => current.endpoint(name),
     middleware: (name) => current.middleware(name),
     store: (scheme) => current.store(scheme),

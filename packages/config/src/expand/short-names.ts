@@ -112,7 +112,7 @@ class Resolver {
 
   /** Leaves an invalid expression for validation to report. */
   private expression(source: string, names: ShortNames): string {
-    const compiler = this.scope.registry.expressions;
+    const compiler = this.scope.registry.service("expressions");
     if (!compiler || names.size === 0) return source;
 
     try {

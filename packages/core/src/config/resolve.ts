@@ -205,7 +205,8 @@ function checkConfig(
 }
 
 /** Returns the expression compiler, or throws a `config` error for `path`. */
-export function expressionsOf({ expressions }: Registry, path: string): ExpressionCompiler {
+export function expressionsOf(registry: Registry, path: string): ExpressionCompiler {
+  const expressions = registry.service("expressions");
   if (!expressions) throw coreErrors.NO_EXPRESSIONS({ path });
   return expressions;
 }

@@ -269,6 +269,8 @@ export interface PluginServices {
     compile(key: string): (batch: MessageBatch, index: number) => string | undefined;
   };
   readonly scheduler: Scheduler;
+  /** Compiles the expressions of `filter`, `switch` and other components. */
+  readonly expressions: ExpressionCompiler;
 }
 
 /** Returns a service, or `undefined` if no plugin provides it. */

@@ -1,7 +1,6 @@
 import type { StoreCommandsSlot } from "../slots.ts";
 import type { OpenContext, PluginServices } from "./context.ts";
 import type { EndpointDefinition, MiddlewareDefinition } from "./definition.ts";
-import type { ExpressionCompiler } from "./expression.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
 import type { StateStore, StoreOptions } from "./store.ts";
 import type { SchemeDefinition } from "./uri.ts";
@@ -48,7 +47,6 @@ export interface PluginDefinition {
   /** By URL scheme, without the colon. */
   readonly stores?: Readonly<Record<string, StoreDefinition>>;
   readonly schemes?: Readonly<Record<string, SchemeDefinition>>;
-  readonly expressions?: ExpressionCompiler;
   readonly services?: Partial<PluginServices>;
   /** Every metadata key that the plugin interprets. */
   readonly controlMetadata?: readonly ControlKey[];

@@ -11,9 +11,7 @@ export interface PluginManifest {
   readonly middlewares: readonly string[];
   readonly stores: readonly string[];
   readonly schemes: readonly string[];
-  /** Whether the plugin provides the expression language. */
-  readonly expressions: boolean;
-  /** The keys of the plugin's `services`, such as `scheduler`. */
+  /** The keys of the plugin's `services`, such as `scheduler` or `expressions`. */
   readonly services: readonly string[];
   /** The JSON Schemas of its configurations, relative to the package. */
   readonly schema?: string;
@@ -47,7 +45,6 @@ export function readManifest(packageJson: unknown, packageName: string): PluginM
     middlewares: names("middlewares"),
     stores: names("stores"),
     schemes: names("schemes"),
-    expressions: raw["expressions"] === true,
     services: names("services"),
     ...(schema === undefined ? {} : { schema }),
   };

@@ -1,7 +1,6 @@
 import { typeName } from "../config/value-type.ts";
 import type { FindService } from "../contract/context.ts";
 import type { EndpointDefinition, MiddlewareDefinition } from "../contract/definition.ts";
-import type { ExpressionCompiler } from "../contract/expression.ts";
 import { PLUGIN_BRAND, type Plugin, type StoreDefinition } from "../contract/plugin.ts";
 import type { SchemeDefinition } from "../contract/uri.ts";
 import { coreErrors } from "../errors/errors.ts";
@@ -30,7 +29,6 @@ export interface Registry {
   middleware(name: string): Registered<MiddlewareDefinition> | undefined;
   store(scheme: string): Registered<StoreDefinition> | undefined;
   scheme(name: string): Registered<SchemeDefinition> | undefined;
-  readonly expressions: ExpressionCompiler | undefined;
   readonly service: FindService;
   /** Canonical names in alphabetical order. */
   names(what: ComponentKind): readonly string[];
@@ -51,7 +49,6 @@ export function createRegistry(plugins: readonly unknown[], options: RegistryOpt
     store: new Map<string, Registered<StoreDefinition>>(),
     scheme: new Map<string, Registered<SchemeDefinition>>(),
     service: new Map<string, Registered<object>>(),
-    language: new Map<string, Registered<object>>(),
   };
   const registered: Plugin[] = [];
   for (const value of plugins) {
@@ -64,7 +61,6 @@ export function createRegistry(plugins: readonly unknown[], options: RegistryOpt
     // Register only the names, so that a service's properties are not mistaken for `aliases` or `shared`.
     const services = Object.keys(plugin.services ?? {}).map((name) => [name, {}] as const);
     enter(tables.service, "service", plugin, Object.fromEntries(services));
-    enter(tables.language, "language", plugin, plugin.expressions && { expressions: {} });
     registered.push(plugin);
   }
   const service: FindService = (name) => registered.find((plugin) => plugin.services?.[name])?.services?.[name];
@@ -74,7 +70,6 @@ export function createRegistry(plugins: readonly unknown[], options: RegistryOpt
     middleware: (name: string) => tables.middleware.get(name),
     store: (scheme: string) => tables.store.get(scheme),
     scheme: (name: string) => tables.scheme.get(name),
-    expressions: registered.find((plugin) => plugin.expressions)?.expressions,
     service,
     names: (what: ComponentKind) => [...new Set([...tables[what].values()].map((entry) => entry.name))].sort(),
     packageFor: (what: ComponentKind, name: string) => options.packageFor?.(what, name),

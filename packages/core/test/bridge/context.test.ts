@@ -184,7 +184,7 @@ describe("the expression language", () => {
       renameMetadata: (source: string) => source,
       computation: () => ({ compute: () => null, write: () => "null", read: () => null }),
     };
-    const { seen } = await contexts({ sink: {} }, { expressions });
+    const { seen } = await contexts({ sink: {} }, { services: { expressions } });
     expect(seen.get("output")!.expressions()).toBe(expressions);
   });
 

@@ -7,11 +7,10 @@ describe("the manifest of a package", () => {
       apiVersion: 1,
       endpoints: ["kafka"],
       schemes: ["kafka"],
-      expressions: true,
+      services: ["expressions"],
       schema: "./dist/schema.json",
     };
     expect(readManifest({ name: "@mqb/kafka", mqb }, "@mqb/kafka")).toEqual({
-      services: [],
       ...mqb,
       middlewares: [],
       shared: [],

@@ -44,14 +44,14 @@ describe("a registry", () => {
         middlewares: { retry: middleware({ aliases: ["again"] }) },
         stores: { sled: store },
         schemes: { kafka: { endpoint: "kafka", config: () => ({}) } },
-        expressions: compiler,
+        services: { expressions: compiler },
       }),
     ]);
     expect(registry.endpoint("k")).toMatchObject({ name: "kafka", plugin: "one" });
     expect(registry.middleware("again")?.name).toBe("retry");
     expect(registry.store("sled")?.definition).toBe(store);
     expect(registry.scheme("kafka")?.definition.endpoint).toBe("kafka");
-    expect(registry.expressions).toBe(compiler);
+    expect(registry.service("expressions")).toBe(compiler);
     expect(registry.endpoint("constructor")).toBeUndefined();
   });
 
@@ -138,8 +138,8 @@ describe("a registry rejects", () => {
 
   it("two expression languages", () => {
     const error = registryError(
-      plugin({ name: "one", expressions: compiler }),
-      plugin({ name: "two", expressions: compiler }),
+      plugin({ name: "one", services: { expressions: compiler } }),
+      plugin({ name: "two", services: { expressions: compiler } }),
     );
     expect(error.code).toBe("MQB_CORE_DUPLICATE_NAME");
   });

@@ -51,13 +51,8 @@ export const pluginsList = defineOperation({
   ),
   run: async (_, context) =>
     (await availablePlugins(context)).map((plugin) => {
-      const {
-        endpoints = [],
-        middlewares = [],
-        stores = [],
-        schemes = [],
-        expressions = false,
-      } = plugin.manifest ?? {};
+      const { endpoints = [], middlewares = [], stores = [], schemes = [], services = [] } = plugin.manifest ?? {};
+      const expressions = services.includes("expressions");
       const problem = plugin.problem && { problem: plugin.problem.message };
       return { ...identityOf(plugin), endpoints, middlewares, stores, schemes, expressions, ...problem };
     }),

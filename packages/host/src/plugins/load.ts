@@ -68,7 +68,7 @@ export async function loadOnDemand<T>(
 
 /** Imports every plugin that has a valid manifest or is listed. */
 export function loadAll(found: readonly FoundPlugin[]): Promise<Registry> {
-  const expressions = found.some((plugin) => plugin.manifest?.expressions);
+  const expressions = found.some((plugin) => plugin.manifest?.services.includes("expressions"));
   return loadRegistry(
     found,
     { expressions, scheduler: true },
@@ -112,9 +112,8 @@ function selectPlugins(found: readonly FoundPlugin[], used: readonly UsedNames[]
       select(LABELS[kind], name, providers);
     }
   }
-  const languages = found.filter(({ manifest }) => manifest?.expressions);
-  if (used.some((names) => names.expressions)) select("language", "expressions", languages);
   const services = used.flatMap((names) => [...(names.services ?? [])]);
+  if (used.some((names) => names.expressions)) services.push("expressions");
   if (used.some((names) => names.scheduler)) services.push("scheduler");
   for (const name of services) select("service", name, providersOfService(found, name));
   for (const plugin of selected) if (plugin.problem) throw plugin.problem;
@@ -157,6 +156,7 @@ function withoutOverridden(plugin: Plugin, listed: readonly Plugin[]): Plugin {
       Object.fromEntries(Object.entries(plugin[kind] ?? {}).filter(([name]) => !overridden.includes(name))),
     ];
   });
-  const expressions = listed.some((other) => other.expressions) ? undefined : plugin.expressions;
-  return { ...plugin, ...Object.fromEntries(components), expressions } as Plugin;
+  const { expressions: _, ...otherServices } = plugin.services ?? {};
+  const services = listed.some((other) => other.services?.expressions) ? otherServices : plugin.services;
+  return { ...plugin, ...Object.fromEntries(components), services } as Plugin;
 }

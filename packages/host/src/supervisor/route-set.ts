@@ -396,9 +396,6 @@ function layeredRegistry(layers: () => readonly Registry[]): Registry {
     get plugins() {
       return layers()[0]!.plugins;
     },
-    get expressions() {
-      return find((registry) => registry.expressions);
-    },
     endpoint: (name) => find((registry) => registry.endpoint(name)),
     middleware: (name) => find((registry) => registry.middleware(name)),
     store: (scheme) => find((registry) => registry.store(scheme)),

@@ -91,7 +91,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     openStore: async (url, storeOptions) => openStore(url, plugins, scope, context, storeOptions),
     reference: (name) => (Object.hasOwn(references, name) ? references[name] : undefined),
     expressions() {
-      const compiler = plugins.find((plugin) => plugin.expressions)?.expressions;
+      const compiler = plugins.find((plugin) => plugin.services?.expressions)?.services?.expressions;
       if (!compiler) throw errors.NO_EXPRESSIONS({});
       return compiler;
     },

@@ -13,15 +13,17 @@ const unused = () => {
 const language = definePlugin({
   name: "words",
   apiVersion: API_VERSION,
-  expressions: {
-    predicate: (source) => ({
-      test: () => ({ matched: new Uint32Array() }),
-      references: [{ name: source, paths: [[source]] }],
-    }),
-    evaluator: unused,
-    renameMetadata: (source) => source,
-    reads: () => ["payload"],
-    computation: unused,
+  services: {
+    expressions: {
+      predicate: (source) => ({
+        test: () => ({ matched: new Uint32Array() }),
+        references: [{ name: source, paths: [[source]] }],
+      }),
+      evaluator: unused,
+      renameMetadata: (source) => source,
+      reads: () => ["payload"],
+      computation: unused,
+    },
   },
 });
 

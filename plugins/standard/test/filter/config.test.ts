@@ -56,10 +56,12 @@ it("is rejected with an expression that cannot be compiled, before it is opened"
   const expressions = definePlugin({
     name: "strict",
     apiVersion: API_VERSION,
-    expressions: {
-      ...fakeCompiler,
-      predicate: (source) => {
-        throw errors.REF_UNKNOWN({ name: source, known: [] });
+    services: {
+      expressions: {
+        ...fakeCompiler,
+        predicate: (source) => {
+          throw errors.REF_UNKNOWN({ name: source, known: [] });
+        },
       },
     },
   });

@@ -20,29 +20,31 @@ function recording() {
   const plugin = definePlugin({
     name: "contains",
     apiVersion: API_VERSION,
-    expressions: {
-      predicate: (source) => ({
-        test(batch: MessageBatch) {
-          const all = texts(batch);
-          tested.push([source, all]);
-          const positions = all.map((_, index) => index);
-          return {
-            matched: Uint32Array.from(
-              positions.filter((at) => all[at]!.includes(source) && !all[at]!.includes(`${source}!`)),
-            ),
-            failed: positions
-              .filter((at) => all[at]!.includes(`${source}!`))
-              .map((index) => ({ index, error: rejected })),
-          };
+    services: {
+      expressions: {
+        predicate: (source) => ({
+          test(batch: MessageBatch) {
+            const all = texts(batch);
+            tested.push([source, all]);
+            const positions = all.map((_, index) => index);
+            return {
+              matched: Uint32Array.from(
+                positions.filter((at) => all[at]!.includes(source) && !all[at]!.includes(`${source}!`)),
+              ),
+              failed: positions
+                .filter((at) => all[at]!.includes(`${source}!`))
+                .map((index) => ({ index, error: rejected })),
+            };
+          },
+        }),
+        evaluator: () => {
+          throw new Error("not needed here");
         },
-      }),
-      evaluator: () => {
-        throw new Error("not needed here");
-      },
-      renameMetadata: (source) => source,
-      reads: () => ["payload"],
-      computation: () => {
-        throw new Error("not needed here");
+        renameMetadata: (source) => source,
+        reads: () => ["payload"],
+        computation: () => {
+          throw new Error("not needed here");
+        },
       },
     },
   });

@@ -126,7 +126,8 @@ function namesOf(source: ParsedUri, target: ParsedUri, { filter }: CopyInput) {
   return [namesInUri(source, "input"), namesInUri(target, "output"), { expressions: filter !== undefined }];
 }
 
-function checkFilter({ filter: expression, route_defaults }: CopyInput, { expressions }: Registry): void {
+function checkFilter({ filter: expression, route_defaults }: CopyInput, registry: Registry): void {
+  const expressions = registry.service("expressions");
   if (expression === undefined) return;
   if (!expressions) throw hostErrors.FILTER_MISSING({});
 
