@@ -15,8 +15,8 @@ export { coreErrors } from "./errors/errors.ts";
 export { type PluginManifest, readManifest, SUPPORTED_API_VERSIONS } from "./plugin/manifest.ts";
 export * from "./plugin/registry.ts";
 export * from "./plugin.ts";
-export type { DropCount } from "./route/drops.ts";
-export { describeGuarantee, type InferredGuarantee } from "./route/guarantee.ts";
+export type { DropCount } from "./route/status/accounting.ts";
+export { describeGuarantee, type InferredGuarantee } from "./config/guarantee.ts";
 export type { Route, RouteRunOptions, StopOptions } from "./route/route.ts";
 export type {
   RecentError,
@@ -27,5 +27,5 @@ export type {
   RouteState,
   RouteStatus,
   ScheduleStatus,
-} from "./route/status.ts";
-export type { Injection } from "./route/injector.ts";
+} from "./route/status/status.ts";
+export type { Injection } from "./route/source/injector.ts";

@@ -54,4 +54,4 @@ export {
 } from "./message/origin.ts";
 export { PartIdentity, partPosition } from "./message/parts.ts";
 export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.ts";
-export { Accounting, type AccountingSnapshot, type RejectOptions, type Settlement } from "./route/accounting.ts";
+export { Accounting, type AccountingSnapshot, type RejectOptions, type Settlement } from "./route/status/accounting.ts";

@@ -37,14 +37,14 @@ export {
   receivedError,
 } from "./errors/reply-error.ts";
 export { describeValue, isMessage, jsonPayload, toMessage } from "./message/body.ts";
-export { createBackoff } from "./route/backoff.ts";
-export { type DeadLetterOptions, DeadLetterWriter } from "./route/dead-letters.ts";
-export { DEAD_LETTER, fromLetterRecord, redeliveryKey, toLetterRecord } from "./route/letter-format.ts";
-export { describeGuarantee } from "./route/guarantee.ts";
-export { callWrapped } from "./route/handler-call.ts";
+export { createBackoff } from "./route/reconnect.ts";
+export { type DeadLetterOptions, DeadLetterWriter } from "./route/failure/dead-letters.ts";
+export { DEAD_LETTER, fromLetterRecord, redeliveryKey, toLetterRecord } from "./route/failure/letter-format.ts";
+export { describeGuarantee } from "./config/guarantee.ts";
+export { callWrapped } from "./route/handler/caller.ts";
 export type { Route, StopOptions } from "./route/route.ts";
 export type { ScheduleContext } from "./route/scheduler.ts";
-export { type RouteResult, type RouteState, type RouteStatus, roleOf } from "./route/status.ts";
+export { type RouteResult, type RouteState, type RouteStatus, roleOf } from "./route/status/status.ts";
 
 declare module "./plugin.ts" {
   interface MessageBatch {

@@ -5,9 +5,9 @@ import type { OpenContext, Side } from "../contract/context.ts";
 import { Session } from "../contract/session.ts";
 import { UNPACED } from "../contract/slow-step.ts";
 import { type StateStore, type StoreOptions, storeScheme } from "../contract/store.ts";
-import { Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
+import { Accounting, NestedAccounting, sideInputAccounting } from "../route/status/accounting.ts";
 import { describeNothing } from "./describe.ts";
-import { getOrCreate } from "./get-or-create.ts";
+import { getOrCreate } from "../util/get-or-create.ts";
 import { assertReadOnly, withWritesInMemory } from "./read-only.ts";
 import type { BridgeScope, OpenScope } from "./scope.ts";
 

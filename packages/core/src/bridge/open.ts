@@ -13,11 +13,11 @@ import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import { silentLogger } from "../contract/log.ts";
 import type { MaybePromise } from "../contract/maybe-promise.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { countingConsumer } from "../route/counting-consumer.ts";
-import { withUnsettledLetters } from "../route/failure/unsettled-letters.ts";
-import type { Injector } from "../route/injector.ts";
-import { overwrites } from "../route/order.ts";
-import { untilIdle } from "../route/until-idle.ts";
+import { countingConsumer } from "../route/source/counting-consumer.ts";
+import { withUnsettledLetters } from "../route/source/unsettled-letters.ts";
+import type { Injector } from "../route/source/injector.ts";
+import { overwrites } from "../config/order.ts";
+import { untilIdle } from "../route/source/until-idle.ts";
 import { type Closable, closeEndpoint } from "./close.ts";
 import { commitGuard } from "./commit-guard.ts";
 import {

@@ -3,7 +3,7 @@ import { failed } from "../contract/disposition.ts";
 import type { Publisher } from "../contract/endpoint.ts";
 import { isUnfinished } from "../errors/classify.ts";
 import { MqbError } from "../errors/mqb-error.ts";
-import { Semaphore } from "../route/semaphore.ts";
+import { Semaphore } from "../util/async.ts";
 
 /**
  * Lets several callers share a sink that declares `ordered`. A send that need not wait starts synchronously, so that a `flush`

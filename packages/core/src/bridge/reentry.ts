@@ -1,7 +1,7 @@
 import type { OutputCapabilities } from "../contract/capabilities.ts";
 import type { MiddlewareContext } from "../contract/context.ts";
 import type { Publisher } from "../contract/endpoint.ts";
-import type { AckGate } from "../route/ack-gate.ts";
+import type { AckGate } from "../route/state/ack-gate.ts";
 import { serialized, withSend } from "./ordering.ts";
 
 /** Where replayed dead letters enter an output: the publisher that a dead-letter middleware wraps, or the whole output. */

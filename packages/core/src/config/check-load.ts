@@ -1,5 +1,5 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
-import type { ReachedSink } from "../route/guarantee.ts";
+import type { ReachedSink } from "./guarantee.ts";
 import type { Problems } from "./problem.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
 import { withDescendants } from "./stored-positions.ts";

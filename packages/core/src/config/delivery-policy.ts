@@ -2,7 +2,7 @@ import type { InputCapabilities } from "../contract/capabilities.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { OnError } from "../contract/disposition.ts";
 import { SOURCE_PART } from "../message/origin.ts";
-import type { RouteOrder } from "../route/order.ts";
+import type { RouteOrder } from "./order.ts";
 import type { HandlerPlan } from "./check-handler.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
 import type { RouteOptions } from "./route-options.ts";

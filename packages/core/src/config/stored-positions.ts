@@ -1,6 +1,6 @@
 import type { ReplayHazard } from "../contract/effects.ts";
 import type { PositionLink } from "../contract/position.ts";
-import type { ReachedSink } from "../route/guarantee.ts";
+import type { ReachedSink } from "./guarantee.ts";
 import type { Problems } from "./problem.ts";
 import type { ResolvedEndpoint } from "./resolve.ts";
 

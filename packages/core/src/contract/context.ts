@@ -1,6 +1,6 @@
 import type { Path } from "../config/path.ts";
 import type { MessageBatch } from "../message/batch.ts";
-import type { Accounting } from "../route/accounting.ts";
+import type { Accounting } from "../route/status/accounting.ts";
 import type { EndpointHints, Guarantee, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
 import type { DeferredAcks } from "./deferred-acks.ts";

@@ -8,16 +8,9 @@ import type { Logger } from "../contract/log.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { asError, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
-import { type Accounting, retainedBytes } from "./accounting.ts";
-import type { AckGate, StoreFailure } from "./ack-gate.ts";
-import { BatchRun, type RunContext, type RunOwner } from "./batch-run.ts";
-import { FINISH_MS, type Turn } from "./dispatcher.ts";
-import type { HealthMonitor } from "./health.ts";
-import type { Injector } from "./injector.ts";
-import type { LagTracker, TrackedBatch } from "./lag.ts";
-import { Lookahead } from "./lookahead.ts";
-import { SLICE_MS } from "./pacer.ts";
-import { ProgressTracker } from "./progress.ts";
+import { Sequencer, Yielder } from "../util/async.ts";
+import { BatchRun, type RunContext, type RunOwner } from "./flow/batch-run.ts";
+import { FINISH_MS, type Turn } from "./flow/dispatcher.ts";
 import {
   type BatchResult,
   type Ending,
@@ -25,10 +18,16 @@ import {
   PartialResult,
   publishUpTo,
   settleOutcomes,
-} from "./publish.ts";
-import { Sequencer } from "./sequencer.ts";
-import { RECEIVE_GRACE_MS } from "./until-idle.ts";
-import { Yielder } from "./yielder.ts";
+} from "./flow/dispositions.ts";
+import type { Injector } from "./source/injector.ts";
+import { RECEIVE_GRACE_MS } from "./source/until-idle.ts";
+import type { AckGate, StoreFailure } from "./state/ack-gate.ts";
+import { Lookahead } from "./state/lookahead.ts";
+import { SLICE_MS } from "./state/pacer.ts";
+import { ProgressTracker } from "./state/progress.ts";
+import { type Accounting, retainedBytes } from "./status/accounting.ts";
+import type { HealthMonitor } from "./status/health.ts";
+import type { LagTracker, TrackedBatch } from "./status/lag.ts";
 
 /** Why a pump stopped. */
 export type PumpEnd =

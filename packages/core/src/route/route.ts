@@ -3,8 +3,8 @@ import { disposeSessions } from "../bridge/close.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope } from "../bridge/scope.ts";
 import type { RoutePlan } from "../config/check-route.ts";
+import { describeGuarantee } from "../config/guarantee.ts";
 import { orAborted, sleep } from "../contract/abort.ts";
-import type { Injection } from "./injector.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
@@ -12,30 +12,25 @@ import { maskSecrets } from "../errors/mask-secrets.ts";
 import { codeOf, describeError, findMqbError, outageOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
-import { Accounting } from "./accounting.ts";
-import { BacklogPoller } from "./backlog-poller.ts";
-import { createBackoff } from "./backoff.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
-import { Drops } from "./drops.ts";
-import { Attempts } from "./failure/attempts.ts";
-import { RetryLog } from "./failure/retry-log.ts";
-import { FinishedWork } from "./finished-work.ts";
-import { describeGuarantee } from "./guarantee.ts";
-import { openHandler } from "./handler.ts";
-import type { HandlerCaller } from "./handler-caller.ts";
-import { HealthMonitor } from "./health.ts";
-import { LagTracker } from "./lag.ts";
-import { OpenTimeout } from "./open-timeout.ts";
+import { Attempts, RetryLog } from "./failure/attempts.ts";
+import { type HandlerCaller, openHandler } from "./handler/caller.ts";
 import { type PumpEnd, toPumpEnd } from "./pump.ts";
-import { redactStatus } from "./redact-status.ts";
+import { createBackoff, OpenTimeout } from "./reconnect.ts";
+import type { Injection } from "./source/injector.ts";
+import { FinishedWork } from "./state/finished-work.ts";
+import { Accounting, Drops } from "./status/accounting.ts";
+import { HealthMonitor } from "./status/health.ts";
+import { BacklogPoller, LagTracker } from "./status/lag.ts";
+import { redactStatus } from "./status/report.ts";
 import {
   HEALTHY_STATES,
+  roleOf,
   type RouteLag,
   type RouteResult,
   type RouteState,
   type RouteStatus,
-  roleOf,
-} from "./status.ts";
+} from "./status/status.ts";
 
 export interface RouteRunOptions {
   /** Endpoints for `ref` that this route uses instead of the bridge's endpoints of the same name. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Accounting, NestedAccounting } from "../../src/route/accounting.ts";
+import { Accounting, NestedAccounting } from "../../src/route/status/accounting.ts";
 
 describe("the accounting", () => {
   it("counts received messages and their outcomes", () => {

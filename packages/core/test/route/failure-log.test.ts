@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { MqbError } from "../../src/errors/mqb-error.ts";
-import { Drops } from "../../src/route/drops.ts";
+import { Drops } from "../../src/route/status/accounting.ts";
 import { FakeLogger } from "../fakes/logger.ts";
 
 const of = (code: string) => new MqbError(code, "permanent", `because of ${code}`);

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { Yielder } from "../../src/route/yielder.ts";
+import { Yielder } from "../../src/util/async.ts";
 import { FakeConsumer, untilAborted } from "../fakes/consumer.ts";
 import { harness } from "../fakes/harness.ts";
 

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { coreErrors } from "../../src/errors/errors.ts";
-import { Accounting } from "../../src/route/accounting.ts";
-import { Drops } from "../../src/route/drops.ts";
+import { Accounting, Drops } from "../../src/route/status/accounting.ts";
 import { FakeLogger } from "../fakes/logger.ts";
 
 const broken = coreErrors.HANDLER_FAILED({ route: "orders", id: "1" });

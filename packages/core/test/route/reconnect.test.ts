@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import type { OpenContext } from "../../src/contract/context.ts";
 import { MqbError } from "../../src/errors/mqb-error.ts";
-import { createBackoff } from "../../src/route/backoff.ts";
+import { createBackoff } from "../../src/route/reconnect.ts";
 import { FakeConsumer, type Step } from "../fakes/consumer.ts";
 import { harness } from "../fakes/harness.ts";
 import { settled, until } from "../fakes/until.ts";

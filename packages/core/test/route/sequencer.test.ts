@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { Sequencer } from "../../src/route/sequencer.ts";
+import { Sequencer } from "../../src/util/async.ts";
 
 it("admits numbers in order regardless of arrival order", async () => {
   const sequencer = new Sequencer();

@@ -1,0 +1,169 @@
+import type { OpenContext } from "../../contract/context.ts";
+import { assertOutcomes, failed, type Outcome } from "../../contract/disposition.ts";
+import type { Publisher } from "../../contract/endpoint.ts";
+import type { DeadLetters, FailedMessage, RouteStep } from "../../contract/failures.ts";
+import { sessionKey } from "../../contract/session.ts";
+import { coreErrors } from "../../errors/errors.ts";
+import { maskSecrets } from "../../errors/mask-secrets.ts";
+import { codeOf, describeError, findMqbError, isError, isMqbError } from "../../errors/mqb-error.ts";
+import { batchOf } from "../../message/batch.ts";
+import type { Message } from "../../message/message.ts";
+import { getOrCreate } from "../../util/get-or-create.ts";
+import { redeliveryKey, toLetter, toLetterRecord } from "./letter-format.ts";
+
+const WARNING_INTERVAL_MS = 10_000;
+const MAX_RECENT_LETTERS = 10_000;
+const RECENT_LETTERS = sessionKey<Set<string>>("recent dead letters");
+
+export interface DeadLetterOptions {
+  /** The endpoint stores only payloads, so each letter becomes a JSON object. See `toLetterRecord`. */
+  readonly writesRecords: boolean;
+  /** Store metadata such as `authorization`. Default: `false`. */
+  readonly keepsCredentials?: boolean;
+  /** A letter that the endpoint filters out or deduplicates counts as written. Default: `false`. */
+  readonly allowsDiscarding?: boolean;
+  /** Returns the value of `DEAD_LETTER.output`. */
+  readonly output?: () => string;
+  /** Returns the error of a message whose letter was not written. Default: a `connection` error. */
+  readonly notWritten?: (original: unknown, cause: unknown) => unknown;
+}
+
+/** The failures of one step since its last warning. */
+interface Unreported {
+  count: number;
+  first: Pick<FailedMessage, "error" | "location"> | undefined;
+  /** Monotonic time. */
+  nextWarningAt: number;
+}
+
+/**
+ * Writes the dead letters of a route's `dead_letter` and of the `dlq` middleware.
+ *
+ * It remembers the most recent letters across reconnects, because a source redelivers their messages if the ack was lost or an
+ * earlier message was nacked. Writes are serialized, because the endpoint may not support concurrent sends.
+ */
+export class DeadLetterWriter implements DeadLetters {
+  private readonly publisher: Publisher;
+  private readonly context: Pick<OpenContext, "route" | "path" | "clock" | "log">;
+  private readonly options: DeadLetterOptions;
+  private readonly redact: (text: string) => string;
+  private readonly recent: Set<string>;
+  private readonly unreported = new Map<RouteStep, Unreported>();
+  private lastWrite: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    publisher: Publisher,
+    context: Pick<OpenContext, "route" | "path" | "clock" | "log" | "session" | "redact">,
+    options: DeadLetterOptions,
+  ) {
+    this.publisher = publisher;
+    this.context = context;
+    this.options = options;
+    this.redact = context.redact ?? maskSecrets;
+    this.recent = context.session.ensure(RECENT_LETTERS, () => new Set());
+  }
+
+  /** Whether the message already has a letter, so that `write` would skip it. */
+  has(message: Message): boolean {
+    return this.recent.has(redeliveryKey(message));
+  }
+
+  write(step: RouteStep, failures: readonly FailedMessage[], signal: AbortSignal): Promise<readonly Outcome[]> {
+    const written = this.lastWrite.then(async () => {
+      const fresh = failures.filter(({ message }) => !this.has(message));
+      const outcomes = fresh.length > 0 ? await this.send(step, fresh, signal) : undefined;
+      const results = new Map(fresh.map((failure, index) => [failure, this.settle(failure, outcomes?.[index])]));
+      this.report(step, fresh);
+      return failures.map(
+        (failure) => results.get(failure) ?? { type: "dead_lettered" as const, error: failure.error },
+      );
+    });
+    this.lastWrite = written;
+    return written;
+  }
+
+  /** Logs the failures that the rate limit has held back. Call it before the endpoint closes. */
+  flushLog(): void {
+    for (const [step, unreported] of this.unreported) this.warn(step, unreported);
+  }
+
+  /** Never rejects. */
+  private async send(step: RouteStep, failures: readonly FailedMessage[], signal: AbortSignal) {
+    const { route, path, clock } = this.context;
+    const { writesRecords, keepsCredentials = false, output } = this.options;
+    try {
+      const origin = {
+        route,
+        step,
+        path,
+        keepsCredentials,
+        output: output?.(),
+        time: clock.now(),
+        redact: this.redact,
+      };
+      const letters = failures.map((failure) => toLetter(failure, origin));
+      const outcomes = await this.publish(writesRecords ? letters.map(toLetterRecord) : letters, signal);
+
+      // An endpoint such as MongoDB skips an id that it has stored, but a message can fail twice. A record has its own id.
+      const skipped = letters.filter((_, index) => outcomes?.[index]?.type === "deduplicated");
+      if (skipped.length === 0 || this.options.allowsDiscarding) return outcomes;
+      const ofRecords = (await this.publish(skipped.map(toLetterRecord), signal))?.values();
+      return outcomes?.map((outcome) => (outcome.type === "deduplicated" ? ofRecords?.next().value : outcome));
+    } catch (error) {
+      return failures.map(() => failed(error));
+    }
+  }
+
+  private async publish(letters: readonly Message[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const outcomes = await this.publisher.send(batchOf(letters), signal);
+    assertOutcomes(outcomes, letters.length);
+    return outcomes;
+  }
+
+  private settle({ message, error }: FailedMessage, outcome: Outcome | undefined): Outcome {
+    const { allowsDiscarding, notWritten } = this.options;
+    const isDiscarded = outcome?.type === "filtered" || outcome?.type === "deduplicated";
+    if (outcome?.type === "failed" || (isDiscarded && !allowsDiscarding)) {
+      const cause = ("error" in outcome && outcome.error) || new Error("it discarded the letter");
+      if (notWritten) return failed(notWritten(error, cause));
+      return failed(coreErrors.DEAD_LETTER_FAILED({ route: this.context.route }, { cause }));
+    }
+
+    this.recent.add(redeliveryKey(message));
+    if (this.recent.size > MAX_RECENT_LETTERS) this.recent.delete(this.recent.values().next().value!);
+    return { type: "dead_lettered", error };
+  }
+
+  /** Reports a step's first failure immediately, and then the accumulated count at most once per interval. */
+  private report(step: RouteStep, failures: readonly FailedMessage[]): void {
+    const unreported = getOrCreate(this.unreported, step, () => ({ count: 0, first: undefined, nextWarningAt: 0 }));
+    unreported.count += failures.length;
+    unreported.first ??= failures[0];
+    if (this.context.clock.monotonic() >= unreported.nextWarningAt) this.warn(step, unreported);
+  }
+
+  private warn(step: RouteStep, unreported: Unreported): void {
+    const { count, first } = unreported;
+    if (!first) return;
+    const { clock, log } = this.context;
+    unreported.count = 0;
+    unreported.first = undefined;
+    unreported.nextWarningAt = clock.monotonic() + WARNING_INTERVAL_MS;
+
+    const fields: Record<string, string> = { step };
+    const stack = step === "handler" ? applicationStack(first.error) : undefined;
+    const code = codeOf(first.error);
+    if (code) fields["code"] = code;
+    if (first.location) fields["record"] = this.redact(first.location);
+    if (stack) fields["stack"] = this.redact(stack);
+    const cause = this.redact(describeError(first.error));
+    log.warn(`${count} message(s) go to the dead letters; the first one failed with: ${cause}`, fields);
+  }
+}
+
+/** The stack of the exception that a handler threw, inside the errors with which the route has wrapped it. */
+export function applicationStack(error: unknown): string | undefined {
+  const innermost = isMqbError(error) ? findMqbError(error, ({ cause }) => !isMqbError(cause)) : undefined;
+  const thrown = innermost?.cause ?? innermost ?? error;
+  return isError(thrown) ? thrown.stack : undefined;
+}

@@ -1,0 +1,180 @@
+import {
+  ACCEPTED,
+  ACK,
+  type Disposition,
+  FILTERED,
+  NACK,
+  nack,
+  type Outcome,
+  reject,
+  reply,
+} from "../../contract/disposition.ts";
+import type { Verdict } from "../../contract/failures.ts";
+import type { MessageBatch } from "../../message/batch.ts";
+import type { Accounting } from "../status/accounting.ts";
+
+/** The effect of a batch's outcomes on the source and the route. */
+export interface BatchResult {
+  /** `undefined` = everything acked. */
+  readonly dispositions: readonly Disposition[] | undefined;
+  /** Messages that the source will redeliver. Excludes those whose error a listener returns to the caller. */
+  readonly nacked: number;
+  /** Messages that reached the sink. */
+  readonly delivered: number;
+  /** Those of them without a reply. The caller settles them as `delivered`, once they are durable. */
+  readonly accepted: number;
+  /** The first error that messages are nacked for. */
+  readonly error?: unknown;
+  /** A send has failed, and may still be reading the batch if it timed out. */
+  readonly hadFailures?: boolean;
+  /** Set when the route has to reconnect, fail or end because of it. */
+  readonly ending?: Ending | undefined;
+}
+
+/** Why a batch ends the connection or the route. */
+export interface Ending {
+  readonly route: Exclude<Verdict["route"], "continue">;
+  readonly error: unknown;
+}
+
+/** A failure that is not retried. A message that goes back unfinished has no `error`. */
+export interface FinalFailure {
+  readonly type: "failed";
+  readonly error: unknown;
+  readonly verdict: Verdict;
+}
+
+export type Success = Exclude<Outcome, { type: "failed" }>;
+export type FinalOutcome = Success | FinalFailure;
+
+/** The counter for each successful outcome. */
+export const SETTLEMENTS = {
+  accepted: "delivered",
+  replied: "replied",
+  filtered: "filtered",
+  deduplicated: "deduplicated",
+  dead_lettered: "deadLettered",
+} as const;
+
+/** Converts outcomes to dispositions and updates the accounting, except for `accepted`. It carries out verdicts, and makes none. */
+export function settleOutcomes(
+  batch: MessageBatch,
+  outcomes: readonly FinalOutcome[],
+  accounting: Accounting,
+): BatchResult {
+  // Allocated lazily, because most batches are fully acked.
+  let dispositions: Disposition[] | undefined;
+  const counts = { delivered: 0, replied: 0, filtered: 0, deduplicated: 0, deadLettered: 0, dropped: 0, nacked: 0 };
+  let firstError: unknown;
+  /** The first message that is nacked while the route continues. If the route does not, it logs the error itself. */
+  let toLog: { readonly index: number; readonly error: unknown } | undefined;
+
+  function settleFailure(index: number, { error, verdict }: FinalFailure): Disposition {
+    const { message, route, sendsErrorReply, isTolerated = false } = verdict;
+    if (sendsErrorReply) return accounting.failRequest(1, batch.id(index), error, verdict);
+    if (message === "return") return accounting.reject(1, batch.id(index), error, { verdict });
+
+    if (message === "nack") {
+      counts.nacked += 1;
+      firstError ??= error;
+      if (route === "continue" && error !== undefined) toLog ??= { index, error };
+    } else {
+      counts.dropped += 1;
+      const options = { location: batch.locate?.(index), tolerated: isTolerated, isLost: message === "drop" };
+      accounting.drops?.add(batch.id(index), error, 1, options);
+    }
+    return message === "reject" ? reject(error) : nack(error);
+  }
+
+  function settle(index: number, outcome: FinalOutcome): Disposition {
+    if (outcome.type === "failed") return settleFailure(index, outcome);
+    if (outcome.type === "filtered" && outcome.error !== undefined)
+      return accounting.reject(1, batch.id(index), outcome.error, { onError: "drop" });
+
+    const settlement = SETTLEMENTS[outcome.type];
+    if (!settlement) throw new TypeError(`an outcome of an unknown type: ${String(outcome.type)}`);
+    counts[settlement] += 1;
+
+    if (outcome.type === "dead_lettered")
+      return accounting.requests?.deadLettered(batch.id(index), outcome.error) ?? ACK;
+    return outcome.type === "replied" ? reply(outcome.message) : ACK;
+  }
+
+  for (let i = 0; i < batch.length; i++) {
+    const outcome = outcomes[i]!;
+    // Branch-free: after a filter, the two outcomes alternate unpredictably.
+    const accepted = Number(outcome === ACCEPTED);
+    const filtered = Number(outcome === FILTERED);
+    counts.delivered += accepted;
+    counts.filtered += filtered;
+    if (accepted + filtered > 0) continue;
+    const disposition = settle(i, outcome);
+    if (disposition !== ACK) (dispositions ??= new Array<Disposition>(batch.length).fill(ACK))[i] = disposition;
+  }
+  if (toLog) accounting.drops?.logNack(counts.nacked, batch.id(toLog.index), toLog.error);
+  const { delivered: accepted, ...others } = counts;
+  for (const settlement of Object.keys(others) as (keyof typeof others)[])
+    accounting.settle(settlement, others[settlement]);
+  const delivered = accepted + counts.replied;
+  return { dispositions, nacked: counts.nacked, delivered, accepted, error: firstError };
+}
+
+/** Settles the outcomes of a batch whose messages finish at different times. Each message is counted once. */
+export class PartialResult {
+  /** By index; `undefined` until the message is finished. */
+  readonly dispositions: (Disposition | undefined)[];
+  private readonly batch: MessageBatch;
+  private readonly accounting: Accounting;
+  private delivered = 0;
+
+  constructor(batch: MessageBatch, accounting: Accounting) {
+    this.batch = batch;
+    this.accounting = accounting;
+    this.dispositions = new Array<Disposition | undefined>(batch.length).fill(undefined);
+  }
+
+  /** The caller settles the `accepted` messages of each result. */
+  add(indices: readonly number[], outcomes: readonly FinalOutcome[]): BatchResult {
+    const part = this.batch.select(Uint32Array.from(indices));
+    const result = settleOutcomes(part, outcomes, this.accounting);
+    for (const [at, index] of indices.entries()) this.dispositions[index] = result.dispositions?.[at] ?? ACK;
+    this.delivered += result.delivered;
+    return result;
+  }
+
+  /** @param outcomes Those of the whole batch. */
+  complete(outcomes: readonly FinalOutcome[]): BatchResult {
+    const isRemaining = (_: unknown, index: number): boolean => this.dispositions[index] === undefined;
+    const last = this.add([...outcomes.keys()].filter(isRemaining), outcomes.filter(isRemaining));
+    const dispositions = this.dispositions.map((disposition) => disposition ?? NACK);
+    const isAcked = dispositions.every((disposition) => disposition === ACK);
+    return { ...last, delivered: this.delivered, dispositions: isAcked ? undefined : dispositions };
+  }
+}
+
+/**
+ * Publishes until `allowed` messages are delivered and nacks the rest. A middleware that splits messages can return
+ * more than the route's limit allows.
+ */
+export async function publishUpTo(
+  allowed: number,
+  batch: MessageBatch,
+  accounting: Accounting,
+  publish: (part: MessageBatch) => Promise<BatchResult | undefined>,
+): Promise<BatchResult> {
+  const dispositions = new Array<Disposition>(batch.length).fill(NACK);
+  let last: BatchResult | undefined;
+  let [from, delivered, accepted, nacked] = [0, 0, 0, 0];
+  while (from < batch.length && delivered < allowed && !last?.ending && !last?.nacked) {
+    const length = Math.min(allowed - delivered, batch.length - from);
+    last = await publish(batch.select(Uint32Array.from({ length }, (_, i) => from + i)));
+    for (let i = 0; i < length; i++) dispositions[from + i] = last?.dispositions?.[i] ?? ACK;
+    delivered += last?.delivered ?? length;
+    accepted += last?.accepted ?? length;
+    nacked += last?.nacked ?? 0;
+    from += length;
+  }
+  const rest = batch.length - from;
+  accounting.settle("nacked", rest);
+  return { ...last, dispositions, nacked: nacked + rest, delivered, accepted };
+}

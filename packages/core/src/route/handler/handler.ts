@@ -1,0 +1,83 @@
+import type { RoutePlan } from "../../config/check-route.ts";
+import { coreErrors } from "../../errors/errors.ts";
+import { asError, isNotAttempted, kindOf } from "../../errors/mqb-error.ts";
+import type { MessageBatch } from "../../message/batch.ts";
+import { isMessage, toMessage } from "../../message/body.ts";
+import { Message } from "../../message/message.ts";
+import { inheritOrigin, SOURCE_PART } from "../../message/origin.ts";
+import { PartIdentity } from "../../message/parts.ts";
+
+/** What the results of a handler must fit. */
+export interface ResultOptions {
+  readonly route: string;
+  /** See `InputCapabilities.originKeys`. */
+  readonly originKeys: readonly string[] | undefined;
+  /** See `OpenContext.positions`. */
+  readonly positions: boolean;
+  /** See `OutputCapabilities.replyOnly`. */
+  readonly replyOnly: boolean | undefined;
+}
+
+const NO_RESULTS: readonly Message[] = [];
+
+/**
+ * Converts the return value of a handler to the messages to publish. See `HandlerResult`.
+ * @throws A `config` error for a value of the wrong type. That is a bug in the handler, so the message must not be dropped for it.
+ */
+export function toResults(returned: unknown, original: Message, options: ResultOptions): readonly Message[] {
+  const { route, replyOnly } = options;
+  if (returned === undefined || returned === null) return NO_RESULTS;
+
+  const isSeveral = Array.isArray(returned) && returned.every(isMessage);
+  if (!isSeveral) return [inherit(toMessage(returned, "the handler", original), original, options)];
+
+  const results = Array.from(returned, (entry) => inherit(toMessage(entry, "the handler"), original, options));
+
+  // A request has one reply, so here an empty array can only be a query that found nothing.
+  if (replyOnly && results.length === 0) return [original.with({ payload: "[]" })];
+  if (replyOnly && results.length > 1) throw coreErrors.SEVERAL_REPLIES({ route, count: results.length });
+  return results.length > 1 ? toParts(results, original, options) : results;
+}
+
+function inherit(returned: Message, original: Message, { originKeys }: ResultOptions): Message {
+  const result = inheritOrigin(returned, original, originKeys);
+  const traceparent = original.metadata.get("traceparent");
+
+  // A result that was derived with `Message.with` lacks the trace context deliberately.
+  if (traceparent === undefined || result.metadata.has("traceparent") || result.id === original.id) return result;
+  return result.with({ metadata: { traceparent, tracestate: original.metadata.get("tracestate") } });
+}
+
+function toParts(results: readonly Message[], original: Message, { positions }: ResultOptions): Message[] {
+  const identity = new PartIdentity(original, "handler");
+  const outerPart = original.metadata.get(SOURCE_PART);
+  const usedIds = new Set([original.id]);
+
+  return results.map((result, index) => {
+    const id = usedIds.has(result.id) ? identity.id(index) : result.id;
+    usedIds.add(id);
+
+    const metadata = identity.metadata(index, result.metadata);
+    if (positions) metadata.set(SOURCE_PART, outerPart === undefined ? `${index}` : `${outerPart}.${index}`);
+    return new Message(result.payload, metadata, id);
+  });
+}
+
+/** Returns the error with which a message fails after its handler has thrown. */
+export function handlerFailure(thrown: unknown, batch: MessageBatch, index: number, route: string): unknown {
+  try {
+    const cause = asError(thrown);
+    // The wrapper must not hide the kind that the handler's own error has. `NOT_ATTEMPTED` from the handler's own send
+    // is wrapped too, or the route would take this message for skipped.
+    if (kindOf(thrown, "retryable") !== "retryable" && !isNotAttempted(thrown)) return cause;
+    return coreErrors.HANDLER_FAILED({ route, id: batch.id(index) }, { cause });
+  } catch (unreadable) {
+    return unreadable;
+  }
+}
+
+/** Returns the key of each message, or `undefined` if the route's handler has no key. */
+export function keysOf(batch: MessageBatch, { handler }: RoutePlan): (string | undefined)[] | undefined {
+  const keyOf = handler?.keyOf;
+  return keyOf && Array.from({ length: batch.length }, (_, index) => keyOf(batch, index));
+}

@@ -1,0 +1,34 @@
+import { Backoff, backoffDelay } from "../contract/backoff.ts";
+import { coreErrors } from "../errors/errors.ts";
+import { codeOf } from "../errors/mqb-error.ts";
+
+const MAX_DELAY_MS = 10_000;
+
+/** The backoff for reconnects: from `intervalMs` up to 10 s (or `intervalMs`, if larger). */
+export function createBackoff(intervalMs: number): Backoff {
+  return new Backoff({ initialMs: intervalMs, maxMs: Math.max(MAX_DELAY_MS, intervalMs), minBaseMs: 50, jitter: 0.2 });
+}
+
+/** The reopen timeout if `startup_timeout_ms` is 0. */
+const REOPEN_MS = 5000;
+const MAX_OPEN_MS = 600_000;
+
+/** The timeout for opening a route after its startup. It doubles each time that it expires, so that a slow endpoint opens eventually. */
+export class OpenTimeout {
+  private readonly initialMs: number;
+  private expiries = 0;
+
+  constructor(startupTimeoutMs: number) {
+    this.initialMs = startupTimeoutMs || REOPEN_MS;
+  }
+
+  get ms(): number {
+    const { initialMs } = this;
+    return backoffDelay({ initialMs, maxMs: Math.max(initialMs, MAX_OPEN_MS) }, this.expiries);
+  }
+
+  /** Called with the error that ended a connection. */
+  failed(error: unknown): void {
+    this.expiries = codeOf(error) === coreErrors.START_TIMEOUT.code ? this.expiries + 1 : 0;
+  }
+}

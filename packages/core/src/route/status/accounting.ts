@@ -1,0 +1,357 @@
+import { type Disposition, nack, type OnError, reject } from "../../contract/disposition.ts";
+import type { FailurePolicy, Requests, Verdict } from "../../contract/failures.ts";
+import type { Logger } from "../../contract/log.ts";
+import { classify } from "../../errors/classify.ts";
+import { codeOf, describeError } from "../../errors/mqb-error.ts";
+import { getOrCreate } from "../../util/get-or-create.ts";
+import { decide, type Failure, failureOf, stopError } from "../failure/decide.ts";
+
+const SETTLEMENTS = [
+  "delivered",
+  "replied",
+  "filtered",
+  "deduplicated",
+  "deadLettered",
+  "rejected",
+  "dropped",
+  "nacked",
+] as const;
+
+const MESSAGE_OVERHEAD_BYTES = 256;
+
+/** The final state of a received message. */
+export type Settlement = (typeof SETTLEMENTS)[number];
+
+type Counts = Record<Settlement | "received" | "inFlight", number>;
+
+export type AccountingSnapshot = Readonly<Counts>;
+
+/** Batch counters taken at the transport, below the input middlewares. Written by the runtime. */
+export interface SourceActivity {
+  /** Non-empty batches received. */
+  reads: number;
+  /** Non-empty batches committed without a nack. */
+  acks: number;
+  /** Commits that invalidate an earlier end of input: nacks, and acks that may reopen a prefetch window. */
+  rereads: number;
+  /** The sum of `retainedBytes` over the received batches. */
+  bytes: number;
+  /** The `sourceTimeMs` of the first batch since the route's previous delivery. */
+  timeMs?: number | undefined;
+  /** Called with `true` when a non-empty batch enters the input middlewares, and with `false` when they request the next one. */
+  onHeld?: (isHeld: boolean) => void;
+}
+
+/** The approximate memory that a source needs for a batch until its commit. */
+export function retainedBytes({
+  byteLength,
+  length,
+}: {
+  readonly byteLength: number;
+  readonly length: number;
+}): number {
+  return byteLength + length * MESSAGE_OVERHEAD_BYTES;
+}
+
+/** The options of {@link Accounting.reject}. */
+export interface RejectOptions extends Omit<DropOptions, "tolerated" | "isLost"> {
+  /** The component's own `on_error`. Default: the route's policy. */
+  readonly onError?: OnError | undefined;
+  /** The result of `Accounting.decide` or `FailingMessage.failed`, if the caller has one. Not `retry` or `dead_letter`. */
+  readonly verdict?: Verdict | undefined;
+}
+
+/** The parts of an `Accounting` that default to those of its parent. */
+interface AccountingParts {
+  readonly drops?: Drops | undefined;
+  readonly policy?: FailurePolicy;
+  readonly requests?: Requests | undefined;
+  /** Not inherited. */
+  readonly source?: SourceActivity;
+}
+
+/** Outside a route, failed messages are dropped unless the component's `on_error` is `fail`. */
+const STANDALONE_POLICY: FailurePolicy = {
+  afterNack: "redelivered",
+  losesAtStop: false,
+  retries: false,
+  maxAttempts: 1,
+  hasDeadLetter: false,
+  afterLastAttempt: "nack",
+  onInvalid: "drop",
+  givesUp: false,
+};
+
+/**
+ * A route's message counters. `received` always equals `inFlight` plus the sum of all settlements. `inFlight` is
+ * counted rather than derived, so that a lost message is detectable.
+ */
+export class Accounting {
+  private readonly counts = Object.fromEntries(
+    ["received", ...SETTLEMENTS, "inFlight"].map((name) => [name, 0]),
+  ) as Counts;
+  private readonly parent: Accounting | undefined;
+  /** Records failure causes. `undefined` for an endpoint opened outside a route. */
+  readonly drops: Drops | undefined;
+  readonly policy: FailurePolicy;
+  /** Set if a failure on the route can lead to an error reply. */
+  readonly requests: Requests | undefined;
+  /** How many of the `rejected` messages are requests that got an error reply. */
+  failedRequests = 0;
+  private closed = false;
+  private closing = false;
+  readonly source: SourceActivity;
+
+  /** Counts are also added to `parent`. */
+  constructor(parent?: Accounting, { drops, policy, requests, source }: AccountingParts = {}) {
+    this.parent = parent;
+    this.drops = drops ?? parent?.drops;
+    this.policy = policy ?? parent?.policy ?? STANDALONE_POLICY;
+    this.requests = requests ?? parent?.requests;
+    this.source = source ?? { reads: 0, acks: 0, rereads: 0, bytes: 0 };
+  }
+
+  /** Counts messages read from the source or created by splitting a message. */
+  receive(count: number): void {
+    if (this.closed) return;
+    this.counts.received += count;
+    this.counts.inFlight += count;
+    this.parent?.receive(count);
+  }
+
+  /** Settles messages in flight. The component that decides a message's result calls it exactly once. */
+  settle(settlement: Settlement, count: number): void {
+    if (this.closed) return;
+    this.counts[settlement] += count;
+    this.counts.inFlight -= count;
+    this.parent?.settle(settlement, count);
+  }
+
+  /**
+   * Decides about a message that an input or input middleware cannot process and does not retry.
+   * @param hasDeadLetter Whether the caller can write it to the route's `dead_letter`.
+   */
+  decide(id: string, error: unknown, onError?: OnError, hasDeadLetter = false): Verdict {
+    const hasRequester = this.requests?.isFinal(id, error) === true;
+    const failure = failureOf(error, "input", { onError, hasRequester });
+    return decide({ ...this.policy, hasDeadLetter }, hasRequester ? failure : { ...failure, class: "invalid" });
+  }
+
+  /**
+   * Whether an invalid message that does not become a dead letter fails the route. A request may get an error reply instead.
+   * @param onError The component's own `on_error`.
+   */
+  stopsAtInvalid(onError?: OnError): boolean {
+    const failure: Failure = { class: "invalid", step: "output", onError };
+    return decide({ ...this.policy, hasDeadLetter: false }, failure).route === "fail";
+  }
+
+  /**
+   * Applies the failure policy to invalid messages that an input or input middleware removes, and settles them. Unlike
+   * `filtered`, this is a failure: it appears in the route's status and can make a drain exit with 1. A request whose
+   * failure is final gets an error reply instead, whatever the policy.
+   * @param id The id of the first of the messages.
+   * @returns The disposition with which the caller must commit them.
+   * @throws `MQB_CORE_MESSAGE_FAILED` (permanent) if the route must stop. Let it reject `receive`, and commit nothing.
+   */
+  reject(count: number, id: string, error: unknown, options: RejectOptions = {}): Disposition {
+    const { onError, verdict = this.decide(id, error, onError), ...dropOptions } = options;
+    if (verdict.sendsErrorReply) return this.failRequest(count, id, error, verdict);
+    if (verdict.route === "fail") {
+      const failure = { class: options.verdict ? classify(error) : "invalid", step: "input", onError } as const;
+      throw stopError(options.location ?? `message ${id}`, error, failure, this.policy);
+    }
+
+    const drops = !this.closed && count > 0 ? this.drops : undefined;
+    if (verdict.message === "nack" || verdict.message === "return") {
+      if (error !== undefined) drops?.logNack(count, id, error);
+      this.settle("nacked", count);
+      return nack(error);
+    }
+
+    const { isTolerated: tolerated = false, message } = verdict;
+    drops?.add(id, error, count, { ...dropOptions, tolerated, isLost: message === "drop" });
+    this.settle("rejected", count);
+    return reject(error);
+  }
+
+  /** Settles a request whose verdict has `sendsErrorReply`. */
+  failRequest(count: number, id: string, error: unknown, verdict: Verdict): Disposition {
+    if (!this.closed && count > 0) {
+      this.requests?.report(id, error);
+      this.drops?.add(id, error, count, { log: false, tolerated: verdict.isTolerated === true });
+      this.countFailedRequests(count);
+    }
+    this.settle("rejected", count);
+    return { type: "reject", error, failedRequest: verdict.message === "reject" ? "reject" : "nack" };
+  }
+
+  private countFailedRequests(count: number): void {
+    this.failedRequests += count;
+    this.parent?.countFailedRequests(count);
+  }
+
+  /**
+   * Counts messages that a closing source had buffered, and that the route has never seen. A source can outlive its connection,
+   * so they are counted for the route directly.
+   */
+  settleBuffered(settlement: "dropped" | "deadLettered", count: number): void {
+    if (this.parent) this.parent.settleBuffered(settlement, count);
+    else {
+      this.receive(count);
+      this.settle(settlement, count);
+    }
+  }
+
+  /** Called by the route when it starts to stop or reconnect. */
+  beginClosing(): void {
+    this.closing = true;
+  }
+
+  /** Logs and counts permanently failed messages. `id` identifies the first one. */
+  drop(count: number, id: string, error: unknown): void {
+    if (!this.closed) this.drops?.add(id, error, count);
+    this.settle("dropped", count);
+  }
+
+  /**
+   * The route is stopping or reconnecting. Nacks may be for unattempted messages and must not count toward a delivery
+   * limit.
+   */
+  get isClosing(): boolean {
+    return this.closing || this.parent?.isClosing === true;
+  }
+
+  /**
+   * Settles the messages in flight as nacked, or as dropped if the source cannot redeliver. Later updates are ignored.
+   */
+  close(redelivers: boolean): void {
+    this.settle(redelivers ? "nacked" : "dropped", this.counts.inFlight);
+    this.closed = true;
+  }
+
+  get(name: keyof Counts): number {
+    return this.counts[name];
+  }
+
+  snapshot(): AccountingSnapshot {
+    return { ...this.counts };
+  }
+
+  /** 0 when every received message is accounted for. */
+  imbalance(): number {
+    return this.counts.received - this.counts.inFlight - SETTLEMENTS.reduce((sum, name) => sum + this.counts[name], 0);
+  }
+}
+
+/**
+ * Accounting for a nested source. The outer source counts only the messages that it emits, so those removed by inner
+ * middlewares are counted as received when they are settled.
+ */
+export class NestedAccounting extends Accounting {
+  constructor(parent: Accounting) {
+    super(parent, { source: parent.source });
+  }
+
+  override receive(): void {}
+
+  override settle(settlement: Settlement, count: number): void {
+    super.receive(count);
+    super.settle(settlement, count);
+  }
+}
+
+/**
+ * Accounting for a source that an output reads. The route never receives its messages, so only `reads` is shared: it lets
+ * the output tell an idle source from one whose messages were filtered.
+ */
+export function sideInputAccounting({ source }: Accounting): Accounting {
+  const shared: SourceActivity = {
+    acks: 0,
+    rereads: 0,
+    bytes: 0,
+    get reads() {
+      return source.reads;
+    },
+    set reads(value) {
+      source.reads = value;
+    },
+  };
+  return new Accounting(undefined, { source: shared });
+}
+
+/** The number of messages dropped or rejected with one error code. */
+export interface DropCount {
+  readonly code: string;
+  readonly count: number;
+  /** The error message of the first occurrence. */
+  readonly cause: string;
+  /** The configuration asks to drop these messages (`on_error: drop`), so they do not fail a drain. */
+  readonly tolerated?: true;
+}
+
+export interface DropOptions {
+  /** Set to `false` if the caller logs the failure itself. */
+  readonly log?: boolean;
+  /** Set if the user explicitly configured the drop. See {@link DropCount.tolerated}. */
+  readonly tolerated?: boolean;
+  /** The message is not invalid, but its source cannot take it back. */
+  readonly isLost?: boolean;
+  /** The origin of the first message, from `MessageBatch.locate`. */
+  readonly location?: string | undefined;
+}
+
+const UNKNOWN = "MQB_UNKNOWN";
+const LOGGED_PER_CODE = 10;
+
+/** Counts and logs failed messages. Logging is capped per error code, so that one cause cannot hide the others. */
+export class Drops {
+  lastCause: string | undefined;
+  private readonly byCode = new Map<string, { count: number; times: number; cause: string; tolerated: boolean }>();
+  private readonly nacks = new Map<string, { times: number }>();
+  private readonly log: Logger;
+
+  constructor(log: Logger) {
+    this.log = log;
+  }
+
+  /** Records permanently failed messages. `id` identifies the first one. */
+  add(id: string, error: unknown, count = 1, options: DropOptions = {}): void {
+    const { log = true, tolerated = false, isLost = false, location } = options;
+    const cause = describeError(error) + (location === undefined ? "" : ` (${location})`);
+    const entry = getOrCreate(this.byCode, codeOf(error) ?? UNKNOWN, () => ({ count: 0, times: 0, cause, tolerated }));
+    entry.count += count;
+    entry.tolerated &&= tolerated;
+    this.lastCause = cause;
+    if (!log) return;
+    entry.times += 1;
+    const subject = count === 1 ? `message ${id}` : `${count} messages, the first of them ${id},`;
+    const reason = isLost ? "because the source cannot redeliver" : "due to non-retryable error";
+    this.write("error", `Dropping ${subject} ${reason}: ${cause}`, error, entry.times);
+  }
+
+  /** Logs the nacked messages of one batch. */
+  logNack(count: number, id: string, error: unknown): void {
+    const entry = getOrCreate(this.nacks, codeOf(error) ?? UNKNOWN, () => ({ times: 0 }));
+    entry.times += 1;
+    const subject = count === 1 ? `Message ${id} goes` : `${count} messages, the first of them ${id}, go`;
+    this.write("warn", `${subject} back to the source: ${describeError(error)}`, error, entry.times);
+  }
+
+  list(): DropCount[] {
+    return [...this.byCode].map(([code, { count, cause, tolerated }]) => ({
+      code,
+      count,
+      cause,
+      ...(tolerated && { tolerated }),
+    }));
+  }
+
+  private write(level: "warn" | "error", text: string, error: unknown, times: number): void {
+    if (times > LOGGED_PER_CODE) return;
+    const last = times === LOGGED_PER_CODE ? " (further occurrences are not logged)" : "";
+    const hint = times === 1 && (error as { hint?: unknown } | undefined)?.hint;
+    const fields = { code: codeOf(error) ?? UNKNOWN, error };
+    this.log[level](text + last, typeof hint === "string" ? { hint, ...fields } : fields);
+  }
+}

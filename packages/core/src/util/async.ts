@@ -1,0 +1,125 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { Clock } from "../contract/clock.ts";
+
+/** Admits a fixed number of holders, in the order of their requests. `free` is positive only while no caller waits. */
+export class Semaphore {
+  private free: number;
+  /** A set iterates in insertion order, and removes its first entry without moving the others. */
+  private readonly waiting = new Set<() => void>();
+
+  constructor(limit: number) {
+    this.free = limit;
+  }
+
+  get hasWaiters(): boolean {
+    return this.waiting.size > 0;
+  }
+
+  /** Returns a promise to await, or `undefined` if the caller is admitted immediately. */
+  acquire(): Promise<void> | undefined {
+    if (this.free === 0) return new Promise((resolve) => this.waiting.add(resolve));
+    this.free -= 1;
+    return undefined;
+  }
+
+  release(): void {
+    const [next] = this.waiting;
+    if (!next) {
+      this.free += 1;
+      return;
+    }
+    this.waiting.delete(next);
+    next();
+  }
+
+  /** A task that need not wait starts synchronously. */
+  async run<T>(task: () => Promise<T>): Promise<T> {
+    const queued = this.acquire();
+    if (queued) await queued;
+    try {
+      return await task();
+    } finally {
+      this.release();
+    }
+  }
+}
+
+/**
+ * Runs tasks one at a time in sequence order. Numbers start at 0 and have no gaps; each task calls `enter`, then
+ * `leave`.
+ */
+export class Sequencer {
+  private current = 0;
+  private readonly waiting = new Map<number, () => void>();
+
+  /** Returns a promise to await, or `undefined` if the task can run immediately. */
+  enter(number: number): Promise<void> | undefined {
+    if (number === this.current) return undefined;
+    return new Promise((resolve) => this.waiting.set(number, resolve));
+  }
+
+  /** Releases the next task. */
+  leave(number: number): void {
+    if (number !== this.current) throw new Error(`sequencer: ${number} was released while ${this.current} is current`);
+    this.current += 1;
+    const next = this.waiting.get(this.current);
+    if (next) {
+      this.waiting.delete(this.current);
+      next();
+    }
+  }
+}
+
+const SLICE_MS = 8;
+/** While iterations are fast, the clock is read only once per this many calls. */
+const FAST_CALLS = 16;
+const FAST_MS = 1;
+
+/**
+ * Yields to the event loop periodically. Endpoints that are always ready would otherwise starve timers and other
+ * routes.
+ */
+export class Yielder {
+  private calls = 0;
+  private checkInterval = 1;
+  private sliceStart = performance.now();
+  private lastCheck = this.sliceStart;
+
+  /** Returns a promise to await if the time slice has expired. */
+  yieldIfDue(): Promise<void> | undefined {
+    if (++this.calls < this.checkInterval) return undefined;
+    const now = performance.now();
+    this.calls = 0;
+    this.checkInterval = now - this.lastCheck < FAST_MS ? FAST_CALLS : 1;
+    this.lastCheck = now;
+    return now - this.sliceStart < SLICE_MS ? undefined : this.yieldNow();
+  }
+
+  private async yieldNow(): Promise<void> {
+    await nextTurn();
+    this.sliceStart = performance.now();
+    this.lastCheck = this.sliceStart;
+  }
+}
+
+/** A process that is never idle must still time out. */
+const MAX_STRETCH = 10;
+/** The share of the timeout below which the remainder is not awaited. */
+const TOLERANCE = 0.1;
+
+/**
+ * Like `clock.timer`, but counts only the time in which the event loop waits. With little CPU, loading a plugin can take
+ * longer than a timeout that is meant for a server.
+ */
+export function idleTimer(clock: Clock, ms: number, callback: () => void): () => void {
+  if (!clock.busy) return clock.timer(ms, callback);
+  const [startedAt, busyBefore] = [clock.monotonic(), clock.busy()];
+  const check = (): void => {
+    const elapsedMs = clock.monotonic() - startedAt;
+    const remainingMs = Math.min(ms + clock.busy!() - busyBefore, ms * MAX_STRETCH) - elapsedMs;
+    if (remainingMs > ms * TOLERANCE) cancel = clock.timer(remainingMs, check);
+    else callback();
+  };
+  let cancel = clock.timer(ms, check);
+  return () => cancel();
+}
