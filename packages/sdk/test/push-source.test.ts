@@ -40,7 +40,7 @@ function setup(
   return { ...fakeConnector({ source }, context), inboxes, push };
 }
 
-const reconnecting = { willReconnect: () => true };
+const reconnecting = { closing: () => ({ reason: "reconnect" }) as const };
 
 describe("pushSource", () => {
   it("fills a batch from everything buffered, and acks after the commit", async () => {
@@ -112,7 +112,11 @@ describe("pushSource", () => {
 
   it("keeps the messages of a source without acks across a lost connection, and counts them at the end", async () => {
     const state = { reconnects: true };
-    const { openSource, push, inboxes, context } = setup({}, { willReconnect: () => state.reconnects }, {});
+    const { openSource, push, inboxes, context } = setup(
+      {},
+      { closing: () => ({ reason: state.reconnects ? "reconnect" : "other" }) },
+      {},
+    );
     const first = await openSource();
     push("a", "b", "c");
     inboxes[0]!.fail(new Error("reset"));

@@ -12,7 +12,7 @@ it("repeats only the unfinished rows of a delivery after a reconnect", async () 
     run: (onPage) => onPage({ length: rows.length, slice: (start, end) => batchOf(rows.slice(start, end)) }),
     close: vi.fn(),
   };
-  const context = fakeContext({ willReconnect: () => true });
+  const context = fakeContext({ closing: () => ({ reason: "reconnect" }) });
 
   const first = (await openScan(context, async () => reader))!;
   await (await first.receive(3, never)).commitPart!([ACK, undefined, ACK]);

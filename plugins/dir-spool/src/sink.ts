@@ -111,15 +111,16 @@ class SpoolWriter implements Writer<Message> {
 
   async close(): Promise<void> {
     const { config, session, log, target } = this.context;
-    const willReconnect = this.context.willReconnect();
+    const willReconnect = this.context.closing()?.reason === "reconnect";
     await this.writing;
-    const isComplete = this.context.reachedEnd() && this.unwritten.size === 0 && !this.hasUntrackedFailure;
+    const reachedEnd = this.context.closing()?.reason === "end";
+    const isComplete = reachedEnd && this.unwritten.size === 0 && !this.hasUntrackedFailure;
     if (config.emit_done === "end" && willReconnect) {
       // Production continues, unless the route ends before it has reconnected.
       session.set(PENDING_DONE, { [Symbol.asyncDispose]: () => this.markDone() });
     } else if (config.emit_done === "end" || (config.emit_done === "success" && isComplete)) {
       await this.markDone();
-    } else if (config.emit_done === "success" && this.context.reachedEnd()) {
+    } else if (config.emit_done === "success" && reachedEnd) {
       log.warn(`${target}: ${config.done_file} was not created, because some messages were not written`);
     }
     await this.lock.release();

@@ -166,7 +166,7 @@ describe("output", () => {
   });
 
   it.each([true, false])("creates the done file after a failure only if the message was retried: %s", async (retry) => {
-    const publisher = await producer({ emit_done: "success", fsync: "off" }, { reachedEnd: () => true });
+    const publisher = await producer({ emit_done: "success", fsync: "off" }, { closing: () => ({ reason: "end" }) });
     mkdirSync(dir.file("000000000.bin.tmp"));
     const batch = batchOf(messages(1));
     expect(await publisher.send(batch, signal)).toMatchObject([{ type: "failed" }]);
@@ -178,7 +178,7 @@ describe("output", () => {
 
   it("with emit_done: end, defers the done file of a reconnecting route until that route ends", async () => {
     const session = new Session();
-    await (await producer({ emit_done: "end" }, { session, willReconnect: () => true })).close();
+    await (await producer({ emit_done: "end" }, { session, closing: () => ({ reason: "reconnect" }) })).close();
     await expect.poll(list).toEqual([]);
     await disposeSession(session);
     expect(list()).toEqual(["DONE"]);

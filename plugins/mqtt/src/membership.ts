@@ -36,10 +36,11 @@ export class Membership implements AsyncDisposable {
   /** Whether the route is ending, and no successor takes over the session. */
   get mustLeave(): boolean {
     const { config, draining, path } = this.context;
-    if (!leavesSubscription(config, this.context) || this.context.willReconnect()) return false;
+    const closing = this.context.closing();
+    if (!leavesSubscription(config, this.context) || closing?.reason === "reconnect") return false;
     if (draining) return true;
 
-    const stop = this.context.stopRequest?.();
+    const stop = closing?.stopRequest;
     if (!stop) return false;
     if (!stop.nextInput || ephemeralSetting(config)) return true;
     // The successor of a nested input is unknown. Staying keeps its messages.
@@ -81,7 +82,7 @@ export class Membership implements AsyncDisposable {
 
     // A route that failed may be restarted, so it stays subscribed.
     const { client, config, draining, log, target } = this.context;
-    if (draining || ephemeralSetting(config) || this.context.stopRequest?.()) return;
+    if (draining || ephemeralSetting(config) || this.context.closing()?.stopRequest) return;
     log.warn(`the broker keeps assigning messages of ${target} to the client id "${client.mqtt.options.clientId}"`);
   }
 

@@ -90,13 +90,13 @@ function streamsOf({ topic }: StreamBufferSettings, context: OpenContext): Strea
 }
 
 function openConsumer(settings: StreamBufferSettings, context: OpenContext): Consumer {
-  const { log, accounting, keepsOrder } = context;
+  const { log, closing, keepsOrder } = context;
   const streams = streamsOf(settings, context);
   const stream = streams.get(settings.correlation_id ?? "", settings.capacity, settings.idle_ttl_secs * 1000);
   const consumer = new MemoryConsumer(stream.topic, stream.topic.asQueue(), {
     enableNack: true,
     log,
-    accounting,
+    closing,
     keepsOrder,
   });
   streams.retain();

@@ -119,7 +119,7 @@ describe("undelivered messages", () => {
   });
 
   it("survive a reconnect of the route, in order", async () => {
-    const context = fakeContext<Clock>({ willReconnect: () => true });
+    const context = fakeContext<Clock>({ closing: () => ({ reason: "reconnect" }) });
     const first = await listening({}, context);
     const client = await TestPeer.connect(first.url);
     for (const text of ["a", "b", "c"]) client.socket.send(text);
@@ -128,7 +128,7 @@ describe("undelivered messages", () => {
     expect(batch.length).toBe(2);
     await first.consumer.close();
     await expect(commit()).rejects.toMatchObject({ code: "MQB_CLOSED", kind: "connection" });
-    const second = await listening({}, { ...context, willReconnect: () => false });
+    const second = await listening({}, { ...context, closing: () => undefined });
     expect((await receive(second.consumer, 3)).map((message) => message.text())).toEqual(["a", "b", "c"]);
     await second.consumer.close();
   });

@@ -1,7 +1,7 @@
 import { formatPath } from "../config/path.ts";
 import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware } from "../config/resolve.ts";
 import { findStore } from "../config/stores.ts";
-import type { OpenContext, Side } from "../contract/context.ts";
+import type { Closing, OpenContext, Side } from "../contract/context.ts";
 import { Session } from "../contract/session.ts";
 import { UNPACED } from "../contract/slow-step.ts";
 import { type StateStore, type StoreOptions, storeScheme } from "../contract/store.ts";
@@ -42,6 +42,12 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     path,
     side,
     stopsAtFailure: scope.failsToRoute && scope.accounting.stopsAtInvalid(),
+    hasDeadLetter: scope.deadLetters !== undefined,
+    reportDropped(id, error) {
+      // The message is already counted as nacked, so it has to be counted as received once more.
+      scope.accounting.receive(1);
+      scope.accounting.drop(1, id, error);
+    },
     describeInput: scope.describeInput ?? describeNothing,
     slowStep: (concurrency) =>
       (side === "output" && pacer?.register({ path, isSink: isEndpoint(component) }, concurrency)) || UNPACED,
@@ -83,8 +89,7 @@ export function standaloneScope(own: Pick<OpenScope, "bridge" | "route" | "signa
     handlerWrappers: new Map(),
     draining: false,
     allowFaultInjection: false,
-    willReconnect: () => false,
-    reachedEnd: () => false,
+    closing: () => undefined,
     standby: () => () => {},
     positions: false,
   };
@@ -92,9 +97,17 @@ export function standaloneScope(own: Pick<OpenScope, "bridge" | "route" | "signa
 
 /** The scope of a source that `parent`, which is on `side` of the route, opens. */
 export function nestedInputScope(parent: Component, side: Side, scope: OpenScope): OpenScope {
-  const accounting = side === "input" ? new NestedAccounting(scope.accounting) : sideInputAccounting(scope.accounting);
-  const carriesRouteMessages = isEndpoint(parent) && side === "input";
-  return { ...(carriesRouteMessages ? scope : withoutLinks(scope)), accounting };
+  if (side === "input") {
+    const accounting = new NestedAccounting(scope.accounting);
+    return { ...(isEndpoint(parent) ? scope : withoutLinks(scope)), accounting };
+  }
+
+  // The output reads this source, and continues to do so after the route has stopped reading its own.
+  const closing = (): Closing | undefined => {
+    const ofRoute = scope.closing();
+    return ofRoute && { ...ofRoute, stoppedReading: false };
+  };
+  return { ...withoutLinks(scope), accounting: sideInputAccounting(scope.accounting), closing };
 }
 
 /** The scope of a sink that `parent`, which is on `side` of the route, opens. */

@@ -141,22 +141,17 @@ export interface OpenContext {
    */
   readonly session: Session;
   /**
-   * Returns `true` while the route is closing this endpoint in order to reopen it. `close` can then leave a subscription
-   * in `session` instead of requeuing its messages. The route may still be stopped first, which disposes the session.
+   * Returns why the route is closing its endpoints. Call it in `close`, when a message is nacked, or when a value of `session`
+   * is disposed. It is `undefined` while the route opens or runs, even if it closes this endpoint alone, and outside a route.
    */
-  willReconnect(): boolean;
+  closing(): Closing | undefined;
+  /** For a source or an input middleware: the route has a `dead_letter`, which takes the messages that keep failing. */
+  readonly hasDeadLetter: boolean;
   /**
-   * Returns `true` while the route is closing this endpoint after it reached the end of its input and flushed its output.
-   * It is `false` after a stop, a failure or a message limit.
+   * For a source that discards a message after the route has nacked it, as at a delivery limit. Logs the error and counts the
+   * message as received again and dropped, so that it appears in the route's status and a drain exits with 1.
    */
-  reachedEnd(): boolean;
-  /**
-   * Returns a value once the route was told to stop, but not when it reconnects, fails or ends by itself. `nextInput` is the
-   * input of the route that replaces it in a reload.
-   */
-  readonly stopRequest?:
-    | (() => { readonly nextInput?: Pick<WrappedEndpoint, "type" | "config"> | undefined } | undefined)
-    | undefined;
+  reportDropped(id: string, error: unknown): void;
   /**
    * On an output: calls `Consumer.describe` of the route's input. Use it in `send` or `flush`, because the input opens
    * after the output. Returns an empty array if the input has no description, or if a handler, middleware or endpoint
@@ -201,6 +196,30 @@ export interface OpenContext {
    */
   expressions(): ExpressionCompiler;
   readonly service: FindService;
+}
+
+/** The state of a route that is closing its endpoints. See `OpenContext.closing`. */
+export interface Closing {
+  /**
+   * Read it in `close`, because the route chooses `reconnect` and `end` only after it has settled its messages.
+   * - `reconnect`: the route will open the endpoint again. `close` can leave a subscription in `session` instead of requeuing
+   *   its messages. The route may still be stopped first, which disposes the session.
+   * - `end`: the route has read its whole input and flushed its output.
+   * - `stop`: the route was told to stop before that.
+   * - `other`: the route has failed or reached its message limit.
+   */
+  readonly reason: "reconnect" | "end" | "stop" | "other";
+  /**
+   * Set once the route was told to stop: always with `stop`, and with `end` if the input ended at the same time. `nextInput` is
+   * the input of the route that replaces this one in a reload.
+   */
+  readonly stopRequest?: { readonly nextInput?: Pick<WrappedEndpoint, "type" | "config"> | undefined } | undefined;
+  /**
+   * The route has stopped reading this source and gives back its unfinished messages. A nack may now be for a message that was
+   * never attempted, so it must not count toward a delivery limit. Until then, a route that stops may still be processing the
+   * messages that the source has buffered. Default: `false`.
+   */
+  readonly stoppedReading?: boolean | undefined;
 }
 
 /** Passed to a middleware each time it is opened. */

@@ -10,6 +10,7 @@ import { afterOpen } from "../config/delivery-policy.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
+import type { Closing } from "../contract/context.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import { failed } from "../contract/disposition.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
@@ -44,7 +45,7 @@ export interface ConnectionSettings
   /** See `RouteRunOptions.interactive`. */
   readonly interactive: boolean;
   readonly fieldChecks: OpenScope["fieldChecks"];
-  readonly stopRequest: OpenScope["stopRequest"];
+  readonly stopRequest: () => Closing["stopRequest"];
   /** See `RouteRunOptions.requireColumns`. */
   readonly requireColumns: boolean;
   /** See `RouteRunOptions.failIfStuck`. */
@@ -68,7 +69,8 @@ export class Connection {
   private readonly lifetime = new AbortController();
   private readonly aborting = new AbortController();
   private readonly failedMiddlewares = new Map<unknown, string>();
-  private willReconnect = (): boolean => false;
+  /** Set by `close`. */
+  private willReconnect: (() => boolean) | undefined;
   private reachedEnd = false;
   /** Set while the input is opening. */
   private standby: ((reason: string) => () => void) | undefined;
@@ -131,9 +133,7 @@ export class Connection {
       receivesAllTables:
         !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAllTables),
       sessions,
-      willReconnect: () => this.willReconnect(),
-      reachedEnd: () => this.reachedEnd,
-      stopRequest: settings.stopRequest,
+      closing: () => this.closing(this.willReconnect?.()),
       standby: (reason) => this.standby?.(reason) ?? (() => {}),
       describeInput: settings.handler ? undefined : async (table) => (await this.consumer?.describe?.(table)) ?? [],
       peekInput: settings.handler ? undefined : (messages, bytes) => this.peek(messages, bytes),
@@ -247,7 +247,7 @@ export class Connection {
   private readonly writeInputLetters: DeadLetters["write"] = async (step, failures, signal) => {
     if (!this.lifetime.signal.aborted) return await this.deadLetters!.write(step, failures, signal);
 
-    const scope = { ...this.scope, signal, willReconnect: () => false };
+    const scope = { ...this.scope, signal, closing: () => this.closing(false) };
     try {
       const { publisher, writer } = await this.openDeadLetter(this.settings.plan.deadLetter!, scope);
       const outcomes = await writer.write(step, failures, signal);
@@ -332,6 +332,19 @@ export class Connection {
   abort(reason: unknown): void {
     this.aborting.abort(reason);
     this.pump?.abort(reason);
+  }
+
+  /**
+   * Implements `OpenContext.closing`.
+   * @param willReconnect `undefined` until `close` is called.
+   */
+  private closing(willReconnect: boolean | undefined): Closing | undefined {
+    const state = { stopRequest: this.settings.stopRequest(), stoppedReading: this.scope.accounting.isClosing };
+
+    if (willReconnect) return { reason: "reconnect", ...state };
+    if (this.reachedEnd) return { reason: "end", ...state };
+    if (state.stopRequest) return { reason: "stop", ...state };
+    return state.stoppedReading || willReconnect === false ? { reason: "other", ...state } : undefined;
   }
 
   /** Closes each endpoint with a timeout and settles the remaining messages. Never rejects. */

@@ -64,7 +64,7 @@ export interface StopOptions {
   readonly graceMs?: number;
   /** Resolves when the routes that replace this one have started or failed. See `Consumer.handOver`. */
   readonly successor?: Promise<void>;
-  /** The validated input of the route that replaces this one. See `OpenContext.stopRequest`. */
+  /** The validated input of the route that replaces this one. See `Closing.stopRequest`. */
   readonly nextInput?: { readonly type: string; readonly config: unknown } | undefined;
 }
 

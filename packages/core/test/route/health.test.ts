@@ -74,13 +74,13 @@ describe("route health", () => {
   });
 });
 
-it("willReconnect is true only when the route closes an endpoint to reopen it", async () => {
+it("the closing reason is reconnect only when the route closes an endpoint to reopen it", async () => {
   const seen: boolean[] = [];
   const h = harness({
     route,
     consumer: (context) => {
       const consumer = new FakeConsumer(seen.length === 0 ? [denied] : []);
-      consumer.onClose = () => void seen.push(context.willReconnect());
+      consumer.onClose = () => void seen.push(context.closing()?.reason === "reconnect");
       return consumer;
     },
   });
@@ -93,13 +93,13 @@ it("willReconnect is true only when the route closes an endpoint to reopen it", 
 it.each([
   ["the input has ended", true],
   ["the route is stopped", false],
-])("reachedEnd during close when %s is %s", async (_name, ends) => {
+])("the closing reason is end when %s: %s", async (_name, ends) => {
   const seen: boolean[] = [];
   const h = harness({
     route: { exit_on_empty: ends },
     consumer: (context) => {
       const consumer = new FakeConsumer([["a"]], { ends });
-      consumer.onClose = () => void seen.push(context.reachedEnd());
+      consumer.onClose = () => void seen.push(context.closing()?.reason === "end");
       return consumer;
     },
   });

@@ -117,7 +117,7 @@ export class RollingFiles implements FileSet {
     const { context, target } = this.output;
     this.removeListener?.();
     this.cancelTimer?.();
-    const isFinal = !this.failure && !context.willReconnect();
+    const isFinal = !this.failure && context.closing()?.reason !== "reconnect";
     this.failure ??= errors.CLOSED({ target });
     await bestEffort(context.clock, CLOSE_TIMEOUT_MS, () =>
       this.mutex.run(async () => {

@@ -292,7 +292,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
         this.unsettled.clear();
         // The callers of a listener must not wait for the end of an outage.
         const hasWaitingCallers = this.capabilities.listener && this.handlers.nack;
-        if (!context.willReconnect() || hasWaitingCallers) return this[Symbol.asyncDispose]();
+        if (context.closing()?.reason !== "reconnect" || hasWaitingCallers) return this[Symbol.asyncDispose]();
         context.session.set(SESSION_KEY, this);
         if (this.failure) await this.disconnect();
       }),

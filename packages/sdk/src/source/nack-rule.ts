@@ -8,8 +8,8 @@ import { errors } from "../errors.ts";
  * only on a route that keeps no order.
  * @param error The error of the nack. Without one, the message was not attempted.
  */
-export function returnsToBroker(error: unknown, { keepsOrder, accounting }: OpenContext): boolean {
-  if (error === undefined || keepsOrder || accounting.isClosing) return false;
+export function returnsToBroker(error: unknown, { keepsOrder, closing, accounting }: OpenContext): boolean {
+  if (error === undefined || keepsOrder || closing()?.stoppedReading) return false;
 
   const wasAborted = findMqbError(error, ({ code }) => code === errors.ABORTED.code) !== undefined;
   if (wasAborted) return false;

@@ -38,7 +38,7 @@ export interface ScanReader {
   close(): Promise<void>;
 }
 
-type Context = Pick<OpenContext, "clock" | "deferredAcks" | "draining" | "session" | "willReconnect">;
+type Context = Pick<OpenContext, "clock" | "deferredAcks" | "draining" | "session" | "closing">;
 
 /** Holds the scan in progress, or `null` once the input is known not to be one. */
 const SCAN = sessionKey<Scan | null>("scan");
@@ -59,7 +59,7 @@ export async function openScan(
   }
   const scan = session.get(SCAN);
   return scan?.consumer(context, async () => {
-    if (context.willReconnect() && !scan.canRestart) return;
+    if (context.closing()?.reason === "reconnect" && !scan.canRestart) return;
     session.delete(SCAN);
     await scan[Symbol.asyncDispose]();
   });

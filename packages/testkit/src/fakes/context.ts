@@ -74,8 +74,12 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     allowFaultInjection: false,
     positions: false,
     session: new Session(),
-    willReconnect: () => false,
-    reachedEnd: () => false,
+    closing: () => undefined,
+    hasDeadLetter: overrides.deadLetters !== undefined,
+    reportDropped(id, error) {
+      context.accounting.receive(1);
+      context.accounting.drop(1, id, error);
+    },
     standby: () => () => {},
     handlerWrappers: new Map(),
     slowStep: () => UNPACED,

@@ -104,7 +104,7 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
     close: once(async () => {
       closed = true;
       try {
-        if (hasSent && !context.willReconnect()) await file.finish();
+        if (hasSent && context.closing()?.reason !== "reconnect") await file.finish();
       } finally {
         await release();
       }

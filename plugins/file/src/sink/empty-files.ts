@@ -40,7 +40,7 @@ export function withEmptyFiles(
     },
     close: once(async () => {
       await inner.close();
-      if (!context.reachedEnd() || (!isPerTable && tables.length > 1)) return;
+      if (context.closing()?.reason !== "end" || (!isPerTable && tables.length > 1)) return;
       for (const table of tables) {
         const path = pathFor(table.name);
         if (isValid(path)) await createEmpty({ ...config, path }, table, context, open);

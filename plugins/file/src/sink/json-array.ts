@@ -46,7 +46,7 @@ export async function openJsonArrayPublisher(
     close: once(async () => {
       closed = true;
       try {
-        if (!hasSent && context.reachedEnd()) await target.append(undefined);
+        if (!hasSent && context.closing()?.reason === "end") await target.append(undefined);
       } finally {
         await target.close();
       }
@@ -74,7 +74,7 @@ async function openStream(
     },
     async close() {
       try {
-        if (session.has(IS_ARRAY_OPEN) && !context.willReconnect()) await writeChunks(JSON_ARRAY.tail);
+        if (session.has(IS_ARRAY_OPEN) && context.closing()?.reason !== "reconnect") await writeChunks(JSON_ARRAY.tail);
       } finally {
         await target.close();
       }

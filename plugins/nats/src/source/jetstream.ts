@@ -252,8 +252,9 @@ class StreamPoller implements Poller<Received> {
 
   /** Returns a failed message to the server, so that it does not block the others. */
   release(item: Received, error: unknown): boolean {
-    const { accounting, client } = this.context;
-    if (!item.ackSubject || accounting.isClosing || client.closed.aborted || client.connection.isClosed()) return false;
+    const { client } = this.context;
+    const isClosing = this.context.closing()?.stoppedReading;
+    if (!item.ackSubject || isClosing || client.closed.aborted || client.connection.isClosed()) return false;
     if (this.countFailure(item) >= (this.context.config.max_deliveries ?? Infinity)) this.terminate(item, error);
     else if (this.isLastDelivery(item)) return false;
     else this.respond(item, "-NAK");
@@ -381,13 +382,11 @@ class StreamPoller implements Poller<Received> {
   }
 
   private terminate(item: Received, cause: unknown): void {
-    const { accounting, config } = this.context;
+    const { config } = this.context;
     const params = { stream: this.consumer.stream_name, sequence: item.sequence, failures: config.max_deliveries! };
     this.respond(item, "+TERM");
     this.untrack(item);
-    // The message was already counted as nacked, so it is counted as received once more.
-    accounting.receive(1);
-    accounting.drop(1, item.message.id, natsErrors.TERMINATED(params, { cause }));
+    this.context.reportDropped(item.message.id, natsErrors.TERMINATED(params, { cause }));
   }
 
   private untrack(item: Received): void {

@@ -89,9 +89,9 @@ export const source: Source<NatsConfig, NatsClient> = {
 };
 
 /** The option counts nacks, and a route that retries a message in place sends none. */
-function checkMaxDeliveries({ config, keepsOrder, deadLetters, target }: Context): void {
-  if (config.max_deliveries == null || (!keepsOrder && !deadLetters)) return;
-  const reason = `max_deliveries does not apply to a route that ${deadLetters ? "has a dead_letter" : "keeps an order"}`;
+function checkMaxDeliveries({ config, keepsOrder, hasDeadLetter, target }: Context): void {
+  if (config.max_deliveries == null || (!keepsOrder && !hasDeadLetter)) return;
+  const reason = `max_deliveries does not apply to a route that ${hasDeadLetter ? "has a dead_letter" : "keeps an order"}`;
   throw errors.INVALID_CONFIG(
     { target, reason },
     { hint: "remove it, and use the route's max_attempts and dead_letter" },

@@ -8,6 +8,7 @@ import {
   type Logger,
   type MessageBatch,
   type Metadata,
+  type OpenContext,
   onAbort,
 } from "@mqb/sdk";
 import { range } from "../batch/join.ts";
@@ -21,7 +22,7 @@ interface MemoryConsumerSettings {
   readonly enableNack: boolean;
   readonly log: Logger;
   /** While the route closes, nacked messages are kept for `close`, which requeues all deliveries in their order. */
-  readonly accounting?: { readonly isClosing: boolean };
+  readonly closing?: OpenContext["closing"];
   /** Nacked messages always return to the front. */
   readonly keepsOrder?: boolean | undefined;
   /** Called for each reply without a pending request. Default: log at debug level. */
@@ -163,7 +164,7 @@ export class MemoryConsumer implements Consumer, Waiter {
     const nackCount = delivery.slot.nackCount + 1;
     const part = nacked.length === batch.length ? batch : batch.select(Uint32Array.from(nacked));
     const slot: Slot = { batch: part, from: 0, nackCount };
-    if (this.settings.accounting?.isClosing) this.outstanding!.set(delivery, slot);
+    if (this.settings.closing?.()?.stoppedReading) this.outstanding!.set(delivery, slot);
     else if (this.settings.keepsOrder || nackCount < MAX_FRONT_REQUEUES) this.source.restore([slot]);
     else this.source.append(slot);
   }

@@ -105,8 +105,8 @@ export const memory = defineEndpoint({
       if (ipc) return IpcConsumer.open(ipc, { capacity, enableNack }, context);
       const topic = topicOf(config, context);
       const source = config.subscribe_mode ? subscribe(topic, context) : topic.asQueue();
-      const { log, accounting, keepsOrder } = context;
-      return new MemoryConsumer(topic, source, { enableNack, log, accounting, keepsOrder });
+      const { log, closing, keepsOrder } = context;
+      return new MemoryConsumer(topic, source, { enableNack, log, closing, keepsOrder });
     },
   },
   output: {

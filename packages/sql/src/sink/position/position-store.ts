@@ -104,7 +104,7 @@ export class PositionStore {
   /** Stores the final acked prefix if it can, and closes the connection. */
   readonly close = once(async () => {
     this.link.sinks.delete(this.onLeader);
-    if (!this.context.willReconnect()) await this.storeSettled().catch(() => {});
+    if (this.context.closing()?.reason !== "reconnect") await this.storeSettled().catch(() => {});
     await this.connection.close();
   });
 

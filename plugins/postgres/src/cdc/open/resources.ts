@@ -102,8 +102,10 @@ export class Resources extends CaptureSource<CdcConfig> {
     await this.catalog.release();
     this.abort();
     // Outside a route, a close does not tell whether anything has failed.
-    const hasFailed =
-      context.stopRequest && !context.stopRequest() && !context.reachedEnd() && !context.willReconnect();
+    const isInRoute = context.routeOutput !== undefined;
+    const reason = context.closing()?.reason;
+    // There is no reason yet if `open` has failed.
+    const hasFailed = isInRoute && (reason === undefined || reason === "other");
     if (hasFailed) await this.firstStart.undo();
     await this.checkpoint?.close();
   }
