@@ -152,6 +152,7 @@ export { joinPosition, splitPosition } from "./source/checkpointer.ts";
 export { settleBuffered } from "./source/settle-buffered.ts";
 export { idleBackoff } from "./source/poll.ts";
 export { stageConsumer } from "./stage/input.ts";
+export type {} from "./source/unstable-members.ts";
 export type {} from "./stage/unsafe-members.ts";
 export { cursorTable, fitIdentifier } from "./store-names.ts";
 export { rethrowFormatError, StoredFormat } from "./stored-format.ts";

@@ -41,7 +41,7 @@ export const pack = defineMiddleware({
     writes: { "metadata:mqb.pack.count": ["generated"] },
     hazard: { reason: "may combine other messages on a replay", remedy: "remove it" },
   }),
-  counterpart: "unpack",
+  commands: { packs: true },
   output: packPublisher,
   // One reply cannot serve several messages.
   outputCapabilities: (inner) => ({ ...inner, replies: false, savesMetadata: true }),

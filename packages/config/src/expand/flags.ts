@@ -10,7 +10,7 @@ import { canonicalJson } from "./identity.ts";
 import {
   addedStep,
   type Endpoint,
-  isCodec,
+  isEncoder,
   located,
   optionsOf,
   roleOf,
@@ -53,7 +53,7 @@ export function withFields(tree: RouteTree, { fields }: CopyOptions, scope: Scop
   if (fields.includes(".") && optionsOf(target)["format"] === "csv")
     added.push(addedStep("flatten", { separator: "." }, ["--fields"], scope));
 
-  const encoder = target.steps.findIndex((step) => isCodec(step) || step.definition?.counterpart !== undefined);
+  const encoder = target.steps.findIndex(isEncoder);
   const steps = target.steps.toSpliced(encoder < 0 ? target.steps.length : encoder, 0, ...added);
   return { ...tree, target: { ...target, steps } };
 }

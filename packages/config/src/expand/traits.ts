@@ -12,6 +12,7 @@ import {
   addedStep,
   type Endpoint,
   isCodec,
+  isEncoder,
   located,
   optionsOf,
   roleOf,
@@ -91,10 +92,6 @@ function readsFields(component: Step | Endpoint, scope: Scope): boolean {
 
   // The templates of a nested endpoint, such as that of a dlq, are not the step's own.
   return component.children.length === 0 && ownText(component).includes("${payload:");
-}
-
-function isEncoder(step: Step): boolean {
-  return isCodec(step) || step.definition?.counterpart !== undefined;
 }
 
 /** The endpoints to which a structural target, such as a fan-out, passes its payloads unchanged. */

@@ -134,6 +134,11 @@ export function isCodec(step: Step): boolean {
   return roleOf(step) === "codec";
 }
 
+/** Whether a step changes how messages are encoded, but not their fields. */
+export function isEncoder(step: Step): boolean {
+  return isCodec(step) || step.definition?.commands?.packs === true;
+}
+
 export function roleOf({ definition }: Step) {
   return definition?.commands?.role;
 }

@@ -152,8 +152,7 @@ function resolveMiddleware(parsed: Parsed, nested: NestedContext, report: Proble
   if (!definition[side]) {
     const other = side === "input" ? "output" : "input";
     const message = `"${name}" is a middleware for the ${other} only; it is configured on an ${side}`;
-    const instead = definition.counterpart ? `; an ${side} takes "${definition.counterpart}"` : "";
-    return report.error("MQB_CONFIG_WRONG_SIDE", message, `move it to the ${other}'s "middlewares"${instead}`);
+    return report.error("MQB_CONFIG_WRONG_SIDE", message, `move it to the ${other}'s "middlewares"`);
   }
   const checked = checkConfig(found, parsed.config, nested, report);
   if (!checked) return undefined;

@@ -8,7 +8,7 @@ export type Guarantee = "at_most_once" | "at_least_once" | "effectively_once";
  * What a source supports. The runtime, the delivery guarantee, the conformance suite and the docs are derived from it.
  * An endpoint declares only what differs from the defaults, which promise nothing.
  */
-export interface InputCapabilities extends InputCapabilitiesSlot {
+export interface InputCapabilities extends AdvancedInputCapabilities, InputCapabilitiesSlot {
   /**
    * What happens to a message that is not acked.
    * - `none` (default): it is lost. The route counts a nacked message as dropped.
@@ -30,11 +30,6 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
    */
   readonly order?: "kept" | "single-reader" | "none" | undefined;
   /**
-   * Set if no message may overtake one that has failed, whatever the output is. The route's policy then defaults to `fail`.
-   * The value is a clause for `mqb explain` that follows the name of the input, such as `is an outbox`.
-   */
-  readonly keepsOrder?: string | undefined;
-  /**
    * Set if the source orders its messages by a key, such as Kafka's record key: the metadata keys that can hold it. The first
    * one that a message has is the default key of the route's handler. Messages that have none are independent.
    */
@@ -46,8 +41,6 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
    * - `replayable`: a message has the same position every time it is read. A row's number in a snapshot does not.
    */
   readonly positions: "none" | "transient" | "replayable";
-  /** The source sets `MessageBatch.positions` on request, so that a sink can store them. Default: `false`. */
-  readonly tracksPositions?: boolean;
   /** A message has the same id when it is redelivered or read again. Default: `false`. */
   readonly stableIds: boolean;
   /**
@@ -68,20 +61,11 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
   readonly volatile?: readonly MessagePart[] | undefined;
   /** A `reply` disposition reaches the sender of the message. Default: `false`. */
   readonly replies: boolean;
-  /** A sender can match replies to its requests only by their order, as on a WebSocket. Default: `false`. */
-  readonly orderedReplies?: boolean;
   /**
    * The source detects its own end: in a drain, `receive` rejects with `endOfInput()` once everything has been read.
    * Default: `false`, in which case the runtime treats an idle timeout as the end.
    */
   readonly bounded: boolean;
-  /**
-   * The source itself creates change events (`mqb.change.*`), so sinks apply them without `apply_changes: true`. A source
-   * that only forwards the metadata of other senders must not declare it. Default: `false`.
-   */
-  readonly changes: boolean;
-  /** With `changes`: the source reads a snapshot, so no event updates or deletes a row. Default: `false`. */
-  readonly insertsOnly?: boolean | undefined;
   /**
    * Senders are clients that connect to mqb and wait for the result. Under the policy `fail`, a failed message is nacked
    * with its `permanent` error, which the source returns to that client, and the route continues. Default: `false`.
@@ -97,12 +81,6 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
    * A source that leaves its messages in place and stores no position declares `false`.
    */
   readonly advances: boolean;
-  /** The source is a pipe. Reading consumes it whether or not messages are acked, and each run reads a whole data set. */
-  readonly isPipe?: boolean;
-  /** The source copies whole tables to its sink and keeps them equal, as `consume: mirror` does. */
-  readonly mirrors?: boolean;
-  /** At some point the source delivers nothing more until earlier messages are acked, as between two phases. */
-  readonly awaitsAcks?: boolean;
   /**
    * The server does not pass this reader's messages to another one. A route that stops then calls `Consumer.stopReceiving` and
    * delivers the rest, even if `redelivery` is `durable`.
@@ -110,8 +88,22 @@ export interface InputCapabilities extends InputCapabilitiesSlot {
   readonly finishesAtStop?: boolean;
 }
 
+/**
+ * The capabilities of a source that reads a change stream, or whose positions a sink can store. A connector for a queue
+ * or a topic can ignore them.
+ */
+export interface AdvancedInputCapabilities {
+  /**
+   * The source itself creates change events (`mqb.change.*`), so sinks apply them without `apply_changes: true`. A source
+   * that only forwards the metadata of other senders must not declare it. Default: `false`.
+   */
+  readonly changes: boolean;
+  /** The source sets `MessageBatch.positions` on request, so that a sink can store them. Default: `false`. */
+  readonly tracksPositions?: boolean;
+}
+
 /** What a sink supports. An endpoint declares only what differs from the defaults, which promise nothing. */
-export interface OutputCapabilities extends OutputCapabilitiesSlot {
+export interface OutputCapabilities extends AdvancedOutputCapabilities, OutputCapabilitiesSlot {
   /** `send` resolves only after the target system has confirmed the write. Default: `false`. */
   readonly confirms: boolean;
   /**
@@ -132,10 +124,6 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
   readonly readOnly?: boolean;
   /** `send` can return `replied` outcomes. Default: `false`. */
   readonly replies: boolean;
-  /** The sink delivers messages nowhere and exists to answer them, like `response`. Default: `false`. */
-  readonly replyOnly?: boolean;
-  /** The sink applies change events (see `changeMode` in `@mqb/sdk/tables`), so the route's policy defaults to `fail`. */
-  readonly appliesChanges?: boolean;
   /**
    * Metadata keys that give the sink orders, which it takes from the configuration but not from a sender. The route marks
    * the values that it receives, so that `configuredValue` can tell them apart. Case, and `_` versus `-`, are ignored.
@@ -149,11 +137,25 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
   readonly savesMetadata?: boolean;
   /** The sink stores no metadata, like a table. As a route's `dead_letter`, it gets each letter as a JSON record. */
   readonly payloadOnly?: boolean;
+}
+
+/**
+ * The capabilities of a sink that applies change events, stores source positions, or makes many batches durable at
+ * once. They concern databases and files. A sink that writes each batch as it arrives can ignore them.
+ */
+export interface AdvancedOutputCapabilities {
+  /** The sink applies change events (see `changeMode` in `@mqb/sdk/tables`), so the route's policy defaults to `fail`. */
+  readonly appliesChanges?: boolean;
   /**
    * Set if the sink needs source positions. The value is the responsible setting, such as `name_by: source_position`,
    * and appears in the error for an input without positions. The input is opened with `OpenContext.positions`.
    */
   readonly requiresPositions?: string;
+  /**
+   * The sink stores `MessageBatch.positions` in the transaction of its writes, and skips the messages that it has stored.
+   * With `requiredBy`, which names the responsible setting, a route that cannot provide the positions is invalid.
+   */
+  readonly storesPositions?: { readonly requiredBy?: string } | undefined;
   /**
    * Set if the sink writes all messages of a drain as one unit, through `OpenContext.load`. The source is acknowledged before
    * that unit is committed, so one that `advances` is a configuration error, unless it is a pipe.
@@ -170,11 +172,6 @@ export interface OutputCapabilities extends OutputCapabilitiesSlot {
     | undefined;
   /** The sink collects many batches before it stores them, as in a rolling file. See `OpenContext.deferredAcks`. */
   readonly defersAcks?: boolean;
-  /**
-   * The sink stores `MessageBatch.positions` in the transaction of its writes, and skips the messages that it has stored.
-   * With `requiredBy`, which names the responsible setting, a route that cannot provide the positions is invalid.
-   */
-  readonly storesPositions?: { readonly requiredBy?: string } | undefined;
 }
 
 /** Optional tuning and diagnostic information about one side of an endpoint. */

@@ -87,10 +87,6 @@ export interface EndpointDefinition<C = unknown> {
   readonly schema: ConfigSchema<C>;
   /** Alternative configuration keys. */
   readonly aliases?: readonly string[];
-  /** Adds defaults to a raw configuration that is written under one of the `aliases`. */
-  aliasConfig?(written: Readonly<Record<string, unknown>>, side: Side): Readonly<Record<string, unknown>>;
-  /** Several plugins may register this endpoint, as the SQL drivers do. The first registration is used. */
-  readonly shared?: true;
   /** Composes other endpoints or shapes routing, instead of talking to a system. */
   readonly structural?: boolean;
   /** A structural output that sends payloads to its nested endpoints unchanged. See `OpenContext.describeInput`. */
@@ -116,11 +112,6 @@ export interface EndpointDefinition<C = unknown> {
    * slot. `sequence` calls it for its later phases. Idempotent.
    */
   pin?(config: C, context: OpenContext): Promise<void>;
-  /**
-   * Called for a route's input before the output is opened. A listener uses it to respond "unavailable" instead of "not
-   * found" until `open`. Does no I/O; keep the reservation in `context.session`.
-   */
-  reserve?(config: C, context: OpenContext): void;
   /** Lists the nested endpoints, so that they are validated too. */
   children?(config: C, side: Side, references: References): readonly ChildEndpoint[];
   /** Validates rules that the schema cannot express. May read local files, but must not use the network. */
@@ -137,8 +128,6 @@ export interface MiddlewareDefinition<C = unknown> {
   readonly description: string;
   readonly schema: ConfigSchema<C>;
   readonly aliases?: readonly string[];
-  /** The middleware that reverses this one on the other side. Used in error hints. */
-  readonly counterpart?: string;
   /** Never changes a payload, so the input's description remains valid. See `OpenContext.describeInput`. */
   readonly preservesPayload?: boolean;
   /**
@@ -149,11 +138,6 @@ export interface MiddlewareDefinition<C = unknown> {
    * describe: (table, { into }) => withComputedFields(table, [into])
    */
   describe?(table: TableDescription, config: C, context: OpenContext): MaybePromise<TableDescription | undefined>;
-  /**
-   * Writes the messages that the wrapped publisher rejects to its first child, with the SDK's `DEAD_LETTER` metadata. A replay
-   * sends them to the wrapped publisher again. With its option `as_record`, it writes the results of `toLetterRecord`.
-   */
-  readonly deadLetters?: boolean;
   /** On an input: takes metadata from the payload, so the sender chooses it. See `OutputCapabilities.guardedKeys`. */
   readonly restoresMetadata?: boolean;
   /**

@@ -32,11 +32,7 @@ export interface Delivery {
 export const EMPTY_DELIVERY: Delivery = { batch: EMPTY_BATCH, commit: async () => {} };
 
 /** An open source. */
-export interface Consumer {
-  /** The source ends by itself even if the route is not draining, like a query that runs once. */
-  readonly finite?: boolean | undefined;
-  /** The source declares `orderedCommit`, but has found after connecting that it acks each message separately. */
-  readonly acksIndividually?: boolean | undefined;
+export interface Consumer extends AdvancedConsumer {
   /**
    * Waits for one message, then returns up to `max` without further waiting. Calls never overlap.
    *
@@ -54,11 +50,6 @@ export interface Consumer {
    */
   stopReceiving?(): Promise<void>;
   /**
-   * For a listener whose route a reload replaces: keep the socket open, and let new requests wait for the next route, until
-   * `successor` resolves. `receive` returns the requests that have already arrived and then throws `endOfInput()`.
-   */
-  handOver?(successor: Promise<void>): void;
-  /**
    * For a source that declares `replies`: whether a reply to the message with this metadata would reach its sender. A failure
    * of such a message may be settled with an error reply. Default: it has `reply_to`. A listener's messages are all requests.
    */
@@ -66,6 +57,12 @@ export interface Consumer {
   /** Releases resources, unblocks a pending `receive` and requeues unacked messages. Idempotent. */
   close(): Promise<void>;
   status?(): EndpointStatus;
+}
+
+/**
+ * The members of a source that reads tables, so that a sink can create matching ones. Other sources can ignore them.
+ */
+export interface AdvancedConsumer {
   /**
    * Describes the current columns of the tables that this source reads, or only of `table`. Sinks reach it through
    * `OpenContext.describeInput`, and call it again when they see a new field. It may overlap `receive`.

@@ -123,6 +123,11 @@ export interface MiddlewareCommands {
    * - `trace`: as one of a route's `steps`, it runs on both the source and the target.
    */
   readonly role?: "codec" | "unwrap" | "split" | "retry" | "attempt" | "trace";
+  /**
+   * It packs several messages into one payload, or unpacks them, and leaves their fields unchanged. As with a `codec`, `--fields`
+   * runs before it on a target. Default: `false`.
+   */
+  readonly packs?: boolean;
   /** Whether these options mask or remove values. As one of a route's `steps`, it then runs before a `dlq` sees the message. */
   conceals?(written: unknown): boolean;
   /**

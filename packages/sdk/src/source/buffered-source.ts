@@ -88,15 +88,6 @@ export interface AckHandlers<Item> extends StatusHandlers {
    */
   stopReceiving?(): MaybePromise<unknown>;
   /**
-   * For a listener: see `Consumer.handOver`. Resolves when no further item arrives. The SDK then no longer releases the
-   * client: call `release` once `successor` has resolved. `settled` waits until the route has committed every item.
-   */
-  handOver?(
-    successor: Promise<void>,
-    release: () => Promise<void>,
-    settled: () => Promise<unknown>,
-  ): MaybePromise<unknown>;
-  /**
    * While a sink defers acks, as with a rolling file: tells whether the server delivers nothing more until some are acked, in
    * which case the sink stores what it has. Called when the buffer is empty, and then every second until a message arrives.
    * Default: `unacked` has reached `capacity`.

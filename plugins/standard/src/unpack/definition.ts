@@ -48,7 +48,7 @@ export const unpack = defineMiddleware({
   description: "Restores the messages that `pack` combined",
   schema: unpackSchema,
   readOnly: true,
-  commands: { role: "split" },
+  commands: { role: "split", packs: true },
   effects: () => ({
     writes: {
       payload: ["payload"],
@@ -58,7 +58,6 @@ export const unpack = defineMiddleware({
       position: ["generated"],
     },
   }),
-  counterpart: "pack",
   restoresMetadata: true,
   input: inputStage((settings: UnpackSettings, context) => new Unpacker(settings, context)),
   inputCapabilities: (inner, { format }) => ({
