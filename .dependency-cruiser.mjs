@@ -1,5 +1,8 @@
 // The layering rules of ARCHITECTURE.md, checked by `npm run check:layers`. Tests may import anything.
 
+/** The sources that prove the stable API sufficient. Kafka is exempt: it encodes record batches with unstable buffers and codecs. */
+const STABLE_ONLY = "^(plugins/(amqp|aws|mqtt|nats|redis|zeromq)|templates/[^/]+)/src/";
+
 /** @type {import("dependency-cruiser").IConfiguration} */
 export default {
   forbidden: [
@@ -37,6 +40,13 @@ export default {
       severity: "error",
       from: { path: "^(plugins|templates)/" },
       to: { path: "^packages/core/" },
+    },
+    {
+      name: "stable-plugin-imports-unstable",
+      comment: "These plugins import only the stable entries of docs/stability.md, and @mqb/sdk/commands.",
+      severity: "error",
+      from: { path: STABLE_ONLY },
+      to: { path: "^packages/", pathNot: "^packages/(sdk/src/(index|tables|commands)|net/src/index)\\.ts$" },
     },
     {
       name: "app-imports-plugin",

@@ -2181,9 +2181,6 @@ importers:
 
   plugins/redis:
     dependencies:
-      '@mqb/json':
-        specifier: workspace:*
-        version: link:../../packages/json
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net

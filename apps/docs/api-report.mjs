@@ -8,6 +8,10 @@ import { CompilerState, Extractor, ExtractorConfig, ExtractorLogLevel } from "@m
 import { root } from "../../scripts/workspace.mjs";
 
 const FOLDER = "api";
+/** The entries that docs/stability.md lists as unstable. */
+const UNSTABLE_ENTRY = /^(unstable|http-client|http-listener)\.api\.md$/;
+/** The files that add the unstable members to the contract's types. */
+const UNSTABLE_MEMBERS = /\/core\/dist\/(.*\/)?unstable[\w-]*\.d\.ts$/;
 
 const { values } = parseArgs({ options: { check: { type: "boolean" } } });
 const manifest = JSON.parse(readFileSync("package.json", "utf8"));
@@ -68,6 +72,8 @@ function extract(entry, name, scratch) {
   });
 
   const compilerState = CompilerState.create(config);
+  if (!UNSTABLE_ENTRY.test(name)) rejectUnstableMembers(entry, compilerState);
+
   const { succeeded } = Extractor.invoke(config, {
     compilerState,
     localBuild: true,
@@ -80,14 +86,31 @@ function extract(entry, name, scratch) {
   return readFileSync(join(scratch, name), "utf8") + augmentations(compilerState);
 }
 
+/** @param {CompilerState} compilerState */
+function loadedFiles({ program }) {
+  return /** @type {{ getSourceFiles(): { fileName: string, text: string }[] }} */ (program).getSourceFiles();
+}
+
+/**
+ * Fails if an entry's declarations load the unstable members. They merge into the stable types, so every importer of the
+ * entry could use them without importing anything unstable.
+ * @param {string} entry
+ * @param {CompilerState} compilerState
+ */
+function rejectUnstableMembers(entry, compilerState) {
+  const found = loadedFiles(compilerState).find(({ fileName }) => UNSTABLE_MEMBERS.test(fileName));
+  if (found === undefined) return;
+
+  const command = `tsc --ignoreConfig --module nodenext --listFilesOnly --explainFiles ${entry}`;
+  throw new Error(`the stable entry ${entry} loads ${found.fileName}; to find the import, run ${command}`);
+}
+
 /**
  * Lists the package's `declare module` blocks that an entry loads, because API Extractor omits them.
  * @param {CompilerState} compilerState
  */
 function augmentations(compilerState) {
-  const program = /** @type {{ getSourceFiles(): { fileName: string, text: string }[] }} */ (compilerState.program);
-  const blocks = program
-    .getSourceFiles()
+  const blocks = loadedFiles(compilerState)
     .filter(({ fileName }) => resolve(fileName).startsWith(resolve("dist") + sep))
     .flatMap(({ text }) => text.replaceAll("\r\n", "\n").match(/^declare module .*?^\}/gms) ?? [])
     .map((block) => block.replace(/^ *\/\*\*.*?\*\/\n/gms, ""))

@@ -50,6 +50,7 @@ export const apiEntries = [
   apiPage("@mqb/sdk"),
   apiPage("@mqb/sdk/tables"),
   apiPage("@mqb/sdk/commands"),
+  apiPage("@mqb/net"),
   apiPage("@mqb/sql"),
   apiPage("@mqb/testkit"),
 ];

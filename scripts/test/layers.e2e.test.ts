@@ -65,6 +65,28 @@ it("fails when a plugin or a template imports core, in any form", async () => {
   expect(output).not.toContain("packages/lib/src/core.ts");
 });
 
+it("fails when a broker connector or a template imports more than the stable entries", async () => {
+  const entries = ["sdk/src/index", "sdk/src/commands", "sdk/src/unstable", "net/src/index", "net/src/unstable"];
+  const importOf = (entry: string) => `import type {} from "../../../packages/${entry}.ts";`;
+  const rejected = {
+    "plugins/nats/src/sdk.ts": importOf("sdk/src/unstable"),
+    "plugins/redis/src/net.ts": importOf("net/src/unstable"),
+    "plugins/aws/src/internal.ts": 'await import("@mqb/lib");',
+    "templates/template/src/sdk.ts": importOf("sdk/src/unstable"),
+  };
+  const accepted = {
+    "plugins/nats/src/stable.ts": ["sdk/src/index", "sdk/src/commands", "net/src/index"].map(importOf).join(""),
+    "plugins/kafka/src/sdk.ts": importOf("sdk/src/unstable"),
+  };
+  const libraries = Object.fromEntries(entries.map((entry) => [`packages/${entry}.ts`, "export {};"]));
+
+  const { code, output } = await checkLayers({ ...libraries, ...rejected, ...accepted });
+
+  expect(code).not.toBe(0);
+  for (const file of Object.keys(rejected)) expect(output).toContain(`stable-plugin-imports-unstable: ${file}`);
+  for (const file of Object.keys(accepted)) expect(output).not.toContain(file);
+});
+
 it("fails on a library that imports a plugin or an app, an undeclared package, and a cycle", async () => {
   const { code, output } = await checkLayers({
     "packages/lib/src/plugin.ts": 'import "@mqb/a";',

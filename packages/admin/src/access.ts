@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { HttpBindings } from "@hono/node-server";
 import type { Logger } from "@mqb/core/plugin";
-import { isLoopback } from "@mqb/net";
+import { isLoopback } from "@mqb/net/unstable";
 import type { Context, MiddlewareHandler } from "hono";
 import type { ContentfulStatusCode } from "hono/utils/http-status";
 import { adminErrors } from "./errors.ts";

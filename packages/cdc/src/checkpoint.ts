@@ -7,6 +7,7 @@ import {
   describeError,
   type EndpointStatus,
   type Logger,
+  logStart,
   type OpenContext,
   orAborted,
   type StateStore,
@@ -15,7 +16,7 @@ import {
   storedCheckpoint,
   storeScheme,
 } from "@mqb/sdk";
-import { checkCheckpointFormat, checkpointErrors, logStart, type StoredCheckpoint } from "@mqb/sdk/unstable";
+import { checkCheckpointFormat, checkpointErrors, type StoredCheckpoint } from "@mqb/sdk/unstable";
 
 /** The position that this route last read or wrote. */
 const KNOWN_POSITION = sessionKey<string | undefined>("stored position");

@@ -1,4 +1,5 @@
-import type { BatchPositions, OffsetRange, SourcePartition, StoredOffsets } from "@mqb/sdk/unstable";
+import type { OffsetRange, SourcePartition } from "@mqb/sdk";
+import type { BatchPositions, StoredOffsets } from "@mqb/sdk/unstable";
 import { sourceTableName } from "@mqb/sql/unstable";
 import { type ChangeChunk, TRUNCATE } from "./chunk.ts";
 

@@ -38,9 +38,15 @@ export * from "./contract/table.ts";
 export * from "./contract/uri.ts";
 export * from "./contract/util.ts";
 export * from "./errors/mqb-error.ts";
-export { ReplyError } from "./errors/reply-error.ts";
+export {
+  decodeErrorReply,
+  ERROR_REPLIES,
+  type ErrorReply,
+  encodeErrorReply,
+  ReplyError,
+} from "./errors/reply-error.ts";
 export * from "./errors/table.ts";
-export { batchOf, EMPTY_BATCH, inheritPositions, type MessageBatch } from "./message/batch.ts";
+export { batchOf, EMPTY_BATCH, inheritPositions, type MessageBatch, type Slab } from "./message/batch.ts";
 export type { Body } from "./message/body.ts";
 export * from "./message/id.ts";
 export * from "./message/message.ts";
@@ -54,4 +60,5 @@ export {
 } from "./message/origin.ts";
 export { PartIdentity, partPosition } from "./message/parts.ts";
 export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.ts";
+export { DEAD_LETTER, fromLetterRecord, toLetterRecord } from "./route/failure/letter-format.ts";
 export { Accounting, type AccountingSnapshot, type RejectOptions, type Settlement } from "./route/status/accounting.ts";

@@ -17,7 +17,7 @@
 
 export type {} from "./contract/unstable-members.ts";
 
-export { fieldsFrom, type Slab, type SlabFields, slabBatch } from "./message/batch.ts";
+export { fieldsFrom, type SlabFields, slabBatch } from "./message/batch.ts";
 export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";
 
 export { writesLetterRecords } from "./config/check-dead-letter.ts";
@@ -27,11 +27,7 @@ export { isShortRoute } from "./config/short-form.ts";
 export { classify, isUnfinished } from "./errors/classify.ts";
 export { coreErrors } from "./errors/errors.ts";
 export {
-  decodeErrorReply,
-  ERROR_REPLIES,
   ERROR_REPLY_KEY,
-  type ErrorReply,
-  encodeErrorReply,
   findReceivedError,
   isForRequester,
   parseErrorReply,
@@ -40,7 +36,7 @@ export {
 export { describeValue, isMessage, jsonPayload, toMessage } from "./message/body.ts";
 export { createBackoff } from "./route/reconnect.ts";
 export { type DeadLetterOptions, DeadLetterWriter } from "./route/failure/dead-letters.ts";
-export { DEAD_LETTER, fromLetterRecord, redeliveryKey, toLetterRecord } from "./route/failure/letter-format.ts";
+export { redeliveryKey } from "./route/failure/letter-format.ts";
 export { describeGuarantee } from "./config/guarantee.ts";
 export { callWrapped } from "./route/handler/caller.ts";
 export type { Route, StopOptions } from "./route/route.ts";

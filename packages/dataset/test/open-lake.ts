@@ -1,6 +1,5 @@
 import { resolveInputCapabilities } from "@mqb/core/plugin";
-import { batchOf, classifyError, Message, type OpenContext } from "@mqb/sdk";
-import type { SourcePosition } from "@mqb/sdk/unstable";
+import { batchOf, classifyError, Message, type OpenContext, type SourcePosition } from "@mqb/sdk";
 import { fakeContext } from "@mqb/testkit";
 import type { Bucket } from "../src/bucket.ts";
 import type { WriteOptions } from "../src/write/options.ts";

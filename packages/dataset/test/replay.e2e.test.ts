@@ -1,4 +1,4 @@
-import type { SourcePartition, SourcePosition } from "@mqb/sdk/unstable";
+import type { SourcePartition, SourcePosition } from "@mqb/sdk";
 import { integer, type Random, randomFrom } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { type Interceptor, MemoryStore } from "./memory-bucket.ts";

@@ -1,6 +1,5 @@
 import { gunzipSync } from "node:zlib";
-import { Message } from "@mqb/sdk";
-import type { SourcePartition, SourcePosition } from "@mqb/sdk/unstable";
+import { Message, type SourcePartition, type SourcePosition } from "@mqb/sdk";
 import { eventually, isPending, turns } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { checkPartitions, type WriteOptions } from "../src/write/options.ts";

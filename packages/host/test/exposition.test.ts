@@ -1,5 +1,6 @@
 import { Histogram, type RouteStatus } from "@mqb/core";
-import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
+import { formatAddress } from "@mqb/net";
+import { isLoopback, parseAddress } from "@mqb/net/unstable";
 import { MetricsRegistry } from "@mqb/sdk/unstable";
 import { beforeAll, describe, expect, it } from "vitest";
 import { exposition } from "../src/metrics/exposition.ts";

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import { asBuffer, type MessageBatch } from "@mqb/core/plugin";
-import type { Slab } from "@mqb/core/unstable";
+import { asBuffer, type MessageBatch, type Slab } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { type Engine, FIELD_FLAGS, FieldTable, UNSUPPORTED_DOCUMENT } from "@mqb/kernel";
 import { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
 import type { FieldPath, JsonPath } from "./path.ts";

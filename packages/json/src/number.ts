@@ -18,6 +18,7 @@ const MAX_PLAIN_DIGITS = 40n;
  * are exact; only `toNumber` rounds.
  */
 export class JsonNumber {
+  /** The number as it was written, such as `1.50`. */
   readonly text: string;
   #decimal: Normalized | undefined;
 
@@ -57,6 +58,7 @@ export class JsonNumber {
     return negative ? -magnitude : magnitude;
   }
 
+  /** Whether both have the same value, as `1.0` and `1` do. */
   equals(other: JsonNumber): boolean {
     return this.text === other.text || this.compare(other) === 0;
   }

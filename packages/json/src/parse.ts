@@ -29,6 +29,11 @@ const recentKeys = new Array<string>(1024).fill("");
 
 /**
  * Parses one JSON document (RFC 8259) without losing digits. A byte order mark is invalid.
+ *
+ * @example
+ * const row = parseJson(message.payload);
+ * const id = isJsonObject(row) ? row.get("id") : undefined; // a JsonNumber keeps all digits of 9007199254740993
+ *
  * @throws A `permanent` error with the offset, but no payload data.
  */
 export function parseJson(bytes: Uint8Array, options: ParseOptions = {}): JsonValue {

@@ -1,7 +1,7 @@
 import { JsonNumber } from "./number.ts";
 import { isJsonArray, isJsonObject, type JsonValue } from "./value.ts";
 
-/** Serializes a value without whitespace, preserving the text of numbers. */
+/** Serializes a value as UTF-8 without whitespace, preserving the text of numbers. */
 export function writeJson(value: JsonValue): Buffer {
   return Buffer.from(
     serialize(

@@ -1,8 +1,10 @@
 import { BlockList, isIPv4, isIPv6 } from "node:net";
 
-/** A TCP address. IPv6 hosts have no brackets; port 0 selects any free port. */
+/** A TCP address. */
 export interface Address {
+  /** A host name or IP address. An IPv6 address has no brackets. */
   readonly host: string;
+  /** For a listener, 0 selects any free port. */
   readonly port: number;
 }
 

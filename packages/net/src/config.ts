@@ -2,7 +2,13 @@ import type { Diagnostic } from "@mqb/core/plugin";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 
-/** The `tls` block of an endpoint. Null is equivalent to an omitted field. */
+/**
+ * The schema of the standard `tls` block. Null is equivalent to an omitted field. Validate the block with {@link checkTls}, and
+ * load it with `readTls`.
+ *
+ * @example
+ * const schema = z.strictObject({ url: z.string(), tls: tlsSchema.nullish() });
+ */
 export const tlsSchema = z.strictObject({
   required: z.boolean().nullish().meta({
     default: false,
@@ -41,14 +47,20 @@ export const tlsSchema = z.strictObject({
   }),
 });
 
+/** A `tls` block as the user writes it. */
 export type TlsConfig = z.input<typeof tlsSchema>;
 
 /** Whether the endpoint connects or accepts connections. */
 export type TlsRole = "client" | "listener";
 
 /**
- * Validates a `tls` block without reading files. `path` locates the block in the endpoint's configuration. The linter
- * reports unused blocks and disabled verification for all endpoints.
+ * Reports a certificate without its key or the reverse, and a TLS listener that has neither. It reads no files, so call it in the
+ * connector's `check`. mqb itself warns about unused blocks and disabled verification.
+ *
+ * @example
+ * check: (config) => checkTls(config.tls, ["tls"], "client")
+ *
+ * @param path Locates the block in the endpoint's configuration.
  */
 export function checkTls(
   tls: TlsConfig | null | undefined,

@@ -32,9 +32,16 @@ const ALERT =
   /^ERR_SSL_\w*ALERT_(\w*CERTIFICATE\w*|UNKNOWN_CA|HANDSHAKE_FAILURE|PROTOCOL_VERSION|ACCESS_DENIED|NO_APPLICATION_PROTOCOL|INSUFFICIENT_SECURITY|UNRECOGNIZED_NAME)$|^ERR_SSL_(UNSUPPORTED_PROTOCOL|NO_SHARED_CIPHER|SSLV3_ALERT_HANDSHAKE_FAILURE)$/;
 
 /**
- * Converts a permanent handshake failure to a `config` error: an unknown authority, a host name mismatch, an expired
- * certificate, a rejected client certificate or a port without TLS. Searches causes and aggregate errors, and returns
- * `undefined` for other errors. `target` is the host and port, without credentials.
+ * Converts a permanent handshake failure to a `config` error, which fails the route instead of reconnecting forever: an unknown
+ * authority, a host name mismatch, an expired certificate, a rejected client certificate or a port without TLS.
+ *
+ * @example
+ * const classify: Classifier = (error, target) => tlsFailure(error, target) ?? codeFor(error);
+ *
+ * @param error Its causes and aggregated errors are searched too.
+ * @param target Names the server, without credentials.
+ * @param tls Makes the hint more specific.
+ * @returns `undefined` for any other error.
  */
 export function tlsFailure(error: unknown, target: string, tls?: TlsConfig | null): MqbError | undefined {
   for (const link of errorChain(error)) {

@@ -1,12 +1,17 @@
-export { type Address, formatAddress, isLoopback, maskLogin, parseAddress, withLogin } from "./address.ts";
-export { Body } from "./body.ts";
-export { checkTls, type TlsConfig, type TlsRole, tlsSchema } from "./config.ts";
+/**
+ * TLS, proxies and timeouts for connectors. This entry is covered by semantic versioning.
+ * @module
+ */
+
+// The standard `tls` block.
+export { checkTls, type TlsConfig, tlsSchema } from "./config.ts";
 export { tlsFailure } from "./failure.ts";
-export { announceShutdown, holdPort, MAX_WAITING_REQUESTS, releasePort } from "./handover.ts";
-export { expandHeaderParams } from "./header-param.ts";
-export { readTls, type TlsLocation, type TlsMaterial } from "./material.ts";
-export * from "./memory-budget.ts";
-export { transferredBytes } from "./transferred.ts";
-export * from "./watchdog.ts";
-export { renewCertificates, watchTls } from "./renewal.ts";
+export { readTls, type TlsMaterial } from "./material.ts";
+
+// Addresses, and connections that have gone silent.
+export { type Address, formatAddress } from "./address.ts";
 export { watchAgent, watchSockets } from "./silence.ts";
+
+// The `tls` and `proxy` options for a client library that uses `node:http`.
+export { createAgent } from "./http-client/agent.ts";
+export { proxySchema } from "./http-client/config.ts";

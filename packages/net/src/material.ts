@@ -23,22 +23,36 @@ export interface TlsLocation {
  * contains the same material, ready for reuse across connections.
  */
 export interface TlsMaterial {
+  /** The trusted authorities: those of `ca_file`, or for a client by default the system's. */
   readonly ca?: string | string[];
+  /** The content of `cert_file`. */
   readonly cert?: string;
+  /** The content of `key_file`. */
   readonly key?: string;
+  /** The value of `cert_password`. */
   readonly passphrase?: string;
+  /** Whether to verify the peer: for a client unless `accept_invalid_certs` is set, and for a listener if it has `ca_file`. */
   readonly rejectUnauthorized: boolean;
   /** Set for a listener with `ca_file`, which requires client certificates. */
   readonly requestCert?: true;
   /** Set for a listener. */
   readonly ciphers?: string;
+  /** Set for a listener. */
   readonly minVersion?: "TLSv1.2";
+  /** Set for a client. */
   readonly secureContext?: SecureContext;
 }
 
 /**
- * Reads and validates the files of a `tls` block. Call it on every connect, so that a renewed certificate is used.
- * Returns `undefined` if TLS is not required, and throws `config` errors that name the field and the file.
+ * Reads and validates the files of a `tls` block. Call it on every connect, so that a renewed certificate is used. If the URL's
+ * scheme implies TLS, pass `{ ...config.tls, required: true }`.
+ *
+ * @example
+ * const material = await readTls(config.tls, { baseDir: context.baseDir, path: `${context.path}.tls`, role: "client" });
+ * const socket = material ? tls.connect({ host, port, ...material }) : net.connect({ host, port });
+ *
+ * @returns `undefined` unless `tls.required` is set.
+ * @throws A `config` error that names the field and the file, if a file is unreadable or invalid, or the key does not match.
  */
 export async function readTls(
   tls: TlsConfig | null | undefined,

@@ -13,15 +13,20 @@ export interface SilenceOptions {
   readonly clock: Clock;
   /** Names the server in the error. */
   readonly target: string;
-  /** Default: 30,000. */
+  /** Milliseconds without progress, rounded up to a multiple of 2,500. Default: 30,000. */
   readonly timeoutMs?: number | undefined;
 }
 
 /**
- * Destroys a socket with a `TIMEOUT` error if it awaits a response, but neither receives data nor advances an upload. A paused
- * socket is exempt. The timeout counts checks, so that a blocked event loop does not expire it.
- * @param waiting Returns the sockets that await a response.
- * @returns The function that stops watching.
+ * Destroys a socket with `MQB_TIMEOUT` if it awaits a response, but neither receives data nor advances an upload. Unlike a deadline
+ * per request, it lets a slow transfer finish. A paused socket is exempt, and a blocked event loop does not expire the timeout.
+ *
+ * @example
+ * const stop = watchSockets(() => (pending.length > 0 ? [socket] : []), { clock: context.clock, target: context.target });
+ *
+ * @param waiting Returns the sockets that await a response. Called every 2.5 seconds.
+ * @param onSilence Called after each socket that was destroyed.
+ * @returns The function that stops watching. Call it when the client closes.
  */
 export function watchSockets(
   waiting: () => Iterable<Duplex>,
@@ -49,7 +54,10 @@ export function watchSockets(
   return () => cancel();
 }
 
-/** Applies `watchSockets` to the requests of an agent. A timeout also closes its idle sockets, which are probably dead too. */
+/**
+ * Applies {@link watchSockets} to the requests of an agent. A timeout also closes its idle sockets, which are probably dead too.
+ * @returns The function that stops watching. Call it when the client closes.
+ */
 export function watchAgent(agent: Agent, options: SilenceOptions): () => void {
   const all = (sockets: Agent["sockets"]) => Object.values(sockets).flatMap((list) => list ?? []);
   return watchSockets(

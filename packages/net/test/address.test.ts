@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { isLoopback } from "../src/index.ts";
+import { isLoopback } from "../src/unstable.ts";
 
 it.each(["localhost", "LOCALHOST", "127.9.9.9", "::1", "[::1]", "0:0:0:0:0:0:0:1", "::ffff:127.0.0.1"])(
   "treats %s as loopback",

@@ -8,7 +8,8 @@ import { gzipSync } from "node:zlib";
 import { describeError } from "@mqb/sdk";
 import { FakeClock, httpStub, testCertificates } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { createAgent, HttpClient, type HttpClientOptions } from "../src/http-client/index.ts";
+import { HttpClient, type HttpClientOptions } from "../src/http-client/index.ts";
+import { createAgent } from "../src/index.ts";
 import { resolveProxy } from "../src/http-client/proxy.ts";
 
 async function open(options: Omit<HttpClientOptions, "target" | "path">, clock = new FakeClock()) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { MemoryBudget, messageLimits } from "../src/index.ts";
+import { MemoryBudget, messageLimits } from "../src/unstable.ts";
 
 const MIB = 1024 * 1024;
 

@@ -3,7 +3,7 @@ import { text } from "node:stream/consumers";
 import { fakeContext, freePort } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import { openListener, reserveMount, respond } from "../src/http-listener/index.ts";
-import { parseAddress } from "../src/index.ts";
+import { parseAddress } from "../src/unstable.ts";
 
 it("routes upgrade requests by path", async () => {
   const [url, context] = [`127.0.0.1:${await freePort()}`, fakeContext()];

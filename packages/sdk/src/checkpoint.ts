@@ -1,4 +1,4 @@
-import { isMap, type StateStore, tryParseJson } from "@mqb/core/plugin";
+import { describeError, isMap, isMqbError, type StateStore, tryParseJson } from "@mqb/core/plugin";
 import type { Checkpoint } from "./commands/checkpoint.ts";
 import { checkpointErrors, storeErrors } from "./errors.ts";
 import { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
@@ -34,7 +34,7 @@ export interface CheckpointOptions {
   open(): Promise<CheckpointStorage>;
   /**
    * Validates a position that was read from the storage or entered by a user, and returns its canonical form.
-   * @throws `checkpointErrors.INVALID`.
+   * @throws An `Error` that says what was expected. It becomes `MQB_CHECKPOINT_INVALID`, which fails the route.
    */
   parse?(value: string): string;
 }
@@ -97,7 +97,13 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
   const location = isOfRoute ? options.location : undefined;
   const copy = parseCopyKey(key);
   let isCopyRecorded = false;
-  const parse = (value: string): string => options.parse?.(value) ?? value;
+  const parse = (value: string): string => {
+    try {
+      return options.parse?.(value) ?? value;
+    } catch (error) {
+      throw isMqbError(error) ? error : checkpointErrors.INVALID({ id: key, reason: describeError(error) });
+    }
+  };
   let opening: Promise<CheckpointStorage> | undefined;
   let lease: Lease | undefined;
   let isDryRun = false;

@@ -37,4 +37,4 @@ export {
   type IdentityContext,
   selectionTokens,
 } from "./commands/identity.ts";
-export { isCopyPosition, isRoutePosition } from "./position/names.ts";
+export { isCopyPosition, isRoutePosition, routePositionName } from "./position/names.ts";

@@ -25,7 +25,15 @@ export function field<S extends z.ZodType, F extends z.output<S>>(schema: S, fal
     .transform((value): z.output<S> => value ?? fallback);
 }
 
-/** The `format` option of an endpoint whose formats include `raw`. It also accepts mq-bridge's newer name, `payload`. */
+/**
+ * The schema of the `format` option of an endpoint whose formats include `raw`. It also accepts `payload`, which is mq-bridge's
+ * newer name for `raw`.
+ *
+ * @example
+ * format: formatField(["raw", "json"], "raw", { description: "How a message is encoded." })
+ *
+ * @param fallback The format if the option is omitted or null.
+ */
 export function formatField<const F extends string>(
   formats: readonly F[],
   fallback: NoInfer<F>,

@@ -8,6 +8,7 @@
 // Plugins and connectors. `defineConnector` combines a client, a source and a sink into an endpoint.
 export { API_VERSION, type ControlKey, definePlugin, type Plugin, type SourceBacklog } from "@mqb/core/plugin";
 export type { BacklogContext } from "./connector/backlog.ts";
+export { openWith } from "./connector/connection.ts";
 export { type Connector, type ConnectorOptions, defineConnector } from "./connector/define.ts";
 export { provision } from "./connector/provision.ts";
 export type { ClientContext, ClientOptions, ConnectContext, ConnectorContext } from "./connector/types.ts";
@@ -28,7 +29,7 @@ export {
 export type { UriOptions } from "./connector/uri.ts";
 export { Diagnostics } from "./diagnostics.ts";
 export { diagnosticOf } from "./errors.ts";
-export { field, integer, milliseconds } from "./fields.ts";
+export { field, formatField, integer, milliseconds } from "./fields.ts";
 
 // Messages, batches and ids.
 export {
@@ -57,6 +58,11 @@ export type { PendingMessages } from "./source/pending-first.ts";
 export { type Poller, pollSource, type PollSourceOptions } from "./source/poll.ts";
 export { type Inbox, pushSource, type PushSourceOptions, type Subscription } from "./source/push.ts";
 
+// Positions: where a source resumes, and the offsets with which a sink recognizes a repeated message.
+export type { OffsetRange, SourcePartition, SourcePosition } from "@mqb/core/plugin";
+export { logStart } from "./position/start-log.ts";
+export { claimSubscription } from "./position/subscription.ts";
+
 // Sinks, and the outcome of each sent message.
 export {
   ACCEPTED,
@@ -72,6 +78,17 @@ export type { Sink } from "./connector/types.ts";
 export { batchSink, type BatchSinkOptions, type Writer } from "./sink/batch-sink.ts";
 export { Destination } from "./sink/destination.ts";
 export { encodeUntilFailure } from "./sink/encode-until-failure.ts";
+
+// Options of a sink that set a header or property of each message.
+export {
+  headersField,
+  integerFormat,
+  messageEditor,
+  messageField,
+  MessageOption,
+  type MessageProperty,
+  type ValueFormat,
+} from "./sink/message-options.ts";
 
 // Middlewares: a function of one batch or message, or a wrapper around a consumer or publisher.
 export {
@@ -110,8 +127,15 @@ export type { SdkEndpointHints, SdkInputCapabilities, SdkOutputCapabilities } fr
 export { AckTracker, finishedPrefix, firstNack, type Span } from "./source/ack-tracker.ts";
 
 // Metadata as headers, and metadata from senders that are not trusted.
-export { configuredValue } from "@mqb/core/plugin";
-export { HeaderEncoder, type HeaderRules, OmittedMetadata, unpackMetadata } from "./headers.ts";
+export { configuredValue, tryParseJson } from "@mqb/core/plugin";
+export {
+  HeaderEncoder,
+  type HeaderRules,
+  isRestorationKey,
+  OmittedMetadata,
+  PACKED_METADATA,
+  unpackMetadata,
+} from "./headers.ts";
 export { outgoingMetadata } from "./metadata.ts";
 export { acceptMetadata, checkTrust, trustMetadataField } from "./trust.ts";
 
@@ -135,6 +159,9 @@ export {
 } from "@mqb/core/plugin";
 export { type Classifier, classifyError, type ErrorCode, errors } from "./errors.ts";
 
+// Error replies, for a transport that has an error form of its own.
+export { decodeErrorReply, encodeErrorReply, ERROR_REPLIES, type ErrorReply } from "@mqb/core/plugin";
+
 // State: in memory across reconnects, or durable in a state store.
 export {
   Session,
@@ -151,6 +178,7 @@ export {
   type WriteResult,
 } from "@mqb/core/plugin";
 export { type RouteKey, routeKey } from "./route-key.ts";
+export { StoredFormat } from "./stored-format.ts";
 
 // Time, cancellation, concurrency and logging.
 export {

@@ -1,5 +1,13 @@
-import { asBuffer, batchOf, type Message, type MessageBatch, type MessageId, type Metadata } from "@mqb/core/plugin";
-import { type Slab, slabBatch } from "@mqb/core/unstable";
+import {
+  asBuffer,
+  batchOf,
+  type Message,
+  type MessageBatch,
+  type MessageId,
+  type Metadata,
+  type Slab,
+} from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 
 /**
  * Concatenates batches. Slab-backed batches are copied into one slab, which lets a sink write them in one call and

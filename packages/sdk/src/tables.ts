@@ -78,3 +78,14 @@ export {
   toRfc3339,
   type ValueConverter,
 } from "./typed-values.ts";
+
+// JSON that keeps every digit of its numbers.
+export {
+  isJsonArray,
+  isJsonObject,
+  JsonNumber,
+  type JsonObject,
+  type JsonValue,
+  parseJson,
+  writeJson,
+} from "@mqb/json";

@@ -52,7 +52,6 @@ export {
   NO_METADATA,
   NO_POSITIONS,
   nearest,
-  type OffsetRange,
   type OnError,
   outageOf,
   PartIdentity,
@@ -61,13 +60,11 @@ export {
   type RunSummary,
   requestedDelay,
   type Scheduler,
+  type Slab,
   SOURCE_PART,
-  type SourcePartition,
-  type SourcePosition,
   type StoredOffsets,
   savedKey,
   stripCredentials,
-  tryParseJson,
   within,
 } from "@mqb/core/plugin";
 // Slabs and buffer recycling. Misuse corrupts payloads silently: see `@mqb/core/unstable`.
@@ -78,12 +75,8 @@ export {
   coreErrors,
   createBackoff,
   DeadLetterWriter,
-  decodeErrorReply,
   describeGuarantee,
-  ERROR_REPLIES,
   ERROR_REPLY_KEY,
-  type ErrorReply,
-  encodeErrorReply,
   fieldsFrom,
   GrowingBuffer,
   isForRequester,
@@ -99,7 +92,6 @@ export {
   redeliveryKey,
   roleOf,
   type ScheduleContext,
-  type Slab,
   type SlabFields,
   type StopOptions,
   slabBatch,
@@ -114,7 +106,7 @@ export { ChangeStep, type RowStep } from "./change-step.ts";
 export type { CheckpointStorage, StoredCheckpoint } from "./checkpoint.ts";
 export { checkCheckpointFormat } from "./checkpoint.ts";
 export { backlogProbe, MAX_COUNTED } from "./connector/backlog.ts";
-export { acquireClient, type ClientDefinition, openWith } from "./connector/connection.ts";
+export { acquireClient, type ClientDefinition } from "./connector/connection.ts";
 export type { ProvisionContext } from "./connector/provision.ts";
 export type { Role } from "./connector/types.ts";
 export { creationLog } from "./creation-log.ts";
@@ -122,9 +114,8 @@ export type { Failure } from "./errors.ts";
 export { checkpointErrors } from "./errors.ts";
 export { lenientField } from "./expression-options.ts";
 export { FieldWatch, listsAllFields, templateReferences } from "./field-watch.ts";
-export { decimal, type FieldMeta, formatField, MAX_TIMER_MS } from "./fields.ts";
+export { decimal, type FieldMeta, MAX_TIMER_MS } from "./fields.ts";
 export { DEFAULT_MODES, type FileModes, fileModes, PRIVATE_MODES } from "./file-modes.ts";
-export { isRestorationKey, PACKED_METADATA } from "./headers.ts";
 export { type CellMisfit, cellTypesOf, describeMisfit, warnOfMisfit } from "./inference/cell-misfits.ts";
 export { prevailingType } from "./inference/stored-type.ts";
 export { joinBatches } from "./join-batches.ts";
@@ -132,21 +123,10 @@ export { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
 export { savedMetadata, withMetadata } from "./metadata.ts";
 export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
 export { Coverage } from "./position/coverage.ts";
-export { copyPositionName, routeFolder, routePositionName } from "./position/names.ts";
-export { logStart } from "./position/start-log.ts";
-export { claimSubscription } from "./position/subscription.ts";
+export { copyPositionName, routeFolder } from "./position/names.ts";
 export { hasExited } from "./process-identity.ts";
 export { ReconnectingPublisher } from "./reconnecting-publisher.ts";
 export { shortenName } from "./shorten-name.ts";
-export {
-  headersField,
-  integerFormat,
-  MessageOption,
-  type MessageProperty,
-  messageEditor,
-  messageField,
-  type ValueFormat,
-} from "./sink/message-options.ts";
 export { checkDestination, literalsOf, pathProblem, TemplatedPublisher } from "./sink/templated-publisher.ts";
 export { joinPosition, splitPosition } from "./source/checkpointer.ts";
 export { settleBuffered } from "./source/settle-buffered.ts";
@@ -155,7 +135,7 @@ export { stageConsumer } from "./stage/input.ts";
 export type {} from "./source/unstable-members.ts";
 export type {} from "./stage/unsafe-members.ts";
 export { cursorTable, fitIdentifier } from "./store-names.ts";
-export { rethrowFormatError, StoredFormat } from "./stored-format.ts";
+export { rethrowFormatError } from "./stored-format.ts";
 export { storeErrors } from "./errors.ts";
 export { payloadPart, tokenPart } from "./template/parts.ts";
 export { mapTokens, parseTemplate, type Segment, type Token, type TokenSource } from "./template/token.ts";

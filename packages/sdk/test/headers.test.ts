@@ -1,7 +1,6 @@
 import { silentLogger } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { HeaderEncoder, type HeaderRules, unpackMetadata } from "../src/index.ts";
-import { PACKED_METADATA } from "../src/unstable.ts";
+import { HeaderEncoder, type HeaderRules, PACKED_METADATA, unpackMetadata } from "../src/index.ts";
 
 function encode(metadata: Record<string, string>, rules: Partial<HeaderRules>) {
   const warnings: string[] = [];

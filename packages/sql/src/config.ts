@@ -1,4 +1,5 @@
-import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
+import { tlsSchema } from "@mqb/net";
+import { responseTimeoutSchema } from "@mqb/net/unstable";
 import { RESTART_IF_EMPTY } from "@mqb/sdk/tables";
 import * as z from "zod";
 import { valueOptionSchemas } from "./value-format.ts";

@@ -6,9 +6,9 @@ import type {
   Diagnostic,
   Logger,
   OpenContext,
+  Slab,
   StateStore,
 } from "@mqb/core/plugin";
-import type { Slab } from "@mqb/core/unstable";
 import type { FieldKind } from "@mqb/json";
 import type { TlsConfig } from "@mqb/net";
 import type { Checkpoint, CheckpointContext } from "@mqb/sdk";

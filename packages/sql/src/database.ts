@@ -1,5 +1,5 @@
 import type { FindService, OpenContext, Shared, Side } from "@mqb/core/plugin";
-import { DEFAULT_RESPONSE_TIMEOUT_MS } from "@mqb/net";
+import { DEFAULT_RESPONSE_TIMEOUT_MS } from "@mqb/net/unstable";
 import type { TableDescription } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "./config.ts";
 import type { ConnectSettings, Dialect, SqlDatabase, SqlDriver, SqlValue, TableInfo } from "./contract.ts";

@@ -1,5 +1,5 @@
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
-import { withLogin } from "@mqb/net";
+import { withLogin } from "@mqb/net/unstable";
 import { codeOf, resumeCursor } from "@mqb/sdk";
 import { isRoutePosition, type RawConfig, type RetainedLog, withOverwrite } from "@mqb/sdk/commands";
 import { CHANGE_METADATA, JSON_NULLS } from "@mqb/sdk/tables";

@@ -1,5 +1,5 @@
 /** Keeps a lock wait on the target visible, and keeps it from spreading to the sessions of other applications. */
-import { INSPECTION_TIMEOUT_MS, transferredBytes } from "@mqb/net";
+import { INSPECTION_TIMEOUT_MS, transferredBytes } from "@mqb/net/unstable";
 import { describeError, type Logger, sleep, systemClock } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { HeldLocks, RowQuery, SessionDriver, WatchedConnection } from "./server-session.ts";

@@ -1,4 +1,4 @@
-import { StoredFormat } from "@mqb/sdk/unstable";
+import { StoredFormat } from "@mqb/sdk";
 import type { TableInfo } from "./contract.ts";
 
 /** Its marker is a column. */

@@ -1,6 +1,6 @@
 /** What a driver provides, so that mqb can inspect its own sessions on the server. */
 import type { Socket } from "node:net";
-import type { RequestState } from "@mqb/net";
+import type { RequestState } from "@mqb/net/unstable";
 
 /** Runs a statement on a connection, and returns the first row as text. */
 export type RowQuery = (sql: string) => Promise<readonly unknown[] | undefined>;

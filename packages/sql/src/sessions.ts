@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { INSPECTION_TIMEOUT_MS, type RequestState, transferredBytes, Watchdog } from "@mqb/net";
+import { INSPECTION_TIMEOUT_MS, type RequestState, transferredBytes, Watchdog } from "@mqb/net/unstable";
 import { type Clock, describeError, sleep, systemClock } from "@mqb/sdk";
 import type { ConnectContext } from "./contract.ts";
 import { LockWatch } from "./locks.ts";

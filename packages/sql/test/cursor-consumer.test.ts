@@ -1,5 +1,4 @@
-import { type Consumer, type Delivery, nack } from "@mqb/core/plugin";
-import type { Slab } from "@mqb/core/unstable";
+import { type Consumer, type Delivery, nack, type Slab } from "@mqb/core/plugin";
 import { isPending, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { Fences, PreparedPages } from "../src/contract.ts";

@@ -9,10 +9,10 @@ import {
   type OpenContext,
   outputStage,
   sessionKey,
+  StoredFormat,
 } from "@mqb/sdk";
 import type { StepRequest } from "@mqb/sdk/commands";
 import { withComputedFields } from "@mqb/sdk/tables";
-import { StoredFormat } from "@mqb/sdk/unstable";
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";

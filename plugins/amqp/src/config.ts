@@ -1,6 +1,15 @@
 import { checkTls, tlsSchema } from "@mqb/net";
-import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer, milliseconds } from "@mqb/sdk";
-import { headersField, messageField } from "@mqb/sdk/unstable";
+import {
+  type CheckContext,
+  type Diagnostic,
+  Diagnostics,
+  field,
+  hasTokens,
+  headersField,
+  integer,
+  messageField,
+  milliseconds,
+} from "@mqb/sdk";
 import * as z from "zod";
 
 /** The limit of AMQP's short strings: names, routing keys and most properties. */

@@ -5,13 +5,16 @@ import {
   HeaderEncoder,
   type HeaderRules,
   idFromText,
+  integerFormat,
   Message,
+  type MessageProperty,
   type OpenContext,
   outgoingMetadata,
+  PACKED_METADATA,
   SOURCE_PREFIX,
+  tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
-import { integerFormat, isMap, type MessageProperty, PACKED_METADATA, tryParseJson } from "@mqb/sdk/unstable";
 import type { Message as Delivery, Options } from "amqplib";
 import { type Config, checkName, MAX_NAME_BYTES } from "./config.ts";
 import { fieldToText, readTable, textToHeader } from "./field-table.ts";
@@ -251,6 +254,7 @@ function headerName(key: string): string {
 }
 
 function parseObject(text: string | undefined): Map<string, unknown> | undefined {
+  // Valid JSON that starts with a brace is an object.
   const json = text?.startsWith("{") ? tryParseJson(text) : undefined;
-  return isMap(json) ? new Map(Object.entries(json)) : undefined;
+  return json ? new Map(Object.entries(json)) : undefined;
 }

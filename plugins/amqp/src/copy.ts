@@ -1,6 +1,13 @@
 import { errors } from "@mqb/sdk";
-import type { CopyDefinition, CopyRequest, CopySource, EndpointTraits, Example, RawConfig } from "@mqb/sdk/commands";
-import { routePositionName } from "@mqb/sdk/unstable";
+import {
+  type CopyDefinition,
+  type CopyRequest,
+  type CopySource,
+  type EndpointTraits,
+  type Example,
+  type RawConfig,
+  routePositionName,
+} from "@mqb/sdk/commands";
 import { ANY_QUEUE_OFFSETS } from "./config.ts";
 
 const target = "amqp";

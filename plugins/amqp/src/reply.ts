@@ -1,5 +1,4 @@
-import { ACCEPTED, type ConnectorContext, kindOf, type Message, type Outcome } from "@mqb/sdk";
-import { encodeErrorReply } from "@mqb/sdk/unstable";
+import { ACCEPTED, type ConnectorContext, encodeErrorReply, kindOf, type Message, type Outcome } from "@mqb/sdk";
 import type { Message as Delivery } from "amqplib";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";

@@ -7,12 +7,12 @@ import {
   freshId,
   kindOf,
   type Message,
+  messageEditor,
   Notifier,
   type Outcome,
   replied,
   type Writer,
 } from "@mqb/sdk";
-import { messageEditor } from "@mqb/sdk/unstable";
 import type { Client } from "./client.ts";
 import { type Config, checkName } from "./config.ts";
 import { Encoder, PROPERTY_OPTIONS, type Publication, ROUTING_KEY, toMessage } from "./convert.ts";

@@ -3,11 +3,11 @@ import {
   errors,
   once,
   type OpenContext,
+  openWith,
   sessionKey,
   type Source,
   type SourceBacklog,
 } from "@mqb/sdk";
-import { openWith } from "@mqb/sdk/unstable";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
 import { ANY_QUEUE_OFFSETS, type Config } from "./config.ts";

@@ -5,6 +5,7 @@ import {
   type CursorReader,
   cursorSource,
   errors,
+  MqbError,
   Notifier,
   type Page,
   sessionKey,
@@ -12,7 +13,6 @@ import {
   storedCheckpoint,
 } from "@mqb/sdk";
 import { addressOf } from "@mqb/sdk/commands";
-import { checkpointErrors } from "@mqb/sdk/unstable";
 import type { Channel, ConsumeMessage } from "amqplib";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
@@ -52,7 +52,7 @@ export const stream = cursorSource<Config, Client>({
     const key = checkpointKey(queue, id);
     const parse = (text: string): string => {
       if (/^(?:-1|\d+)$/.test(text)) return text;
-      throw checkpointErrors.INVALID({ id: key, reason: "expected the offset of the last message that was read" });
+      throw new Error("expected the offset of the last message that was read");
     };
     const open = async () => stateStorage(await context.openStore(store, { purpose: "checkpoint", namespace: "amqp" }));
     const { server, path } = addressOf(config.url, 5672, 5671);
@@ -74,7 +74,9 @@ async function findRange(context: Context, position: string | undefined): Promis
     const first = Number(position) + 1;
     if (first > last + 1) {
       const reason = `${target} ends before offset ${position}, so it was created again`;
-      throw checkpointErrors.INVALID({ id: config.cursor_id ?? "", reason });
+      const message = `the checkpoint "${config.cursor_id ?? ""}" is invalid: ${reason}`;
+      const hint = "replace it with mqb checkpoint set, or delete it with mqb checkpoint reset";
+      throw new MqbError("MQB_CHECKPOINT_INVALID", "config", message, { hint });
     }
     const [oldest = 0] = await sample(context, "first", 1);
     if (oldest > first) log.warn(`the retention of ${target} removed the unread offsets ${first} to ${oldest - 1}`);

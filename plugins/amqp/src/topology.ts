@@ -1,4 +1,5 @@
 import {
+  claimSubscription,
   type ClientContext,
   type ConnectorContext,
   errors,
@@ -9,7 +10,6 @@ import {
   type Side,
 } from "@mqb/sdk";
 import { addressOf, type ProbeContext, type ProbeResult } from "@mqb/sdk/commands";
-import { claimSubscription } from "@mqb/sdk/unstable";
 import type { Channel, Replies } from "amqplib";
 import type { Client } from "./client.ts";
 import { type Config, parseUrls } from "./config.ts";

@@ -1,7 +1,6 @@
 import type { SNS } from "@aws-sdk/client-sns";
 import type { QueueAttributeName, SQS } from "@aws-sdk/client-sqs";
-import { watchAgent } from "@mqb/net";
-import { createAgent } from "@mqb/net/http-client";
+import { createAgent, watchAgent } from "@mqb/net";
 import { type ConnectContext, errors, hasTokens } from "@mqb/sdk";
 import { type Config, QUEUE_URL } from "./config.ts";
 import { codeFor } from "./errors.ts";

@@ -1,6 +1,14 @@
-import { proxySchema } from "@mqb/net/http-client";
-import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer } from "@mqb/sdk";
-import { headersField, messageField } from "@mqb/sdk/unstable";
+import { proxySchema } from "@mqb/net";
+import {
+  type CheckContext,
+  type Diagnostic,
+  Diagnostics,
+  field,
+  hasTokens,
+  headersField,
+  integer,
+  messageField,
+} from "@mqb/sdk";
 import * as z from "zod";
 
 /** What works on a queue that cannot return messages unchanged. The file must be new, because `file:` appends. */

@@ -1,5 +1,5 @@
+import { isNativeError } from "node:util/types";
 import { type ErrorCode, errors, type MqbError } from "@mqb/sdk";
-import { isError } from "@mqb/sdk/unstable";
 
 /** Matches the error names of both services, in their JSON and query protocols. */
 const NAMES: readonly (readonly [RegExp, ErrorCode])[] = [
@@ -46,4 +46,9 @@ export interface FailedEntry {
 export function entryError({ Code = "Error", Message = "", SenderFault }: FailedEntry, target: string): MqbError {
   const code = codeFor(Object.assign(new Error(Message), { name: Code })) ?? (SenderFault ? "REJECTED" : "THROTTLED");
   return errors[code]({ target, reason: `${Code}: ${Message}` });
+}
+
+/** Unlike `instanceof` alone, also recognizes an error of another realm. Under Jest, all errors of Node.js itself are such. */
+function isError(value: unknown): value is Error {
+  return value instanceof Error || isNativeError(value);
 }

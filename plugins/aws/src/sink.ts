@@ -8,11 +8,13 @@ import {
   failed,
   hasTokens,
   HeaderEncoder,
+  integerFormat,
   type MessageBatch,
+  messageEditor,
+  MessageOption,
   type Metadata,
   type Outcome,
 } from "@mqb/sdk";
-import { integerFormat, messageEditor, MessageOption } from "@mqb/sdk/unstable";
 import { type Client, sumAttributes } from "./client.ts";
 import { type Config, MAX_ENTRIES, mayBeFifo, nameProblem, QUEUE_URL, TOPIC_ARN } from "./config.ts";
 import {

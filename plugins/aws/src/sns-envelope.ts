@@ -1,5 +1,5 @@
 import type { MessageAttributeValue, Message as SqsMessage } from "@aws-sdk/client-sqs";
-import { tryParseJson } from "@mqb/sdk/unstable";
+import { tryParseJson } from "@mqb/sdk";
 import * as z from "zod";
 
 const envelope = z.object({

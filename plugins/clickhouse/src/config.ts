@@ -1,5 +1,5 @@
-import { checkTls, responseTimeoutSchema, tlsSchema } from "@mqb/net";
-import { proxySchema } from "@mqb/net/http-client";
+import { checkTls, proxySchema, tlsSchema } from "@mqb/net";
+import { responseTimeoutSchema } from "@mqb/net/unstable";
 import {
   type CheckContext,
   type Diagnostic,

@@ -3,7 +3,7 @@ import type { Agent } from "node:http";
 import { addAbortSignal, type Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { ClickHouseClient, ExecParams } from "@clickhouse/client";
-import { INSPECTION_TIMEOUT_MS, type RequestState, Watchdog, type WatchdogOptions } from "@mqb/net";
+import { INSPECTION_TIMEOUT_MS, type RequestState, Watchdog, type WatchdogOptions } from "@mqb/net/unstable";
 import { AbortScope } from "@mqb/sdk";
 import { ServerError } from "./errors.ts";
 

@@ -13,10 +13,11 @@ import {
   type MiddlewareContext,
   type Stage,
   sessionKey,
+  StoredFormat,
   templateParts,
 } from "@mqb/sdk";
 import type { StepRequest } from "@mqb/sdk/commands";
-import { FieldWatch, StoredFormat, templateReferences } from "@mqb/sdk/unstable";
+import { FieldWatch, templateReferences } from "@mqb/sdk/unstable";
 import { type DeduplicationSettings, deduplicationSchema } from "./config.ts";
 import { errors, invalidConfig } from "./errors.ts";
 import { KeyHash } from "./key/hash.ts";

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { lstat, mkdir, opendir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type OpenContext, provision } from "@mqb/sdk";
-import { DEFAULT_MODES, PRIVATE_MODES, type ProvisionContext, StoredFormat } from "@mqb/sdk/unstable";
+import { type OpenContext, provision, StoredFormat } from "@mqb/sdk";
+import { DEFAULT_MODES, PRIVATE_MODES, type ProvisionContext } from "@mqb/sdk/unstable";
 import { syncDirectory as sync } from "@mqb/state";
 import { type Config, suffixOf } from "./config.ts";
 import { codeOf, ignoreMissing } from "./errors.ts";

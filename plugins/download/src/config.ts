@@ -1,6 +1,6 @@
 import { csvConfig } from "@mqb/formats";
-import { tlsSchema } from "@mqb/net";
-import { headerName, oauth2Schema, pointerSchema, proxySchema } from "@mqb/net/http-client";
+import { proxySchema, tlsSchema } from "@mqb/net";
+import { headerName, oauth2Schema, pointerSchema } from "@mqb/net/http-client";
 import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 

@@ -1,12 +1,5 @@
-import {
-  type Address,
-  checkTls,
-  formatAddress,
-  maskLogin,
-  maxBufferedBytesSchema,
-  parseAddress,
-  tlsSchema,
-} from "@mqb/net";
+import { type Address, checkTls, formatAddress, tlsSchema } from "@mqb/net";
+import { maskLogin, maxBufferedBytesSchema, parseAddress } from "@mqb/net/unstable";
 import {
   type CheckContext,
   checkTrust,

@@ -2,8 +2,8 @@
 // details, and the rest is metadata.
 
 import type { ServiceError } from "@grpc/grpc-js";
-import { type Outcome, replied } from "@mqb/sdk";
-import { ERROR_REPLY_KEY, type ErrorReply, encodeErrorReply } from "@mqb/sdk/unstable";
+import { encodeErrorReply, type ErrorReply, type Outcome, replied } from "@mqb/sdk";
+import { ERROR_REPLY_KEY } from "@mqb/sdk/unstable";
 import { type Ack, entryValue, NACKED } from "./protocol.ts";
 
 const RETRYABLE_KEY = `${ERROR_REPLY_KEY}.retryable`;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { Client, credentials, status } from "@grpc/grpc-js";
 import { Message } from "@mqb/core";
-import { renewCertificates } from "@mqb/net";
+import { renewCertificates } from "@mqb/net/unstable";
 import { testCertificates } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import type { GrpcConfig } from "../src/index.ts";

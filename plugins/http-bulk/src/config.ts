@@ -1,6 +1,6 @@
 import { CODEC_NAMES } from "@mqb/codecs";
-import { tlsSchema } from "@mqb/net";
-import { authSchema, orJsonText, pointerSchema, proxySchema } from "@mqb/net/http-client";
+import { proxySchema, tlsSchema } from "@mqb/net";
+import { authSchema, orJsonText, pointerSchema } from "@mqb/net/http-client";
 import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 

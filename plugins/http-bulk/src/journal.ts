@@ -1,9 +1,8 @@
 import { createHash } from "node:crypto";
 import { type JsonObject, writeJson } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
-import { type ConnectorContext, describeError, errors, kindOf } from "@mqb/sdk";
+import { type ConnectorContext, describeError, errors, kindOf, StoredFormat } from "@mqb/sdk";
 import { parseRowObject } from "@mqb/sdk/tables";
-import { StoredFormat } from "@mqb/sdk/unstable";
 import type { Api } from "./api.ts";
 import { at, tryParse } from "./json.ts";
 import { ResultReader } from "./result.ts";

@@ -1,6 +1,7 @@
 import { CODEC_NAMES } from "@mqb/codecs";
-import { maxBufferedBytesSchema, tlsSchema } from "@mqb/net";
-import { headerName as name, oauth2Schema, proxySchema } from "@mqb/net/http-client";
+import { proxySchema, tlsSchema } from "@mqb/net";
+import { maxBufferedBytesSchema } from "@mqb/net/unstable";
+import { headerName as name, oauth2Schema } from "@mqb/net/http-client";
 import { originsSchema } from "@mqb/net/http-listener";
 import { field, integer, milliseconds, trustMetadataField } from "@mqb/sdk";
 import * as z from "zod";

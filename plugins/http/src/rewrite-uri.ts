@@ -4,7 +4,7 @@
  * The name decides, never the value: a query parameter with the name of an option is for mqb, and the server receives the
  * others as they are written, so that signed URLs stay valid. Everything after `#` or next to the URI is an option.
  */
-import { expandHeaderParams } from "@mqb/net";
+import { expandHeaderParams } from "@mqb/net/unstable";
 import { type EndpointUri, errors, percentDecode, type Side } from "@mqb/sdk";
 import { nearest } from "@mqb/sdk/unstable";
 import { httpSchema } from "./config.ts";

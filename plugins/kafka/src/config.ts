@@ -1,6 +1,6 @@
 import { tlsSchema } from "@mqb/net";
-import { isTemplate } from "@mqb/sdk";
-import { headersField, literalsOf, messageField } from "@mqb/sdk/unstable";
+import { headersField, isTemplate, messageField } from "@mqb/sdk";
+import { literalsOf } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { parseBrokers } from "./client/settings.ts";
 import { withOptionFields } from "./options/fields.ts";

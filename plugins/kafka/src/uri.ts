@@ -1,5 +1,5 @@
-import { type EndpointUri, errors, percentDecode, type SchemeDefinition, type Side } from "@mqb/sdk";
-import { nearest, tryParseJson } from "@mqb/sdk/unstable";
+import { type EndpointUri, errors, percentDecode, type SchemeDefinition, type Side, tryParseJson } from "@mqb/sdk";
+import { nearest } from "@mqb/sdk/unstable";
 import { parseBrokers } from "./client/settings.ts";
 import { CONNECTION_OPTIONS } from "./options/connection.ts";
 import { FIELD_NAMES } from "./options/fields.ts";

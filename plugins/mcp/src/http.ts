@@ -4,7 +4,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { StreamableHTTPServerTransport } from "@modelcontextprotocol/sdk/server/streamableHttp.js";
 import type { Transport } from "@modelcontextprotocol/sdk/shared/transport.js";
-import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
+import { formatAddress } from "@mqb/net";
+import { isLoopback, parseAddress } from "@mqb/net/unstable";
 import { describeError } from "@mqb/sdk";
 import { mcpErrors } from "./errors.ts";
 import type { McpService } from "./service.ts";

@@ -10,6 +10,8 @@ import {
   sessionKey,
   sleep,
   SOURCE_PREFIX,
+  type SourcePartition,
+  type SourcePosition,
 } from "@mqb/sdk";
 import {
   CHANGE_METADATA,
@@ -19,7 +21,7 @@ import {
   type TableDescription,
   writeChangeEvent,
 } from "@mqb/sdk/tables";
-import { NO_POSITIONS, type SourcePartition, type SourcePosition } from "@mqb/sdk/unstable";
+import { NO_POSITIONS } from "@mqb/sdk/unstable";
 import { BSONType, type ChangeStream, type Collection, type Document, type MongoClient, type Timestamp } from "mongodb";
 import { collectionType } from "./collection.ts";
 import { type Config, capturesChanges, collectionOf, modeOf, unwrapOf } from "./config.ts";

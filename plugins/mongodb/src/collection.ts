@@ -1,5 +1,4 @@
-import { type ConnectorContext, provision } from "@mqb/sdk";
-import { StoredFormat } from "@mqb/sdk/unstable";
+import { type ConnectorContext, provision, StoredFormat } from "@mqb/sdk";
 import type { AnyBulkWriteOperation, Collection, MongoBulkWriteError, MongoClient } from "mongodb";
 import type { Config } from "./config.ts";
 import { ignore, NAMESPACE_NOT_FOUND, NOT_SUPPORTED_ON_VIEW, UNAUTHORIZED } from "./errors.ts";

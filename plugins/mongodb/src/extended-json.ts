@@ -1,7 +1,6 @@
 import { doubleText, JsonNumber, type JsonValue, parseJson, writeJson } from "@mqb/json";
-import { batchStage, defineMiddleware, eachMessage, field, type Message } from "@mqb/sdk";
+import { batchStage, defineMiddleware, eachMessage, field, type Message, tryParseJson } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
-import { tryParseJson } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { type Scalar, TYPES_KEY, withTypes } from "./annotations.ts";
 

@@ -1,7 +1,6 @@
 import { hash } from "node:crypto";
-import { type ConnectorContext, errors } from "@mqb/sdk";
+import { type ConnectorContext, errors, StoredFormat } from "@mqb/sdk";
 import type { ChangeEvent } from "@mqb/sdk/tables";
-import { StoredFormat } from "@mqb/sdk/unstable";
 import type { ClientSession, Collection, Db, MongoClient } from "mongodb";
 import { exactName } from "./columns.ts";
 import type { Config } from "./config.ts";

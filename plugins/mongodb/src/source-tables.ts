@@ -1,6 +1,5 @@
-import { type ConnectorContext, errors } from "@mqb/sdk";
+import { type ConnectorContext, errors, StoredFormat } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
-import { StoredFormat } from "@mqb/sdk/unstable";
 import type { Db, MongoClient } from "mongodb";
 import { type Config, collectionOf } from "./config.ts";
 

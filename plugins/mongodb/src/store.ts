@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { randomInt } from "node:crypto";
-import { withLogin } from "@mqb/net";
+import { withLogin } from "@mqb/net/unstable";
 import {
   asBuffer,
   classifyError,

@@ -1,4 +1,4 @@
-import { maskLogin } from "@mqb/net";
+import { maskLogin } from "@mqb/net/unstable";
 import { errors } from "@mqb/sdk";
 
 /** The parts of a connection string. `URL` cannot parse one, because it may list several hosts. */

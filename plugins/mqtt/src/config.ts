@@ -1,7 +1,16 @@
 import { checkTls, tlsSchema } from "@mqb/net";
-import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer } from "@mqb/sdk";
+import {
+  type CheckContext,
+  type Diagnostic,
+  Diagnostics,
+  field,
+  formatField,
+  hasTokens,
+  headersField,
+  integer,
+  messageField,
+} from "@mqb/sdk";
 import { isRoutePosition, type ProbeContext } from "@mqb/sdk/commands";
-import { formatField, headersField, messageField } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { filterProblem, isShared, stringProblem, topicProblem, wildcardsOf } from "./topic.ts";
 import { brokerOf, URL_HINT } from "./url.ts";

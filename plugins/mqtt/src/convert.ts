@@ -5,20 +5,18 @@ import {
   HeaderEncoder,
   type HeaderRules,
   idFromText,
+  integerFormat,
+  isRestorationKey,
   Message,
+  type MessageProperty,
   type Metadata,
   type OpenContext,
   outgoingMetadata,
+  PACKED_METADATA,
   SOURCE_PREFIX,
+  tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
-import {
-  integerFormat,
-  isRestorationKey,
-  type MessageProperty,
-  PACKED_METADATA,
-  tryParseJson,
-} from "@mqb/sdk/unstable";
 import type { IPublishPacket } from "mqtt";
 import * as z from "zod";
 import type { Config } from "./config.ts";

@@ -6,9 +6,10 @@ import {
   FILTERED,
   hasTokens,
   type MessageBatch,
+  messageEditor,
+  MessageOption,
   type Outcome,
 } from "@mqb/sdk";
-import { messageEditor, MessageOption } from "@mqb/sdk/unstable";
 import type { Packet } from "mqtt";
 import type { Client, Publication } from "./client.ts";
 import { type Config, qosOf, topicOf } from "./config.ts";

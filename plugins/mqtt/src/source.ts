@@ -1,14 +1,15 @@
 import {
   type CheckContext,
+  claimSubscription,
   type ConnectorContext,
   errors,
   kindOf,
+  logStart,
   type Message,
   type OpenContext,
   pushSource,
   sessionKey,
 } from "@mqb/sdk";
-import { claimSubscription, logStart } from "@mqb/sdk/unstable";
 import type { IPublishPacket } from "mqtt";
 import { Client } from "./client.ts";
 import {

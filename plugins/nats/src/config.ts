@@ -1,6 +1,5 @@
 import { tlsSchema } from "@mqb/net";
-import { errors, integer, milliseconds } from "@mqb/sdk";
-import { headersField, messageField } from "@mqb/sdk/unstable";
+import { errors, headersField, integer, messageField, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 
 /** Applied on use, because an explicit value must match an existing consumer while a default need not. */

@@ -2,15 +2,17 @@ import {
   freshId,
   HeaderEncoder,
   type HeaderRules,
+  idFromBytes,
   idFromText,
   Message,
   type MessageId,
   type Metadata,
   type OpenContext,
+  PACKED_METADATA,
   SOURCE_PREFIX,
+  tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
-import { idFromBigInt, idFromHex, PACKED_METADATA, tryParseJson } from "@mqb/sdk/unstable";
 import type { Msg } from "nats";
 import * as z from "zod";
 import { type HeaderRecord, readRawHeaders } from "./raw-headers.ts";
@@ -227,9 +229,24 @@ export function toMessage(msg: Msg, options: ReadOptions, info?: DeliveryInfo): 
 
 function messageId(metadata: Metadata, info: DeliveryInfo | undefined): MessageId {
   const own = metadata.get(ID_HEADER);
-  if (own && HEX_ID.test(own)) return idFromHex(own.slice(0, 32).toLowerCase());
-  // Sequences repeat in other streams and in a recreated stream, so the id includes the storage time.
-  if (info) return idFromBigInt((info.storedAt << 64n) | BigInt(info.sequence));
+  if (own && HEX_ID.test(own)) return hyphenate(own.toLowerCase());
+  if (info) return storedId(info);
   const dedup = metadata.get(DEDUP_HEADER);
   return dedup && UUID.test(dedup) ? idFromText(dedup) : freshId();
+}
+
+/** Formats the first 32 hex digits as an id. `idFromText` would validate them again, which doubles the cost. */
+function hyphenate(hex: string): MessageId {
+  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20, 32)}`;
+}
+
+/** Reused for every message, because `idFromBytes` does not keep its argument. */
+const idBytes = new Uint8Array(16);
+const idWords = new DataView(idBytes.buffer);
+
+/** Combines the storage time and the sequence. The sequence alone repeats in other streams and in a recreated stream. */
+function storedId({ storedAt, sequence }: DeliveryInfo): MessageId {
+  idWords.setBigUint64(0, storedAt);
+  idWords.setBigUint64(8, BigInt(sequence));
+  return idFromBytes(idBytes);
 }

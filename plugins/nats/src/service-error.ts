@@ -1,7 +1,6 @@
 // The error headers of the NATS service protocol (ADR-32), which the official clients understand.
 
-import type { Message } from "@mqb/sdk";
-import { ERROR_REPLIES, type ErrorReply, encodeErrorReply } from "@mqb/sdk/unstable";
+import { encodeErrorReply, ERROR_REPLIES, type ErrorReply, type Message } from "@mqb/sdk";
 import type { Msg } from "nats";
 import { toBytes, toText } from "./convert.ts";
 import { type HeaderRecord, readRawHeaders } from "./raw-headers.ts";

@@ -2,6 +2,7 @@ import {
   ACCEPTED,
   batchSink,
   type ConnectorContext,
+  decodeErrorReply,
   DEDUPLICATED,
   Destination,
   describeError,
@@ -9,17 +10,18 @@ import {
   failed,
   hashId,
   Message,
+  messageEditor,
   type MessageId,
   type Metadata,
   Notifier,
   type Outcome,
+  PACKED_METADATA,
   type Publisher,
   replied,
   type Sink,
   type Writer,
   wrapPublisher,
 } from "@mqb/sdk";
-import { decodeErrorReply, messageEditor, PACKED_METADATA } from "@mqb/sdk/unstable";
 import type { ApiError, Msg } from "nats";
 import type { NatsClient } from "./client.ts";
 import { DEFAULTS, type NatsConfig, required } from "./config.ts";

@@ -1,11 +1,11 @@
 import { type ClientContext, errors, hasTokens, type OpenContext, provision } from "@mqb/sdk";
-import { creationLog, type ProvisionContext } from "@mqb/sdk/unstable";
 import type { ConsumerInfo, JetStreamManager, NatsError, StreamInfo } from "nats";
 import type { NatsClient } from "./client.ts";
 import { DEFAULTS, type NatsConfig, required } from "./config.ts";
 import { API_CODES, apiCode, isDeniedRequest, jetStreamDisabled } from "./errors.ts";
 import { ALL_SUBJECTS, covers, hasWildcard, nameProblem, overlap, patternOf } from "./subjects.ts";
 
+type ProvisionContext = Parameters<typeof provision>[0];
 type Context = ClientContext<NatsConfig, NatsClient> & Pick<OpenContext, "log">;
 
 /** The result of an inspection that the user may not make. */
@@ -230,7 +230,11 @@ export class Streams {
       log.warn(
         `created the stream ${name}, which discards its oldest messages beyond ${DEFAULTS.streamMaxMessages} messages or 1 GiB; set stream_max_messages and stream_max_bytes to change this`,
       );
-    } else creationLog(log).info(`created the stream ${name} with the subjects ${created.config.subjects.join(", ")}`);
+    } else {
+      // The CLI shows the entries of this module without --verbose.
+      const creationLog = log.module?.("created") ?? log;
+      creationLog.info(`created the stream ${name} with the subjects ${created.config.subjects.join(", ")}`);
+    }
     if (this.domainNote) log.warn(`created the empty stream ${name}${this.domainNote}`);
     const cluster = client.connection.info?.cluster;
     if (cluster && config.stream_replicas == null) {

@@ -7,8 +7,7 @@ import {
   writeModeOf,
 } from "@mqb/dataset";
 import { formatOf, isEnvelope } from "@mqb/formats";
-import { once, type Sink } from "@mqb/sdk";
-import { openWith } from "@mqb/sdk/unstable";
+import { once, openWith, type Sink } from "@mqb/sdk";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
 import { outputFolder } from "./output-folders.ts";

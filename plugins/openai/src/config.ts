@@ -1,5 +1,5 @@
-import { tlsSchema } from "@mqb/net";
-import { authSchema, checkBaseUrl, orJsonText, proxySchema, toHttpUrl } from "@mqb/net/http-client";
+import { proxySchema, tlsSchema } from "@mqb/net";
+import { authSchema, checkBaseUrl, orJsonText, toHttpUrl } from "@mqb/net/http-client";
 import { describeError, type Diagnostic, Diagnostics, field, integer, milliseconds } from "@mqb/sdk";
 import { parseTemplate } from "@mqb/sdk/unstable";
 import * as z from "zod";

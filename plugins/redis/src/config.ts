@@ -1,6 +1,15 @@
 import { checkTls, tlsSchema } from "@mqb/net";
-import { type CheckContext, type Diagnostic, Diagnostics, field, integer, isTemplate, milliseconds } from "@mqb/sdk";
-import { headersField, messageField } from "@mqb/sdk/unstable";
+import {
+  type CheckContext,
+  type Diagnostic,
+  Diagnostics,
+  field,
+  headersField,
+  integer,
+  isTemplate,
+  messageField,
+  milliseconds,
+} from "@mqb/sdk";
 import * as z from "zod";
 import { parseUrl } from "./url.ts";
 

@@ -1,17 +1,19 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import { isJsonArray, isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
 import {
   asBuffer,
   idFromBytes,
+  idFromText,
   Message,
   type MessageBatch,
   type MessageId,
   outgoingMetadata,
+  PACKED_METADATA,
   SOURCE_PREFIX,
+  tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
-import { idFromHex, PACKED_METADATA, tryParseJson } from "@mqb/sdk/unstable";
+import { isJsonArray, isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/sdk/tables";
 import type { Config } from "./config.ts";
 
 /** A stream entry. `fields` alternates names and values. */
@@ -105,7 +107,7 @@ export function toMessage(
   if (!payload) metadata.set(FIELDS_AS_PAYLOAD, "true");
   else if (preserved.length > 0) metadata.set(EXTRA_FIELDS, pairsToJson(preserved));
   if (addEntryId) metadata.set(ENTRY_ID, entry.id);
-  const id = hexId ? idFromHex(hexId.toLowerCase().padStart(32, "0")) : deriveId(entry, origin);
+  const id = hexId ? idFromText(hexId.padStart(32, "0")) : deriveId(entry, origin);
   return new Message(payload ?? fieldsToJson(preserved, typed), metadata, id);
 }
 

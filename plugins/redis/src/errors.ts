@@ -1,6 +1,6 @@
+import { isNativeError } from "node:util/types";
 import { tlsFailure } from "@mqb/net";
 import { type Classifier, type ErrorCode, errors } from "@mqb/sdk";
-import { isError } from "@mqb/sdk/unstable";
 
 const TOO_LARGE = /^ERR (?:Protocol error: invalid bulk length|Elements are too large)/;
 
@@ -53,4 +53,9 @@ export function isReply(error: unknown): error is Error & { readonly name: "Repl
 
 export function isTooLarge(error: Error): boolean {
   return TOO_LARGE.test(error.message);
+}
+
+/** Unlike `instanceof` alone, also recognizes an error of another realm. Under Jest, all errors of Node.js itself are such. */
+function isError(value: unknown): value is Error {
+  return value instanceof Error || isNativeError(value);
 }

@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type ConnectorContext, type PendingMessages, type Poller, sessionKey } from "@mqb/sdk";
-import { logStart } from "@mqb/sdk/unstable";
+import { type ConnectorContext, logStart, type PendingMessages, type Poller, sessionKey } from "@mqb/sdk";
 import { ackAndDelete } from "./ack-delete.ts";
 import { groupInfo } from "./client.ts";
 import { type Config, groupOf, streamOf } from "./config.ts";

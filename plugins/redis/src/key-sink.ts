@@ -1,4 +1,3 @@
-import { isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
 import {
   ACCEPTED,
   asBuffer,
@@ -7,12 +6,12 @@ import {
   Destination,
   errors,
   failed,
+  MessageOption,
   OmittedMetadata,
   type Outcome,
   templateParts,
 } from "@mqb/sdk";
-import { CHANGE_METADATA, checkUniqueId } from "@mqb/sdk/tables";
-import { MessageOption } from "@mqb/sdk/unstable";
+import { CHANGE_METADATA, checkUniqueId, isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/sdk/tables";
 import { inKeyOrder } from "./cluster.ts";
 import type { Config } from "./config.ts";
 import type { Client } from "./connection.ts";

@@ -11,9 +11,9 @@ import {
   pollSource,
   sessionKey,
 } from "@mqb/sdk";
-import { groupBy } from "@mqb/sdk/unstable";
 import type { Config } from "./config.ts";
 import type { Client } from "./connection.ts";
+import { groupBy } from "./group-by.ts";
 
 type Context = ConnectorContext<Config, Client>;
 

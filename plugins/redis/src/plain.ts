@@ -1,7 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import { isJsonArray, isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
-import { type Metadata, outgoingMetadata, SOURCE_PREFIX } from "@mqb/sdk";
-import { PACKED_METADATA } from "@mqb/sdk/unstable";
+import { isJsonArray, isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/sdk/tables";
+import { type Metadata, outgoingMetadata, PACKED_METADATA, SOURCE_PREFIX } from "@mqb/sdk";
 import {
   DOCUMENTED_ID,
   FIELDS_AS_PAYLOAD,

@@ -8,14 +8,17 @@ import {
   failed,
   isTemplate,
   type MessageBatch,
+  messageEditor,
+  MessageOption,
   type Outcome,
+  type ValueFormat,
 } from "@mqb/sdk";
-import { groupBy, MessageOption, messageEditor, type ValueFormat } from "@mqb/sdk/unstable";
 import { type Addition, addWithScript } from "./add-script.ts";
 import { type Config, streamOf } from "./config.ts";
 import { type Client, isCluster } from "./connection.ts";
 import { ENTRY_ID, FIELDS_AS_PAYLOAD, toFields, type Value } from "./convert.ts";
 import { isTooLarge } from "./errors.ts";
+import { groupBy } from "./group-by.ts";
 import { toPlainFields } from "./plain.ts";
 import { streamExists } from "./stream-key.ts";
 

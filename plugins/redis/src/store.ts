@@ -9,11 +9,11 @@ import {
   type StateWrite,
   type StoreContext,
   type StoreDefinition,
+  StoredFormat,
   type StoreOptions,
   type WriteResult,
 } from "@mqb/sdk";
 import { failedProbe } from "@mqb/sdk/commands";
-import { StoredFormat } from "@mqb/sdk/unstable";
 import { connect } from "./client.ts";
 import { inKeyOrder } from "./cluster.ts";
 import { type Client, type ConnectOptions, close, disconnect } from "./connection.ts";

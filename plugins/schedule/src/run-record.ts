@@ -1,13 +1,14 @@
 import { randomUUID } from "node:crypto";
-import { type Clock, type OpenContext, onAbort, orAborted, type StateStore, stateStorage } from "@mqb/sdk";
 import {
-  checkpointErrors,
-  Lease,
-  type LeasedRecord,
-  type LeaseHolder,
-  type RunSummary,
+  type Clock,
+  type OpenContext,
+  onAbort,
+  orAborted,
+  type StateStore,
+  stateStorage,
   StoredFormat,
-} from "@mqb/sdk/unstable";
+} from "@mqb/sdk";
+import { checkpointErrors, Lease, type LeasedRecord, type LeaseHolder, type RunSummary } from "@mqb/sdk/unstable";
 
 const FORMAT = new StoredFormat(1);
 

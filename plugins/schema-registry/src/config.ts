@@ -1,5 +1,6 @@
-import { checkTls, maskLogin, tlsSchema } from "@mqb/net";
-import { authSchema, proxySchema } from "@mqb/net/http-client";
+import { checkTls, proxySchema, tlsSchema } from "@mqb/net";
+import { maskLogin } from "@mqb/net/unstable";
+import { authSchema } from "@mqb/net/http-client";
 import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds, type Side } from "@mqb/sdk";
 import * as z from "zod";
 

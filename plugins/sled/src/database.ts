@@ -2,8 +2,8 @@ import { randomInt } from "node:crypto";
 import { existsSync, statSync } from "node:fs";
 import { mkdir, realpath, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type ConnectorContext, describeError, errors, Notifier, provision, type Shared } from "@mqb/sdk";
-import { PRIVATE_MODES, StoredFormat, storeErrors } from "@mqb/sdk/unstable";
+import { type ConnectorContext, describeError, errors, Notifier, provision, type Shared, StoredFormat } from "@mqb/sdk";
+import { PRIVATE_MODES, storeErrors } from "@mqb/sdk/unstable";
 import { acquireFileLock, syncDirectory } from "@mqb/state";
 import type { Config } from "./config.ts";
 

@@ -1,4 +1,5 @@
-import { type Address, formatAddress, maskLogin } from "@mqb/net";
+import { type Address, formatAddress } from "@mqb/net";
+import { maskLogin } from "@mqb/net/unstable";
 import { displayUrl, errors } from "@mqb/sdk";
 
 /** Matches a `ws://` or `wss://` URL that names a remote server: it has a host name, credentials, a query or no port. */

@@ -1,4 +1,5 @@
-import { maxBufferedBytesSchema, tlsSchema } from "@mqb/net";
+import { tlsSchema } from "@mqb/net";
+import { maxBufferedBytesSchema } from "@mqb/net/unstable";
 import { originsSchema } from "@mqb/net/http-listener";
 import { field, integer, milliseconds, trustMetadataField } from "@mqb/sdk";
 import * as z from "zod";

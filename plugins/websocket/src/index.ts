@@ -1,4 +1,5 @@
-import { expandHeaderParams, formatAddress } from "@mqb/net";
+import { formatAddress } from "@mqb/net";
+import { expandHeaderParams } from "@mqb/net/unstable";
 import {
   API_VERSION,
   defineEndpoint,

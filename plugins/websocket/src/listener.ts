@@ -1,7 +1,8 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { formatAddress, holdPort, type MemoryBudget, messageLimits } from "@mqb/net";
+import { formatAddress } from "@mqb/net";
+import { holdPort, type MemoryBudget, messageLimits } from "@mqb/net/unstable";
 import {
   BASIC_CHALLENGE,
   basicAuth,

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { transferredBytes } from "@mqb/net";
+import { transferredBytes } from "@mqb/net/unstable";
 import type { Message } from "@mqb/sdk";
 import type { WebSocket } from "ws";
 import { toFrame } from "./convert.ts";

@@ -1,5 +1,4 @@
-import { batchSink, OmittedMetadata } from "@mqb/sdk";
-import { isRestorationKey } from "@mqb/sdk/unstable";
+import { batchSink, isRestorationKey, OmittedMetadata } from "@mqb/sdk";
 import type { WebSocketSettings } from "./config.ts";
 import { type Frame, TEXT, toFrame, toPreamble } from "./convert.ts";
 import type { Peer } from "./peer.ts";

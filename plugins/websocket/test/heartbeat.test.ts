@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
-import { transferredBytes } from "@mqb/net";
+import { transferredBytes } from "@mqb/net/unstable";
 import { eventually, FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { Heartbeat, type Monitored } from "../src/heartbeat.ts";

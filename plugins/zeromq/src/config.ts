@@ -4,12 +4,12 @@ import {
   type Diagnostic,
   Diagnostics,
   field,
+  formatField,
   integer,
   milliseconds,
   type Side,
   trustMetadataField,
 } from "@mqb/sdk";
-import { formatField } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 const SOCKET_TYPES = { input: ["pull", "sub", "rep"], output: ["push", "pub", "req"] } as const;

@@ -7,8 +7,8 @@ import {
   type Metadata,
   outgoingMetadata,
   SOURCE_PREFIX,
+  tryParseJson,
 } from "@mqb/sdk";
-import { isMap, tryParseJson } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import type { Config } from "./config.ts";
 
@@ -114,7 +114,8 @@ function toMetadata(json: Record<string, string>): Metadata {
 }
 
 function isStringMap(json: unknown): json is Record<string, string> {
-  return isMap(json) && Object.values(json).every((value) => typeof value === "string");
+  if (typeof json !== "object" || json === null || Array.isArray(json)) return false;
+  return Object.values(json).every((value) => typeof value === "string");
 }
 
 function parseJson(frame: Buffer): unknown {

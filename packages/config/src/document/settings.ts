@@ -1,6 +1,6 @@
 import { nearest, type Problem } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import { parseAddress } from "@mqb/net";
+import { parseAddress } from "@mqb/net/unstable";
 import { LEVELS, parseFilter } from "../log-filter.ts";
 import type { Path } from "./source-map.ts";
 

@@ -44,12 +44,13 @@ export interface StoredOffsets {
 
 /** Identifies a message every time that it is read. It is not metadata, so a sender cannot set it. */
 export interface SourcePosition {
+  /** The same object for all messages of one assignment. */
   readonly partition: SourcePartition;
   /** Unique within the partition, and ascending in the order of its acked prefix. */
   readonly offset: bigint;
   /** The offset of the preceding message, if it is known that no message can appear between the two. */
   readonly previous?: bigint | undefined;
-  /** A timestamp that the source stores with the message. A later one at a known offset reveals that the offset was reused. */
+  /** When the source stored the message, in Unix milliseconds. A later time at a known offset reveals that the offset was reused. */
   readonly time?: number | undefined;
   /** For a change event: the table, if the result depends on the order of its changes. */
   readonly table?: string | undefined;

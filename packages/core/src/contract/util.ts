@@ -1,4 +1,4 @@
-/** Parses JSON with `JSON.parse`, which rounds large integers. Returns `undefined` if it is invalid. */
+/** Parses JSON, and returns `undefined` if it is invalid. It rounds large integers, unlike `parseJson` of `@mqb/sdk/tables`. */
 export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -17,7 +17,9 @@ const INVALID_PAYLOAD_CODES = ["MQB_BRIDGE_INVALID", "MQB_CORE_NOT_JSON"];
 
 /** What a requester learns about a failure. */
 export interface ErrorReply {
+  /** Up to 100 letters, digits and the characters `_.:-`, such as `OUT_OF_STOCK`. */
   readonly code: string;
+  /** Up to 1,000 characters. It leaves the service, so it must not contain internal details. */
   readonly message: string;
   /** The same request may succeed later. */
   readonly retryable: boolean;
@@ -96,11 +98,21 @@ export function isForRequester(error: unknown): boolean {
   return Boolean(chosenReply(error) ?? findReceivedError(error)) || errorReplyFor(error) === ERROR_REPLIES.invalid;
 }
 
+/**
+ * Creates the message that represents an error reply in a route. A sink calls it when its server reports an error in the
+ * system's own form. The payload is `{"error":MESSAGE,"code":CODE,"retryable":BOOLEAN}`, and the metadata `mqb.error` holds the code.
+ *
+ * @example
+ * return replied(encodeErrorReply(response.status === 400 ? ERROR_REPLIES.invalid : ERROR_REPLIES.internal));
+ */
 export function encodeErrorReply({ code, message, retryable }: ErrorReply): Message {
   return new Message(JSON.stringify({ error: message, code, retryable }), { [ERROR_REPLY_KEY]: code });
 }
 
-/** Returns `undefined` for an ordinary reply. Both its payload and its metadata must be those of an error reply. */
+/**
+ * Reverses {@link encodeErrorReply}. A source calls it on a reply, to send an error in its system's own form.
+ * @returns `undefined` for an ordinary reply. Both the payload and the metadata must be those of an error reply.
+ */
 export function decodeErrorReply(reply: Message): ErrorReply | undefined {
   // The payload is tested first, because some sinks create the metadata on demand.
   const { payload } = reply;

@@ -1,5 +1,12 @@
-import { DEDUPLICATED, errors, type MessageBatch, type Outcome } from "@mqb/sdk";
-import { Coverage, type SourcePartition, type SourcePosition } from "@mqb/sdk/unstable";
+import {
+  DEDUPLICATED,
+  errors,
+  type MessageBatch,
+  type Outcome,
+  type SourcePartition,
+  type SourcePosition,
+} from "@mqb/sdk";
+import { Coverage } from "@mqb/sdk/unstable";
 import type { CommitLog, CoverageChanges } from "./commit-log.ts";
 import type { Output } from "./output.ts";
 

@@ -1,6 +1,6 @@
 import { buffer } from "node:stream/consumers";
-import { errors } from "@mqb/sdk";
-import { rethrowFormatError, StoredFormat } from "@mqb/sdk/unstable";
+import { errors, StoredFormat } from "@mqb/sdk";
+import { rethrowFormatError } from "@mqb/sdk/unstable";
 import { STATE_FOLDER } from "../bucket.ts";
 import { ignoring, statusOf } from "../status.ts";
 import type { Storage } from "./storage.ts";

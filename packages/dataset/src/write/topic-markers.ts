@@ -1,6 +1,5 @@
 import { nameHash, type PartRange } from "@mqb/formats";
-import { errors, type MessageBatch, type Metadata } from "@mqb/sdk";
-import { StoredFormat } from "@mqb/sdk/unstable";
+import { errors, type MessageBatch, type Metadata, StoredFormat } from "@mqb/sdk";
 import { STATE_FOLDER } from "../bucket.ts";
 import type { Storage } from "./storage.ts";
 

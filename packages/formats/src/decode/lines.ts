@@ -1,5 +1,5 @@
-import { batchOf, type Metadata } from "@mqb/core/plugin";
-import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
+import { batchOf, type Metadata, type Slab } from "@mqb/core/plugin";
+import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { detectBom, RecordSplitter, type SplitSlab } from "@mqb/kernel";
 import { formatErrors, toFormatError } from "../errors.ts";
 import { ORIGINAL_FORMAT } from "../format.ts";

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import { asBuffer, batchOf, type MessageBatch } from "@mqb/core/plugin";
-import { BufferPool, type Slab } from "@mqb/core/unstable";
+import { asBuffer, batchOf, type MessageBatch, type Slab } from "@mqb/core/plugin";
+import { BufferPool } from "@mqb/core/unstable";
 import { joinRanges } from "@mqb/kernel";
 import { describeDelimiter, splitsEarly } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";

@@ -3,7 +3,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import type { RouteStatus } from "@mqb/core";
 import type { Logger } from "@mqb/core/plugin";
-import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
+import { formatAddress } from "@mqb/net";
+import { isLoopback, parseAddress } from "@mqb/net/unstable";
 import { hostErrors } from "../errors.ts";
 
 const DEFAULT_ADDRESS = "127.0.0.1:9090";

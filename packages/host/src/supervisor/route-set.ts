@@ -12,7 +12,7 @@ import {
   suggest,
 } from "@mqb/core";
 import { codeOf, describeError, type Logger, type Publisher, routeLogger, Session } from "@mqb/core/plugin";
-import { announceShutdown } from "@mqb/net";
+import { announceShutdown } from "@mqb/net/unstable";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import { errorsOf, type LoadedConfiguration, type LoadedRoute } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";

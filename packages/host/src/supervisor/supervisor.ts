@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { type AppSettings, parseFilter, renderProblem } from "@mqb/config";
 import type { Bridge, Route, RoutePlan } from "@mqb/core";
 import { describeError, type Logger, within } from "@mqb/core/plugin";
-import { renewCertificates } from "@mqb/net";
+import { renewCertificates } from "@mqb/net/unstable";
 import type { Measurements } from "@mqb/prometheus/unstable";
 import { Mutex, Notifier, withTimeout } from "@mqb/sdk";
 import { METRICS, MetricsRegistry } from "@mqb/sdk/unstable";

@@ -1,18 +1,36 @@
-import { type AgentOptions, Agent as HttpAgent } from "node:http";
+import { Agent as HttpAgent } from "node:http";
 import { Agent as HttpsAgent } from "node:https";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
+import type { TlsConfig } from "../config.ts";
 import { readTls } from "../material.ts";
-import type { PoolOptions } from "./pool.ts";
 import { resolveProxy } from "./proxy.ts";
 
+/** The server that an agent connects to, and the endpoint's options for it. */
+export interface AgentOptions {
+  /** `http://host:port` or `https://host:port`. */
+  readonly origin: string;
+  /** The endpoint's config path for errors, such as `output.acme`. */
+  readonly path: string;
+  /** Applies to an `https:` origin, whatever its `required` says. */
+  readonly tls?: TlsConfig | null | undefined;
+  /** A proxy URL or `none`. Default: `HTTP_PROXY`, `HTTPS_PROXY` or `ALL_PROXY`, unless `NO_PROXY` matches. */
+  readonly proxy?: string | null | undefined;
+  /** The maximum number of connections. Default: unlimited. */
+  readonly maxSockets?: number | undefined;
+}
+
 /**
- * Creates a `node:http` agent for a vendor client, with the TLS and proxy behavior of `HttpClient`.
+ * Creates a keep-alive `node:http` agent that applies an endpoint's `tls` and `proxy` options, for a client library that accepts
+ * one. Call its `destroy` when the client closes.
+ *
+ * @example
+ * const { tls, proxy } = config;
+ * const agent = await createAgent({ origin: config.url, path: context.path, tls, proxy }, context.baseDir);
+ *
+ * @param baseDir The directory that relative paths in `tls` are resolved against.
  * @throws A `config` error if the TLS files or the proxy URL are invalid.
  */
-export async function createAgent(
-  options: Pick<PoolOptions, "origin" | "path" | "tls" | "proxy"> & Pick<AgentOptions, "maxSockets">,
-  baseDir: string,
-): Promise<HttpAgent> {
+export async function createAgent(options: AgentOptions, baseDir: string): Promise<HttpAgent> {
   const origin = new URL(options.origin);
   const proxy = resolveProxy(origin, options.proxy, process.env);
   const location = { baseDir, path: `${options.path}.tls`, role: "client" } as const;

@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Clock, errors, type MqbError } from "@mqb/sdk";
-import { tryParseJson } from "@mqb/sdk/unstable";
+import { type Clock, errors, type MqbError, tryParseJson } from "@mqb/sdk";
 import type { AuthConfig } from "./config.ts";
 import { resolvePointer } from "./pointer.ts";
 import { basicAuthorization } from "./proxy.ts";

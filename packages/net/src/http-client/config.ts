@@ -1,5 +1,4 @@
-import { type Diagnostic, errors, type UriOptions } from "@mqb/sdk";
-import { tryParseJson } from "@mqb/sdk/unstable";
+import { type Diagnostic, errors, tryParseJson, type UriOptions } from "@mqb/sdk";
 import * as z from "zod";
 import { checkTls, type TlsConfig } from "../config.ts";
 
@@ -13,7 +12,7 @@ export const pointerSchema = z
   .string()
   .regex(/^(?:\/.*)?$/s, { error: 'expected a JSON pointer such as /items, or "" for the whole value' });
 
-/** The `proxy` option of an HTTP client. */
+/** The schema of the optional `proxy` option: an `http://` or `https://` URL, or `none`. Pass its value to `createAgent`. */
 export const proxySchema = z
   .string()
   .regex(/^(?:none$|https?:\/\/.)/, { error: 'expected an http:// or https:// URL, or "none"' })

@@ -1,4 +1,3 @@
-export { createAgent } from "./agent.ts";
 export { BatchTokens, type TokenSource } from "./auth.ts";
 export {
   type ExchangeRequest,
@@ -16,7 +15,6 @@ export {
   oauth2Schema,
   orJsonText,
   pointerSchema,
-  proxySchema,
   toHttpUrl,
 } from "./config.ts";
 export { type ExchangeResult, type ResponseHead, ResponseTooLarge } from "./exchange.ts";

@@ -2,7 +2,7 @@ import { scryptSync } from "node:crypto";
 import { inspect } from "node:util";
 import type { WrappedEndpoint } from "@mqb/core/plugin";
 
-export { DEAD_LETTER, fromLetterRecord, toLetterRecord } from "@mqb/core/unstable";
+export { DEAD_LETTER, fromLetterRecord, toLetterRecord } from "@mqb/core/plugin";
 
 /**
  * Identifies an output wherever it is in the route, as `ENDPOINT-MIDDLEWARES`: one hash for the endpoint's options, and

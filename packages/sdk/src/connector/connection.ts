@@ -146,7 +146,20 @@ function withTarget(error: MqbError, connecting: string, own: string): MqbError 
   return new MqbError(error.code, error.kind, message, { ...error, cause: error.cause });
 }
 
-/** Connects and calls `open`. If that fails or is aborted, releases the connection and throws a classified error. */
+/**
+ * Connects and calls `open`, for a hand-written `Source` or `Sink` that must query the server first, such as to choose an adapter.
+ * After a success, the caller must release the connection or pass it on.
+ *
+ * @example
+ * async open(config, context, connect) {
+ *   const connected = once(connect);
+ *   const isLog = await openWith(connected, context, ({ client }) => client.isLog(config.queue), () => {});
+ *   return await (isLog ? logSource : queueSource).open(config, context, connected);
+ * }
+ *
+ * @param discard Closes a result that `open` returns after `context.signal` has aborted.
+ * @throws The classified error of `connect` or `open`, or the signal's reason. The connection is then released.
+ */
 export async function openWith<Config, Client, T>(
   connect: Connect<Config, Client>,
   context: OpenContext,

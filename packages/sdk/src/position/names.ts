@@ -10,7 +10,7 @@ const NO_SERVERS = "0".repeat(HALF_LENGTH);
 /** A replication slot has the same name with underscores. */
 const COPY_NAME = /(?:^|:)((?:copy-|mqb_copy_)([\da-f]{16})([\da-f]{16}))$/;
 
-/** The name of a short route's position, such as `mqb-route-alerts`. It is valid as a group, a queue and a file name. */
+/** The name of a short route's position, such as `mqb-route-alerts` for `alerts`. It is valid as a group, a queue and a file name. */
 export function routePositionName(route: string): string {
   const safe = route.replace(/[^\w-]/g, "_").slice(0, MAX_ROUTE_LENGTH);
   // The digest keeps `a.b` and `a b` apart.

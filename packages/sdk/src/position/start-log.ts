@@ -3,8 +3,13 @@ import { type OpenContext, sessionKey } from "@mqb/core/plugin";
 const LOGGED = sessionKey("start logged");
 
 /**
- * Logs where a source with a stored position starts. Reconnects are not logged. The CLI shows the entry without `--verbose`.
- * @param holder What keeps the position, such as `consumer group "billing"`.
+ * Logs where a source with a stored position starts. Call it whenever the source opens: it logs only the first time, and not in
+ * a dry run. The CLI shows the entry without `--verbose`.
+ *
+ * @example
+ * logStart(context, `consumer group "${group}"`, stored && `after id ${stored}`, "the oldest entry");
+ *
+ * @param holder What stores the position, such as `consumer group "billing"`.
  * @param resumes Where the source continues, such as `after id 3`, or `undefined` if no position is stored.
  * @param first Where it starts without one, such as `the first row`.
  */

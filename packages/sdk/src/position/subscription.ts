@@ -3,8 +3,11 @@ import { errors } from "../errors.ts";
 import { rethrowFormatError } from "../stored-format.ts";
 import { routeFolder, routePositionName } from "./names.ts";
 
+/** A session or queue at a broker that collects messages for a route. */
 interface Subscription {
+  /** The broker's term for it, for errors. */
   readonly holder: "session" | "queue";
+  /** Its name at the broker. Only the name that `routePositionName` derives from the route is checked. */
   readonly name: string;
   /** Tells brokers apart. It is stored, so it must not contain credentials. */
   readonly broker: string;
@@ -15,9 +18,16 @@ interface Subscription {
 }
 
 /**
- * Notes what a short route's own session or queue receives. Call it before subscribing or binding. Brokers do not list
- * subscriptions, and judging by the deliveries would let a sender stop the route.
- * @throws A `config` error if the holder still receives from another source.
+ * Detects that a route's source was edited while its session or queue is still subscribed to the old one. Call it before
+ * subscribing or binding.
+ *
+ * It stores the first source in a file under `.mqb`, because brokers do not list subscriptions, and judging by the deliveries
+ * would let a sender stop the route. If that file cannot be written, it logs a warning.
+ *
+ * @example
+ * await claimSubscription(context, { holder: "queue", name: queue, broker: host, source: `topic "${topic}"`, isNew });
+ *
+ * @throws `MQB_INVALID_CONFIG` if the holder still receives from another source.
  */
 export async function claimSubscription(context: OpenContext, subscription: Subscription): Promise<void> {
   const { holder, name, source } = subscription;

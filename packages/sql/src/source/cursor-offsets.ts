@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import type { MessageBatch } from "@mqb/sdk";
-import { type BatchPositions, type SourcePartition, splitPosition } from "@mqb/sdk/unstable";
+import type { MessageBatch, SourcePartition } from "@mqb/sdk";
+import { type BatchPositions, splitPosition } from "@mqb/sdk/unstable";
 import type { ColumnInfo, TableInfo } from "../contract.ts";
 import { invalidConfig } from "../errors.ts";
 import { findColumn, isUnique, positionValues } from "./keyset.ts";

@@ -6,9 +6,10 @@ import {
   cursorSource,
   type SourceBacklog,
   sessionKey,
+  type SourcePartition,
 } from "@mqb/sdk";
 import { type OpenPass, parseTypedPosition, TiedCursor } from "@mqb/sdk/tables";
-import { checkpointErrors, MAX_COUNTED, type SourcePartition, splitPosition } from "@mqb/sdk/unstable";
+import { checkpointErrors, MAX_COUNTED, splitPosition } from "@mqb/sdk/unstable";
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
 import type { Fences, PreparedPages, SqlDatabase } from "../contract.ts";

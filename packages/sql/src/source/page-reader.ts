@@ -1,4 +1,5 @@
-import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
+import type { Slab } from "@mqb/core/plugin";
+import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, numberText, readString } from "@mqb/json";
 import type { MessageBatch, Metadata, Page } from "@mqb/sdk";
 import { JSON_NULLS, type PassRows, type PassStart } from "@mqb/sdk/tables";

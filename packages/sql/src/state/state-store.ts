@@ -7,7 +7,7 @@ import {
   type StoreOptions,
   silentLogger,
 } from "@mqb/core/plugin";
-import { responseTimeoutSchema } from "@mqb/net";
+import { responseTimeoutSchema } from "@mqb/net/unstable";
 import { errors as commonErrors } from "@mqb/sdk";
 import type { ProbeResult } from "@mqb/sdk/commands";
 import { cursorTable, fitIdentifier } from "@mqb/sdk/unstable";

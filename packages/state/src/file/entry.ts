@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { createHash, randomBytes } from "node:crypto";
 import { asBuffer } from "@mqb/core/plugin";
-import { StoredFormat } from "@mqb/sdk/unstable";
+import { StoredFormat } from "@mqb/sdk";
 
 /** Covers the file and its entries. */
 export const FORMAT: StoredFormat = new StoredFormat(1);

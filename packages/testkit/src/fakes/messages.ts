@@ -1,5 +1,13 @@
-import { batchOf, type Delivery, isEndOfInput, Message, type MessageBatch, type MessageId } from "@mqb/core/plugin";
-import { type Slab, slabBatch } from "@mqb/core/unstable";
+import {
+  batchOf,
+  type Delivery,
+  isEndOfInput,
+  Message,
+  type MessageBatch,
+  type MessageId,
+  type Slab,
+} from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 
 export interface MessagesOptions {
   /** The number of the first message. Default: 0. */

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
-import { idFromBytes, idToBytes, Message } from "@mqb/sdk";
-import { StoredFormat, storeErrors } from "@mqb/sdk/unstable";
+import { idFromBytes, idToBytes, Message, StoredFormat } from "@mqb/sdk";
+import { storeErrors } from "@mqb/sdk/unstable";
 
 /**
  * A segment is a 64-byte header followed by frames. Numbers are little-endian, and everything begins at a

@@ -31,8 +31,9 @@ import {
   type Outcome,
   once,
   type Publisher,
+  StoredFormat,
 } from "@mqb/sdk";
-import { DEFAULT_MODES, fileModes, StoredFormat, storeErrors } from "@mqb/sdk/unstable";
+import { DEFAULT_MODES, fileModes, storeErrors } from "@mqb/sdk/unstable";
 import { replaceFile } from "@mqb/state";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, isDirectoryError, notRegularError, reasonOf } from "../errors.ts";

@@ -1,8 +1,8 @@
 import { constants } from "node:fs";
 import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { Logger } from "@mqb/sdk";
-import { PRIVATE_MODES, StoredFormat, storeErrors } from "@mqb/sdk/unstable";
+import { type Logger, StoredFormat } from "@mqb/sdk";
+import { PRIVATE_MODES, storeErrors } from "@mqb/sdk/unstable";
 import { GroupCommit, replaceFile } from "@mqb/state";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, sync, write } from "../fs-calls.ts";

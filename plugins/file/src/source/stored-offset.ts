@@ -2,11 +2,12 @@ import {
   type Checkpoint,
   type CheckpointContext,
   checkpointKey,
+  logStart,
   type OpenContext,
   stateStorage,
   storedCheckpoint,
 } from "@mqb/sdk";
-import { checkpointErrors, logStart } from "@mqb/sdk/unstable";
+import { checkpointErrors } from "@mqb/sdk/unstable";
 import { GroupCommit } from "@mqb/state";
 import { type FileConfig, pathOf } from "../config.ts";
 import { type PendingPosition, parseIdentity, type StoredPosition, storedIdentity } from "./offset-file.ts";

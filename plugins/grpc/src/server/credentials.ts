@@ -1,5 +1,6 @@
 import { ServerCredentials } from "@grpc/grpc-js";
-import { readTls, type TlsMaterial, watchTls } from "@mqb/net";
+import { readTls, type TlsMaterial } from "@mqb/net";
+import { watchTls } from "@mqb/net/unstable";
 import type { ConnectContext } from "@mqb/sdk";
 import { type Config, parseUrl } from "../config.ts";
 

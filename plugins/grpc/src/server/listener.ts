@@ -1,9 +1,10 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import * as grpc from "@grpc/grpc-js";
-import { formatAddress, MAX_WAITING_REQUESTS, messageLimits, releasePort } from "@mqb/net";
-import { type Clock, type ConnectContext, describeError, errors } from "@mqb/sdk";
-import { ERROR_REPLIES, REJECTION_PREFIX } from "@mqb/sdk/unstable";
+import { formatAddress } from "@mqb/net";
+import { MAX_WAITING_REQUESTS, messageLimits, releasePort } from "@mqb/net/unstable";
+import { type Clock, type ConnectContext, describeError, ERROR_REPLIES, errors } from "@mqb/sdk";
+import { REJECTION_PREFIX } from "@mqb/sdk/unstable";
 import { transportOptions } from "../client.ts";
 import { type Config, DEFAULT_TOPIC, parseUrl, TOPIC_KEY, topicName } from "../config.ts";
 import { fromNack, toNack } from "../error-reply.ts";

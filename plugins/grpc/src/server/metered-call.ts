@@ -1,7 +1,7 @@
 import type { ServerHttp2Stream } from "node:http2";
 import { type Metadata, ServerInterceptingCall, type ServerInterceptor, status } from "@grpc/grpc-js";
 import { Codings, Interrupted, type Reserve, TooLarge } from "@mqb/codecs/content-encoding";
-import { MemoryBudget, type MessageLimits, REQUEST_OVERHEAD_BYTES } from "@mqb/net";
+import { MemoryBudget, type MessageLimits, REQUEST_OVERHEAD_BYTES } from "@mqb/net/unstable";
 import type { Clock } from "@mqb/sdk";
 
 /** The compression flag and length that precede each message. */

@@ -1,13 +1,14 @@
-import { holdPort } from "@mqb/net";
+import { holdPort } from "@mqb/net/unstable";
 import {
   type ConnectorContext,
+  decodeErrorReply,
   describeError,
   type Inbox,
   type Message,
   type Subscription,
   sessionKey,
 } from "@mqb/sdk";
-import { decodeErrorReply, rejectionText } from "@mqb/sdk/unstable";
+import { rejectionText } from "@mqb/sdk/unstable";
 import { type Config, isDynamic, topicName } from "../config.ts";
 import { toNack } from "../error-reply.ts";
 import { loadMethod } from "../method.ts";

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { maskLogin } from "@mqb/net";
+import { maskLogin } from "@mqb/net/unstable";
 import { errorForStatus, retryAfterMs } from "@mqb/net/http-client";
 import { displayUrl, errors, type MqbError } from "@mqb/sdk";
 

@@ -6,16 +6,10 @@ import {
   type HeaderRules,
   type MessageBatch,
   type Metadata,
+  PACKED_METADATA,
   SOURCE_PREFIX,
 } from "@mqb/sdk";
-import {
-  isCredentialName,
-  maskTokens,
-  PACKED_METADATA,
-  RECEIVED_PREFIX,
-  stripCredentials,
-  WITHHELD_PREFIX,
-} from "@mqb/sdk/unstable";
+import { isCredentialName, maskTokens, RECEIVED_PREFIX, stripCredentials, WITHHELD_PREFIX } from "@mqb/sdk/unstable";
 import { isForwarded } from "../wire/forwarded.ts";
 import { type DroppedHeaders, METHOD, PATH, QUERY, STATUS, TRAILER_PREFIX, VERSION } from "../wire/headers.ts";
 import { isConfiguredCredential } from "./credentials.ts";

@@ -1,6 +1,6 @@
 import type { TLSSocket } from "node:tls";
 import type { Codings } from "@mqb/codecs/content-encoding";
-import type { MemoryBudget } from "@mqb/net";
+import type { MemoryBudget } from "@mqb/net/unstable";
 import type { Request } from "@mqb/net/http-listener";
 import type { Clock } from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/headers.ts";

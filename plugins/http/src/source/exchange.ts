@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { Interrupted, TooLarge } from "@mqb/codecs/content-encoding";
-import { Body, REQUEST_OVERHEAD_BYTES, type Reservation } from "@mqb/net";
+import { Body, REQUEST_OVERHEAD_BYTES, type Reservation } from "@mqb/net/unstable";
 import {
   closeEmitter,
   isDisconnected,

@@ -1,5 +1,5 @@
 import { Codings } from "@mqb/codecs/content-encoding";
-import { holdPort } from "@mqb/net";
+import { holdPort } from "@mqb/net/unstable";
 import { openListener, reserveMount } from "@mqb/net/http-listener";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import { checkStreamable } from "../check.ts";

@@ -1,4 +1,4 @@
-import { messageLimits } from "@mqb/net";
+import { messageLimits } from "@mqb/net/unstable";
 import { customHeaders, type HeaderPair } from "@mqb/net/http-client";
 import { basicAuth, type BasicAuth, isForeignOrigin, isLocalRequest, type Request } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../config.ts";

@@ -1,4 +1,4 @@
-import { REQUEST_OVERHEAD_BYTES, type Reservation } from "@mqb/net";
+import { REQUEST_OVERHEAD_BYTES, type Reservation } from "@mqb/net/unstable";
 import {
   createSplitter,
   formatOfStream,

@@ -1,8 +1,17 @@
 // The options `value`, `tombstone`, `timestamp`, `partition` and `headers` of an output.
 
-import { errors, type Message, type MessageBatch, type Metadata, type OpenContext } from "@mqb/sdk";
+import {
+  errors,
+  integerFormat,
+  type Message,
+  type MessageBatch,
+  messageEditor,
+  MessageOption,
+  type Metadata,
+  type OpenContext,
+  type ValueFormat,
+} from "@mqb/sdk";
 import { parseTimestamp } from "@mqb/sdk/tables";
-import { integerFormat, messageEditor, MessageOption, type ValueFormat } from "@mqb/sdk/unstable";
 import { fieldTemplate, type KafkaConfig } from "../config.ts";
 import { RECORD, TOMBSTONE } from "../wire/names.ts";
 

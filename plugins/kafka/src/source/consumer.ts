@@ -5,12 +5,13 @@ import {
   type EndpointStatus,
   endOfInput,
   errors,
+  logStart,
   Notifier,
   type OpenContext,
   sessionKey,
 } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
-import { isError, logStart } from "@mqb/sdk/unstable";
+import { isError } from "@mqb/sdk/unstable";
 import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";

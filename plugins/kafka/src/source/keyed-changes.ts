@@ -1,9 +1,8 @@
 /** Reads the records of a compacted topic as change events, for the option `key_field`. */
 import { isUtf8 } from "node:buffer";
 import { JsonNumber, type JsonObject, type JsonValue, jsonEquals, writeJson } from "@mqb/json";
-import { eachMessage, errors, Message, type Metadata, type Stage } from "@mqb/sdk";
+import { eachMessage, errors, Message, type Metadata, type Stage, tryParseJson } from "@mqb/sdk";
 import { CHANGE_PREFIX, changeOrder, formatChangeKey, parseRowObject, writeChangeEvent } from "@mqb/sdk/tables";
-import { tryParseJson } from "@mqb/sdk/unstable";
 import { RECORD, SOURCE, TOMBSTONE } from "../wire/names.ts";
 
 const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/;

@@ -1,4 +1,5 @@
-import type { BatchPositions, OffsetRange, SourcePartition, SourcePosition, StoredOffsets } from "@mqb/sdk/unstable";
+import type { OffsetRange, SourcePartition, SourcePosition } from "@mqb/sdk";
+import type { BatchPositions, StoredOffsets } from "@mqb/sdk/unstable";
 import type { KafkaClient } from "../client/client.ts";
 import { LATEST, listOffsets } from "./offsets.ts";
 import type { Partition, Segment } from "./partition.ts";

@@ -1,6 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import type { Metadata } from "@mqb/sdk";
-import { tryParseJson } from "@mqb/sdk/unstable";
+import { type Metadata, tryParseJson } from "@mqb/sdk";
 import { EXACT_HEADERS, isReserved, isUnlisted, TOMBSTONE } from "./names.ts";
 
 /** A record header, whose value is bytes or null. */

@@ -1,5 +1,6 @@
 import { CONSUME_MODES, captureOptions } from "@mqb/cdc";
-import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
+import { tlsSchema } from "@mqb/net";
+import { responseTimeoutSchema } from "@mqb/net/unstable";
 import { valueOptionSchemas } from "@mqb/sql/unstable";
 import * as z from "zod";
 

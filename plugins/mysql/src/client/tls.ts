@@ -1,4 +1,5 @@
-import { isLoopback, readTls } from "@mqb/net";
+import { readTls } from "@mqb/net";
+import { isLoopback } from "@mqb/net/unstable";
 import type { ConnectContext, ConnectSettings } from "@mqb/sql/unstable";
 import type { SslOptions } from "mysql2";
 import type { Address } from "./url.ts";

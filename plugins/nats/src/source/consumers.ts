@@ -1,6 +1,5 @@
-import { type ConnectorContext, errors, provision } from "@mqb/sdk";
+import { type ConnectorContext, errors, logStart, provision } from "@mqb/sdk";
 import { isRoutePosition } from "@mqb/sdk/commands";
-import { logStart } from "@mqb/sdk/unstable";
 import type { AckPolicy, ConsumerConfig, ConsumerInfo, DeliverPolicy, NatsError, StreamInfo } from "nats";
 import type { NatsClient } from "../client.ts";
 import { DEFAULTS, type NatsConfig, required } from "../config.ts";

@@ -1,5 +1,11 @@
-import { type Clock, errors, type OpenContext } from "@mqb/sdk";
-import type { OffsetRange, SourcePartition, SourcePosition } from "@mqb/sdk/unstable";
+import {
+  type Clock,
+  errors,
+  type OffsetRange,
+  type OpenContext,
+  type SourcePartition,
+  type SourcePosition,
+} from "@mqb/sdk";
 import type { ConsumerInfo } from "nats";
 import type { DeliveryInfo } from "../convert.ts";
 import { DENIED, type Streams, unlessDenied } from "../streams.ts";

@@ -1,5 +1,4 @@
-import type { Message, OpenContext } from "@mqb/sdk";
-import { decodeErrorReply, encodeErrorReply } from "@mqb/sdk/unstable";
+import { decodeErrorReply, encodeErrorReply, type Message, type OpenContext } from "@mqb/sdk";
 import type { NatsClient } from "../client.ts";
 import { type HeaderCodec, messageSize, quote, REPLY_TO } from "../convert.ts";
 import type { Denial } from "../errors.ts";

@@ -1,5 +1,6 @@
 import { CONSUME_MODES, captureOptions, consumeOf } from "@mqb/cdc";
-import { responseTimeoutSchema, tlsSchema } from "@mqb/net";
+import { tlsSchema } from "@mqb/net";
+import { responseTimeoutSchema } from "@mqb/net/unstable";
 import { fitIdentifier } from "@mqb/sdk/unstable";
 import { DEFAULT_SLOT, valueOptionSchemas } from "@mqb/sql/unstable";
 import * as z from "zod";

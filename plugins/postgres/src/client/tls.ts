@@ -1,6 +1,7 @@
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
-import { isLoopback, readTls } from "@mqb/net";
+import { readTls } from "@mqb/net";
+import { isLoopback } from "@mqb/net/unstable";
 import type { ConnectContext, ConnectSettings } from "@mqb/sql/unstable";
 import type { Host, Parameters } from "./url.ts";
 

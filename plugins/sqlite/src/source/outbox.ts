@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { StoredFormat } from "@mqb/sdk/unstable";
+import { StoredFormat } from "@mqb/sdk";
 import { type OutboxRow, type OutboxSource, quoteIdentifier, type SqlOutbox, sqlErrors } from "@mqb/sql/unstable";
 import type { Access } from "../client/session.ts";
 import { bytesOf } from "./queue.ts";

@@ -11,8 +11,9 @@ import {
   type OpenContext,
   type StateStore,
   sessionKey,
+  StoredFormat,
 } from "@mqb/sdk";
-import { checkpointErrors, type ResolvedChild, StoredFormat } from "@mqb/sdk/unstable";
+import { checkpointErrors, type ResolvedChild } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { probeComposite } from "../composite.ts";
 import { SequenceConsumer } from "./consumer.ts";

@@ -1,5 +1,4 @@
-import { ACK, batchOf, type MessageBatch } from "@mqb/core/plugin";
-import type { Slab } from "@mqb/core/unstable";
+import { ACK, batchOf, type MessageBatch, type Slab } from "@mqb/core/plugin";
 import { joinBatches } from "@mqb/sdk/unstable";
 import { lineBatch, messageBatch, texts } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";

@@ -1,5 +1,5 @@
-import { ACCEPTED, batchOf, FILTERED, failed, Message } from "@mqb/core/plugin";
-import { type Slab, slabBatch } from "@mqb/core/unstable";
+import { ACCEPTED, batchOf, FILTERED, failed, Message, type Slab } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { slabOf, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { busy, connectionLost } from "../failures.ts";

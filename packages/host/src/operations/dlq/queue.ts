@@ -13,6 +13,7 @@ import {
   reject,
 } from "@mqb/core/plugin";
 import { writesLetterRecords } from "@mqb/core/unstable";
+import { StoredFormat } from "@mqb/sdk";
 import {
   type ConsumingQueue,
   DEAD_LETTER,
@@ -21,7 +22,7 @@ import {
   type RetainedLog,
   toLetterRecord,
 } from "@mqb/sdk/commands";
-import { StoredFormat, storeErrors } from "@mqb/sdk/unstable";
+import { storeErrors } from "@mqb/sdk/unstable";
 import { acquireFileLock } from "@mqb/state";
 import { fingerprint } from "../../configuration/fingerprint.ts";
 import { hostErrors } from "../../errors.ts";

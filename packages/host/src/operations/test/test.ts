@@ -1,7 +1,7 @@
 import { type ConfiguredRoute, shownPath, withShownPaths } from "@mqb/config";
 import { createBridge, formatPath, type ResolvedEndpoint } from "@mqb/core";
-import { describeError, replied, silentLogger } from "@mqb/core/plugin";
-import { fromLetterRecord, writesLetterRecords } from "@mqb/core/unstable";
+import { describeError, fromLetterRecord, replied, silentLogger } from "@mqb/core/plugin";
+import { writesLetterRecords } from "@mqb/core/unstable";
 import * as z from "zod";
 import {
   asDrain,

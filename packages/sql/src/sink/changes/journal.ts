@@ -1,6 +1,5 @@
 import { hash, randomUUID } from "node:crypto";
-import { codeOf, describeError, type Logger } from "@mqb/sdk";
-import { StoredFormat } from "@mqb/sdk/unstable";
+import { codeOf, describeError, type Logger, StoredFormat } from "@mqb/sdk";
 import type { KeyedTable, SqlDatabase, TableInfo, TableTransaction } from "../../contract.ts";
 import { chunks } from "../../state/batches.ts";
 import type { TableName } from "../../table-name.ts";

@@ -8,9 +8,11 @@ import {
   type Outcome,
   once,
   type Publisher,
+  type SourcePartition,
+  type SourcePosition,
   wrapPublisher,
 } from "@mqb/sdk";
-import { Coverage, NO_POSITIONS, type SourcePartition, type SourcePosition } from "@mqb/sdk/unstable";
+import { Coverage, NO_POSITIONS } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../../config.ts";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors, invalidConfig } from "../../errors.ts";

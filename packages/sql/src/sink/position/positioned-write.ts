@@ -6,8 +6,10 @@ import {
   kindOf,
   type MessageBatch,
   type Outcome,
+  type SourcePartition,
+  type SourcePosition,
 } from "@mqb/sdk";
-import type { Coverage, SourcePartition, SourcePosition } from "@mqb/sdk/unstable";
+import type { Coverage } from "@mqb/sdk/unstable";
 
 export interface WriteSetup {
   readonly target: string;

@@ -1,7 +1,6 @@
 import { hash } from "node:crypto";
-import { codeOf } from "@mqb/sdk";
+import { codeOf, StoredFormat } from "@mqb/sdk";
 import type { ColumnType } from "@mqb/sdk/tables";
-import { StoredFormat } from "@mqb/sdk/unstable";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { chunks, placeholders } from "../../state/batches.ts";

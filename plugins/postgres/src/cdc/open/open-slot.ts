@@ -1,5 +1,5 @@
-import { sessionKey, sleep } from "@mqb/sdk";
-import { creationLog, logStart } from "@mqb/sdk/unstable";
+import { logStart, sessionKey, sleep } from "@mqb/sdk";
+import { creationLog } from "@mqb/sdk/unstable";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";

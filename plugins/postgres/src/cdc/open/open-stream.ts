@@ -1,6 +1,6 @@
 import { ACKED, type ChangeFilter, type StreamConsumer } from "@mqb/cdc";
-import { sessionKey } from "@mqb/sdk";
-import { checkpointErrors, logStart } from "@mqb/sdk/unstable";
+import { logStart, sessionKey } from "@mqb/sdk";
+import { checkpointErrors } from "@mqb/sdk/unstable";
 import { quoteIdentifier } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { errors } from "../../errors.ts";

@@ -1,4 +1,5 @@
-import { DEFAULT_RESPONSE_TIMEOUT_MS, type TlsConfig, tlsFailure } from "@mqb/net";
+import { type TlsConfig, tlsFailure } from "@mqb/net";
+import { DEFAULT_RESPONSE_TIMEOUT_MS } from "@mqb/net/unstable";
 import { errors, type MqbError, type OpenContext, onAbort, silentLogger } from "@mqb/sdk";
 import type pg from "pg";
 import { classify, redactError } from "../../client/classify.ts";
