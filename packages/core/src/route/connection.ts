@@ -19,16 +19,18 @@ import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
+import { idleTimer } from "../util/async.ts";
 import { DeadLetterWriter } from "./failure/dead-letters.ts";
 import { RouteRequests, sendsErrorReplies } from "./failure/requests.ts";
 import { Dispatcher } from "./flow/dispatcher.ts";
 import { throughHandler } from "./handler/replay.ts";
-import { isFailure, Pump, type PumpEnd, type PumpSettings } from "./pump.ts";
-import { idleTimer } from "../util/async.ts";
+import { Pump, type PumpSettings } from "./pump.ts";
 import { Injector } from "./source/injector.ts";
 import { RouteLoad } from "./source/load.ts";
 import { AckGate } from "./state/ack-gate.ts";
+import { Assignments } from "./state/assignment.ts";
 import { Pacer } from "./state/pacer.ts";
+import { type ConnectionEnd, isFailure } from "./state/phase.ts";
 import { Accounting } from "./status/accounting.ts";
 import type { FailureLocation, RouteStatus } from "./status/status.ts";
 
@@ -39,7 +41,15 @@ const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoin
 export interface ConnectionSettings
   extends Omit<
     PumpSettings,
-    "policy" | "closed" | "gate" | "dispatcher" | "pacer" | "deadLetters" | "injector" | "handlerWrappers"
+    | "policy"
+    | "closed"
+    | "gate"
+    | "dispatcher"
+    | "assignments"
+    | "pacer"
+    | "deadLetters"
+    | "injector"
+    | "handlerWrappers"
   > {
   readonly bridge: BridgeScope;
   /** See `RouteRunOptions.interactive`. */
@@ -63,6 +73,7 @@ export class Connection {
   private readonly settings: ConnectionSettings;
   private readonly scope: OpenScope;
   private readonly dispatcher: Dispatcher;
+  private readonly assignments: Assignments;
   private readonly pacer: Pacer;
   private readonly load: RouteLoad | undefined;
   /** Aborted when opening is canceled, and after the endpoints are closed. */
@@ -96,10 +107,11 @@ export class Connection {
     this.load = plan.load && new RouteLoad(plan, accounting);
     const defersAcks = !plan.load && withDescendants(plan.output).some(({ output }) => output?.defersAcks);
     const { listener } = plan.input.input!;
-    this.dispatcher = new Dispatcher(plan, bridge.clock);
-    this.pacer = new Pacer(plan, bridge.clock);
+    this.dispatcher = new Dispatcher(plan);
+    this.assignments = new Assignments(plan.delivery, bridge.clock);
+    this.pacer = new Pacer(plan, this.assignments, bridge.clock);
     this.scope = {
-      ownership: this.dispatcher,
+      ownership: this.assignments,
       pacer: this.pacer,
       requests,
       handlerWrappers: new Map(),
@@ -266,9 +278,9 @@ export class Connection {
   }
 
   /** Moves messages until something ends it, then flushes and commits a load. Never rejects. */
-  async run(): Promise<PumpEnd> {
+  async run(): Promise<ConnectionEnd> {
     const error = this.scope.columnChecks?.size ? await this.checkColumns() : undefined;
-    const pumped: PumpEnd = error ? { reason: "failed", error } : await this.pumpAndFlush();
+    const pumped: ConnectionEnd = error ? { reason: "failed", error } : await this.pumpAndFlush();
     const end = this.load ? await this.load.finish(pumped, this.aborting.signal) : pumped;
     this.reachedEnd &&= !isFailure(end);
     return end;
@@ -288,7 +300,7 @@ export class Connection {
     return undefined;
   }
 
-  private async pumpAndFlush(): Promise<PumpEnd> {
+  private async pumpAndFlush(): Promise<ConnectionEnd> {
     const { accounting, deferredAcks: gate, handlerWrappers } = this.scope;
     const { injector, dispatcher, pacer, deadLetters } = this;
     const settings = {
@@ -299,6 +311,7 @@ export class Connection {
       gate,
       injector,
       dispatcher,
+      assignments: this.assignments,
       pacer,
       deadLetters,
       handlerWrappers,
@@ -356,7 +369,7 @@ export class Connection {
     if (this.publisher) await closeEndpoint(this.publisher, "output", this.scope);
     this.deadLetters?.flushLog();
     if (this.deadLetter) await closeEndpoint(this.deadLetter, "dead-letter endpoint", this.scope);
-    this.dispatcher.cancelTimer();
+    this.assignments.cancelTimer();
     this.settings.attempts.disconnected();
     const { name: route, input } = this.settings.plan;
     const redelivers = this.policy.afterNack !== "lost";

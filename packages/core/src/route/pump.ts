@@ -10,10 +10,9 @@ import { asError, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import { Sequencer, Yielder } from "../util/async.ts";
 import { BatchRun, type RunContext, type RunOwner } from "./flow/batch-run.ts";
-import { FINISH_MS, type Turn } from "./flow/dispatcher.ts";
+import type { Turn } from "./flow/dispatcher.ts";
 import {
   type BatchResult,
-  type Ending,
   type FinalOutcome,
   PartialResult,
   publishUpTo,
@@ -24,30 +23,13 @@ import { RECEIVE_GRACE_MS } from "./source/until-idle.ts";
 import type { AckGate, StoreFailure } from "./state/ack-gate.ts";
 import { Lookahead } from "./state/lookahead.ts";
 import { SLICE_MS } from "./state/pacer.ts";
+import { type ConnectionEnd, isFailure, Phase } from "./state/phase.ts";
 import { ProgressTracker } from "./state/progress.ts";
 import { type Accounting, retainedBytes } from "./status/accounting.ts";
 import type { HealthMonitor } from "./status/health.ts";
 import type { LagTracker, TrackedBatch } from "./status/lag.ts";
 
-/** Why a pump stopped. */
-export type PumpEnd =
-  | { readonly reason: "drained" | "limit" | "stopped" }
-  /** The source finished or the sink accepts no more (a closed pipe). Not a failure. */
-  | { readonly reason: "end"; readonly error: unknown }
-  | { readonly reason: "connection" | "failed"; readonly error: unknown };
-
-/**
- * running ⇄ flushing → stopping → settling → done
- * - `flushing`: nothing can be read until the batches in flight settle, so the sink must not wait for more.
- * - `stopping`: the end is decided; waiting for the pending `receive`.
- * - `settling`: waiting for the batches in flight.
- * - `done`: late results are ignored. `abort` skips to this state.
- */
-type PumpState =
-  | { readonly phase: "running" | "flushing"; readonly end?: undefined }
-  | { readonly phase: "stopping" | "settling" | "done"; readonly end: PumpEnd };
-
-export interface PumpSettings extends Omit<RunContext, "clock" | "requests" | "send" | "hasSinkFailed"> {
+export interface PumpSettings extends Omit<RunContext, "clock" | "requests" | "send" | "phase"> {
   readonly bridge: { readonly clock: Clock; readonly log: Logger };
   /** Set if a sink may accept messages before they are durable. */
   readonly gate?: AckGate | undefined;
@@ -99,7 +81,6 @@ const PARKED_WINDOW = { waiting: 1000, unsettled: 100_000 };
 const FAILURE_GRACE_MS = 5000;
 /** Grace period for `send` to settle after its signal aborts. */
 const SEND_GRACE_MS = 250;
-const END_REASONS = { reconnect: "connection", fail: "failed", end: "end" } as const;
 const OVERDUE_MS = 60_000;
 const OVERDUE = {
   handler: `the handler has not returned for more than ${OVERDUE_MS / 1000} s; give it a timeout`,
@@ -127,14 +108,13 @@ export class Pump {
   private readonly inFlight = { batches: 0, messages: 0, bytes: 0, publishing: 0, held: 0, overdue: 0 };
   private pendingSends = 0;
   private nextSequence = 0;
-  private state: PumpState = { phase: "running" };
-  private hasSinkFailed = false;
+  private readonly phase: Phase;
   private commitFailed = false;
   /** Set by `windDown`: the end of input is that of an unsubscribed source. */
   private isWindingDown = false;
   private hasReportedLimit = false;
   private wakeReader: (() => void) | undefined;
-  private onDone: ((end: PumpEnd) => void) | undefined;
+  private onDone: ((end: ConnectionEnd) => void) | undefined;
   /** The batch that the input middlewares are processing. */
   private heldByInput: TrackedBatch | undefined;
 
@@ -148,18 +128,23 @@ export class Pump {
     this.progress = new ProgressTracker(settings.policy.commitsInOrder);
     settings.accounting.source.onHeld = (isHeld) => this.trackHeld(isHeld);
 
-    const { accounting, dispatcher, handler, pacer } = settings;
+    const { accounting, assignments, handler, health } = settings;
+    this.phase = new Phase({
+      assignments,
+      health,
+      inFlight: this.inFlight,
+      onStopping: (end) => this.onStopping(end),
+      onDone: (end) => this.finish(end),
+    });
     const send: RunContext["send"] = (batch, signal) => this.send(batch, signal);
     this.runContext = {
       ...settings,
       clock: this.clock,
       requests: accounting.requests,
       send,
-      hasSinkFailed: () => this.hasSinkFailed,
+      phase: this.phase,
     };
     if (handler) handler.onSlotReleased = () => this.wake();
-    // The results of a handler are finished work, which a stop still publishes.
-    pacer.stopping = () => (handler ? dispatcher.assignment.halted : dispatcher.assignment.interrupted).signal;
   }
 
   /** The unsettled batches and their payload bytes. */
@@ -182,7 +167,7 @@ export class Pump {
   }
 
   /** Runs until the pump is done. Never rejects. */
-  run(): Promise<PumpEnd> {
+  run(): Promise<ConnectionEnd> {
     return new Promise((resolve) => {
       this.onDone = resolve;
       void this.readLoop();
@@ -190,16 +175,16 @@ export class Pump {
   }
 
   /** Stops reading and starting new work, and settles the batches in flight. The first `end` wins. */
-  stop(end: PumpEnd = { reason: "stopped" }, finishMs = FINISH_MS): void {
-    // A source that has ended, or has failed at one message, does not take back the earlier ones.
-    if (end.reason !== "end") this.settings.dispatcher.stop(finishMs, end.reason === "failed");
-    if (this.state.end) return;
-    this.state = { phase: "stopping", end };
+  stop(end: ConnectionEnd = { reason: "stopped" }, finishMs?: number): void {
+    this.phase.end(end, finishMs);
+  }
+
+  private onStopping(end: ConnectionEnd): void {
     this.settings.accounting.beginClosing();
     this.reading.abort();
     this.lookahead.finishPeeks();
     this.wakeReader?.();
-    this.startTimer(RECEIVE_GRACE_MS, () => this.readerFinished());
+    this.startTimer(RECEIVE_GRACE_MS, () => this.phase.readerFinished());
     this.settings.gate?.demand();
     if (isFailure(end)) {
       this.settings.health.connectionFailed(end.error);
@@ -214,7 +199,7 @@ export class Pump {
     if (handsOver) consumer.handOver!(successor);
     const canDeliver =
       ms > 0 && !settings.isPaused?.() && this.progress.backoffMs === 0 && !settings.attempts.isRetrying;
-    if (!(settings.policy.readsBufferAtStop || handsOver) || !canDeliver || this.state.end) {
+    if (!(settings.policy.readsBufferAtStop || handsOver) || !canDeliver || this.phase.isEnding) {
       this.stop({ reason: "stopped" }, ms);
       return;
     }
@@ -230,38 +215,27 @@ export class Pump {
   /** See `OpenContext.peekInput`. */
   peek(messages: number, bytes: number): Promise<readonly MessageBatch[]> {
     const batches = this.lookahead.peek(messages, bytes);
-    if (this.state.phase === "running") this.wakeReader?.();
+    if (this.phase.isRunning) this.wakeReader?.();
     else this.lookahead.finishPeeks();
     return batches;
   }
 
   /** Aborts pending sends and, after a short grace period, abandons the batches in flight. */
   abort(reason: unknown): void {
-    if (this.state.phase === "done") return;
+    if (this.phase.isDone) return;
     this.stop();
-    this.settings.dispatcher.assignment.abort(reason);
-    this.startTimer(SEND_GRACE_MS, () => this.finish());
+    this.settings.assignments.current.abort(reason);
+    this.startTimer(SEND_GRACE_MS, () => this.phase.finish());
   }
 
-  private readerFinished(): void {
-    if (this.state.phase === "stopping") this.state = { phase: "settling", end: this.state.end };
-    this.finishIfSettled();
-  }
-
-  private finishIfSettled(): void {
-    if (this.state.phase === "settling" && this.inFlight.batches === 0) this.finish();
-  }
-
-  private finish(): void {
-    const end = this.state.end!;
-    this.state = { phase: "done", end };
+  private finish(end: ConnectionEnd): void {
     for (const cancel of this.timers) cancel();
-    this.settings.dispatcher.cancelTimer();
+    this.settings.assignments.cancelTimer();
     this.onDone?.(end);
   }
 
   private async readLoop(): Promise<void> {
-    while (!this.state.end) {
+    while (!this.phase.isEnding) {
       const allowed = this.settings.remaining() - this.inFlight.messages;
       if (allowed <= 0 && this.inFlight.batches === 0) this.stop({ reason: "limit" });
       else if (allowed > 0 && this.hasCapacity() && !this.settings.isPaused?.()) await this.read(allowed);
@@ -274,7 +248,7 @@ export class Pump {
       const pause = this.yielder.yieldIfDue();
       if (pause) await pause;
     }
-    this.readerFinished();
+    this.phase.readerFinished();
   }
 
   private async read(allowed: number): Promise<void> {
@@ -288,7 +262,7 @@ export class Pump {
     try {
       const paced = pacer.readSize(this.settings.accounting.get("received"));
       const delivery = await this.consumer.receive(Math.min(this.options.batchSize, allowed, paced), signal);
-      if (this.state.phase === "done") return;
+      if (this.phase.isDone) return;
       this.trackHeld(false);
       const { length, sourceTimeMs } = delivery.batch;
       const tracked = length > 0 ? this.settings.lag.received(source.timeMs ?? sourceTimeMs) : undefined;
@@ -309,7 +283,7 @@ export class Pump {
   private async catchUp(): Promise<void> {
     const { dispatcher } = this.settings;
     this.lookahead.finishPeeks();
-    while (!this.state.end && this.inFlight.publishing - dispatcher.parked.batches >= dispatcher.concurrency) {
+    while (!this.phase.isEnding && this.inFlight.publishing - dispatcher.parked.batches >= dispatcher.concurrency) {
       await this.nextSettlement();
       this.lookahead.finishPeeks();
     }
@@ -324,7 +298,7 @@ export class Pump {
 
   /** Includes a batch in the lag while an input middleware waits, for example for its store. */
   private trackHeld(isHeld: boolean): void {
-    if (this.state.phase === "done") return;
+    if (this.phase.isDone) return;
     const { lag, accounting } = this.settings;
     if (this.heldByInput) lag.settled(this.heldByInput, 0, 0);
     this.heldByInput = isHeld ? lag.received(accounting.source.timeMs) : undefined;
@@ -332,11 +306,11 @@ export class Pump {
 
   private async handleEndOfInput(): Promise<void> {
     this.beginFlushing();
-    while (this.inFlight.batches > 0 && !this.state.end) await this.nextSettlement();
-    if (this.state.end) return;
+    while (this.inFlight.batches > 0 && !this.phase.isEnding) await this.nextSettlement();
+    if (this.phase.isEnding) return;
     if (this.progress.confirmEnd(this.settings.accounting.source.rereads))
       this.stop({ reason: this.isWindingDown ? "stopped" : "drained" });
-    else this.state = { phase: "running" };
+    else this.phase.setFlushing(false);
   }
 
   private dispatch(delivery: Delivery, receipt: Receipt, allowed: number): void {
@@ -363,7 +337,7 @@ export class Pump {
     this.inFlight.publishing += 1;
     const isReadAhead = this.lookahead.isUsed && this.inFlight.publishing > dispatcher.concurrency;
     this.lookahead.add(batch);
-    if (turn.pending && withinLimit && !handler && !isReadAhead && !this.state.end)
+    if (turn.pending && withinLimit && !handler && !isReadAhead && !this.phase.isEnding)
       this.publisher.unsafePrepareSend?.(batch);
 
     const result = await (withinLimit
@@ -373,7 +347,7 @@ export class Pump {
     // Fail after the earlier batches have been sent and before the next one may, so that it cannot overtake the nacks.
     if (result?.ending) {
       if (turn.pending) await turn.pending;
-      this.failSink(result.ending);
+      this.phase.failSink(result.ending);
     }
     turn.leave();
     this.inFlight.publishing -= 1;
@@ -408,7 +382,7 @@ export class Pump {
     unsettled.bytes = bytes;
     inFlight.held += 1;
     const hasReplies = result !== undefined && result.delivered > result.accepted;
-    if (this.state.end || result?.nacked || hasReplies) this.settings.gate!.demand();
+    if (this.phase.isEnding || result?.nacked || hasReplies) this.settings.gate!.demand();
   }
 
   private demandCapacity(): void {
@@ -449,7 +423,7 @@ export class Pump {
         whole.receipt.settledEarly += indices.length;
         this.inFlight.messages -= indices.length;
         await this.commitPart(whole.delivery, [...partial.dispositions]);
-        if (!this.state.end) this.settings.health.progressed(true);
+        if (!this.phase.isEnding) this.settings.health.progressed(true);
       },
       onWaiting: (isWaiting) => {
         stopWatchdog();
@@ -490,8 +464,7 @@ export class Pump {
     this.pendingSends += 1;
     try {
       const pending = this.publisher.send(batch, signal);
-      const { phase, end } = this.state;
-      if (phase === "flushing" || (end && !isFailure(end))) this.flushPendingSends();
+      if (this.phase.needsFlush) this.flushPendingSends();
       const outcomes = await pending;
       if (!outcomes || outcomes.length === batch.length) return outcomes;
       const endpoint = this.settings.plan.output.type;
@@ -499,17 +472,6 @@ export class Pump {
     } finally {
       this.pendingSends -= 1;
     }
-  }
-
-  private failSink({ route, error }: Ending): void {
-    if (this.hasSinkFailed || this.state.phase === "done") return;
-    this.hasSinkFailed = true;
-    if (route !== "end") this.settings.health.deliveryFailed(error);
-    this.settings.dispatcher.assignment.halt();
-    // The end of the source must not hide that its last messages have failed.
-    if (route === "fail" && this.state.end && this.state.end.reason === "end")
-      this.state = { ...this.state, end: { reason: "failed", error } };
-    this.stop({ reason: END_REASONS[route], error });
   }
 
   private async commit(unsettled: Unsettled): Promise<void> {
@@ -533,7 +495,7 @@ export class Pump {
       // Commit nothing behind a failed commit if a later position would cover that batch too, or if its redelivery would
       // replace the newer messages of an ordered route.
       const waitsForFailed = commitsInOrder || plan.order.scope !== "none";
-      const skip = !isStored || this.state.phase === "done" || (waitsForFailed && this.commitFailed);
+      const skip = !isStored || this.phase.isDone || (waitsForFailed && this.commitFailed);
       if (!skip) await this.commitAndTrack(unsettled);
     } catch (error) {
       this.failCommit(error);
@@ -544,12 +506,12 @@ export class Pump {
     this.inFlight.messages -= unsettled.length - unsettled.settledEarly;
     health.batchSettled();
     this.wakeReader?.();
-    this.finishIfSettled();
+    this.phase.finishIfSettled();
   }
 
   private async commitPart(delivery: Unsettled["delivery"], dispositions: readonly (Disposition | undefined)[]) {
     try {
-      if (this.state.phase !== "done" && !this.commitFailed) await delivery.commitPart?.(dispositions);
+      if (!this.phase.isDone && !this.commitFailed) await delivery.commitPart?.(dispositions);
     } catch (error) {
       this.failCommit(error);
     }
@@ -564,7 +526,7 @@ export class Pump {
   /** A log delivers everything after a nack again, including the messages that have passed the failed one. */
   private rememberSettled(batch: MessageBatch, dispositions: BatchResult["dispositions"]): void {
     const { policy, finishedWork } = this.settings;
-    const readsAgain = !this.state.end || this.state.end.reason === "connection";
+    const readsAgain = this.phase.readsAgain;
     if (!policy.remembersSettled || !batch.locate || !readsAgain) return;
 
     for (let index = 0; index < batch.length; index++) {
@@ -582,10 +544,7 @@ export class Pump {
     }
     const { error } = failure;
     const route = toPumpEnd(error).reason === "failed" ? "fail" : "reconnect";
-    // An orderly end must not hide it.
-    if (this.state.end && this.state.phase !== "done" && !isFailure(this.state.end))
-      this.state = { ...this.state, end: { reason: "failed", error } };
-    this.failSink({ route, error });
+    this.phase.failStorage({ route, error });
     return false;
   }
 
@@ -605,11 +564,11 @@ export class Pump {
     if (!advances || (result?.ending && result.delivered === 0)) return;
 
     // A batch that was in flight when the connection failed is no evidence of recovery.
-    if (!this.state.end) {
+    if (!this.phase.isEnding) {
       health.progressed(published);
       if (!result?.nacked) lag.clearWaiting();
     }
-    onProgress(!this.state.end);
+    onProgress(!this.phase.isEnding);
   }
 
   private recordResult(sequence: number, result: BatchResult | undefined): boolean {
@@ -620,7 +579,7 @@ export class Pump {
 
     const maxAttempts = Math.max(DEFAULT_MAX_ATTEMPTS, this.options.maxAttempts);
     if (attempts >= UNHEALTHY_ATTEMPTS) this.settings.health.deliveryFailed(error);
-    if (attempts >= maxAttempts && this.settings.policy.givesUp) this.failSink({ route: "fail", error });
+    if (attempts >= maxAttempts && this.settings.policy.givesUp) this.phase.failSink({ route: "fail", error });
     return advances;
   }
 
@@ -652,8 +611,8 @@ export class Pump {
   }
 
   private beginFlushing(): void {
-    if (this.state.phase !== "running") return;
-    this.state = { phase: "flushing" };
+    if (!this.phase.isRunning) return;
+    this.phase.setFlushing(true);
     this.settings.gate?.demand();
     this.flushPendingSends();
   }
@@ -691,12 +650,8 @@ function heldBytes(batch: MessageBatch): number {
   return batch.unsafeHeldBytes ?? batch.byteLength;
 }
 
-export function isFailure(end: PumpEnd): end is Extract<PumpEnd, { reason: "connection" | "failed" }> {
-  return end.reason === "connection" || end.reason === "failed";
-}
-
 /** Classifies an error from a source or from opening an endpoint. */
-export function toPumpEnd(thrown: unknown): PumpEnd {
+export function toPumpEnd(thrown: unknown): ConnectionEnd {
   const kind = kindOf(thrown, "connection");
   const error = asError(thrown);
   if (kind === "end") return { reason: "end", error };

@@ -15,10 +15,11 @@ import type { Message } from "../message/message.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
 import { Attempts, RetryLog } from "./failure/attempts.ts";
 import { type HandlerCaller, openHandler } from "./handler/caller.ts";
-import { type PumpEnd, toPumpEnd } from "./pump.ts";
+import { toPumpEnd } from "./pump.ts";
 import { createBackoff, OpenTimeout } from "./reconnect.ts";
 import type { Injection } from "./source/injector.ts";
 import { FinishedWork } from "./state/finished-work.ts";
+import type { ConnectionEnd } from "./state/phase.ts";
 import { Accounting, Drops } from "./status/accounting.ts";
 import { HealthMonitor } from "./status/health.ts";
 import { BacklogPoller, LagTracker } from "./status/lag.ts";
@@ -365,7 +366,7 @@ export class RouteRun {
       this.isStarting = false;
       reportStart(startOutcome);
     };
-    let end: PumpEnd = { reason: "stopped" };
+    let end: ConnectionEnd = { reason: "stopped" };
     while (!this.stopping.signal.aborted) {
       const remainingMs = deadline - clock.monotonic();
       if (this.isStarting && remainingMs <= 0 && this.lastError !== undefined) {
@@ -446,12 +447,12 @@ export class RouteRun {
   }
 
   /** One connection: opens both ends, pumps, closes both. */
-  private async connectOnce(openMs: number, opened: (state: "running" | "standby") => void): Promise<PumpEnd> {
+  private async connectOnce(openMs: number, opened: (state: "running" | "standby") => void): Promise<ConnectionEnd> {
     const connection = new Connection({ ...this.settings, handler: this.handler });
     this.connection = connection;
     this.connectedAt = undefined;
     let cancelProbation: (() => void) | undefined;
-    let end: PumpEnd;
+    let end: ConnectionEnd;
     try {
       await connection.open(openMs, this.lastError, (reason) => {
         this.bridge.log.info(`route ${this.name} is on standby: ${reason}`);
@@ -500,7 +501,7 @@ export class RouteRun {
   }
 
   /** Records the result and settles a pending `start`. */
-  private finish(end: PumpEnd, reportStart: (outcome: StartOutcome) => void): void {
+  private finish(end: ConnectionEnd, reportStart: (outcome: StartOutcome) => void): void {
     if (this.hasEnded) return;
     const error = "error" in end ? end.error : undefined;
     const outcome = end.reason === "failed" || end.reason === "stopped" ? end.reason : "completed";

@@ -1,3 +1,4 @@
+import { clearImmediate, setImmediate } from "node:timers";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Clock } from "../contract/clock.ts";
 
@@ -122,4 +123,59 @@ export function idleTimer(clock: Clock, ms: number, callback: () => void): () =>
   };
   let cancel = clock.timer(ms, check);
   return () => cancel();
+}
+
+/** Lets one loop sleep until something changes. A `wake` without a sleeper is lost, so check the condition before each `wait`. */
+export class Wakeup {
+  private resolve: (() => void) | undefined;
+  private scheduled: NodeJS.Immediate | undefined;
+
+  wait(): Promise<void> {
+    return new Promise((resolve) => {
+      this.resolve = resolve;
+    });
+  }
+
+  wake(): void {
+    this.resolve?.();
+    this.resolve = undefined;
+  }
+
+  /** Wakes the loop once for all the changes of this turn of the event loop. */
+  wakeSoon(): void {
+    this.scheduled ??= setImmediate(() => {
+      this.scheduled = undefined;
+      this.wake();
+    });
+  }
+
+  /** Cancels a pending `wakeSoon`. Call it when the loop has ended. */
+  close(): void {
+    clearImmediate(this.scheduled);
+  }
+}
+
+/** Timers that can be canceled together. */
+export class TimerGroup {
+  private readonly clock: Clock;
+  private readonly timers = new Set<() => void>();
+
+  constructor(clock: Clock) {
+    this.clock = clock;
+  }
+
+  /** Like `Clock.timer`. Call the returned function even after the timer has fired, unless the group is short-lived. */
+  start(ms: number, callback: () => void): () => void {
+    const cancel = this.clock.timer(ms, callback);
+    this.timers.add(cancel);
+    return () => {
+      cancel();
+      this.timers.delete(cancel);
+    };
+  }
+
+  cancelAll(): void {
+    for (const cancel of this.timers) cancel();
+    this.timers.clear();
+  }
 }

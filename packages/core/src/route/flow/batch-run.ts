@@ -1,5 +1,5 @@
-import { clearImmediate, setImmediate } from "node:timers";
 import type { RoutePlan } from "../../config/check-route.ts";
+import { sleep } from "../../contract/abort.ts";
 import type { Clock } from "../../contract/clock.ts";
 import type { DeliveryPolicy } from "../../contract/delivery-policy.ts";
 import { ACCEPTED, DEDUPLICATED, type Outcome } from "../../contract/disposition.ts";
@@ -11,16 +11,18 @@ import { isNotAttempted, outageOf, rootCause } from "../../errors/mqb-error.ts";
 import { batchOf, inheritPositions, type MessageBatch } from "../../message/batch.ts";
 import type { Message } from "../../message/message.ts";
 import { partPosition } from "../../message/parts.ts";
+import { Wakeup } from "../../util/async.ts";
 import type { Attempts } from "../failure/attempts.ts";
 import { decide, failureOf, stopError } from "../failure/decide.ts";
 import type { HandlerCaller, HandlerCalls } from "../handler/caller.ts";
 import { handlerFailure, keysOf } from "../handler/handler.ts";
-import type { Assignment, Member } from "../state/assignment.ts";
+import type { Assignment, Assignments } from "../state/assignment.ts";
 import { type FinishedWork, recordOf } from "../state/finished-work.ts";
 import type { KeyClaim } from "../state/key-queues.ts";
 import { type Pacer, SLICE_MS } from "../state/pacer.ts";
+import type { Ending, Phase } from "../state/phase.ts";
 import type { Dispatcher, Turn } from "./dispatcher.ts";
-import type { Ending, FinalOutcome, Success } from "./dispositions.ts";
+import type { FinalOutcome, Success } from "./dispositions.ts";
 import { combinedOutcome, pauseForOutage, selectCalls, selectSends, Task, yieldingToSkipped } from "./worklist.ts";
 
 /** On a route without an order, a failed write holds back later ones for this many attempts, which take about a second. */
@@ -42,12 +44,12 @@ export interface RunContext {
   readonly finishedWork: FinishedWork | undefined;
   readonly dispatcher: Dispatcher;
   readonly pacer: Pacer;
+  readonly assignments: Assignments;
+  readonly phase: Phase;
   /** Aborts when the route is told to stop. */
   readonly stopping: AbortSignal;
   /** Aborts when the connection has closed. */
   readonly closed: AbortSignal;
-  /** Whether a batch has ended the connection, so that nothing more may be written. */
-  hasSinkFailed(): boolean;
   /** Like `Publisher.send`. */
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
 }
@@ -90,7 +92,7 @@ export class BatchRun {
   private readonly firstSequence: number;
   private readonly keys: readonly (string | undefined)[] | undefined;
   /** By index, for the messages that have a key. */
-  private readonly claims: readonly (KeyClaim<Member> | undefined)[];
+  private readonly claims: readonly (KeyClaim | undefined)[];
   private tasks: readonly Task[] = [];
   private unfinished: readonly Task[] = [];
   private unreported: Task[] = [];
@@ -102,21 +104,21 @@ export class BatchRun {
   private hasSent = false;
   /** `unfinished` has a task that must be replaced by its parts. */
   private hasSplit = false;
-  private scheduledWake: NodeJS.Immediate | undefined;
   private haltAt = Number.POSITIVE_INFINITY;
-  private onWake: (() => void) | undefined;
+  private readonly wakeup = new Wakeup();
 
   /** Create runs in the order of receipt. */
   constructor(batch: MessageBatch, context: RunContext, owner: RunOwner) {
     this.batch = batch;
     this.context = context;
     this.owner = owner;
-    this.assignment = context.dispatcher.assignment;
+    this.assignment = context.assignments.current;
     this.firstSequence = context.dispatcher.number(batch.length);
     this.reportedAt = context.clock.monotonic();
 
     this.keys = keysOf(batch, context.plan);
-    this.claims = this.keys?.map((key) => (key === undefined ? undefined : this.assignment.keys.add(key, this))) ?? [];
+    this.claims =
+      this.keys?.map((key) => (key === undefined ? undefined : this.assignment.keys.add(key, this.wakeup))) ?? [];
   }
 
   /**
@@ -130,7 +132,7 @@ export class BatchRun {
     const queued = dispatcher.slots.acquire();
     if (queued) await queued;
 
-    this.assignment.members.add(this);
+    this.assignment.batches.add(this.wakeup);
     try {
       if (!handler && owner.turn.pending) await owner.turn.pending;
 
@@ -149,22 +151,10 @@ export class BatchRun {
       return this.tasks.map(({ outcome }) => outcome!);
     } finally {
       this.haltAt = 0;
-      clearImmediate(this.scheduledWake);
-      this.assignment.leave(this);
+      this.wakeup.close();
+      this.assignment.leave(this.wakeup);
       dispatcher.slots.release();
     }
-  }
-
-  wake(): void {
-    this.onWake?.();
-  }
-
-  /** Wakes the loop once for all the calls that end, and the keys that become free, in one turn of the event loop. */
-  wakeSoon(): void {
-    this.scheduledWake ??= setImmediate(() => {
-      this.scheduledWake = undefined;
-      this.wake();
-    });
   }
 
   /** Whether a batch that has nothing to do now can get work by waiting. */
@@ -174,12 +164,12 @@ export class BatchRun {
 
   /** At a stop: whether a message may still be finished, as soon as an earlier batch has finished its key. */
   private get awaitsKey(): boolean {
-    const { isActive, members } = this.assignment;
+    const { isActive, batches } = this.assignment;
     if (isActive) return false;
 
     return this.unfinished.some(({ index }) => {
       const earlier = this.claims[index]?.previous;
-      return earlier !== undefined && members.has(earlier.holder);
+      return earlier !== undefined && batches.has(earlier.holder);
     });
   }
 
@@ -195,7 +185,7 @@ export class BatchRun {
 
   private get mayWrite(): boolean {
     const { aborted, firstReturned } = this.assignment;
-    if (aborted.signal.aborted || this.context.hasSinkFailed()) return false;
+    if (aborted.signal.aborted || this.context.phase.hasSinkFailed) return false;
     return !(firstReturned < this.firstSequence && this.context.plan.order.scope === "all");
   }
 
@@ -215,7 +205,7 @@ export class BatchRun {
 
   private async finishTasks(): Promise<void> {
     const { clock, plan } = this.context;
-    void this.owner.turn.pending?.then(() => this.wake());
+    void this.owner.turn.pending?.then(() => this.wakeup.wake());
 
     for (;;) {
       const now = clock.monotonic();
@@ -332,15 +322,15 @@ export class BatchRun {
       },
       onSkipped: (index) => {
         if (this.tasks[index]!.state === "handling") this.tasks[index]!.state = "new";
-        this.wakeSoon();
+        this.wakeup.wakeSoon();
       },
       onResult: (index, results) => {
         attempts.succeeded("handler");
         if (this.tasks[index]!.state === "handling") this.recordResult(this.tasks[index]!, results);
-        if (plan.responds) this.wakeSoon();
+        if (plan.responds) this.wakeup.wakeSoon();
       },
       onError: (index, error, suspects) => {
-        this.wakeSoon();
+        this.wakeup.wakeSoon();
         return this.recordError(this.tasks[index]!, handlerFailure(error, this.batch, index, plan.name), suspects);
       },
     };
@@ -352,7 +342,7 @@ export class BatchRun {
     }
     pacer.measured("handler", started, clock.monotonic() - firstStartedAt);
     this.runningGroups -= 1;
-    this.wake();
+    this.wakeup.wake();
   }
 
   private recordResult(task: Task, results: readonly Message[]): void {
@@ -691,20 +681,17 @@ export class BatchRun {
     owner.onWaiting(false);
   }
 
-  /** Waits for `wake`, or for `ms` milliseconds. */
-  private wait(ms: number): Promise<void> {
+  /** Waits for the wakeup, or for `ms` milliseconds, which may be `Infinity`. */
+  private async wait(ms: number): Promise<void> {
     const { clock } = this.context;
     const overdueAt = clock.monotonic() + ms + SLICE_MS;
-    return new Promise((resolve) => {
-      const cancel = Number.isFinite(ms) ? clock.timer(ms, () => this.wake()) : undefined;
-      this.onWake = () => {
-        this.onWake = undefined;
-        cancel?.();
-        // The process was suspended. The source's timers must run before the next write, because its session may have expired.
-        if (clock.monotonic() > overdueAt) clock.timer(0, resolve);
-        else resolve();
-      };
-    });
+
+    const cancel = Number.isFinite(ms) ? clock.timer(ms, () => this.wakeup.wake()) : undefined;
+    await this.wakeup.wait();
+    cancel?.();
+
+    // If the process was suspended, let the source's timers run before the next write. Its session may have expired.
+    if (clock.monotonic() > overdueAt) await sleep(clock, 0);
   }
 }
 

@@ -1,13 +1,6 @@
 import type { RoutePlan } from "../../config/check-route.ts";
-import type { Clock } from "../../contract/clock.ts";
 import type { DeliveryPolicy } from "../../contract/delivery-policy.ts";
-import type { Ownership } from "../../contract/ownership.ts";
-import { coreErrors } from "../../errors/errors.ts";
 import { Semaphore, Sequencer } from "../../util/async.ts";
-import { Assignment } from "../state/assignment.ts";
-
-/** How long work may still start after a rebalance or a failure, if returning it would lose or repeat other work. */
-export const FINISH_MS = 4000;
 
 /**
  * Coordinates the batches that one connection has in the handler and the output.
@@ -16,26 +9,19 @@ export const FINISH_MS = 4000;
  * waits: for its turn after the handler, for a key, or for a retry that later messages may overtake. It then gives up its slot, so
  * that other batches can work, and needs one again to continue.
  */
-export class Dispatcher implements Ownership {
-  /** The assignment of the batches that are received now. */
-  assignment: Assignment;
+export class Dispatcher {
   /** The number of `slots`. */
   readonly concurrency: number;
   readonly slots: Semaphore;
   readonly parked = { batches: 0, messages: 0 };
   private readonly policy: DeliveryPolicy;
-  private readonly clock: Clock;
   private readonly turns = new Sequencer();
   private readonly next = { turn: 0, message: 0 };
-  private cancelHalt: (() => void) | undefined;
-  private isStopped = false;
 
-  constructor(plan: RoutePlan, clock: Clock) {
+  constructor(plan: RoutePlan) {
     this.policy = plan.delivery;
-    this.clock = clock;
     this.concurrency = plan.options.concurrency;
     this.slots = new Semaphore(this.concurrency);
-    this.assignment = this.createAssignment();
   }
 
   /** Returns the sequence number of the first of `count` messages. */
@@ -60,54 +46,6 @@ export class Dispatcher implements Ownership {
     await this.slots.acquire();
     this.parked.batches -= 1;
     this.parked.messages -= messages;
-  }
-
-  signals(): { readonly released: AbortSignal; readonly lost: AbortSignal } {
-    return { released: this.assignment.interrupted.signal, lost: this.assignment.aborted.signal };
-  }
-
-  release(): void {
-    this.finish(FINISH_MS, false);
-  }
-
-  lose(): void {
-    this.assignment.abort(coreErrors.RETURNED({}));
-  }
-
-  resume(): void {
-    if (this.isStopped || this.assignment.isActive) return;
-
-    // Whatever is left of the old assignment could otherwise overwrite newer messages.
-    this.lose();
-    this.cancelTimer();
-    this.assignment = this.createAssignment();
-  }
-
-  /**
-   * Ends the assignment permanently.
-   * @param finishMs See `FINISH_MS`.
-   * @param finishesAll Whether to finish all received messages in that time.
-   */
-  stop(finishMs: number, finishesAll: boolean): void {
-    this.isStopped = true;
-    this.finish(finishMs, finishesAll);
-  }
-
-  cancelTimer(): void {
-    this.cancelHalt?.();
-  }
-
-  private finish(finishMs: number, finishesAll: boolean): void {
-    const { assignment } = this;
-    if (!assignment.isActive) return;
-
-    const { finishesReceivedAtStop, countsMessages } = this.policy;
-    assignment.finish(finishesAll || finishesReceivedAtStop || countsMessages);
-    if (!finishesReceivedAtStop) this.cancelHalt = this.clock.timer(finishMs, () => assignment.halt());
-  }
-
-  private createAssignment(): Assignment {
-    return new Assignment(this.policy.acksCumulatively);
   }
 }
 

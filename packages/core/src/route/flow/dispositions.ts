@@ -11,6 +11,7 @@ import {
 } from "../../contract/disposition.ts";
 import type { Verdict } from "../../contract/failures.ts";
 import type { MessageBatch } from "../../message/batch.ts";
+import type { Ending } from "../state/phase.ts";
 import type { Accounting } from "../status/accounting.ts";
 
 /** The effect of a batch's outcomes on the source and the route. */
@@ -29,12 +30,6 @@ export interface BatchResult {
   readonly hadFailures?: boolean;
   /** Set when the route has to reconnect, fail or end because of it. */
   readonly ending?: Ending | undefined;
-}
-
-/** Why a batch ends the connection or the route. */
-export interface Ending {
-  readonly route: Exclude<Verdict["route"], "continue">;
-  readonly error: unknown;
 }
 
 /** A failure that is not retried. A message that goes back unfinished has no `error`. */

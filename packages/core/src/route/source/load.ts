@@ -4,7 +4,7 @@ import type { Consumer, Delivery } from "../../contract/endpoint.ts";
 import type { LoadLink } from "../../contract/load.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import { describeError } from "../../errors/mqb-error.ts";
-import type { PumpEnd } from "../pump.ts";
+import type { ConnectionEnd } from "../state/phase.ts";
 import type { Accounting } from "../status/accounting.ts";
 
 /**
@@ -45,7 +45,7 @@ export class RouteLoad implements LoadLink {
   }
 
   /** Commits the load if the whole input was written. Never rejects. */
-  async finish(end: PumpEnd, signal: AbortSignal): Promise<PumpEnd> {
+  async finish(end: ConnectionEnd, signal: AbortSignal): Promise<ConnectionEnd> {
     if (end.reason === "stopped") return end;
     const failure = this.failureAt(end) ?? (await this.emptyInputFailure());
     if (failure) return { reason: "failed", error: failure };
@@ -66,7 +66,7 @@ export class RouteLoad implements LoadLink {
     return coreErrors.LOAD_DISCARDED({ reason: "the input has no records" }, { hint });
   }
 
-  private failureAt(end: PumpEnd): Error | undefined {
+  private failureAt(end: ConnectionEnd): Error | undefined {
     const discarded = (reason: string, hint?: string): Error =>
       coreErrors.LOAD_DISCARDED({ reason }, hint === undefined ? {} : { hint });
     if (end.reason === "limit") return discarded("the limit was reached before the end of the input");

@@ -1,20 +1,17 @@
-/** A batch that can wait for a key. */
-interface KeyHolder {
-  /** Called when it may be able to continue with one of its keys. */
-  wakeSoon(): void;
-}
+import type { Wakeup } from "../../util/async.ts";
 
 /** The messages that one batch has of one key. The claims to a key form a list, in the order of receipt. */
-export class KeyClaim<Holder> {
+export class KeyClaim {
   readonly key: string;
-  readonly holder: Holder;
+  /** Identifies the batch, and wakes it when it may be able to continue with this key. */
+  readonly holder: Wakeup;
   /** The number of its messages that have not passed the handler, and of those that are not settled. */
   unhandled = 0;
   unfinished = 0;
-  previous: KeyClaim<Holder> | undefined;
-  next: KeyClaim<Holder> | undefined;
+  previous: KeyClaim | undefined;
+  next: KeyClaim | undefined;
 
-  constructor(key: string, holder: Holder, previous: KeyClaim<Holder> | undefined) {
+  constructor(key: string, holder: Wakeup, previous: KeyClaim | undefined) {
     this.key = key;
     this.holder = holder;
     this.previous = previous;
@@ -33,13 +30,20 @@ export class KeyClaim<Holder> {
   }
 }
 
-/** Keeps the order of each key between batches. A batch keeps it among its own messages. */
-export class KeyQueues<Holder extends KeyHolder> {
+/**
+ * Keeps the order of each key between batches. A batch keeps it among its own messages.
+ *
+ * A claim is waiting → callable (`mayCall`) → writable (`mayWrite`) → removed. A later batch can therefore call the handler
+ * while the results of an earlier one are still being written.
+ *
+ * Invariant: a key has an entry only while it has an unfinished message, so memory follows the batches in flight.
+ */
+export class KeyQueues {
   /** The newest claim to each key that has an unfinished message. */
-  private readonly newest = new Map<string, KeyClaim<Holder>>();
+  private readonly newest = new Map<string, KeyClaim>();
 
   /** Adds one message, and returns its batch's claim. Add all messages of a batch before the next batch. */
-  add(key: string, holder: Holder): KeyClaim<Holder> {
+  add(key: string, holder: Wakeup): KeyClaim {
     let claim = this.newest.get(key);
     if (claim?.holder !== holder) {
       claim = new KeyClaim(key, holder, claim);
@@ -52,7 +56,7 @@ export class KeyQueues<Holder extends KeyHolder> {
   }
 
   /** Records that one message needs no further call. After the last one, the next batch may call the handler. */
-  handled(claim: KeyClaim<Holder>): void {
+  handled(claim: KeyClaim): void {
     claim.unhandled -= 1;
     if (claim.unhandled > 0) return;
 
@@ -62,7 +66,7 @@ export class KeyQueues<Holder extends KeyHolder> {
   }
 
   /** Records that one message is settled. After the last one, the claim ends and the next batch may write. */
-  finished(claim: KeyClaim<Holder>): void {
+  finished(claim: KeyClaim): void {
     claim.unfinished -= 1;
     if (claim.unfinished > 0) return;
 

@@ -4,6 +4,7 @@ import { formatPath } from "../../config/path.ts";
 import type { ResolvedEndpoint } from "../../config/resolve.ts";
 import type { Clock } from "../../contract/clock.ts";
 import type { Slice, SlowStep } from "../../contract/slow-step.ts";
+import type { Assignments } from "./assignment.ts";
 
 /** The time after which finished work is published and acknowledged. */
 export const SLICE_MS = 1000;
@@ -34,8 +35,7 @@ export class Pacer {
   busyMs = 0;
   /** The total time that the slow output steps have reserved, in milliseconds. See `Slice.end`. */
   reservedMs = 0;
-  /** Returns the signal that aborts when the first slow output step must start nothing more. Set by the pump. */
-  stopping: () => AbortSignal | undefined = () => undefined;
+  private readonly assignments: Assignments;
   private readonly clock: Clock;
   private readonly hasHandler: boolean;
   private readonly keepsBatches: boolean;
@@ -51,7 +51,8 @@ export class Pacer {
   private largestSlice = 0;
   private sliceMs = SLICE_MS;
 
-  constructor(plan: RoutePlan, clock: Clock) {
+  constructor(plan: RoutePlan, assignments: Assignments, clock: Clock) {
+    this.assignments = assignments;
     this.clock = clock;
     this.hasHandler = plan.handler !== undefined;
     this.finishesAtStop = plan.delivery.countsMessages || leavesGaps(plan);
@@ -117,6 +118,12 @@ export class Pacer {
     return Math.ceil(this.sliceMs / (this.msPerMessage.handler + this.msPerMessage.output));
   }
 
+  /** Aborts when the first slow output step must start nothing more. The results of a handler are still published at a stop. */
+  private get stopSignal(): AbortSignal {
+    const { halted, interrupted } = this.assignments.current;
+    return (this.hasHandler ? halted : interrupted).signal;
+  }
+
   private endsSlices({ path }: RegisteredStep): boolean {
     return !this.keepsBatches && path === this.steps.at(-1)?.path && this.interruptible.has(path);
   }
@@ -125,7 +132,7 @@ export class Pacer {
     const startedAt = this.clock.monotonic();
     const elapsedMs = (): number => this.clock.monotonic() - startedAt;
     const endsSlices = this.endsSlices(step);
-    const stopping = endsSlices ? this.stopping() : undefined;
+    const stopping = endsSlices ? this.stopSignal : undefined;
     let lastStartMs: number | undefined;
 
     return {
