@@ -22,9 +22,9 @@ import type { MessageBatch } from "../message/batch.ts";
 import { idleTimer } from "../util/async.ts";
 import { DeadLetterWriter } from "./failure/dead-letters.ts";
 import { RouteRequests, sendsErrorReplies } from "./failure/requests.ts";
-import { Dispatcher } from "./flow/dispatcher.ts";
+import type { RouteContext } from "./flow/context.ts";
 import { throughHandler } from "./handler/replay.ts";
-import { Pump, type PumpSettings } from "./pump.ts";
+import { Pump } from "./pump.ts";
 import { Injector } from "./source/injector.ts";
 import { RouteLoad } from "./source/load.ts";
 import { AckGate } from "./state/ack-gate.ts";
@@ -38,19 +38,9 @@ export const NO_LOAD = { batches: 0, bytes: 0 };
 const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoint", output: "the output" };
 
 /** Settings shared by all connections of a route. */
-export interface ConnectionSettings
-  extends Omit<
-    PumpSettings,
-    | "policy"
-    | "closed"
-    | "gate"
-    | "dispatcher"
-    | "assignments"
-    | "pacer"
-    | "deadLetters"
-    | "injector"
-    | "handlerWrappers"
-  > {
+export interface ConnectionSettings extends RouteContext {
+  /** The counters of the route. */
+  readonly accounting: Accounting;
   readonly bridge: BridgeScope;
   /** See `RouteRunOptions.interactive`. */
   readonly interactive: boolean;
@@ -72,7 +62,6 @@ export class Connection {
   readonly reentries: Map<string, Reentry> | undefined;
   private readonly settings: ConnectionSettings;
   private readonly scope: OpenScope;
-  private readonly dispatcher: Dispatcher;
   private readonly assignments: Assignments;
   private readonly pacer: Pacer;
   private readonly load: RouteLoad | undefined;
@@ -107,7 +96,6 @@ export class Connection {
     this.load = plan.load && new RouteLoad(plan, accounting);
     const defersAcks = !plan.load && withDescendants(plan.output).some(({ output }) => output?.defersAcks);
     const { listener } = plan.input.input!;
-    this.dispatcher = new Dispatcher(plan);
     this.assignments = new Assignments(plan.delivery, bridge.clock);
     this.pacer = new Pacer(plan, this.assignments, bridge.clock);
     this.scope = {
@@ -153,27 +141,28 @@ export class Connection {
   }
 
   get lastError(): unknown {
-    return this.pump?.progress.lastError;
+    return this.pump?.context.progress.lastError;
   }
 
   /** The number of messages in the batches in flight. */
   get unsettled(): number {
-    return this.pump?.unsettled ?? 0;
+    return this.pump?.context.inFlight.messages ?? 0;
   }
 
   get problem(): string | undefined {
-    return this.pump?.problem;
+    return this.pump?.context.watchdog.problem;
   }
 
   status(): Pick<RouteStatus, "inFlight" | "input" | "output"> {
     const input = statusOf(this.consumer);
     const output = statusOf(this.publisher);
-    return { inFlight: this.pump?.load ?? NO_LOAD, ...(input ? { input } : {}), ...(output ? { output } : {}) };
+    const { batches, bytes } = this.pump?.context.inFlight ?? NO_LOAD;
+    return { inFlight: { batches, bytes }, ...(input ? { input } : {}), ...(output ? { output } : {}) };
   }
 
   /** The side that is stuck or reports itself as unhealthy. */
   unhealthyStep({ input, output }: Pick<RouteStatus, "input" | "output">): FailureLocation["step"] {
-    if (this.pump?.problem !== undefined) return this.pump.overdueStep;
+    if (this.pump?.context.watchdog.problem !== undefined) return this.pump.context.watchdog.step;
     if (output?.healthy === false) return "output";
     return input?.healthy === false ? "input" : undefined;
   }
@@ -302,7 +291,7 @@ export class Connection {
 
   private async pumpAndFlush(): Promise<ConnectionEnd> {
     const { accounting, deferredAcks: gate, handlerWrappers } = this.scope;
-    const { injector, dispatcher, pacer, deadLetters } = this;
+    const { injector, pacer, deadLetters } = this;
     const settings = {
       ...this.settings,
       accounting,
@@ -310,7 +299,6 @@ export class Connection {
       closed: this.lifetime.signal,
       gate,
       injector,
-      dispatcher,
       assignments: this.assignments,
       pacer,
       deadLetters,
@@ -335,10 +323,6 @@ export class Connection {
   stop(windDownMs: number, successor?: Promise<void>): void {
     if (this.pump) this.pump.windDown(windDownMs, successor);
     else this.lifetime.abort(coreErrors.STOPPED({ route: this.settings.plan.name }));
-  }
-
-  wake(): void {
-    this.pump?.wake();
   }
 
   /** Abandons the batches in flight, so that a stuck endpoint cannot block shutdown. */

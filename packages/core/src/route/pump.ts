@@ -4,13 +4,12 @@ import type { Clock } from "../contract/clock.ts";
 import { ACK, type Disposition, type Outcome } from "../contract/disposition.ts";
 import { isEndOfInput } from "../contract/end-of-input.ts";
 import type { Consumer, Delivery, Publisher } from "../contract/endpoint.ts";
-import type { Logger } from "../contract/log.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { asError, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
-import { Sequencer, Yielder } from "../util/async.ts";
+import { Sequencer, TimerGroup, Yielder } from "../util/async.ts";
 import { BatchRun, type RunContext, type RunOwner } from "./flow/batch-run.ts";
-import type { Turn } from "./flow/dispatcher.ts";
+import type { ConnectionContext, FlowContext } from "./flow/context.ts";
 import {
   type BatchResult,
   type FinalOutcome,
@@ -18,47 +17,24 @@ import {
   publishUpTo,
   settleOutcomes,
 } from "./flow/dispositions.ts";
-import type { Injector } from "./source/injector.ts";
 import { RECEIVE_GRACE_MS } from "./source/until-idle.ts";
-import type { AckGate, StoreFailure } from "./state/ack-gate.ts";
-import { Lookahead } from "./state/lookahead.ts";
+import type { StoreFailure } from "./state/ack-gate.ts";
+import { InFlight, type Receipt, type Turn } from "./state/in-flight.ts";
+import type { Lookahead } from "./state/lookahead.ts";
 import { SLICE_MS } from "./state/pacer.ts";
 import { type ConnectionEnd, isFailure, Phase } from "./state/phase.ts";
 import { ProgressTracker } from "./state/progress.ts";
-import { type Accounting, retainedBytes } from "./status/accounting.ts";
-import type { HealthMonitor } from "./status/health.ts";
-import type { LagTracker, TrackedBatch } from "./status/lag.ts";
+import { Watchdog } from "./state/watchdog.ts";
+import { retainedBytes } from "./status/accounting.ts";
+import type { TrackedBatch } from "./status/lag.ts";
 
-export interface PumpSettings extends Omit<RunContext, "clock" | "requests" | "send" | "phase"> {
-  readonly bridge: { readonly clock: Clock; readonly log: Logger };
-  /** Set if a sink may accept messages before they are durable. */
-  readonly gate?: AckGate | undefined;
-  /** Returns how many more messages the route's `limit` allows. */
-  readonly remaining: () => number;
-  /** While this returns `true`, no further batch is requested. Call `wake` when it changes. */
-  readonly isPaused?: () => boolean;
-  /** Called with each non-empty batch that the input delivers. Must not throw. */
-  readonly onBatch?: (batch: MessageBatch) => void;
-  /** Called after a commit advances the source. `isOpen` is `false` if the connection is already ending. */
-  readonly onProgress: (isOpen: boolean) => void;
-  readonly accounting: Accounting;
-  readonly health: HealthMonitor;
-  readonly lag: LagTracker;
-  readonly injector?: Injector | undefined;
-}
-
-/** The order in which a delivery was received, and the memory that the source needs for it, before any middleware. */
-interface Receipt {
-  readonly sequence: number;
-  readonly sourceBytes: number;
-  /** Absent for an empty batch. */
-  readonly tracked: TrackedBatch | undefined;
-  /** The number of its messages that were settled ahead of the others. */
+/** The number of messages of a delivery that were settled ahead of the others. */
+interface Early {
   settledEarly: number;
 }
 
 /** A delivery between its send and its commit. */
-interface Unsettled extends Receipt {
+interface Unsettled extends Omit<Receipt, "delivery">, Early {
   /** Once it is detached, it has no batch. */
   delivery: Partial<Delivery> & Pick<Delivery, "commit">;
   readonly length: number;
@@ -75,25 +51,18 @@ const HELD_BATCH_BYTES = 1024;
 const DETACH_SHARE = 0.25;
 /** Attempts without progress after which a route is unhealthy. */
 const UNHEALTHY_ATTEMPTS = 3;
-/** While batches are parked, reading pauses at this many messages in them, or at this many unacknowledged messages. */
-const PARKED_WINDOW = { waiting: 1000, unsettled: 100_000 };
 /** Grace period for sends and commits in flight after an endpoint fails. */
 const FAILURE_GRACE_MS = 5000;
 /** Grace period for `send` to settle after its signal aborts. */
 const SEND_GRACE_MS = 250;
-const OVERDUE_MS = 60_000;
-const OVERDUE = {
-  handler: `the handler has not returned for more than ${OVERDUE_MS / 1000} s; give it a timeout`,
-  output: `send pending for more than ${OVERDUE_MS / 1000} s`,
-};
 
 /**
  * Moves batches from an open consumer to an open publisher: reads while there is capacity, gives each batch to a
  * `BatchRun`, and commits its messages once they are finished and durable. The caller closes the endpoints.
  */
 export class Pump {
-  readonly progress: ProgressTracker;
-  private readonly settings: PumpSettings;
+  readonly context: FlowContext;
+  private readonly progress: ProgressTracker;
   private readonly clock: Clock;
   private readonly options: RouteOptions;
   private readonly consumer: Consumer;
@@ -101,75 +70,70 @@ export class Pump {
   private readonly runContext: RunContext;
   private readonly commitOrder = new Sequencer();
   private readonly lookahead: Lookahead;
-  private readonly yielder = new Yielder();
   private readonly reading = new AbortController();
-  private readonly timers = new Set<() => void>();
-  /** `publishing` counts the batches in the handler or the sink, and `held` those that are not durable. The others commit. */
-  private readonly inFlight = { batches: 0, messages: 0, bytes: 0, publishing: 0, held: 0, overdue: 0 };
-  private pendingSends = 0;
-  private nextSequence = 0;
+  private readonly timers: TimerGroup;
+  private readonly inFlight: InFlight;
   private readonly phase: Phase;
   private commitFailed = false;
   /** Set by `windDown`: the end of input is that of an unsubscribed source. */
   private isWindingDown = false;
   private hasReportedLimit = false;
-  private wakeReader: (() => void) | undefined;
-  private onDone: ((end: ConnectionEnd) => void) | undefined;
-  /** The batch that the input middlewares are processing. */
-  private heldByInput: TrackedBatch | undefined;
+  private resolveDone: (end: ConnectionEnd) => void = () => {};
 
-  constructor(consumer: Consumer, publisher: Publisher, settings: PumpSettings) {
+  constructor(consumer: Consumer, publisher: Publisher, connection: ConnectionContext) {
     this.consumer = consumer;
     this.publisher = publisher;
-    this.settings = settings;
-    this.clock = settings.bridge.clock;
-    this.options = settings.plan.options;
-    this.lookahead = new Lookahead(this.clock);
-    this.progress = new ProgressTracker(settings.policy.commitsInOrder);
-    settings.accounting.source.onHeld = (isHeld) => this.trackHeld(isHeld);
+    this.clock = connection.clock;
+    this.options = connection.plan.options;
+    this.timers = new TimerGroup(connection.clock);
+    this.context = this.createContext(connection);
+    this.phase = this.context.phase;
+    this.inFlight = this.context.inFlight;
+    this.progress = this.context.progress;
+    this.lookahead = this.inFlight.lookahead;
+    this.runContext = { ...this.context, send: (batch, signal) => this.send(batch, signal) };
+    this.trackInputMiddlewares();
+  }
 
-    const { accounting, assignments, handler, health } = settings;
-    this.phase = new Phase({
+  private createContext(connection: ConnectionContext): FlowContext {
+    const { assignments, capacityChanged, clock, health, log, plan, policy } = connection;
+    const { timers } = this;
+
+    const inFlight = new InFlight({ options: plan.options, writesInTurn: policy.writesInTurn, clock, capacityChanged });
+    const phase = new Phase({
       assignments,
       health,
-      inFlight: this.inFlight,
+      inFlight,
       onStopping: (end) => this.onStopping(end),
-      onDone: (end) => this.finish(end),
+      onDone: (end) => this.onDone(end),
     });
-    const send: RunContext["send"] = (batch, signal) => this.send(batch, signal);
-    this.runContext = {
-      ...settings,
-      clock: this.clock,
-      requests: accounting.requests,
-      send,
-      phase: this.phase,
+
+    return {
+      ...connection,
+      phase,
+      inFlight,
+      progress: new ProgressTracker(policy.commitsInOrder),
+      watchdog: new Watchdog({ plan, log, timers, inFlight }),
+      yielder: new Yielder(),
     };
-    if (handler) handler.onSlotReleased = () => this.wake();
   }
 
-  /** The unsettled batches and their payload bytes. */
-  get load(): { readonly batches: number; readonly bytes: number } {
-    return { batches: this.inFlight.batches, bytes: this.inFlight.bytes };
-  }
+  /** Includes a batch in the route's lag while an input middleware keeps it, for example to wait for its store. */
+  private trackInputMiddlewares(): void {
+    const { accounting, lag, phase } = this.context;
+    let held: TrackedBatch | undefined;
 
-  get unsettled(): number {
-    return this.inFlight.messages;
-  }
-
-  /** Set while a batch has been in the handler or the sink for too long. */
-  get problem(): string | undefined {
-    return this.inFlight.overdue > 0 ? OVERDUE[this.overdueStep] : undefined;
-  }
-
-  /** The step for which an overdue batch waits. */
-  get overdueStep(): keyof typeof OVERDUE {
-    return this.settings.handler && this.pendingSends === 0 ? "handler" : "output";
+    accounting.source.onHeld = (isHeld) => {
+      if (phase.isDone) return;
+      if (held) lag.settled(held, 0, 0);
+      held = isHeld ? lag.received(accounting.source.timeMs) : undefined;
+    };
   }
 
   /** Runs until the pump is done. Never rejects. */
   run(): Promise<ConnectionEnd> {
     return new Promise((resolve) => {
-      this.onDone = resolve;
+      this.resolveDone = resolve;
       void this.readLoop();
     });
   }
@@ -180,42 +144,37 @@ export class Pump {
   }
 
   private onStopping(end: ConnectionEnd): void {
-    this.settings.accounting.beginClosing();
+    this.context.accounting.beginClosing();
     this.reading.abort();
     this.lookahead.finishPeeks();
-    this.wakeReader?.();
-    this.startTimer(RECEIVE_GRACE_MS, () => this.phase.readerFinished());
-    this.settings.gate?.demand();
+    this.inFlight.notify();
+    this.timers.start(RECEIVE_GRACE_MS, () => this.phase.readerFinished());
+    this.context.gate?.demand();
     if (isFailure(end)) {
-      this.settings.health.connectionFailed(end.error);
-      this.startTimer(FAILURE_GRACE_MS, () => this.abort(end.error));
+      this.context.health.connectionFailed(end.error);
+      this.timers.start(FAILURE_GRACE_MS, () => this.abort(end.error));
     } else this.flushPendingSends();
   }
 
   /** Like `stop`, but first reads for up to `ms` what the source has received, if closing it would lose or reject that. */
   windDown(ms: number, successor?: Promise<void>): void {
-    const { consumer, settings } = this;
+    const { consumer, context: settings } = this;
     const handsOver = successor !== undefined && consumer.handOver !== undefined;
     if (handsOver) consumer.handOver!(successor);
-    const canDeliver =
-      ms > 0 && !settings.isPaused?.() && this.progress.backoffMs === 0 && !settings.attempts.isRetrying;
+    const canDeliver = ms > 0 && !settings.isPaused() && this.progress.backoffMs === 0 && !settings.attempts.isRetrying;
     if (!(settings.policy.readsBufferAtStop || handsOver) || !canDeliver || this.phase.isEnding) {
       this.stop({ reason: "stopped" }, ms);
       return;
     }
     this.isWindingDown = true;
-    this.startTimer(ms, () => this.stop());
+    this.timers.start(ms, () => this.stop());
     if (!handsOver) consumer.stopReceiving!().catch(() => this.stop());
-  }
-
-  wake(): void {
-    this.wakeReader?.();
   }
 
   /** See `OpenContext.peekInput`. */
   peek(messages: number, bytes: number): Promise<readonly MessageBatch[]> {
     const batches = this.lookahead.peek(messages, bytes);
-    if (this.phase.isRunning) this.wakeReader?.();
+    if (this.phase.isRunning) this.inFlight.notify();
     else this.lookahead.finishPeeks();
     return batches;
   }
@@ -224,28 +183,28 @@ export class Pump {
   abort(reason: unknown): void {
     if (this.phase.isDone) return;
     this.stop();
-    this.settings.assignments.current.abort(reason);
-    this.startTimer(SEND_GRACE_MS, () => this.phase.finish());
+    this.context.assignments.current.abort(reason);
+    this.timers.start(SEND_GRACE_MS, () => this.phase.finish());
   }
 
-  private finish(end: ConnectionEnd): void {
-    for (const cancel of this.timers) cancel();
-    this.settings.assignments.cancelTimer();
-    this.onDone?.(end);
+  private onDone(end: ConnectionEnd): void {
+    this.timers.cancelAll();
+    this.context.assignments.cancelTimer();
+    this.resolveDone(end);
   }
 
   private async readLoop(): Promise<void> {
     while (!this.phase.isEnding) {
-      const allowed = this.settings.remaining() - this.inFlight.messages;
+      const allowed = this.context.remaining() - this.inFlight.messages;
       if (allowed <= 0 && this.inFlight.batches === 0) this.stop({ reason: "limit" });
-      else if (allowed > 0 && this.hasCapacity() && !this.settings.isPaused?.()) await this.read(allowed);
+      else if (allowed > 0 && this.hasCapacity() && !this.context.isPaused()) await this.read(allowed);
       else {
         this.lookahead.finishPeeks();
         if (allowed <= 0 && this.lookahead.queued === 0) this.beginFlushing();
         else if (this.inFlight.held > 0) this.demandCapacity();
-        await this.nextSettlement();
+        await this.inFlight.changed();
       }
-      const pause = this.yielder.yieldIfDue();
+      const pause = this.context.yielder.yieldIfDue();
       if (pause) await pause;
     }
     this.phase.readerFinished();
@@ -253,91 +212,81 @@ export class Pump {
 
   private async read(allowed: number): Promise<void> {
     const { signal } = this.reading;
-    const { attempts, pacer } = this.settings;
+    const { attempts, pacer } = this.context;
     const backoffMs = Math.max(this.progress.backoffMs, attempts.pausedUntil - this.clock.monotonic());
     if (backoffMs > 0 && !(await sleep(this.clock, backoffMs, signal))) return;
-    const { source } = this.settings.accounting;
+    const { source } = this.context.accounting;
     const { reads, bytes } = source;
-    const sequence = this.nextSequence++;
+    const sequence = this.inFlight.nextSequence++;
     try {
-      const paced = pacer.readSize(this.settings.accounting.get("received"));
+      const paced = pacer.readSize(this.context.accounting.get("received"));
       const delivery = await this.consumer.receive(Math.min(this.options.batchSize, allowed, paced), signal);
       if (this.phase.isDone) return;
-      this.trackHeld(false);
+      source.onHeld?.(false);
       const { length, sourceTimeMs } = delivery.batch;
-      const tracked = length > 0 ? this.settings.lag.received(source.timeMs ?? sourceTimeMs) : undefined;
+      const tracked = length > 0 ? this.context.lag.received(source.timeMs ?? sourceTimeMs) : undefined;
       source.timeMs = undefined;
-      this.dispatch(delivery, { sequence, sourceBytes: source.bytes - bytes, tracked, settledEarly: 0 }, allowed);
+      this.dispatch(
+        delivery,
+        {
+          delivery,
+          bytes: heldBytes(delivery.batch),
+          sequence,
+          sourceBytes: source.bytes - bytes,
+          tracked,
+          settledEarly: 0,
+        },
+        allowed,
+      );
       // No delay if the transport had messages and a middleware removed or buffered them.
       if (delivery.batch.length === 0 && source.reads === reads)
         await sleep(this.clock, this.options.emptyBatchDelayMs, signal);
     } catch (error) {
       if (this.lookahead.isUsed) await this.catchUp();
       if (!isEndOfInput(error)) return this.stop(toPumpEnd(error));
-      this.nextSequence = sequence;
+      this.inFlight.nextSequence = sequence;
       await this.handleEndOfInput();
     }
   }
 
   /** An end of input or an error that was read ahead takes effect only when the sink has reached it. */
   private async catchUp(): Promise<void> {
-    const { dispatcher } = this.settings;
     this.lookahead.finishPeeks();
-    while (!this.phase.isEnding && this.inFlight.publishing - dispatcher.parked.batches >= dispatcher.concurrency) {
-      await this.nextSettlement();
+    while (!this.phase.isEnding && !this.inFlight.hasFreeSlot) {
+      await this.inFlight.changed();
       this.lookahead.finishPeeks();
     }
   }
 
-  /** Starts as many of the batches that were read ahead as `concurrency` allows. */
-  private admitQueued(): void {
-    const { parked, concurrency } = this.settings.dispatcher;
-    const working = this.inFlight.publishing - parked.batches - this.lookahead.queued;
-    this.lookahead.admit(concurrency - working);
-  }
-
-  /** Includes a batch in the lag while an input middleware waits, for example for its store. */
-  private trackHeld(isHeld: boolean): void {
-    if (this.phase.isDone) return;
-    const { lag, accounting } = this.settings;
-    if (this.heldByInput) lag.settled(this.heldByInput, 0, 0);
-    this.heldByInput = isHeld ? lag.received(accounting.source.timeMs) : undefined;
-  }
-
   private async handleEndOfInput(): Promise<void> {
     this.beginFlushing();
-    while (this.inFlight.batches > 0 && !this.phase.isEnding) await this.nextSettlement();
+    while (this.inFlight.batches > 0 && !this.phase.isEnding) await this.inFlight.changed();
     if (this.phase.isEnding) return;
-    if (this.progress.confirmEnd(this.settings.accounting.source.rereads))
+    if (this.progress.confirmEnd(this.context.accounting.source.rereads))
       this.stop({ reason: this.isWindingDown ? "stopped" : "drained" });
     else this.phase.setFlushing(false);
   }
 
-  private dispatch(delivery: Delivery, receipt: Receipt, allowed: number): void {
+  private dispatch(delivery: Delivery, receipt: Receipt & Early, allowed: number): void {
     const { batch } = delivery;
-    const { plan, accounting } = this.settings;
-    this.inFlight.bytes += heldBytes(batch);
-    this.inFlight.messages += batch.length;
-    this.inFlight.batches += 1;
-    this.settings.gate?.enter();
+    const { plan, accounting } = this.context;
+    this.inFlight.add(receipt);
+    this.context.gate?.enter();
     // With middlewares, `countingConsumer` has already counted them.
     if (plan.input.middlewares.length === 0) accounting.receive(batch.length);
     if (batch.length === 0) this.settle(delivery, receipt, undefined);
     else {
-      this.settings.onBatch?.(batch);
+      this.context.onBatch(batch);
       this.process(delivery, receipt, allowed).catch((error: unknown) => this.stop(toPumpEnd(error)));
     }
   }
 
-  private async process(delivery: Delivery, receipt: Receipt, allowed: number): Promise<void> {
+  private async process(delivery: Delivery, receipt: Receipt & Early, allowed: number): Promise<void> {
     const { batch } = delivery;
-    const { accounting, handler, dispatcher } = this.settings;
-    const turn = dispatcher.takeTurn();
+    const { accounting, handler } = this.context;
+    const turn = this.inFlight.beginPublishing(batch);
     const withinLimit = batch.length <= allowed;
-    this.inFlight.publishing += 1;
-    const isReadAhead = this.lookahead.isUsed && this.inFlight.publishing > dispatcher.concurrency;
-    this.lookahead.add(batch);
-    if (turn.pending && withinLimit && !handler && !isReadAhead && !this.phase.isEnding)
+    if (turn.pending && withinLimit && !handler && !this.inFlight.hasReadAhead && !this.phase.isEnding)
       this.publisher.unsafePrepareSend?.(batch);
 
     const result = await (withinLimit
@@ -350,22 +299,19 @@ export class Pump {
       this.phase.failSink(result.ending);
     }
     turn.leave();
-    this.inFlight.publishing -= 1;
-    this.lookahead.remove(batch);
     this.settle(delivery, receipt, result);
-    this.admitQueued();
-    this.wakeReader?.();
+    this.inFlight.endPublishing(batch);
   }
 
-  private settle(delivery: Delivery, receipt: Receipt, result: BatchResult | undefined): void {
+  private settle(delivery: Delivery, receipt: Receipt & Early, result: BatchResult | undefined): void {
     const { length } = delivery.batch;
     const bytes = heldBytes(delivery.batch);
     const unsettled: Unsettled = { ...receipt, delivery, length, bytes, result };
-    const stored = this.settings.gate?.hold(length === 0);
+    const stored = this.context.gate?.hold(length === 0);
     if (stored) {
       unsettled.stored = stored;
       this.hold(unsettled, delivery);
-    } else this.settings.accounting.settle("delivered", result?.accepted ?? length);
+    } else this.context.accounting.settle("delivered", result?.accepted ?? length);
     void this.commit(unsettled);
   }
 
@@ -382,16 +328,16 @@ export class Pump {
     unsettled.bytes = bytes;
     inFlight.held += 1;
     const hasReplies = result !== undefined && result.delivered > result.accepted;
-    if (this.phase.isEnding || result?.nacked || hasReplies) this.settings.gate!.demand();
+    if (this.phase.isEnding || result?.nacked || hasReplies) this.context.gate!.demand();
   }
 
   private demandCapacity(): void {
-    const { gate, plan, bridge } = this.settings;
+    const { gate, plan, log } = this.context;
     if (this.inFlight.bytes < this.options.maxInFlightBytes) return;
     gate!.demand();
     if (this.hasReportedLimit) return;
     this.hasReportedLimit = true;
-    bridge.log.info(
+    log.info(
       `route ${plan.name}: the output completes its files early, because the input keeps unacknowledged messages in memory; raise max_in_flight_bytes for larger files`,
     );
   }
@@ -403,18 +349,15 @@ export class Pump {
   private async publish(
     batch: MessageBatch,
     turn: Turn,
-    whole?: { readonly delivery: Delivery; readonly receipt: Receipt },
+    whole?: { readonly delivery: Delivery; readonly receipt: Receipt & Early },
   ): Promise<BatchResult | undefined> {
-    const { accounting, injector, gate } = this.settings;
+    const { accounting, injector, gate } = this.context;
     let partial: PartialResult | undefined;
-    let stopWatchdog = (): void => {};
 
     const owner: RunOwner = {
       turn,
       hasCaller: injector?.isInjected(batch) ?? false,
       onFinished: async (indices, outcomes) => {
-        stopWatchdog();
-        stopWatchdog = this.startWatchdog();
         // With deferred acks, the messages are not durable yet.
         if (!whole || gate) return;
 
@@ -423,26 +366,17 @@ export class Pump {
         whole.receipt.settledEarly += indices.length;
         this.inFlight.messages -= indices.length;
         await this.commitPart(whole.delivery, [...partial.dispositions]);
-        if (!this.phase.isEnding) this.settings.health.progressed(true);
-      },
-      onWaiting: (isWaiting) => {
-        stopWatchdog();
-        this.admitQueued();
-        if (isWaiting) this.wakeReader?.();
-        else stopWatchdog = this.startWatchdog();
+        if (!this.phase.isEnding) this.context.health.progressed(true);
       },
     };
 
     try {
       const run = new BatchRun(batch, this.runContext, owner);
       if (this.lookahead.isUsed) {
-        const admitted = this.lookahead.enqueue();
-        this.admitQueued();
-        await admitted;
-        await this.yielder.yieldIfDue();
+        await this.inFlight.admitted();
+        await this.context.yielder.yieldIfDue();
       }
 
-      stopWatchdog = this.startWatchdog();
       const outcomes = await run.run();
       injector?.published(batch, outcomes);
       if (!outcomes) return undefined;
@@ -455,29 +389,27 @@ export class Pump {
       const outcomes = new Array<FinalOutcome>(batch.length).fill({ type: "failed", error, verdict });
       const result = partial?.complete(outcomes) ?? settleOutcomes(batch, outcomes, accounting);
       return { ...result, ending: { route: verdict.route, error } };
-    } finally {
-      stopWatchdog();
     }
   }
 
   private async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    this.pendingSends += 1;
+    this.inFlight.sends += 1;
     try {
       const pending = this.publisher.send(batch, signal);
       if (this.phase.needsFlush) this.flushPendingSends();
       const outcomes = await pending;
       if (!outcomes || outcomes.length === batch.length) return outcomes;
-      const endpoint = this.settings.plan.output.type;
+      const endpoint = this.context.plan.output.type;
       throw coreErrors.OUTCOME_COUNT({ endpoint, sent: batch.length, got: outcomes.length });
     } finally {
-      this.pendingSends -= 1;
+      this.inFlight.sends -= 1;
     }
   }
 
   private async commit(unsettled: Unsettled): Promise<void> {
     const { sequence } = unsettled;
-    const { plan, health } = this.settings;
-    const { commitsInOrder } = this.settings.policy;
+    const { plan, health } = this.context;
+    const { commitsInOrder } = this.context.policy;
     const isStored = !unsettled.stored || (await this.untilStored(unsettled));
     const queued = commitsInOrder ? this.commitOrder.enter(sequence) : undefined;
     if (queued) {
@@ -485,7 +417,7 @@ export class Pump {
       const { delivery, result, length } = unsettled;
       const mayAckEarly = isStored && !result?.nacked && delivery.commitPart !== undefined;
       // That batch is not parked during an attempt.
-      const isBehindRetry = this.settings.dispatcher.parked.batches > 0;
+      const isBehindRetry = this.inFlight.parked.batches > 0;
       if (mayAckEarly && (isBehindRetry || plan.responds || !(await within(this.clock, SLICE_MS, queued))))
         await this.commitPart(delivery, result?.dispositions ?? new Array<Disposition>(length).fill(ACK));
       await queued;
@@ -501,11 +433,8 @@ export class Pump {
       this.failCommit(error);
     }
     if (commitsInOrder) this.commitOrder.leave(sequence);
-    this.inFlight.batches -= 1;
-    this.inFlight.bytes -= unsettled.bytes;
-    this.inFlight.messages -= unsettled.length - unsettled.settledEarly;
+    this.inFlight.remove(unsettled.length - unsettled.settledEarly, unsettled.bytes);
     health.batchSettled();
-    this.wakeReader?.();
     this.phase.finishIfSettled();
   }
 
@@ -525,7 +454,7 @@ export class Pump {
 
   /** A log delivers everything after a nack again, including the messages that have passed the failed one. */
   private rememberSettled(batch: MessageBatch, dispositions: BatchResult["dispositions"]): void {
-    const { policy, finishedWork } = this.settings;
+    const { policy, finishedWork } = this.context;
     const readsAgain = this.phase.readsAgain;
     if (!policy.remembersSettled || !batch.locate || !readsAgain) return;
 
@@ -539,7 +468,7 @@ export class Pump {
     const failure = await stored;
     this.inFlight.held -= 1;
     if (!failure) {
-      this.settings.accounting.settle("delivered", result?.accepted ?? length);
+      this.context.accounting.settle("delivered", result?.accepted ?? length);
       return true;
     }
     const { error } = failure;
@@ -549,7 +478,7 @@ export class Pump {
   }
 
   private async commitAndTrack({ delivery, sequence, length, result, tracked }: Unsettled): Promise<void> {
-    const { accounting, health, lag, onProgress } = this.settings;
+    const { accounting, health, lag, onProgress } = this.context;
     const published = length > 0;
     const { acks } = accounting.source;
     // Recorded before the commit, so that the reader already backs off while the nack is in flight.
@@ -557,7 +486,7 @@ export class Pump {
     if (tracked) lag.settled(tracked, result?.delivered ?? length, result?.nacked ?? 0);
     if (delivery.batch && this.progress.isRewound(sequence)) this.rememberSettled(delivery.batch, result?.dispositions);
     await delivery.commit(result?.dispositions);
-    const { recyclesBuffers } = this.settings.policy;
+    const { recyclesBuffers } = this.context.policy;
     if (recyclesBuffers && !result?.dispositions && !result?.hadFailures) delivery.unsafeRecycle?.();
     // An empty batch is progress only if its commit acked messages that a middleware removed.
     if (!published && accounting.source.acks > acks) advances = this.recordResult(sequence, undefined);
@@ -572,77 +501,35 @@ export class Pump {
   }
 
   private recordResult(sequence: number, result: BatchResult | undefined): boolean {
-    const advances = this.progress.record(sequence, this.nextSequence, result);
+    const advances = this.progress.record(sequence, this.inFlight.nextSequence, result);
     const { attemptsWithoutProgress: attempts, lastError: error } = this.progress;
     // Messages that are returned at a rebalance have not failed.
     if (error === undefined) return advances;
 
     const maxAttempts = Math.max(DEFAULT_MAX_ATTEMPTS, this.options.maxAttempts);
-    if (attempts >= UNHEALTHY_ATTEMPTS) this.settings.health.deliveryFailed(error);
-    if (attempts >= maxAttempts && this.settings.policy.givesUp) this.phase.failSink({ route: "fail", error });
+    if (attempts >= UNHEALTHY_ATTEMPTS) this.context.health.deliveryFailed(error);
+    if (attempts >= maxAttempts && this.context.policy.givesUp) this.phase.failSink({ route: "fail", error });
     return advances;
   }
 
   private hasCapacity(): boolean {
-    const { batches, publishing, held, bytes, messages } = this.inFlight;
-    const { commitConcurrencyLimit, maxInFlightBytes } = this.options;
-    const { parked, concurrency } = this.settings.dispatcher;
-    if (parked.batches > 0 && (parked.messages >= PARKED_WINDOW.waiting || messages >= PARKED_WINDOW.unsettled))
-      return false;
-
     // Pause while all calls are busy, which leaves the messages to other readers. An ordered route also pauses during a
     // retry, or the calls with later messages would overtake the failed one.
-    const { handler, plan, attempts } = this.settings;
+    const { handler, plan, attempts } = this.context;
     if (handler && (handler.isSaturated || (plan.order.scope === "all" && attempts.isRetrying))) return false;
-    return (
-      (publishing - parked.batches < concurrency || this.lookahead.needsMore) &&
-      batches - publishing - held < commitConcurrencyLimit &&
-      bytes < maxInFlightBytes
-    );
-  }
-
-  private nextSettlement(): Promise<void> {
-    return new Promise((resolve) => {
-      this.wakeReader = () => {
-        this.wakeReader = undefined;
-        resolve();
-      };
-    });
+    return this.inFlight.hasCapacity;
   }
 
   private beginFlushing(): void {
     if (!this.phase.isRunning) return;
     this.phase.setFlushing(true);
-    this.settings.gate?.demand();
+    this.context.gate?.demand();
     this.flushPendingSends();
   }
 
   private flushPendingSends(): void {
     // A failure is reported by the sends that were waiting for the flush.
     if (this.inFlight.publishing > 0) (async () => await this.publisher.flush?.())().catch(() => {});
-  }
-
-  /** Reports a batch as overdue unless the returned function is called in time. */
-  private startWatchdog(): () => void {
-    const { plan, bridge } = this.settings;
-    let overdue = false;
-    const cancel = this.startTimer(OVERDUE_MS, () => {
-      overdue = true;
-      if (this.inFlight.overdue++ === 0) bridge.log.warn(`route ${plan.name}: ${OVERDUE[this.overdueStep]}`);
-    });
-    return () => {
-      cancel();
-      this.timers.delete(cancel);
-      if (overdue) this.inFlight.overdue -= 1;
-      overdue = false;
-    };
-  }
-
-  /** Starts a timer that is canceled when the pump is done. */
-  private startTimer(ms: number, callback: () => void): () => void {
-    const cancel = this.clock.timer(ms, callback);
-    this.timers.add(cancel);
-    return cancel;
   }
 }
 

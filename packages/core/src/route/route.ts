@@ -12,6 +12,7 @@ import { maskSecrets } from "../errors/mask-secrets.ts";
 import { codeOf, describeError, findMqbError, outageOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
+import { Wakeup } from "../util/async.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
 import { Attempts, RetryLog } from "./failure/attempts.ts";
 import { type HandlerCaller, openHandler } from "./handler/caller.ts";
@@ -157,6 +158,9 @@ export class RouteRun {
     this.settings = {
       plan,
       bridge,
+      clock: bridge.clock,
+      log: bridge.log,
+      capacityChanged: new Wakeup(),
       accounting,
       sessions: new Map(run.inputSession && [["input", run.inputSession]]),
       fieldChecks: run.requireFields ? { checks: new Set(), onlyTypos: run.requireFields === "typos" } : undefined,
@@ -257,7 +261,7 @@ export class RouteRun {
   resume(): void {
     this.isPaused = false;
     this.settings.lag.setReading(this.current === "running");
-    this.connection?.wake();
+    this.settings.capacityChanged.wake();
   }
 
   /**
@@ -401,7 +405,7 @@ export class RouteRun {
   private async loadHandler(): Promise<void> {
     const { signal } = this.stopping;
     try {
-      this.handler = await orAborted(openHandler(this.plan, this.bridge), signal);
+      this.handler = await orAborted(openHandler(this.plan, this.bridge, this.settings.capacityChanged), signal);
     } catch (error) {
       if (!signal.aborted) throw error;
     }

@@ -1,10 +1,6 @@
-import type { RoutePlan } from "../../config/check-route.ts";
 import { sleep } from "../../contract/abort.ts";
-import type { Clock } from "../../contract/clock.ts";
-import type { DeliveryPolicy } from "../../contract/delivery-policy.ts";
 import { ACCEPTED, DEDUPLICATED, type Outcome } from "../../contract/disposition.ts";
-import type { DeadLetters, FailingMessage, Requests, Verdict } from "../../contract/failures.ts";
-import type { HandlerWrapper } from "../../contract/handler.ts";
+import type { FailingMessage, Verdict } from "../../contract/failures.ts";
 import { classify } from "../../errors/classify.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import { isNotAttempted, outageOf, rootCause } from "../../errors/mqb-error.ts";
@@ -12,16 +8,16 @@ import { batchOf, inheritPositions, type MessageBatch } from "../../message/batc
 import type { Message } from "../../message/message.ts";
 import { partPosition } from "../../message/parts.ts";
 import { Wakeup } from "../../util/async.ts";
-import type { Attempts } from "../failure/attempts.ts";
 import { decide, failureOf, stopError } from "../failure/decide.ts";
 import type { HandlerCaller, HandlerCalls } from "../handler/caller.ts";
 import { handlerFailure, keysOf } from "../handler/handler.ts";
-import type { Assignment, Assignments } from "../state/assignment.ts";
+import type { Assignment } from "../state/assignment.ts";
 import { type FinishedWork, recordOf } from "../state/finished-work.ts";
+import type { Turn } from "../state/in-flight.ts";
 import type { KeyClaim } from "../state/key-queues.ts";
-import { type Pacer, SLICE_MS } from "../state/pacer.ts";
-import type { Ending, Phase } from "../state/phase.ts";
-import type { Dispatcher, Turn } from "./dispatcher.ts";
+import { SLICE_MS } from "../state/pacer.ts";
+import type { Ending } from "../state/phase.ts";
+import type { FlowContext } from "./context.ts";
 import type { FinalOutcome, Success } from "./dispositions.ts";
 import { combinedOutcome, pauseForOutage, selectCalls, selectSends, Task, yieldingToSkipped } from "./worklist.ts";
 
@@ -32,24 +28,7 @@ const BLOCKING_ATTEMPTS = 7;
 type SendOutcome = Outcome & { readonly isOfWholeSend?: boolean };
 
 /** What the batches of one connection share. */
-export interface RunContext {
-  readonly plan: RoutePlan;
-  readonly clock: Clock;
-  readonly handler: HandlerCaller | undefined;
-  readonly handlerWrappers: ReadonlyMap<string, HandlerWrapper>;
-  readonly policy: DeliveryPolicy;
-  readonly attempts: Attempts;
-  readonly requests: Requests | undefined;
-  readonly deadLetters: DeadLetters | undefined;
-  readonly finishedWork: FinishedWork | undefined;
-  readonly dispatcher: Dispatcher;
-  readonly pacer: Pacer;
-  readonly assignments: Assignments;
-  readonly phase: Phase;
-  /** Aborts when the route is told to stop. */
-  readonly stopping: AbortSignal;
-  /** Aborts when the connection has closed. */
-  readonly closed: AbortSignal;
+export interface RunContext extends FlowContext {
   /** Like `Publisher.send`. */
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
 }
@@ -61,8 +40,6 @@ export interface RunOwner {
   readonly hasCaller: boolean;
   /** Called with messages that are settled while others of the batch are not. Must not reject. */
   onFinished(indices: readonly number[], outcomes: readonly FinalOutcome[]): Promise<void>;
-  /** Called with `true` when the run becomes idle, and with `false` when it continues. */
-  onWaiting(isWaiting: boolean): void;
 }
 
 /**
@@ -101,6 +78,7 @@ export class BatchRun {
   private runningGroups = 0;
   /** Increases when a failure changes which messages may start. The groups from before it then skip their remaining messages. */
   private selection = 0;
+  private stopWatchdog: (() => void) | undefined;
   private hasSent = false;
   /** `unfinished` has a task that must be replaced by its parts. */
   private hasSplit = false;
@@ -113,7 +91,7 @@ export class BatchRun {
     this.context = context;
     this.owner = owner;
     this.assignment = context.assignments.current;
-    this.firstSequence = context.dispatcher.number(batch.length);
+    this.firstSequence = context.inFlight.numberMessages(batch.length);
     this.reportedAt = context.clock.monotonic();
 
     this.keys = keysOf(batch, context.plan);
@@ -127,9 +105,10 @@ export class BatchRun {
    */
   async run(): Promise<readonly FinalOutcome[] | undefined> {
     const { batch, context, owner } = this;
-    const { handler, pacer, dispatcher } = context;
+    const { handler, pacer, inFlight } = context;
     const earlierWork = context.finishedWork?.take(batch);
-    const queued = dispatcher.slots.acquire();
+    this.restartWatchdog();
+    const queued = inFlight.slots.acquire();
     if (queued) await queued;
 
     this.assignment.batches.add(this.wakeup);
@@ -153,7 +132,8 @@ export class BatchRun {
       this.haltAt = 0;
       this.wakeup.close();
       this.assignment.leave(this.wakeup);
-      dispatcher.slots.release();
+      inFlight.slots.release();
+      this.stopWatchdog?.();
     }
   }
 
@@ -253,6 +233,7 @@ export class BatchRun {
     const tasks = this.unreported;
     this.unreported = [];
     this.reportedAt = this.context.clock.monotonic();
+    this.restartWatchdog();
     return this.owner.onFinished(
       tasks.map(({ index }) => index),
       tasks.map(({ outcome }) => outcome!),
@@ -520,7 +501,7 @@ export class BatchRun {
     const verdict = failure.failed(error, {
       isShared: groupSize > 1,
       hasCaller: this.owner.hasCaller,
-      hasRequester: this.context.requests?.isFinal(this.batch.id(task.index), error) === true,
+      hasRequester: this.context.accounting.requests?.isFinal(this.batch.id(task.index), error) === true,
     });
     task.dueAt = now + (verdict.delayMs ?? 0);
     this.carryOut(task, error, verdict);
@@ -667,18 +648,24 @@ export class BatchRun {
 
   /** Waits for the turn, a retry or a key. The batch is parked meanwhile, unless later batches must wait for its retry. */
   private async waitIdle(now: number): Promise<void> {
-    const { plan, dispatcher } = this.context;
+    const { plan, inFlight } = this.context;
     const { unfinished, owner } = this;
     const blocksLater = plan.order.scope === "all" || unfinished.some(({ blocksOutput }) => blocksOutput);
     const parks = owner.turn.pending !== undefined || !blocksLater;
 
     // Give up the turn, so that later batches can write. An idle batch that has its turn is waiting for a failed message.
     if (parks && !owner.turn.pending) owner.turn.leave();
-    if (parks) dispatcher.park(unfinished.length);
-    owner.onWaiting(true);
+    if (parks) inFlight.park(unfinished.length);
+    inFlight.notify();
+    this.stopWatchdog?.();
     await this.wait(this.msUntilRetry(now));
-    if (parks) await dispatcher.unpark(unfinished.length);
-    owner.onWaiting(false);
+    if (parks) await inFlight.unpark(unfinished.length);
+    this.restartWatchdog();
+  }
+
+  private restartWatchdog(): void {
+    this.stopWatchdog?.();
+    this.stopWatchdog = this.context.watchdog.watch();
   }
 
   /** Waits for the wakeup, or for `ms` milliseconds, which may be `Infinity`. */

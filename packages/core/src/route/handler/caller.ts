@@ -10,7 +10,7 @@ import { chain } from "../../errors/chain.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import { asError, codeOf, describeError, isError, kindOf } from "../../errors/mqb-error.ts";
 import type { Message } from "../../message/message.ts";
-import { Semaphore, Yielder } from "../../util/async.ts";
+import { Semaphore, TimerGroup, type Wakeup, Yielder } from "../../util/async.ts";
 import { type ResultOptions, toResults } from "./handler.ts";
 
 export interface HandlerCallerOptions extends ResultOptions {
@@ -19,6 +19,8 @@ export interface HandlerCallerOptions extends ResultOptions {
   readonly concurrency: number;
   /** The deadline of each call, in milliseconds. It excludes the wait for a slot. */
   readonly timeoutMs: number | undefined;
+  /** Woken when `isSaturated` may have become false. */
+  readonly slotReleased: Wakeup | undefined;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -70,7 +72,11 @@ interface Worker extends Run {
  * Returns the caller of a route's handler, or `undefined` if the route has none.
  * @throws A `config` error if the handler's module cannot be loaded.
  */
-export async function openHandler(plan: RoutePlan, bridge: BridgeScope): Promise<HandlerCaller | undefined> {
+export async function openHandler(
+  plan: RoutePlan,
+  bridge: BridgeScope,
+  slotReleased?: Wakeup,
+): Promise<HandlerCaller | undefined> {
   if (!plan.handler) return undefined;
 
   const { run, module, timeoutMs } = plan.handler;
@@ -78,6 +84,7 @@ export async function openHandler(plan: RoutePlan, bridge: BridgeScope): Promise
     handler: run ?? (await loadModule(module!, bridge)),
     concurrency: plan.options.concurrency,
     timeoutMs,
+    slotReleased,
     route: plan.name,
     originKeys: plan.input.input!.originKeys,
     positions: plan.positions,
@@ -111,18 +118,17 @@ export function cameFromHandler(error: unknown): boolean {
  * finished first, which lets a cumulative position advance.
  */
 export class HandlerCaller {
-  /** Called when `isSaturated` may have become false. Set by the pump. */
-  onSlotReleased: () => void = () => {};
   private readonly options: HandlerCallerOptions;
   private readonly slots: Semaphore;
   private readonly yielder = new Yielder();
   private readonly workers = new Set<Worker>();
-  /** Cancels the timeout of each running call. */
-  private readonly timers = new Set<() => void>();
+  /** The timeouts of the running calls. */
+  private readonly timers: TimerGroup;
 
   constructor(options: HandlerCallerOptions) {
     this.options = options;
     this.slots = new Semaphore(options.concurrency);
+    this.timers = new TimerGroup(options.clock);
   }
 
   /** Whether messages are waiting for a slot, so that further ones could not start either. */
@@ -143,7 +149,7 @@ export class HandlerCaller {
 
   /** Call it when the route ends, so that the timeout of an abandoned call does not keep the process alive. */
   cancelTimeouts(): void {
-    for (const cancel of this.timers) cancel();
+    this.timers.cancelAll();
   }
 
   private async startWorker(run: Run, work: (worker: Worker) => Promise<void>): Promise<void> {
@@ -153,7 +159,7 @@ export class HandlerCaller {
       await this.slots.run(() => work(worker));
     } finally {
       this.workers.delete(worker);
-      this.onSlotReleased();
+      this.options.slotReleased?.wake();
     }
   }
 
@@ -276,24 +282,18 @@ export class HandlerCaller {
 
   /** A call that times out frees its slot and its key, although it may still be running. Its late result or error is discarded. */
   private withTimeout(call: HandlerCall, returned: unknown): unknown {
-    const { timeoutMs, clock } = this.options;
+    const { timeoutMs } = this.options;
     if (timeoutMs === undefined || !isThenable(returned)) return returned;
 
     return new Promise((resolve, reject) => {
-      const cancel = clock.timer(timeoutMs, () => {
+      const cancel = this.timers.start(timeoutMs, () => {
         const error = coreErrors.HANDLER_TIMEOUT({ ms: timeoutMs });
-        this.timers.delete(cancel);
+        cancel();
         reject(error);
         call.abort(error);
       });
-      this.timers.add(cancel);
 
-      void Promise.resolve(returned)
-        .then(resolve, reject)
-        .then(() => {
-          cancel();
-          this.timers.delete(cancel);
-        });
+      void Promise.resolve(returned).then(resolve, reject).then(cancel);
     });
   }
 

@@ -1,0 +1,56 @@
+import type { RoutePlan } from "../../config/check-route.ts";
+import type { Logger } from "../../contract/log.ts";
+import type { TimerGroup } from "../../util/async.ts";
+import type { InFlight } from "./in-flight.ts";
+
+const OVERDUE_MS = 60_000;
+const PROBLEMS = {
+  handler: `the handler has not returned for more than ${OVERDUE_MS / 1000} s; give it a timeout`,
+  output: `send pending for more than ${OVERDUE_MS / 1000} s`,
+};
+
+export interface WatchdogSettings {
+  readonly plan: RoutePlan;
+  readonly log: Logger;
+  readonly timers: TimerGroup;
+  readonly inFlight: InFlight;
+}
+
+/** Reports the batches that have spent a minute in the handler or the sink without finishing a message. It aborts nothing. */
+export class Watchdog {
+  private readonly settings: WatchdogSettings;
+  private overdue = 0;
+
+  constructor(settings: WatchdogSettings) {
+    this.settings = settings;
+  }
+
+  /** Why the route is unhealthy. Set while a batch is overdue. */
+  get problem(): string | undefined {
+    return this.overdue > 0 ? PROBLEMS[this.step] : undefined;
+  }
+
+  /** The step for which an overdue batch waits. */
+  get step(): "handler" | "output" {
+    const { plan, inFlight } = this.settings;
+    return plan.handler && inFlight.sends === 0 ? "handler" : "output";
+  }
+
+  /** Counts a batch as overdue unless the returned function is called in time. That function is idempotent. */
+  watch(): () => void {
+    const { plan, log, timers } = this.settings;
+    let isOverdue = false;
+
+    const cancel = timers.start(OVERDUE_MS, () => {
+      isOverdue = true;
+      this.overdue += 1;
+      if (this.overdue === 1) log.warn(`route ${plan.name}: ${PROBLEMS[this.step]}`);
+    });
+
+    return () => {
+      cancel();
+      if (isOverdue) this.overdue -= 1;
+      isOverdue = false;
+    };
+  }
+}
