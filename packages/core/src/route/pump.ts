@@ -1,14 +1,13 @@
 import { DEFAULT_MAX_ATTEMPTS, type RouteOptions } from "../config/route-options.ts";
 import { sleep, within } from "../contract/abort.ts";
 import type { Clock } from "../contract/clock.ts";
-import { ACK, type Disposition, type Outcome } from "../contract/disposition.ts";
+import { ACK, type Disposition } from "../contract/disposition.ts";
 import { isEndOfInput } from "../contract/end-of-input.ts";
 import type { Consumer, Delivery, Publisher } from "../contract/endpoint.ts";
-import { coreErrors } from "../errors/errors.ts";
-import { asError, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import { Sequencer, TimerGroup, Yielder } from "../util/async.ts";
-import { BatchRun, type RunContext, type RunOwner } from "./flow/batch-run.ts";
+import { connectionEndOf } from "./failure/interpret.ts";
+import { BatchRun, type RunOwner } from "./flow/batch-run.ts";
 import type { ConnectionContext, FlowContext } from "./flow/context.ts";
 import {
   type BatchResult,
@@ -17,6 +16,7 @@ import {
   publishUpTo,
   settleOutcomes,
 } from "./flow/dispositions.ts";
+import { Output } from "./flow/output.ts";
 import { RECEIVE_GRACE_MS } from "./source/until-idle.ts";
 import type { StoreFailure } from "./state/ack-gate.ts";
 import { InFlight, type Receipt, type Turn } from "./state/in-flight.ts";
@@ -66,8 +66,7 @@ export class Pump {
   private readonly clock: Clock;
   private readonly options: RouteOptions;
   private readonly consumer: Consumer;
-  private readonly publisher: Publisher;
-  private readonly runContext: RunContext;
+  private readonly output: Output;
   private readonly commitOrder = new Sequencer();
   private readonly lookahead: Lookahead;
   private readonly reading = new AbortController();
@@ -82,7 +81,6 @@ export class Pump {
 
   constructor(consumer: Consumer, publisher: Publisher, connection: ConnectionContext) {
     this.consumer = consumer;
-    this.publisher = publisher;
     this.clock = connection.clock;
     this.options = connection.plan.options;
     this.timers = new TimerGroup(connection.clock);
@@ -91,7 +89,7 @@ export class Pump {
     this.inFlight = this.context.inFlight;
     this.progress = this.context.progress;
     this.lookahead = this.inFlight.lookahead;
-    this.runContext = { ...this.context, send: (batch, signal) => this.send(batch, signal) };
+    this.output = new Output(publisher, this.context);
     this.trackInputMiddlewares();
   }
 
@@ -153,7 +151,7 @@ export class Pump {
     if (isFailure(end)) {
       this.context.health.connectionFailed(end.error);
       this.timers.start(FAILURE_GRACE_MS, () => this.abort(end.error));
-    } else this.flushPendingSends();
+    } else this.output.flush();
   }
 
   /** Like `stop`, but first reads for up to `ms` what the source has received, if closing it would lose or reject that. */
@@ -243,7 +241,7 @@ export class Pump {
         await sleep(this.clock, this.options.emptyBatchDelayMs, signal);
     } catch (error) {
       if (this.lookahead.isUsed) await this.catchUp();
-      if (!isEndOfInput(error)) return this.stop(toPumpEnd(error));
+      if (!isEndOfInput(error)) return this.stop(connectionEndOf(error));
       this.inFlight.nextSequence = sequence;
       await this.handleEndOfInput();
     }
@@ -277,7 +275,7 @@ export class Pump {
     if (batch.length === 0) this.settle(delivery, receipt, undefined);
     else {
       this.context.onBatch(batch);
-      this.process(delivery, receipt, allowed).catch((error: unknown) => this.stop(toPumpEnd(error)));
+      this.process(delivery, receipt, allowed).catch((error: unknown) => this.stop(connectionEndOf(error)));
     }
   }
 
@@ -287,7 +285,7 @@ export class Pump {
     const turn = this.inFlight.beginPublishing(batch);
     const withinLimit = batch.length <= allowed;
     if (turn.pending && withinLimit && !handler && !this.inFlight.hasReadAhead && !this.phase.isEnding)
-      this.publisher.unsafePrepareSend?.(batch);
+      this.output.prepare(batch);
 
     const result = await (withinLimit
       ? this.publish(batch, turn, { delivery, receipt })
@@ -371,7 +369,7 @@ export class Pump {
     };
 
     try {
-      const run = new BatchRun(batch, this.runContext, owner);
+      const run = new BatchRun(batch, this.context, owner, this.output);
       if (this.lookahead.isUsed) {
         await this.inFlight.admitted();
         await this.context.yielder.yieldIfDue();
@@ -389,20 +387,6 @@ export class Pump {
       const outcomes = new Array<FinalOutcome>(batch.length).fill({ type: "failed", error, verdict });
       const result = partial?.complete(outcomes) ?? settleOutcomes(batch, outcomes, accounting);
       return { ...result, ending: { route: verdict.route, error } };
-    }
-  }
-
-  private async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    this.inFlight.sends += 1;
-    try {
-      const pending = this.publisher.send(batch, signal);
-      if (this.phase.needsFlush) this.flushPendingSends();
-      const outcomes = await pending;
-      if (!outcomes || outcomes.length === batch.length) return outcomes;
-      const endpoint = this.context.plan.output.type;
-      throw coreErrors.OUTCOME_COUNT({ endpoint, sent: batch.length, got: outcomes.length });
-    } finally {
-      this.inFlight.sends -= 1;
     }
   }
 
@@ -448,7 +432,7 @@ export class Pump {
 
   private failCommit(error: unknown): void {
     this.commitFailed = true;
-    const end = toPumpEnd(error);
+    const end = connectionEndOf(error);
     this.stop(end.reason === "end" ? { ...end, reason: "connection" } : end);
   }
 
@@ -472,7 +456,7 @@ export class Pump {
       return true;
     }
     const { error } = failure;
-    const route = toPumpEnd(error).reason === "failed" ? "fail" : "reconnect";
+    const route = connectionEndOf(error).reason === "failed" ? "fail" : "reconnect";
     this.phase.failStorage({ route, error });
     return false;
   }
@@ -524,23 +508,10 @@ export class Pump {
     if (!this.phase.isRunning) return;
     this.phase.setFlushing(true);
     this.context.gate?.demand();
-    this.flushPendingSends();
-  }
-
-  private flushPendingSends(): void {
-    // A failure is reported by the sends that were waiting for the flush.
-    if (this.inFlight.publishing > 0) (async () => await this.publisher.flush?.())().catch(() => {});
+    this.output.flush();
   }
 }
 
 function heldBytes(batch: MessageBatch): number {
   return batch.unsafeHeldBytes ?? batch.byteLength;
-}
-
-/** Classifies an error from a source or from opening an endpoint. */
-export function toPumpEnd(thrown: unknown): ConnectionEnd {
-  const kind = kindOf(thrown, "connection");
-  const error = asError(thrown);
-  if (kind === "end") return { reason: "end", error };
-  return { reason: kind === "permanent" || kind === "config" ? "failed" : "connection", error };
 }

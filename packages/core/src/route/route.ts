@@ -15,8 +15,8 @@ import type { Message } from "../message/message.ts";
 import { Wakeup } from "../util/async.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
 import { Attempts, RetryLog } from "./failure/attempts.ts";
+import { connectionEndOf } from "./failure/interpret.ts";
 import { type HandlerCaller, openHandler } from "./handler/caller.ts";
-import { toPumpEnd } from "./pump.ts";
 import { createBackoff, OpenTimeout } from "./reconnect.ts";
 import type { Injection } from "./source/injector.ts";
 import { FinishedWork } from "./state/finished-work.ts";
@@ -480,7 +480,7 @@ export class RouteRun {
       opened("running");
       end = await connection.run();
     } catch (error) {
-      end = this.stopping.signal.aborted ? { reason: "stopped" } : toPumpEnd(error);
+      end = this.stopping.signal.aborted ? { reason: "stopped" } : connectionEndOf(error);
       // This configuration has worked before, so the environment changed (a dropped table, a rotated password).
       if (end.reason === "failed" && this.wasConnected && !this.policy.givesUp) end = { ...end, reason: "connection" };
     }

@@ -3,12 +3,13 @@ import { ACCEPTED, DEDUPLICATED, type Outcome } from "../../contract/disposition
 import type { FailingMessage, Verdict } from "../../contract/failures.ts";
 import { classify } from "../../errors/classify.ts";
 import { coreErrors } from "../../errors/errors.ts";
-import { isNotAttempted, outageOf, rootCause } from "../../errors/mqb-error.ts";
+import { outageOf } from "../../errors/mqb-error.ts";
 import { batchOf, inheritPositions, type MessageBatch } from "../../message/batch.ts";
 import type { Message } from "../../message/message.ts";
 import { partPosition } from "../../message/parts.ts";
 import { Wakeup } from "../../util/async.ts";
 import { decide, failureOf, stopError } from "../failure/decide.ts";
+import { isSuccess, type SendOutcome, type Success } from "../failure/interpret.ts";
 import type { HandlerCaller, HandlerCalls } from "../handler/caller.ts";
 import { handlerFailure, keysOf } from "../handler/handler.ts";
 import type { Assignment } from "../state/assignment.ts";
@@ -18,20 +19,12 @@ import type { KeyClaim } from "../state/key-queues.ts";
 import { SLICE_MS } from "../state/pacer.ts";
 import type { Ending } from "../state/phase.ts";
 import type { FlowContext } from "./context.ts";
-import type { FinalOutcome, Success } from "./dispositions.ts";
+import type { FinalOutcome } from "./dispositions.ts";
+import type { Output } from "./output.ts";
 import { combinedOutcome, pauseForOutage, selectCalls, selectSends, Task, yieldingToSkipped } from "./worklist.ts";
 
 /** On a route without an order, a failed write holds back later ones for this many attempts, which take about a second. */
 const BLOCKING_ATTEMPTS = 7;
-
-/** `isOfWholeSend` marks the error with which a send has rejected. */
-type SendOutcome = Outcome & { readonly isOfWholeSend?: boolean };
-
-/** What the batches of one connection share. */
-export interface RunContext extends FlowContext {
-  /** Like `Publisher.send`. */
-  send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
-}
 
 /** Connects a run to its delivery. */
 export interface RunOwner {
@@ -63,7 +56,8 @@ export class BatchRun {
   /** A send has failed. If it timed out, the sink may still be reading the batch. */
   hasFailures = false;
   private readonly batch: MessageBatch;
-  private readonly context: RunContext;
+  private readonly context: FlowContext;
+  private readonly output: Output;
   private readonly owner: RunOwner;
   private readonly assignment: Assignment;
   private readonly firstSequence: number;
@@ -86,7 +80,8 @@ export class BatchRun {
   private readonly wakeup = new Wakeup();
 
   /** Create runs in the order of receipt. */
-  constructor(batch: MessageBatch, context: RunContext, owner: RunOwner) {
+  constructor(batch: MessageBatch, context: FlowContext, owner: RunOwner, output: Output) {
+    this.output = output;
     this.batch = batch;
     this.context = context;
     this.owner = owner;
@@ -117,7 +112,7 @@ export class BatchRun {
 
       if (handler || earlierWork || pacer.sliceSize < batch.length || !this.mayWrite) this.createTasks(earlierWork);
       else {
-        const outcomes = await this.write(batch);
+        const outcomes = await this.send(batch);
         if (!outcomes || outcomes.every(isSuccess)) {
           for (const outcome of outcomes ?? [ACCEPTED]) this.countSuccess(outcome);
           return outcomes;
@@ -198,7 +193,7 @@ export class BatchRun {
 
       if (hasNews && (plan.responds || now - this.reportedAt >= SLICE_MS / 2)) await this.report();
       else if (letters.length > 0) await this.writeLetters(letters);
-      else if (sends.length > 0) this.recordSend(sends, await this.write(this.batchOf(sends)));
+      else if (sends.length > 0) this.recordSend(sends, await this.send(this.batchOf(sends)));
       else {
         this.startCalls();
         if (this.runningGroups > 0) await this.wait(Math.min(SLICE_MS, this.msUntilRetry(now)));
@@ -394,26 +389,13 @@ export class BatchRun {
     return results;
   }
 
-  private async write(batch: MessageBatch): Promise<readonly SendOutcome[] | undefined> {
-    const { clock, pacer } = this.context;
-    const [startedAt, busyBefore, reservedBefore] = [clock.monotonic(), pacer.busyMs, pacer.reservedMs];
+  private send(batch: MessageBatch): Promise<readonly SendOutcome[] | undefined> {
     this.hasSent = true;
-    let outcomes: readonly SendOutcome[] | undefined;
-    try {
-      outcomes = await this.context.send(batch, this.assignment.aborted.signal);
-    } catch (error) {
-      outcomes = new Array<SendOutcome>(batch.length).fill({ type: "failed", error, isOfWholeSend: true });
-    }
-
-    const busyMs = Math.min(clock.monotonic() - startedAt, pacer.busyMs - busyBefore);
-    const slowMs = Math.max(busyMs, pacer.reservedMs - reservedBefore);
-    const succeeded = slowMs > 0 && outcomes ? outcomes.filter(({ type }) => type !== "failed").length : batch.length;
-    pacer.measured("output", succeeded, slowMs);
-    return outcomes;
+    return this.output.send(batch, this.assignment.aborted.signal);
   }
 
   private recordSend(tasks: readonly Task[], results: readonly SendOutcome[] | undefined): void {
-    const outcomes: readonly SendOutcome[] = results ?? new Array<Outcome>(tasks.length).fill(ACCEPTED);
+    const outcomes: readonly SendOutcome[] = results ?? new Array<SendOutcome>(tasks.length).fill(ACCEPTED as Success);
     if (outcomes.every(isSkipped)) {
       // Outside a stop, only a sink that has given up skips every message.
       if (this.assignment.isActive) this.ending ??= { route: "reconnect", error: coreErrors.SKIPPED_ALL({}) };
@@ -428,7 +410,6 @@ export class BatchRun {
     }
 
     const now = this.context.clock.monotonic();
-    const groupSizeOf = groupSizes(outcomes);
     const lastSuccess = outcomes.findLastIndex(isWritten);
     const unsettled = new Map<string | undefined, Task>();
     const skipped: Task[] = [];
@@ -442,7 +423,7 @@ export class BatchRun {
       if (isSkipped(outcome)) skipped.push(task);
       else if (outcome.type !== "failed") this.recordSuccess(task, outcome, unsettled.get(group));
       else {
-        this.failSend(task, outcome.error, groupSizeOf(outcome), at < lastSuccess, now);
+        this.failSend(task, outcome.error, outcome.groupSize, at < lastSuccess, now);
         hasOutage ||= outageOf(outcome.error) !== undefined;
         const blocksGroup = group !== undefined && !isFinished(task);
         if (blocksGroup && unsettled.get(group)?.state !== "ready") unsettled.set(group, task);
@@ -691,32 +672,10 @@ function isFinished({ state, isReturned }: Task): boolean {
   return state === "finished" && !isReturned;
 }
 
-function isSuccess(outcome: Outcome): outcome is Success {
-  return outcome.type !== "failed";
-}
-
 function isWritten({ type }: Outcome): boolean {
   return type === "accepted" || type === "replied" || type === "deduplicated";
 }
 
-function isSkipped(outcome: Outcome): boolean {
-  return outcome.type === "failed" && isNotAttempted(outcome.error);
-}
-
-/**
- * Returns a function that tells how many messages of a send share a failure. Failures are compared by their root cause, because a
- * middleware may wrap one error once per message. A sink that reports single messages as invalid has examined each of them.
- */
-function groupSizes(outcomes: readonly SendOutcome[]): (failure: SendOutcome & { type: "failed" }) => number {
-  const counts = new Map<unknown, number>();
-  for (const outcome of outcomes) {
-    if (outcome.type !== "failed") continue;
-    const cause = rootCause(outcome.error);
-    counts.set(cause, (counts.get(cause) ?? 0) + 1);
-  }
-
-  return ({ error, isOfWholeSend }) => {
-    if (classify(error) === "invalid" && !isOfWholeSend) return 1;
-    return counts.get(rootCause(error)) ?? 1;
-  };
+function isSkipped(outcome: SendOutcome): boolean {
+  return outcome.type === "failed" && outcome.isSkipped;
 }

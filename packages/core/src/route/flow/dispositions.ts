@@ -1,16 +1,7 @@
-import {
-  ACCEPTED,
-  ACK,
-  type Disposition,
-  FILTERED,
-  NACK,
-  nack,
-  type Outcome,
-  reject,
-  reply,
-} from "../../contract/disposition.ts";
+import { ACCEPTED, ACK, type Disposition, FILTERED, NACK, nack, reject, reply } from "../../contract/disposition.ts";
 import type { Verdict } from "../../contract/failures.ts";
 import type { MessageBatch } from "../../message/batch.ts";
+import type { Success } from "../failure/interpret.ts";
 import type { Ending } from "../state/phase.ts";
 import type { Accounting } from "../status/accounting.ts";
 
@@ -39,7 +30,6 @@ export interface FinalFailure {
   readonly verdict: Verdict;
 }
 
-export type Success = Exclude<Outcome, { type: "failed" }>;
 export type FinalOutcome = Success | FinalFailure;
 
 /** The counter for each successful outcome. */
