@@ -14,10 +14,11 @@ import type { HandlerCaller, HandlerCalls } from "../handler/caller.ts";
 import { handlerFailure, keysOf } from "../handler/handler.ts";
 import type { Assignment } from "../state/assignment.ts";
 import { type FinishedWork, recordOf } from "../state/finished-work.ts";
-import type { Turn } from "../state/in-flight.ts";
+import type { Receipt, Turn } from "../state/in-flight.ts";
 import type { KeyClaim } from "../state/key-queues.ts";
 import { SLICE_MS } from "../state/pacer.ts";
 import type { Ending } from "../state/phase.ts";
+import type { Committer } from "./committer.ts";
 import type { FlowContext } from "./context.ts";
 import type { FinalOutcome } from "./dispositions.ts";
 import type { Output } from "./output.ts";
@@ -31,8 +32,7 @@ export interface RunOwner {
   readonly turn: Turn;
   /** See `FailureCircumstances.hasCaller`. */
   readonly hasCaller: boolean;
-  /** Called with messages that are settled while others of the batch are not. Must not reject. */
-  onFinished(indices: readonly number[], outcomes: readonly FinalOutcome[]): Promise<void>;
+  readonly receipt: Receipt | undefined;
 }
 
 /**
@@ -58,6 +58,7 @@ export class BatchRun {
   private readonly batch: MessageBatch;
   private readonly context: FlowContext;
   private readonly output: Output;
+  private readonly committer: Committer;
   private readonly owner: RunOwner;
   private readonly assignment: Assignment;
   private readonly firstSequence: number;
@@ -80,7 +81,8 @@ export class BatchRun {
   private readonly wakeup = new Wakeup();
 
   /** Create runs in the order of receipt. */
-  constructor(batch: MessageBatch, context: FlowContext, owner: RunOwner, output: Output) {
+  constructor(batch: MessageBatch, context: FlowContext, owner: RunOwner, output: Output, committer: Committer) {
+    this.committer = committer;
     this.output = output;
     this.batch = batch;
     this.context = context;
@@ -224,15 +226,16 @@ export class BatchRun {
     return this.context.plan.order.scope === "all" ? "all" : key;
   }
 
-  private report(): Promise<void> {
-    const tasks = this.unreported;
-    this.unreported = [];
+  /** Acknowledges the finished messages ahead of the others. */
+  private async report(): Promise<void> {
+    const finished = this.unreported.splice(0);
     this.reportedAt = this.context.clock.monotonic();
     this.restartWatchdog();
-    return this.owner.onFinished(
-      tasks.map(({ index }) => index),
-      tasks.map(({ outcome }) => outcome!),
-    );
+    if (!this.owner.receipt) return;
+
+    const indices = finished.map(({ index }) => index);
+    const outcomes = finished.map(({ outcome }) => outcome!);
+    await this.committer.settlePart(this.owner.receipt, indices, outcomes);
   }
 
   private isDue(task: Task, now: number): boolean {

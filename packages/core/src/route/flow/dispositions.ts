@@ -108,6 +108,8 @@ export function settleOutcomes(
 export class PartialResult {
   /** By index; `undefined` until the message is finished. */
   readonly dispositions: (Disposition | undefined)[];
+  /** The number of messages that `addEarly` has settled. */
+  settledEarly = 0;
   private readonly batch: MessageBatch;
   private readonly accounting: Accounting;
   private delivered = 0;
@@ -118,22 +120,29 @@ export class PartialResult {
     this.dispositions = new Array<Disposition | undefined>(batch.length).fill(undefined);
   }
 
-  /** The caller settles the `accepted` messages of each result. */
-  add(indices: readonly number[], outcomes: readonly FinalOutcome[]): BatchResult {
-    const part = this.batch.select(Uint32Array.from(indices));
-    const result = settleOutcomes(part, outcomes, this.accounting);
-    for (const [at, index] of indices.entries()) this.dispositions[index] = result.dispositions?.[at] ?? ACK;
-    this.delivered += result.delivered;
+  /** Settles messages ahead of the others. The caller counts the `accepted` ones. */
+  addEarly(indices: readonly number[], outcomes: readonly FinalOutcome[]): BatchResult {
+    const result = this.add(indices, outcomes);
+    this.settledEarly += indices.length;
     return result;
   }
 
-  /** @param outcomes Those of the whole batch. */
+  /** Settles the remaining messages, given the outcomes of the whole batch. The caller counts the `accepted` ones among them. */
   complete(outcomes: readonly FinalOutcome[]): BatchResult {
     const isRemaining = (_: unknown, index: number): boolean => this.dispositions[index] === undefined;
     const last = this.add([...outcomes.keys()].filter(isRemaining), outcomes.filter(isRemaining));
     const dispositions = this.dispositions.map((disposition) => disposition ?? NACK);
     const isAcked = dispositions.every((disposition) => disposition === ACK);
     return { ...last, delivered: this.delivered, dispositions: isAcked ? undefined : dispositions };
+  }
+
+  private add(indices: readonly number[], outcomes: readonly FinalOutcome[]): BatchResult {
+    const part = this.batch.select(Uint32Array.from(indices));
+    const result = settleOutcomes(part, outcomes, this.accounting);
+
+    for (const [at, index] of indices.entries()) this.dispositions[index] = result.dispositions?.[at] ?? ACK;
+    this.delivered += result.delivered;
+    return result;
   }
 }
 
