@@ -18,8 +18,18 @@ const UNHEALTHY_FAILURES = 3;
 /** Each message can fail with its own error, so a new cause alone must not be enough for another warning. */
 const MIN_WARNING_INTERVAL_MS = 5000;
 
+/** A failing message, with what its latest failure means for the other messages of its batch. */
+export interface RetriedMessage extends FailingMessage {
+  /** The target is unavailable, so the others would fail too. */
+  readonly isOutage: boolean;
+  /** If others have failed with the same error, one of them is probably the cause, and they should be retried apart. */
+  readonly suspectsMessage: boolean;
+}
+
 /** What is known about one failing message. */
-interface Tracked extends FailingMessage {
+interface Tracked extends RetriedMessage {
+  isOutage: boolean;
+  suspectsMessage: boolean;
   readonly step: RouteStep;
   readonly record: string;
   /** The step's count of successes at the first failure. */
@@ -95,7 +105,7 @@ export class Attempts implements Retries {
     return { step: message.step, error: coreErrors.TARGET_BROKEN({ count }, { cause: message.error }) };
   }
 
-  track(step: RouteStep, record: string): FailingMessage {
+  track(step: RouteStep, record: string): RetriedMessage {
     const message: Tracked = {
       step,
       record,
@@ -103,6 +113,8 @@ export class Attempts implements Retries {
       failures: 0,
       attempts: 0,
       error: undefined,
+      isOutage: false,
+      suspectsMessage: false,
       failed: (error, circumstances) => this.failed(message, error, circumstances),
       retrying: (error) => {
         this.hold(message, error);
@@ -126,6 +138,10 @@ export class Attempts implements Retries {
   private failed(message: Tracked, error: unknown, circumstances: FailureCircumstances = {}): Verdict {
     const policy = this.settings.policy();
     const failure = failureOf(error, message.step, circumstances);
+    message.isOutage = outageOf(error) !== undefined;
+    // A first transient failure is probably momentary, so the group stays together for one more send.
+    message.suspectsMessage = failure.class === "invalid" || (failure.class === "transient" && message.failures > 0);
+
     const waitsInMemory = failure.class === "transient" || (failure.class === "outage" && !failure.needsReconnect);
     if (!waitsInMemory || !mayRetry(policy, failure)) return decide(policy, failure);
 

@@ -145,30 +145,3 @@ export class PartialResult {
     return result;
   }
 }
-
-/**
- * Publishes until `allowed` messages are delivered and nacks the rest. A middleware that splits messages can return
- * more than the route's limit allows.
- */
-export async function publishUpTo(
-  allowed: number,
-  batch: MessageBatch,
-  accounting: Accounting,
-  publish: (part: MessageBatch) => Promise<BatchResult | undefined>,
-): Promise<BatchResult> {
-  const dispositions = new Array<Disposition>(batch.length).fill(NACK);
-  let last: BatchResult | undefined;
-  let [from, delivered, accepted, nacked] = [0, 0, 0, 0];
-  while (from < batch.length && delivered < allowed && !last?.ending && !last?.nacked) {
-    const length = Math.min(allowed - delivered, batch.length - from);
-    last = await publish(batch.select(Uint32Array.from({ length }, (_, i) => from + i)));
-    for (let i = 0; i < length; i++) dispositions[from + i] = last?.dispositions?.[i] ?? ACK;
-    delivered += last?.delivered ?? length;
-    accepted += last?.accepted ?? length;
-    nacked += last?.nacked ?? 0;
-    from += length;
-  }
-  const rest = batch.length - from;
-  accounting.settle("nacked", rest);
-  return { ...last, dispositions, nacked: nacked + rest, delivered, accepted };
-}

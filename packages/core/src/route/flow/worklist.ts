@@ -1,7 +1,7 @@
 import type { RouteOrder } from "../../config/order.ts";
-import type { FailingMessage, Verdict } from "../../contract/failures.ts";
-import { outageOf } from "../../errors/mqb-error.ts";
+import type { Verdict } from "../../contract/failures.ts";
 import type { Message } from "../../message/message.ts";
+import type { RetriedMessage } from "../failure/attempts.ts";
 import type { FinalOutcome } from "./dispositions.ts";
 
 /**
@@ -26,7 +26,7 @@ export class Task {
   /** Set in the states `written` and `finished`. */
   outcome: FinalOutcome | undefined;
   /** Set from its first failure until the message has passed that step. */
-  failure: FailingMessage | undefined;
+  failure: RetriedMessage | undefined;
   /** Its latest error, and what was decided about it. */
   error: unknown;
   verdict: Verdict | undefined;
@@ -54,6 +54,17 @@ export class Task {
     this.index = index;
     this.key = key;
     this.state = state;
+  }
+
+  /** Whether later messages need not wait for it. */
+  get isSettled(): boolean {
+    return this.state === "finished" && !this.isReturned;
+  }
+
+  finish(outcome: FinalOutcome): void {
+    this.state = "finished";
+    this.outcome = outcome;
+    this.failure?.settled();
   }
 
   split(results: readonly Message[]): void {
@@ -175,6 +186,6 @@ export function yieldingToSkipped(tasks: readonly Task[]): ReadonlySet<Task> {
   return new Set(younger.filter(({ missedTurn }) => !missedTurn));
 }
 
-function waitsForSink({ state, failure, error }: Task): boolean {
-  return state === "ready" && failure !== undefined && outageOf(error) !== undefined;
+function waitsForSink({ state, failure }: Task): boolean {
+  return state === "ready" && failure?.isOutage === true;
 }

@@ -10,6 +10,9 @@ const ENTRY_BYTES = 256;
 /** The handler's unpublished results, or `settled` if the message needs nothing but its ack. */
 type Work = readonly Message[] | "settled";
 
+/** The work on the messages of a batch, by index. */
+export type EarlierWork = readonly (Work | undefined)[];
+
 /**
  * Remembers the work on messages that go back to the source, as at a reconnect or a rebalance, so that it is not repeated if
  * this route receives them again. Each entry is used once. A miss only repeats work, so a message must match in every respect.
@@ -37,7 +40,7 @@ export class FinishedWork {
   }
 
   /** Removes and returns the work for each message, by index, or `undefined` if there is none for any. */
-  take(batch: MessageBatch): readonly (Work | undefined)[] | undefined {
+  take(batch: MessageBatch): EarlierWork | undefined {
     if (this.entries.size === 0) return undefined;
 
     const now = this.clock.monotonic();
