@@ -329,6 +329,14 @@ export const sqlxSchema = z
       { url: "mysql://app@localhost/shop", table: "orders", key: "id" },
       { url: "sqlite://shop.db", table: "orders", key: "id" },
     ],
+    "x-mqb-plaintext": {
+      schemes: {
+        postgres: "sslmode=require or stricter in the URL",
+        postgresql: "sslmode=require or stricter in the URL",
+        mysql: "ssl-mode=REQUIRED or stricter in the URL",
+        mariadb: "ssl-mode=REQUIRED or stricter in the URL",
+      },
+    },
     "x-mqb-groups": {
       common:
         "url table tables query where select_columns cursor_column key on_conflict columns auto_create_table load_mode",

@@ -142,6 +142,7 @@ const options = z.strictObject({
 
 export const schema = options.meta({
   "x-mqb-examples": [{ url: "amqp://localhost:5672", queue: "orders" }],
+  "x-mqb-plaintext": { schemes: { amqp: "amqps:// or tls.required" } },
   "x-mqb-groups": {
     common: "url queue exchange routing_key",
     "peek and stream queues": "peek selective peek_limit peek_last stream_offset cursor_id checkpoint_store",

@@ -162,6 +162,7 @@ export const schema = options.meta({
       "a created table gets the source's primary key; for another key or engine, such as ReplacingMergeTree for upserts, create the table first",
   },
   "x-mqb-examples": [{ url: "http://localhost:8123", table: "events" }],
+  "x-mqb-plaintext": { schemes: { http: "https://" } },
   "x-mqb-groups": {
     common: "url database table query where select_columns cursor_column columns auto_create_table load_mode",
     connection: "request_timeout_ms response_timeout_ms compression",

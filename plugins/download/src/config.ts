@@ -87,6 +87,7 @@ const downloadOptions = z.strictObject({
 
 /** The options of a `download` endpoint. */
 export const downloadSchema = downloadOptions.meta({
+  "x-mqb-plaintext": { schemes: { http: "https://" } },
   "x-mqb-groups": {
     common: "url format custom_headers records_at body body_file polling_interval_ms",
     paging: "page_param offset_param cursor_param cursor_at cursor_field max_pages",

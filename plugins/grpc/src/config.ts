@@ -116,6 +116,7 @@ const options = z.strictObject({
 });
 
 export const schema = options.meta({
+  "x-mqb-plaintext": { schemes: { grpc: "grpcs:// or tls.required", http: "https://" } },
   "x-mqb-groups": {
     common: "url topic server_mode",
     connection:

@@ -238,6 +238,7 @@ const options = z.strictObject({
 
 export const schema = options.meta({
   "x-mqb-examples": [{ url: "http://localhost:8080", upsert: { path: "/orders/bulk" } }],
+  "x-mqb-plaintext": { schemes: { http: "https://" } },
   "x-mqb-groups": {
     common: "url headers",
     source: "read",

@@ -107,6 +107,7 @@ export const meilisearchSchema = z
   })
   .meta({
     "x-mqb-examples": [{ url: "http://localhost:7700", index: "books" }],
+    "x-mqb-plaintext": { schemes: { http: "https://", meilisearch: "meilisearch+https://" } },
     "x-mqb-groups": {
       common: "url index api_key primary_key mode",
     },
@@ -199,6 +200,9 @@ const elasticsearchOptions = z.strictObject({
 
 export const elasticsearchSchema = elasticsearchOptions.meta({
   "x-mqb-examples": [{ url: "http://localhost:9200", index: "books" }],
+  "x-mqb-plaintext": {
+    schemes: { http: "https://", elasticsearch: "elasticsearch+https://", opensearch: "opensearch+https://" },
+  },
   "x-mqb-groups": {
     common: "url index api_key id_field mode",
   },
@@ -271,6 +275,7 @@ const typesenseOptions = z.strictObject({
 
 export const typesenseSchema = typesenseOptions.meta({
   "x-mqb-examples": [{ url: "http://localhost:8108", collection: "books" }],
+  "x-mqb-plaintext": { schemes: { http: "https://", typesense: "typesense+https://" } },
   "x-mqb-groups": {
     common: "url collection api_key id_field",
   },
@@ -307,6 +312,7 @@ const qdrantOptions = z.strictObject({
 
 export const qdrantSchema = qdrantOptions.meta({
   "x-mqb-examples": [{ url: "http://localhost:6333", collection: "books" }],
+  "x-mqb-plaintext": { schemes: { http: "https://", qdrant: "qdrant+https://" } },
   "x-mqb-groups": {
     common: "url collection api_key",
   },

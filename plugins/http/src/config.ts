@@ -245,6 +245,7 @@ const options = z.strictObject({
 /** The options of an `http` endpoint. The types, the JSON Schema and the reference are derived from it. */
 export const httpSchema = options.meta({
   "x-mqb-examples": [{ url: "https://api.example.org/orders", method: "POST" }],
+  "x-mqb-plaintext": { schemes: { http: "https://" }, localSecrets: ["webhook_signature"] },
   "x-mqb-groups": {
     common:
       "url path method custom_headers basic_auth required_headers webhook_signature body body_format batch_size batch_field",

@@ -324,6 +324,7 @@ export const kafkaSchema = z
       "topic creation": "create_topic partitions replication_factor retention_ms copy_topic_config",
     },
     "x-mqb-source": { identifiedBy: ["url", "topic"], mustDiffer: ["group_id"] },
+    "x-mqb-plaintext": { selectedBy: "^security\\.protocol,.*plaintext$" },
     "x-mqb-credentials-imply-tls": true,
   })
   .transform((written, context) => {

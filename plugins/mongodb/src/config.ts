@@ -221,6 +221,7 @@ export const schema = options.meta({
     skip: 'write pipeline=[{"$skip":N}]',
   },
   "x-mqb-examples": [{ url: "mongodb://localhost", database: "shop", collection: "orders" }],
+  "x-mqb-plaintext": { schemes: { mongodb: "tls=true in the URL or tls.required" } },
   "x-mqb-groups": {
     common: "url database collection consume receive_query pipeline format id_field upsert merge load_mode",
     "source of changes (CDC)": "change_stream cursor_id checkpoint_store restart_if_empty old_values mirror",

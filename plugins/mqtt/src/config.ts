@@ -122,6 +122,7 @@ const options = z.strictObject({
 
 export const schema = options.meta({
   "x-mqb-examples": [{ url: "mqtt://localhost:1883", topic: "orders" }],
+  "x-mqb-plaintext": { schemes: { mqtt: "mqtts:// or tls.required", ws: "wss://" } },
   "x-mqb-groups": {
     common: "url topic qos retain",
     connection: "client_id protocol clean_session session_expiry_interval keep_subscription keep_alive_seconds",

@@ -202,6 +202,12 @@ export const natsSchema = z
     }),
   })
   .meta({
+    "x-mqb-plaintext": {
+      schemes: { nats: "tls:// or tls.required" },
+      tokenSchemes: ["nats"],
+      // An NKey seed only signs a challenge.
+      localSecrets: ["nkey_seed"],
+    },
     "x-mqb-groups": {
       common: "url subject stream durable start_from no_jetstream",
       connection: "nkey_seed creds_file tls_first inbox_prefix domain",

@@ -4,6 +4,16 @@ import { describeError, type Diagnostic, Diagnostics, field, integer, millisecon
 import { parseTemplate } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
+/** Both endpoints accept all of these schemes. */
+const PLAINTEXT = {
+  schemes: {
+    http: "https://",
+    openai: "openai+https://",
+    "openai-chat": "openai-chat+https://",
+    "openai-embeddings": "openai-embeddings+https://",
+  },
+};
+
 export const EMBEDDINGS_SCHEME = "openai-embeddings";
 export const CHAT_SCHEMES = ["openai-chat", "openai"];
 
@@ -35,6 +45,7 @@ const embeddingsOptions = common.extend({
 
 export const embeddingsSchema = embeddingsOptions.meta({
   "x-mqb-examples": [{ model: "text-embedding-3-small", input: "${payload:text}", api_key: "${KEY}" }],
+  "x-mqb-plaintext": PLAINTEXT,
   "x-mqb-groups": {
     common: "model input api_key",
   },
@@ -57,6 +68,7 @@ const chatOptions = common.extend({
 
 export const chatSchema = chatOptions.meta({
   "x-mqb-examples": [{ model: "gpt-4o-mini", prompt: "Summarize: ${payload:text}", api_key: "${KEY}" }],
+  "x-mqb-plaintext": PLAINTEXT,
   "x-mqb-groups": {
     common: "model prompt system json api_key",
   },

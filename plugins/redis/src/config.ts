@@ -162,6 +162,13 @@ const options = z.strictObject({
 
 export const schema = options.meta({
   "x-mqb-examples": [{ url: "redis://localhost:6379", stream: "orders" }],
+  "x-mqb-plaintext": {
+    schemes: {
+      redis: "rediss:// or tls.required",
+      "redis+sentinel": "rediss+sentinel:// or tls.required",
+      valkey: "valkeys:// or tls.required",
+    },
+  },
   "x-mqb-groups": {
     common: "url stream list channel key hash group start_from format maxlen",
     "source with a consumer group": "consumer_name redelivery_timeout_ms delete_acked peek",

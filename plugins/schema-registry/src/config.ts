@@ -58,6 +58,7 @@ const options = z.strictObject({
 });
 
 export const schema = options.meta({
+  "x-mqb-plaintext": { schemes: { http: "https://" } },
   "x-mqb-groups": {
     common: "url mode subject",
     connection: "username password bearer_token auth proxy tls request_timeout_ms",

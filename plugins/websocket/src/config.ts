@@ -118,6 +118,7 @@ const options = z.strictObject({
 
 export const websocketSchema = options.meta({
   "x-mqb-examples": [{ url: "ws://localhost:9000/orders" }],
+  "x-mqb-plaintext": { schemes: { ws: "wss://" } },
   "x-mqb-groups": {
     common: "url connect first_message path",
   },

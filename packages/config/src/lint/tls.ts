@@ -38,8 +38,9 @@ function keyWithoutCertificate({ name, path }: EndpointComponent, block: Block):
 function notEnabled(endpoint: EndpointComponent, block: Block): Problem[] {
   const { name, path, config } = endpoint;
   const written = FILES.find((field) => typeof block[field] === "string");
+  const { schema } = endpoint.endpoint.definition;
   const scheme = schemeOf(config);
-  const isOff = block["required"] !== true && (scheme === undefined || isPlainScheme(scheme));
+  const isOff = block["required"] !== true && (scheme === undefined || isPlainScheme(schema, scheme));
   if (written === undefined || !isOff || impliesTls(endpoint)) return [];
   const message = `tls.${written} of "${name}" has no effect: TLS is not enabled`;
   return [problem("warning", "MQB_LINT_TLS", [...path, "tls", written], message, "set tls.required: true")];

@@ -46,6 +46,9 @@ describe("a secret on the network", () => {
       "Kafka without TLS",
       '{kafka: {url: "h:1", topic: t, username: u, password: "${PW}", producer_options: [[security.protocol, sasl_plaintext]]}}',
     ],
+    ["a token in the query", '{http: {url: "http://api/?access_token=${PW}"}}'],
+    ["a NATS token", '{nats: {url: "nats://${PW}@broker", subject: s}}'],
+    ["MQTT over a WebSocket", '{mqtt: {url: "ws://u:${PW}@broker", topic: t}}'],
     ["Postgres", '{sqlx: {url: "postgres://u:${PW}@db/d?sslmode=prefer", table: t}}'],
   ])("causes a warning: %s", (_, endpoint) => {
     const lines = plain(endpoint);
@@ -62,6 +65,8 @@ describe("a secret on the network", () => {
     ["on this machine in IPv6", '{amqp: {url: "amqp://u:${PW}@[::1]:5672"}}'],
     ["no secret", '{http: {url: "http://api", custom_headers: {X-Kind: "${PW}"}}}'],
     ["the names of headers", '{http: {url: "http://api", forward_headers: [x-kind]}}'],
+    ["a webhook secret that only signs", '{http: {url: "http://api", webhook_signature: {secret: "${PW}"}}}'],
+    ["Kafka, where a login enables TLS", '{kafka: {url: "h:1", topic: t, username: u, password: "${PW}"}}'],
     ["a seed that only signs", '{nats: {url: "nats://broker", subject: s, nkey_seed: "${PW}"}}'],
     [
       "an at-rest encryption key",

@@ -30,7 +30,7 @@ const IDENTITY: MessagePart = `${METADATA}${IDENTITY_KEY}`;
 const USE_BUSINESS_KEY =
   'key the output by a value of the message, such as with id: "${payload:order_id}" on the input';
 const USE_POSITIONED_INPUT =
-  "read from Kafka with a group_id, a durable JetStream consumer, a SQL cursor with a cursor_id, postgres_cdc or mysql_cdc, or else give the output a key";
+  "read from a log with a group_id or a durable consumer, a table with a cursor_id, or a change stream, or else give the output a key";
 const UNDECLARED: MessageEffects = {
   writes: { metadata: ["generated"] },
   hazard: {

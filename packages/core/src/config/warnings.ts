@@ -1,5 +1,5 @@
 import type { Diagnostic } from "../contract/diagnostic.ts";
-import { jsonSchemaOf } from "../contract/schema.ts";
+import { type ConfigSchema, jsonSchemaOf } from "../contract/schema.ts";
 import { findTokens, isSecretName } from "../contract/secrets.ts";
 import type { Path } from "./path.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
@@ -10,42 +10,30 @@ type Component = Pick<ResolvedMiddleware, "name" | "config" | "path"> & {
 };
 type Options = Readonly<Record<string, unknown>>;
 
-/** Unencrypted URL schemes, and how to enable TLS for each. */
-const PLAIN: Readonly<Record<string, string>> = {
-  amqp: "amqps:// or tls.required",
-  mqtt: "mqtts:// or tls.required",
-  nats: "tls:// or tls.required",
-  redis: "rediss:// or tls.required",
-  "redis+sentinel": "rediss+sentinel:// or tls.required",
-  valkey: "valkeys:// or tls.required",
-  http: "https://",
-  meilisearch: "meilisearch+https://",
-  elasticsearch: "elasticsearch+https://",
-  opensearch: "opensearch+https://",
-  typesense: "typesense+https://",
-  qdrant: "qdrant+https://",
-  openai: "openai+https://",
-  "openai-chat": "openai-chat+https://",
-  "openai-embeddings": "openai-embeddings+https://",
-  ws: "wss://",
-  grpc: "grpcs:// or tls.required",
-  mongodb: "tls=true in the URL or tls.required",
-  postgres: "sslmode=require or stricter in the URL",
-  postgresql: "sslmode=require or stricter in the URL",
-  mysql: "ssl-mode=REQUIRED or stricter in the URL",
-  mariadb: "ssl-mode=REQUIRED or stricter in the URL",
-};
+/** The `x-mqb-plaintext` annotation, in which a component describes its protocol. See `JsonSchema`. */
+interface PlaintextRules {
+  readonly schemes?: Readonly<Record<string, string>>;
+  readonly tokenSchemes?: readonly string[];
+  readonly localSecrets?: readonly string[];
+  readonly selectedBy?: string;
+}
+
+/** The URL parameters with which clients commonly require TLS. */
 const ENCRYPTED =
   /[?&](?:sslmode=(?:require|verify-ca|verify-full)|ssl-mode=(?:required|verify_ca|verify_identity)|(?:tls|ssl)=true)(?:&|$)/i;
-/** Secrets that are never sent to the server. An NKey seed only signs a challenge. */
-const LOCAL = ["tls", "encryption", "nkey_seed", "webhook_signature"];
+/** The shared option blocks whose secrets are never sent to the server. */
+const LOCAL = ["tls", "encryption"];
 /** Limits the search for credentials, because a configuration that is built in code can be cyclic. */
 const MAX_DEPTH = 4;
 const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[(?:[0:]+:0*1|::ffff:127(?:\.\d+){3})\]|)$/i;
 
-/** Whether a URL scheme, without the colon, is unencrypted unless an option enables TLS. */
-export function isPlainScheme(scheme: string): boolean {
-  return Object.hasOwn(PLAIN, scheme);
+/** Whether a component declares a URL scheme, without the colon, as unencrypted unless an option enables TLS. */
+export function isPlainScheme(schema: ConfigSchema, scheme: string): boolean {
+  return Object.hasOwn(plaintextRules(schema).schemes ?? {}, scheme);
+}
+
+function plaintextRules(schema: ConfigSchema): PlaintextRules {
+  return (jsonSchemaOf(schema)?.["x-mqb-plaintext"] ?? {}) as PlaintextRules;
 }
 
 /**
@@ -79,42 +67,63 @@ function certificates({ name, path, config }: Component): Diagnostic[] {
   return warning("MQB_CONFIG_CERTIFICATES", [...path, "tls", "accept_invalid_certs"], message, hint);
 }
 
-function plainTransport({ name, path, config, definition }: Component): Diagnostic[] {
+/** Warns if a component sends credentials to another machine without TLS. */
+function plainTransport({ name, path, config, definition: { schema } }: Component): Diagnostic[] {
   if (!isMap(config) || typeof config["url"] !== "string") return [];
   const { url, tls } = config;
   if ((isMap(tls) && tls["required"] === true) || ENCRYPTED.test(url)) return [];
+
   const [, written, rest = ""] = /^(?:([a-z][a-z0-9+._-]*):\/\/)?(.*)$/is.exec(url)!;
   const scheme = written?.toLowerCase();
-  // Without a scheme, only the `tls` block enables TLS.
-  if (scheme === undefined ? !/^[^/]*:\d+(?:[,/]|$)/.test(rest) : !isPlainScheme(scheme)) return [];
   const authorities = rest.replace(/,\s*[a-z]+:\/\//gi, ",").split(/[/?#]/, 1)[0]!;
-  const hosts = authorities.slice(authorities.lastIndexOf("@") + 1).split(",");
-  const host = hosts.map((one) => /^(?:\[[^\]]*\]|[^:]*)/.exec(one.trim())![0]).find((one) => !LOOPBACK.test(one));
-  if (host === undefined || !(hasLogin(url, authorities) || hasCredentials(config))) return [];
-  if (jsonSchemaOf(definition.schema)?.["x-mqb-credentials-imply-tls"] && !selectsPlaintext(config)) return [];
+  const host = remoteHost(authorities);
+  if (host === undefined) return [];
+
+  // Without a scheme, only the `tls` block enables TLS.
+  const isPlain = scheme === undefined ? /^[^/]*:\d+(?:[,/]|$)/.test(rest) : isPlainScheme(schema, scheme);
+  if (!isPlain) return [];
+
+  const rules = plaintextRules(schema);
+  const localSecrets = [...LOCAL, ...(rules.localSecrets ?? [])];
+  if (!hasLogin(url, authorities, rules) && !hasCredentials(config, localSecrets)) return [];
+  if (jsonSchemaOf(schema)?.["x-mqb-credentials-imply-tls"] && !selectsPlaintext(config, rules)) return [];
+
   const message = `"${name}" sends a password or token to ${host} unencrypted`;
-  const remedy = scheme === undefined ? "tls.required" : PLAIN[scheme];
+  const remedy = scheme === undefined ? "tls.required" : rules.schemes?.[scheme];
   return warning("MQB_CONFIG_PLAIN_TRANSPORT", [...path, "url"], message, `use ${remedy}`);
 }
 
-/** Whether a list of client properties, such as Kafka's, overrides the implied TLS. */
-function selectsPlaintext(config: Options): boolean {
-  const isPlaintext = (pair: unknown): boolean => /^security\.protocol,.*plaintext$/i.test(String(pair));
-  return Object.values(config).some((value) => Array.isArray(value) && value.some(isPlaintext));
+/** Returns the first host of a comma-separated list that is not this machine. */
+function remoteHost(authorities: string): string | undefined {
+  const addresses = authorities.slice(authorities.lastIndexOf("@") + 1).split(",");
+  const hosts = addresses.map((address) => /^(?:\[[^\]]*\]|[^:]*)/.exec(address.trim())![0]);
+  return hosts.find((host) => !LOOPBACK.test(host));
 }
 
-/** NATS takes a token in place of the user. */
-function hasLogin(url: string, authorities: string): boolean {
+/** Whether an entry in a list of client properties turns off the TLS that credentials imply. */
+function selectsPlaintext(config: Options, { selectedBy }: PlaintextRules): boolean {
+  if (selectedBy === undefined) return false;
+
+  const pattern = new RegExp(selectedBy, "i");
+  return Object.values(config).some(
+    (value) => Array.isArray(value) && value.some((pair) => pattern.test(String(pair))),
+  );
+}
+
+/** Whether the URL itself holds a password or token. */
+function hasLogin(url: string, authorities: string, { tokenSchemes = [] }: PlaintextRules): boolean {
   const parameters = new URLSearchParams(url.split("?")[1]);
-  const hasUserInfo = url.startsWith("nats:") ? authorities.includes("@") : /:[^@,]+@/.test(authorities);
+  const userIsToken = tokenSchemes.some((scheme) => url.startsWith(`${scheme}:`));
+  const hasUserInfo = userIsToken ? authorities.includes("@") : /:[^@,]+@/.test(authorities);
   return hasUserInfo || [...parameters.keys()].some(isSecretName) || findTokens(url).length > 0;
 }
 
-/** In a map of headers, only those with a secret name count. */
-function hasCredentials(options: Options, depth = 0): boolean {
+/** Whether an option holds a secret that is sent to the server. In a map of headers, only those with a secret name count. */
+function hasCredentials(options: Options, localSecrets: readonly string[], depth = 0): boolean {
   return Object.entries(options).some(([key, value]) => {
-    if (LOCAL.includes(key) || key.endsWith("_url")) return false;
-    if (isMap(value)) return depth < MAX_DEPTH && !ArrayBuffer.isView(value) && hasCredentials(value, depth + 1);
+    if (localSecrets.includes(key) || key.endsWith("_url")) return false;
+    if (isMap(value))
+      return depth < MAX_DEPTH && !ArrayBuffer.isView(value) && hasCredentials(value, localSecrets, depth + 1);
     return isSecretName(key) && (typeof value === "string" || Array.isArray(value)) && value.length > 0;
   });
 }

@@ -68,6 +68,13 @@ export interface SchemaIssue {
  * - `x-mqb-identity`: the field that defines message identity (default: the message id).
  * - `x-mqb-disables: { field: reason }`: endpoint fields that it makes ineffective.
  * - `x-mqb-credentials-imply-tls: true`: it connects with TLS whenever it has credentials.
+ * - `x-mqb-plaintext: { schemes?, tokenSchemes?, localSecrets?, selectedBy? }`: enables the warning that credentials are sent
+ *   unencrypted to the host in `url`. Without it, only a `host:port` that has no scheme gets the warning.
+ *   - `schemes`: each unencrypted scheme and its remedy, such as `{ acme: "acmes:// or tls.required" }`.
+ *   - `tokenSchemes`: the schemes in which a user without a password is a token.
+ *   - `localSecrets`: the options whose secret is never sent, such as a signing key.
+ *   - `selectedBy`: a regular expression for the `name,value` pair, in any list of client properties, that overrides
+ *     `x-mqb-credentials-imply-tls`. Case is ignored.
  * - `x-mqb-sequential`: the reason why it needs `concurrency: 1`.
  * - `x-mqb-splits: true`: it divides each batch among nested outputs.
  * - `x-mqb-target`: the fields that identify the table that an output writes to.

@@ -17,7 +17,7 @@ function setUp() {
         jsonSchema: { input: () => json },
       },
     }) as const;
-  const schema = schemaOf({});
+  const schema = schemaOf({ "x-mqb-plaintext": { schemes: { acme: "acmes://" } } });
   const endpoints = { source: source(() => new FakeConsumer()), sink: { ...sink(() => new FakePublisher()), schema } };
   const buffer = {
     description: "",
@@ -33,10 +33,10 @@ function setUp() {
 
 describe("the library logs one warning", () => {
   it.each([
-    [{ sink: { url: "http://api", basic_auth: ["user", "hunter2"] } }, /password or token to api unencrypted.*https/],
-    [{ sink: { url: "nats://localhost:4222,nats://u:hunter2@b:4222" } }, /password or token to b unencrypted/],
+    [{ sink: { url: "acme://api", basic_auth: ["user", "hunter2"] } }, /password or token to api unencrypted.*acmes/],
+    [{ sink: { url: "acme://localhost:4222,acme://u:hunter2@b:4222" } }, /password or token to b unencrypted/],
     [{ sink: { url: "broker:1883", password: "hunter2" } }, /password or token to broker unencrypted/],
-    [{ sink: { url: "http://api/?access_token=hunter2" } }, /password or token to api unencrypted/],
+    [{ sink: { url: "acme://api/?access_token=hunter2" } }, /password or token to api unencrypted/],
     [{ sink: { url: "https://api", tls: { accept_invalid_certs: true } } }, /identity is not verified/],
     [{ sink: {}, middlewares: [{ buffer: {} }] }, /"buffer" in a route with concurrency 4/],
   ])("for the output %j", (output, expected) => {
@@ -48,7 +48,13 @@ describe("the library logs one warning", () => {
 
   it("for an endpoint that is opened without a route", async () => {
     const { bridge, warnings } = setUp();
-    await (await bridge.openPublisher({ sink: { url: "amqp://user:hunter2@broker" } })).close();
+    await (await bridge.openPublisher({ sink: { url: "acme://user:hunter2@broker" } })).close();
     expect(warnings).toEqual([expect.stringContaining("unencrypted")]);
   });
+});
+
+it("does not warn about a scheme that the endpoint has not declared as unencrypted", () => {
+  const { bridge, warnings } = setUp();
+  bridge.route<unknown>("r", { input: { source: {} }, output: { sink: { url: "acmes://user:hunter2@broker" } } });
+  expect(warnings).toEqual([]);
 });

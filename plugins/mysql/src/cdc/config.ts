@@ -63,6 +63,12 @@ export const cdcSchema = z
   })
   .meta({
     "x-mqb-examples": [{ url: "mysql://app@localhost/shop", tables: ["orders"] }],
+    "x-mqb-plaintext": {
+      schemes: {
+        mysql: "ssl-mode=REQUIRED or stricter in the URL",
+        mariadb: "ssl-mode=REQUIRED or stricter in the URL",
+      },
+    },
     "x-mqb-groups": {
       common: "url tables consume cursor_id checkpoint_store",
       connection: "server_id heartbeat_ms response_timeout_ms",

@@ -100,6 +100,12 @@ export const cdcSchema = z
   })
   .meta({
     "x-mqb-examples": [{ url: "postgres://app@localhost/shop", tables: ["orders"] }],
+    "x-mqb-plaintext": {
+      schemes: {
+        postgres: "sslmode=require or stricter in the URL",
+        postgresql: "sslmode=require or stricter in the URL",
+      },
+    },
     "x-mqb-groups": {
       common: "url tables consume cursor_id checkpoint_store",
       connection: "response_timeout_ms",
