@@ -5,20 +5,29 @@ import { root } from "../workspace.mjs";
 import { type CommandResult, capture } from "./workspace-copy.ts";
 
 /** The packages that the guides tell a plugin author to install. */
-export const AUTHOR_PACKAGES = "@mqb/cli @mqb/sdk @mqb/testkit";
+export const AUTHOR_PACKAGES = "@mqb/cli @mqb/net @mqb/sdk @mqb/testkit";
+
+export function readGuide(page: string): string {
+  return readFileSync(join(root, "docs/extend", page), "utf8");
+}
 
 /** A project outside the workspace that installs packed packages with npm, as a user does. */
 export class ThirdPartyApp implements Disposable {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), "mqb-third-party-")));
 
-  /** Creates the package of a guide. Each starts with the JSON files of the connector guide, and adapts them with npm. */
-  async writeGuide(guide: string): Promise<void> {
-    const read = (page: string) => readFileSync(join(root, "docs/extend", page), "utf8");
-    const text = read(guide);
+  /** Writes the JSON files of the connector guide. Every guide starts with them, and adapts them with npm. */
+  writeSettings(): void {
+    const settings = readGuide("connector.md").matchAll(/^```json (\S+)\n(.*?)^```$/gms);
+    for (const [, path, code] of settings) this.write(path!, code!);
+  }
 
-    const settings = read("connector.md").matchAll(/^```json (\S+)\n(.*?)^```$/gms);
+  /** Creates the package of a guide from its code blocks. */
+  async writeGuide(guide: string): Promise<void> {
+    const text = readGuide(guide);
+    this.writeSettings();
+
     const sources = text.matchAll(/^```ts (?:templates|examples)\/[\w-]+\/(\S+)\n(.*?)^```$/gms);
-    for (const [, path, code] of [...settings, ...sources]) this.write(path!, code!);
+    for (const [, path, code] of sources) this.write(path!, code!);
 
     for (const [command] of text.matchAll(/^npm pkg set .*/gm)) await this.sh(command);
   }

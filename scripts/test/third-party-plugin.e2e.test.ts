@@ -6,9 +6,11 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { root } from "../workspace.mjs";
-import { AUTHOR_PACKAGES, ThirdPartyApp } from "./third-party-app.ts";
+import { AUTHOR_PACKAGES, readGuide, ThirdPartyApp } from "./third-party-app.ts";
 
 const plugin = fileURLToPath(new URL("./fixtures/mqb-plugin-example", import.meta.url));
+
+const ACME_SERVER = "examples/acme-connector/test/server.ts";
 
 const CONFIG = `
 routes:
@@ -26,32 +28,59 @@ export default definePlugin(${definition});
 `;
 
 let connector: ThirdPartyApp;
+let template: ThirdPartyApp;
 let middleware: ThirdPartyApp;
 let app: ThirdPartyApp;
 
 beforeAll(async () => {
-  [connector, middleware, app] = [new ThirdPartyApp(), new ThirdPartyApp(), new ThirdPartyApp()];
+  [connector, template] = [new ThirdPartyApp(), new ThirdPartyApp()];
+  [middleware, app] = [new ThirdPartyApp(), new ThirdPartyApp()];
 
   await connector.writeGuide("connector.md");
+  connector.copy(join(root, ACME_SERVER), "test/server.ts");
+  connector.copy(join(root, "examples/acme-connector/test/additions.test.ts"), "test/additions.test.ts");
   await connector.install(`--no-save ${AUTHOR_PACKAGES}`);
   await connector.sh("npm pack");
-  // Both guides have the same dependencies, so one installation is enough.
+
+  // The other packages need no further dependencies, so one installation is enough.
   await middleware.writeGuide("middleware.md");
   await middleware.sh(`ln -s "${connector.folder}/node_modules" .; npm pack`);
 
+  template.writeSettings();
+  template.copy(join(root, "templates/connector/src"), "src");
+  await template.sh("npm pkg set name=mqb-plugin-pigeonhole mqb.endpoints.0=pigeonhole mqb.schemes.0=pigeonhole");
+  await template.sh(`ln -s "${connector.folder}/node_modules" .; npm pack`);
+
+  const tarballs = [connector, template, middleware].map(({ folder }) => `"${folder}"/*.tgz`).join(" ");
   await app.sh(`npm init -y; npm pkg set type=module; npm pack "${plugin}"`);
-  await app.install(`${AUTHOR_PACKAGES} ./*.tgz "${connector.folder}"/*.tgz "${middleware.folder}"/*.tgz`);
+  await app.install(`${AUTHOR_PACKAGES} ./*.tgz ${tarballs}`);
   app.write("mqb.yaml", CONFIG);
 }, 900_000);
 
 afterAll(() => {
-  for (const project of [connector, middleware, app]) project[Symbol.dispose]();
+  for (const project of [connector, template, middleware, app]) project[Symbol.dispose]();
 });
 
 describe("plugins built outside the repository from the code blocks of the guides", () => {
   it("the connector passes the conformance suite", async () => {
     expect(await connector.sh("npm test")).toMatch(/Tests +[1-9]\d+ passed/);
   }, 300_000);
+
+  it("the commands of the connector guide move and acknowledge a message", async () => {
+    const { startServer } = await import(join(root, ACME_SERVER));
+    const { host, port } = (await startServer()).address;
+    const commands = readGuide("connector.md").match(/^(?:echo hello \| )?npx mqb copy .*/gm)!;
+    expect(commands).toHaveLength(5);
+
+    const local = commands.map((command) => command.replaceAll("localhost:7000", `${host}:${port}`));
+    for (const [project, steps] of [
+      [connector, local.slice(0, 3)],
+      [app, local.slice(3)],
+    ] as const) {
+      expect(await project.sh(steps.join("\n"))).toMatch(/^hello$/m);
+      expect(await project.sh(steps.at(-1)!)).not.toMatch(/^hello$/m);
+    }
+  });
 
   it("the middleware passes the conformance suite", async () => {
     expect(await middleware.sh("npm test")).toMatch(/Tests +[1-9]\d+ passed/);

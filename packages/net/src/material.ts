@@ -15,6 +15,7 @@ export interface TlsLocation {
   readonly baseDir: string;
   /** The config path for errors, such as `output.kafka.tls`. */
   readonly path: string;
+  /** Whether the endpoint connects or accepts connections. */
   readonly role: TlsRole;
 }
 

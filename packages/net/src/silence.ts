@@ -9,7 +9,9 @@ const DEFAULT_TIMEOUT_MS = 30_000;
 /** A silent peer's TCP stack still accepts further requests, so only a sustained upload counts as progress. */
 const MIN_UPLOAD_BYTES = 4096;
 
+/** When a socket counts as silent, and how the error names it. */
 export interface SilenceOptions {
+  /** The clock of the endpoint's context. */
   readonly clock: Clock;
   /** Names the server in the error. */
   readonly target: string;

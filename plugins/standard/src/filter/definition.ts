@@ -67,7 +67,7 @@ const filterObject = z
     ],
   });
 
-export const filterSchema = withShorthand(filterObject, "expression", "the expression alone");
+const filterSchema = withShorthand(filterObject, "expression", "the expression alone");
 
 /** Filter configuration: an expression, or an object with options. */
 export type FilterConfig = string | z.input<typeof filterObject>;
