@@ -105,7 +105,7 @@ export class ChangeCheckpoint {
       ...context,
       onLost: (error) => {
         this.leaseLost.abort(error);
-        context.ownership?.lose();
+        context.acks.ownership?.lose();
       },
       onRenewal: (error) => {
         this.renewalError = error;

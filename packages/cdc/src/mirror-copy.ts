@@ -6,7 +6,7 @@ import { CopyPartition } from "./partition.ts";
 import { mirrorTargets } from "./sink/attach.ts";
 import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
 
-export type MirrorContext = Pick<OpenContext, "clock" | "deferredAcks" | "log" | "local" | "route">;
+export type MirrorContext = Pick<OpenContext, "clock" | "acks" | "log" | "local" | "route">;
 
 const LOCK_POLL_MS = 250;
 
@@ -117,7 +117,7 @@ export class MirrorCopy {
       scans: [{ ...table, truncate }],
       rows: this.rows,
       clock: context.clock,
-      deferredAcks: context.deferredAcks,
+      deferredAcks: context.acks.deferredAcks,
       onProgress: async ({ rows }) => {
         this.rows = rows;
       },

@@ -43,10 +43,7 @@ export interface PhasedOptions {
 interface PhasedSetup extends PhasedOptions {
   readonly target: string;
   readonly checkpoint: ChangeCheckpoint | undefined;
-  readonly context: Pick<
-    OpenContext,
-    "clock" | "deferredAcks" | "draining" | "load" | "local" | "log" | "route" | "session"
-  >;
+  readonly context: Pick<OpenContext, "clock" | "acks" | "drain" | "local" | "log" | "route" | "session">;
   release(): Promise<void>;
 }
 
@@ -83,13 +80,20 @@ export class PhasedConsumer implements Consumer {
     const position = reader.fields.names.formatPosition(reader.position);
     const onProgress = (last: SnapshotProgress): Promise<void> => {
       // The rows of a load are not stored before its commit, so no later run may skip them.
-      if (context.load && !setup.openStream) return Promise.resolve();
+      if (context.acks.load && !setup.openStream) return Promise.resolve();
       const progress = { position, ...last, overlap: setup.overlap };
       context.session.set(PROGRESS, progress);
       return this.writer.save(ChangeStep.hidesKeys(context) ? { ...progress, key: undefined } : progress);
     };
-    const { clock, deferredAcks } = context;
-    this.snapshot = new SnapshotConsumer({ reader, scans, rows: from?.rows, clock, deferredAcks, onProgress });
+    const { clock, acks } = context;
+    this.snapshot = new SnapshotConsumer({
+      reader,
+      scans,
+      rows: from?.rows,
+      clock,
+      deferredAcks: acks.deferredAcks,
+      onProgress,
+    });
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
@@ -103,7 +107,7 @@ export class PhasedConsumer implements Consumer {
       if (!openStream) {
         await checkpoint?.clear();
         context.session.delete(PROGRESS);
-        throw context.draining ? error : errors.FINISHED({ target: `the snapshot of ${target}` });
+        throw context.drain ? error : errors.FINISHED({ target: `the snapshot of ${target}` });
       }
       context.session.set(PROGRESS, { done: true, overlap });
       await checkpoint?.writeDocument("backfill", { done: true, overlap });

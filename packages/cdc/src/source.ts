@@ -81,12 +81,12 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
     identify: () => Promise<{ readonly server: string; readonly timeline?: string | undefined }>,
     endOfLog: () => Promise<bigint>,
   ): Promise<void> {
-    const { positionLink, readOnly } = this.context;
-    if (!positionLink || readOnly) return;
+    const { acks, readOnly } = this.context;
+    if (!acks.positionLink || readOnly) return;
     const { server, timeline = "" } = await identify();
     const incarnation = timeline + ((await this.checkpoint?.incarnation()) ?? "");
     this.partition = new LogPartition(`${server}/${this.owner}`, incarnation, endOfLog);
-    await fencePredecessor(positionLink, this.partition);
+    await fencePredecessor(acks.positionLink, this.partition);
     // A process that was suspended just before would have fenced its successor.
     await this.checkpoint?.renewLease();
   }
@@ -113,7 +113,7 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
     readonly overlap?: Overlap | undefined;
   }> {
     // A load needs all rows, wherever an earlier copy has stopped.
-    if (this.consume === "snapshot" && this.context.load) return { isDone: false };
+    if (this.consume === "snapshot" && this.context.acks.load) return { isDone: false };
 
     const progress = this.context.session.get(PROGRESS) ?? (await this.checkpoint?.readDocument<Progress>("backfill"));
     return progress && "done" in progress

@@ -62,7 +62,7 @@ export interface StreamSetup {
   readonly fields: Omit<FieldOptions, "isSnapshot">;
   readonly skips?: ChangeFilter | undefined;
   readonly checkpointer: LatestWriter<bigint> | undefined;
-  readonly context: Pick<OpenContext, "clock" | "ownership" | "session">;
+  readonly context: Pick<OpenContext, "clock" | "acks" | "session">;
   /** The last step of `close`. */
   release(): Promise<void>;
 }
@@ -115,7 +115,7 @@ export class StreamConsumer extends LogConsumer implements StreamHost {
     this.stop(errors.CLOSED({ target }));
     this.cancelSaveRetry?.();
     // A mirror that is switching to a copy continues without this stream.
-    if (this.hasReleased && !this.hasDeliveries) this.setup.context.ownership?.resume();
+    if (this.hasReleased && !this.hasDeliveries) this.setup.context.acks.ownership?.resume();
     await this.reader.close(!this.failure && this.log.unsettled === 0 && !this.hasNacked);
     await checkpointer?.settled();
     await this.setup.release();
@@ -143,7 +143,7 @@ export class StreamConsumer extends LogConsumer implements StreamHost {
 
     // A standby may take over now, and a route that waits at a failed message does not call `receive`.
     this.hasReleased = this.hasDeliveries && kindOf(this.failure, "connection") === "connection";
-    if (this.hasReleased) this.setup.context.ownership?.release();
+    if (this.hasReleased) this.setup.context.acks.ownership?.release();
   }
 
   async savePosition(): Promise<void> {

@@ -19,7 +19,7 @@ function cluster() {
       close: async () => {},
     };
     const ownership = { release: vi.fn(), lose: vi.fn(), resume: vi.fn() };
-    const context = { ...fakeContext(), route, clock, ownership, openStore: async () => own };
+    const context = { ...fakeContext({ acks: { ownership } }), route, clock, openStore: async () => own };
     async function lead(): Promise<ChangeCheckpoint> {
       const checkpoint = await ChangeCheckpoint.open(SETUP, context);
       await clock.runUntil(checkpoint.acquire(context, () => context.session.delete(ACKED)));

@@ -27,7 +27,7 @@ async function open(overrides: Partial<StreamSetup> = {}, session = new Session(
       sourceMetadata: false,
     },
     checkpointer: new LatestWriter(async (position) => void saved.push(position), silentLogger, "the position"),
-    context: { clock, session },
+    context: { clock, session, acks: { standby: () => () => {} } },
     release: async () => void calls.push("release"),
     ...overrides,
   };
@@ -80,7 +80,7 @@ it("writes a position again after a failure, without a further change", async ()
 
 it("asks the route for its deliveries when the stream fails", async () => {
   const ownership = { release: vi.fn(), lose: vi.fn(), resume: vi.fn() };
-  const context = { clock: new FakeClock(), session: new Session(), ownership };
+  const context = { clock: new FakeClock(), session: new Session(), acks: { ownership, standby: () => () => {} } };
   const { consumer, transaction, receive } = await open({ context });
   transaction(10n, "a");
   await receive(1);

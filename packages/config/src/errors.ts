@@ -140,8 +140,4 @@ export const configErrors = defineErrors("MQB_CONFIG", {
     message: (p) => `--no-resume is not supported for a source with \`${p.field}\``,
     hint: (p) => `remove \`${p.field}\` from the URI`,
   }),
-  SIZE_BY_EXPRESSION: errorRow<Record<string, never>>({
-    kind: "config",
-    message: () => "the default batch size of a sink depends on an expression and cannot be included in its schema",
-  }),
 });

@@ -15,6 +15,8 @@
  * @module
  */
 
+export type * from "./contract/failures.ts";
+export type { FieldChecks } from "./contract/unstable-context.ts";
 export type {} from "./contract/unstable-members.ts";
 
 export { fieldsFrom, type SlabFields, slabBatch } from "./message/batch.ts";
@@ -41,4 +43,5 @@ export { describeGuarantee } from "./config/guarantee.ts";
 export { callWrapped } from "./route/handler/caller.ts";
 export type { Route, StopOptions } from "./route/route.ts";
 export type { ScheduleContext } from "./route/scheduler.ts";
+export { Accounting, type AccountingSnapshot, type RejectOptions, type Settlement } from "./route/status/accounting.ts";
 export { type RouteResult, type RouteState, type RouteStatus, roleOf } from "./route/status/status.ts";

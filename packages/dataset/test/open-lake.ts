@@ -1,6 +1,6 @@
 import { resolveInputCapabilities } from "@mqb/core/plugin";
-import { batchOf, classifyError, Message, type OpenContext, type SourcePosition } from "@mqb/sdk";
-import { fakeContext } from "@mqb/testkit";
+import { batchOf, classifyError, Message, type SourcePosition } from "@mqb/sdk";
+import { fakeContext, type FakeContextOverrides } from "@mqb/testkit";
 import type { Bucket } from "../src/bucket.ts";
 import type { WriteOptions } from "../src/write/options.ts";
 import { openWriter } from "../src/write/writer.ts";
@@ -11,7 +11,7 @@ export const DURABLE_INPUT = resolveInputCapabilities({ redelivery: "durable", t
 export async function openLake(
   bucket: Bucket,
   options: Partial<WriteOptions> & { readonly prefix?: string } = {},
-  overrides: Partial<Omit<OpenContext, "clock" | "log">> = {},
+  overrides: FakeContextOverrides = {},
 ) {
   const promises = new Set<Promise<void>>();
   const listeners = new Set<() => void>();
@@ -21,16 +21,19 @@ export async function openLake(
   const context = fakeContext({
     side: "output",
     routeInput: DURABLE_INPUT,
-    positionLink: { isIntact: true, isRequired: false, leader: undefined, sinks: new Set() },
-    deferredAcks: {
-      until: (durable) => void promises.add(durable),
-      onDemand(listener) {
-        listeners.add(listener);
-        return () => listeners.delete(listener);
-      },
-      demand,
-    },
     ...overrides,
+    acks: {
+      positionLink: { isIntact: true, isRequired: false, leader: undefined, sinks: new Set() },
+      deferredAcks: {
+        until: (durable) => void promises.add(durable),
+        onDemand(listener) {
+          listeners.add(listener);
+          return () => listeners.delete(listener);
+        },
+        demand,
+      },
+      ...overrides.acks,
+    },
   });
   const writer = await openWriter(
     {

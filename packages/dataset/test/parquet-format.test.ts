@@ -22,10 +22,13 @@ async function open({ state, prefix, tables = [], changes = false, ...options }:
   const warnings: string[] = [];
   const context = {
     log: { ...silentLogger, warn: (text: string) => void warnings.push(text) },
-    peekInput: prefix && (async () => [batchOf(prefix.map((row) => new Message(row)))]),
     clock: systemClock,
     routeInput: { changes } as InputCapabilities,
-    describeInput: async (name?: string) => tables.filter((table) => name === undefined || table.name === name),
+    tables: {
+      describeInput: async (name?: string) => tables.filter((table) => name === undefined || table.name === name),
+      peekInput: prefix && (async () => [batchOf(prefix.map((row) => new Message(row)))]),
+      receives: "some" as const,
+    },
   };
   const format = await openParquetFormat({ compression: "none", target: "lake", ...options }, context, state);
   const files: string[][] = [];

@@ -31,7 +31,7 @@ describe("rolling", () => {
     ["a bounded input", { bounded: true }, true],
     ["a pipe", { bounded: true, isPipe: true }, false],
   ])("applies the default age in a drain of %s only if it may not end", async (_name, input, staysOpen) => {
-    const overrides = { draining: true, routeInput: { ...DURABLE_INPUT, ...input } };
+    const overrides = { drain: {}, routeInput: { ...DURABLE_INPUT, ...input } };
     const { send, context, durable } = await openLake(new MemoryStore().view(), {}, overrides);
     await send(numbered(1));
     await context.clock.advance(30_000);
@@ -80,7 +80,7 @@ describe("rolling", () => {
 
   it("completes each batch if the route cannot defer its acks", async () => {
     const store = new MemoryStore();
-    await (await openLake(store.view(), {}, { deferredAcks: undefined })).send(numbered(2));
+    await (await openLake(store.view(), {}, { acks: { deferredAcks: undefined } })).send(numbered(2));
     expect(contents(store)).toEqual([lines(numbered(2))]);
   });
 
@@ -351,7 +351,9 @@ describe("stored positions", () => {
       level: "warn",
       message: expect.stringContaining("may not read") as string,
     });
-    const positionLink = { ...context.positionLink!, isRequired: true };
-    await expect(openLake(bucket, {}, { positionLink })).rejects.toMatchObject({ code: "MQB_PERMISSION_DENIED" });
+    const positionLink = { ...context.acks.positionLink!, isRequired: true };
+    await expect(openLake(bucket, {}, { acks: { positionLink } })).rejects.toMatchObject({
+      code: "MQB_PERMISSION_DENIED",
+    });
   });
 });

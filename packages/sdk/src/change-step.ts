@@ -191,8 +191,8 @@ export class ChangeStep {
     const { context, step } = this;
     if (!context.routeInput?.changes || context.routeInput.insertsOnly) return;
 
-    context.columnChecks?.add(async () => {
-      for (const { name, primaryKey } of await context.describeInput()) {
+    context.fieldChecks?.atStart?.add(async () => {
+      for (const { name, primaryKey } of await context.tables.describeInput()) {
         const column = primaryKey.length > 0 ? step.lostColumn(primaryKey) : undefined;
         if (column !== undefined && this.needsKey(column)) return this.keyLost(column, name);
       }

@@ -49,8 +49,8 @@ export function listsAllFields({ partial, isComplete, columns, fields }: TableDe
  * Detects the fields that a component names and no message has. A missing field is null, so a typo is otherwise silent.
  *
  * A reference stays in `unseen` until one message has it; when none is left, `inspect` costs nothing. A route warns once. With
- * `OpenContext.fieldChecks` the route fails instead: before the first batch is processed if that shows a typo, or else at its end,
- * because the field may be sparse. With `OpenContext.columnChecks`, a field that the input's description lacks fails the route
+ * `FieldChecks.atEnd` the route fails instead: before the first batch is processed if that shows a typo, or else at its end,
+ * because the field may be sparse. With `FieldChecks.atStart`, a field that the input's description lacks fails the route
  * before it reads. The watch outlives reconnects.
  */
 export class FieldWatch {
@@ -60,7 +60,7 @@ export class FieldWatch {
   private readonly fields = new Set<string>();
   private readonly keys = new Set<string>();
   private unseen: readonly FieldReference[];
-  /** The top-level fields of each table of a mirror at its start. Set only with `OpenContext.columnChecks`. */
+  /** The top-level fields of each table of a mirror at its start. Set only with `FieldChecks.atStart`. */
   private mirroredFields: ReadonlyMap<string | undefined, readonly string[]> | undefined;
   private count = 0;
   private hasWarned = false;
@@ -73,12 +73,12 @@ export class FieldWatch {
     OPEN_WATCHES.of(context).add(watch);
     const { changes, isPipe, mirrors, rereadsRows } = context.routeInput ?? {};
     // A change stream and a followed folder can gain columns, and the header of a pipe may not have arrived.
-    const hasFixedColumns = !changes && !isPipe && (context.draining || rereadsRows);
+    const hasFixedColumns = !changes && !isPipe && (context.drain !== undefined || rereadsRows);
     // A mirror begins with the tables as they are now, and replaces each of them long before the route ends.
     if (references.length === 0 || !(hasFixedColumns || mirrors)) return watch;
 
-    context.columnChecks?.add(async () => {
-      const tables = await context.describeInput();
+    context.fieldChecks?.atStart?.add(async () => {
+      const tables = await context.tables.describeInput();
       if (mirrors) {
         watch.mirroredFields = new Map(tables.map((table) => [table.name, fieldsOf(table)]));
         MIRROR_WATCHES.of(context).set(context.path, watch);
@@ -91,7 +91,7 @@ export class FieldWatch {
   /**
    * Call it before a mirror replaces rows that it has not written, once the steps have seen every row of the source table.
    * @param table The source table, as in `mqb.change.table`.
-   * @throws A `config` error, only with `OpenContext.columnChecks`, if no row had a field that this table should have.
+   * @throws A `config` error, only with `FieldChecks.atStart`, if no row had a field that this table should have.
    */
   static checkTable(table: string, context: Pick<OpenContext, "local" | "route">): void {
     for (const watch of MIRROR_WATCHES.of(context).values()) {
@@ -112,29 +112,29 @@ export class FieldWatch {
     this.context = context;
     this.references = references;
     this.unseen = references;
-    context.fieldChecks?.checks.add(() => this.errorFor(this.unseen.filter((one) => this.isRequired(one))));
+    context.fieldChecks?.atEnd?.checks.add(() => this.errorFor(this.unseen.filter((one) => this.isRequired(one))));
   }
 
-  /** @throws A `config` error, only with `OpenContext.fieldChecks`. */
+  /** @throws A `config` error, only with `FieldChecks.atEnd`. */
   inspect(batch: MessageBatch): void {
     if (this.failure) throw this.failure;
     if (this.unseen.length === 0) return;
     const isFirst = this.count === 0;
     this.unseen = this.unseen.filter((reference) => !occursIn(batch, reference));
     if (this.unseen.length > 0) this.sample(batch);
-    const { fieldChecks, draining } = this.context;
+    const { fieldChecks, drain } = this.context;
     const evident = isFirst ? this.unseen.filter((one) => one.isUrgent || this.isTypo(one)) : [];
-    this.failure = fieldChecks && this.errorFor(evident);
+    this.failure = fieldChecks?.atEnd && this.errorFor(evident);
     if (this.failure) throw this.failure;
-    const isDue = !draining && (fieldChecks !== undefined || this.count >= SAMPLE_SIZE);
+    const isDue = !drain && (fieldChecks?.atEnd !== undefined || this.count >= SAMPLE_SIZE);
     if (isDue || evident.length > 0) this.warn(this.unseen);
   }
 
   /** Call it when the component closes. */
   close(): void {
     OPEN_WATCHES.of(this.context).delete(this);
-    const { draining, fieldChecks } = this.context;
-    if (draining) this.warn(this.unseen.filter((one) => !fieldChecks || !this.isRequired(one)));
+    const { drain, fieldChecks } = this.context;
+    if (drain) this.warn(this.unseen.filter((one) => !fieldChecks?.atEnd || !this.isRequired(one)));
   }
 
   private checkColumns(tables: readonly TableDescription[]): MqbError | undefined {
@@ -164,7 +164,7 @@ export class FieldWatch {
   }
 
   private isRequired(reference: FieldReference): boolean {
-    return !(reference.isOptional || this.context.fieldChecks?.onlyTypos) || this.isTypo(reference);
+    return !(reference.isOptional || this.context.fieldChecks?.atEnd?.onlyTypos) || this.isTypo(reference);
   }
 
   private warn(references: readonly FieldReference[]): void {
@@ -173,7 +173,7 @@ export class FieldWatch {
     const { log, fieldChecks } = this.context;
     this.hasWarned = true;
     log.warn(problem);
-    if (!fieldChecks && !this.mirroredFields) this.unseen = [];
+    if (!fieldChecks?.atEnd && !this.mirroredFields) this.unseen = [];
   }
 
   private errorFor(references: readonly FieldReference[]): MqbError | undefined {

@@ -86,8 +86,8 @@ export class Lease {
           if (lease) return lease;
         } else {
           const inUse = checkpointErrors.IN_USE({ ...holder, id: record.key });
-          if (context.draining && wasRenewed) throw inUse;
-          endStandby ??= context.standby(inUse.message);
+          if (context.drain && wasRenewed) throw inUse;
+          endStandby ??= context.acks.standby(inUse.message);
         }
         await sleep(clock, POLL_MS, signal);
       }

@@ -25,8 +25,6 @@ export type {
 // Parts of the runtime, for nested endpoints, handlers, schedules and metrics.
 // Other helpers.
 export {
-  Accounting,
-  type AccountingSnapshot,
   asError,
   type BatchPositions,
   backoffDelay,
@@ -70,6 +68,8 @@ export {
 // Slabs and buffer recycling. Misuse corrupts payloads silently: see `@mqb/core/unstable`.
 // Error replies, for transports that have an error form of their own.
 export {
+  Accounting,
+  type AccountingSnapshot,
   BufferPool,
   classify,
   coreErrors,
@@ -77,6 +77,7 @@ export {
   DeadLetterWriter,
   describeGuarantee,
   ERROR_REPLY_KEY,
+  expressionsOf,
   fieldsFrom,
   GrowingBuffer,
   isForRequester,

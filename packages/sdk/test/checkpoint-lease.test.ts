@@ -28,9 +28,9 @@ function sharedStorage() {
     const context = {
       route,
       clock,
-      draining,
+      drain: draining ? {} : undefined,
       signal: new AbortController().signal,
-      standby: vi.fn(() => () => {}),
+      acks: { standby: vi.fn(() => () => {}) },
       onLost: vi.fn(),
     };
     return { ...context, checkpoint, acquire: () => checkpoint.acquire!(context) };
@@ -47,7 +47,7 @@ describe("checkpoint lease", () => {
     await standby.clock.waiting();
     for (let i = 0; i < 12; i++) for (const { clock } of [leader, standby]) await clock.advance(5000);
     expect(await isPending(waiting)).toBe(true);
-    expect(standby.standby).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("in use by the route a"));
+    expect(standby.acks.standby).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("in use by the route a"));
 
     await leader.checkpoint.write("7");
     await leader.checkpoint.close!();

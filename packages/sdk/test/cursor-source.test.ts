@@ -49,7 +49,7 @@ function setup(reader: Partial<CursorReader> = {}, draining = true) {
   });
   const fake = fakeConnector(
     { source, backlog: async ({ position }) => ({ messages: 3 - Number((await position()) ?? 0) }) },
-    { draining, ownership },
+    { drain: draining ? {} : undefined, acks: { ownership } },
   );
   return { ...fake, storage, ownership, checkpoint: fake.endpoint.commands!.checkpoint!(CONFIG, fake.context)! };
 }
@@ -170,7 +170,7 @@ describe("cursorSource", () => {
   it("demands the deferred acks when it has finished", async () => {
     const { openSource, storage, clock, context } = setup({ isFinished: () => true }, false);
     let demands = 0;
-    Object.assign(context, { deferredAcks: { demand: () => demands++ } });
+    Object.assign(context.acks, { deferredAcks: { demand: () => demands++ } });
     storage.value = "2";
     const consumer = await openSource();
     await consumer.receive(1, never);

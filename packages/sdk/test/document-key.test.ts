@@ -1,5 +1,5 @@
 import { JsonNumber } from "@mqb/json";
-import { FakeClock, recordingLogger } from "@mqb/testkit";
+import { fakeContext, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { batchOf, Message } from "../src/index.ts";
 import {
@@ -54,7 +54,7 @@ describe("Placement", () => {
   const placement = (template: string, within?: string) =>
     new Placement(
       { option: "id_field", template, unique: true, within },
-      { target: "the index", log: recordingLogger() },
+      { target: "the index", log: recordingLogger(), tables: fakeContext().tables },
     );
   const update: ChangeEvent = { operation: "update", key: '{"id":1,"tenant":"eu"}' };
   const [key, fields] = [parseRowObject(update.key), row({ id: 1, tenant: "eu", sku: "B" })];
@@ -80,7 +80,7 @@ describe("Placement", () => {
 it("loads a description again only for a new field", async () => {
   let calls = 0;
   const describeInput = async (): Promise<TableDescription[]> => [{ columns: [], primaryKey: [`k${++calls}`] }];
-  const tables = new InputTables({ describeInput, clock: new FakeClock() });
+  const tables = new InputTables(fakeContext({ tables: { describeInput } }));
   for (const payload of ['{"a":1}', '{"a":2}', '{"a":1,"b":1}', '{"b":2}'])
     await tables.load(batchOf([new Message(payload)]));
   expect(tables.of(new Map())?.primaryKey).toEqual(["k2"]);

@@ -1,4 +1,5 @@
 import { JsonNumber, parseJson, writeJson } from "@mqb/json";
+import { fakeContext } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { batchOf, Message } from "../src/index.ts";
 import {
@@ -87,7 +88,7 @@ it("never widens a long decimal to a double", () => {
 
 it("cuts the prefix inside a large batch", async () => {
   const batch = batchOf(Array.from({ length: 10_001 }, () => new Message("{}")));
-  expect(await readPrefix({}, batch)).toHaveLength(10_000);
+  expect(await readPrefix(fakeContext(), batch)).toHaveLength(10_000);
 });
 
 it("shortens names between characters, and keeps them distinct", () => {

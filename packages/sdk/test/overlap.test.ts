@@ -31,7 +31,7 @@ function setUp() {
       };
     };
   };
-  const open = () => new OverlappingCursor(openPass, { clock: systemClock, draining: true });
+  const open = () => new OverlappingCursor(openPass, { clock: systemClock, drain: {} });
   const state = { position: undefined as string | undefined, cursor: open() };
 
   /** Reads one page and acks as many of its rows as `acks` returns. Returns their number, or `undefined` at the end. */

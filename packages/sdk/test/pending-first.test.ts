@@ -1,6 +1,6 @@
-import { isPending, texts } from "@mqb/testkit";
+import { type FakeContextOverrides, isPending, texts } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
-import { Message, type OpenContext, type PendingMessages, type Poller, pollSource } from "../src/index.ts";
+import { Message, type PendingMessages, type Poller, pollSource } from "../src/index.ts";
 import { type Config, type FakeClient, fakeConnector, never } from "./support.ts";
 
 const TIMEOUT_MS = 30_000;
@@ -10,7 +10,7 @@ const compare = (a: string, b: string) => a.localeCompare(b);
 async function setup(
   pending: Partial<PendingMessages<string>> = {},
   poller: Partial<Poller<string>> = {},
-  overrides: Partial<OpenContext> = {},
+  overrides: FakeContextOverrides = {},
 ) {
   const server = { available: ["b"], count: 1, isActive: false };
   const source = pollSource<Config, FakeClient, string>({
@@ -32,7 +32,7 @@ async function setup(
 
 describe("a poll source that keeps an order", () => {
   it.each([false, true])("waits for the messages of a dead reader (drain: %s)", async (draining) => {
-    const { server, clock, next, logged } = await setup({}, {}, { draining });
+    const { server, clock, next, logged } = await setup({}, {}, { drain: draining ? {} : undefined });
     const receiving = next();
     await clock.advance(TIMEOUT_MS);
     expect(await isPending(receiving)).toBe(true);
@@ -111,7 +111,7 @@ describe("a poll source that keeps an order", () => {
 it("a source without an order does not wait, and reports a lost lease to the route", async () => {
   const ownership = { release: vi.fn(), lose: vi.fn(), resume: vi.fn() };
   const lease = { renewEveryMs: 10_000, renew: async () => false };
-  const { clock, next } = await setup({}, { lease }, { keepsOrder: false, ownership });
+  const { clock, next } = await setup({}, { lease }, { keepsOrder: false, acks: { ownership } });
   expect(await next()).toEqual(["b"]);
 
   await clock.advance(10_000);

@@ -9,7 +9,7 @@ function setup(poller: Poller<string>, draining = false) {
     toMessage: (text) => new Message(text),
     open: async () => ({ ack() {}, ...poller }),
   });
-  return fakeConnector({ source }, { draining });
+  return fakeConnector({ source }, { drain: draining ? {} : undefined });
 }
 
 describe("pollSource", () => {

@@ -7,7 +7,7 @@ function setup(overrides: Partial<ProvisionContext> = {}) {
   const context: ProvisionContext = {
     session: new Session(),
     side: "output",
-    draining: false,
+    drain: undefined,
     target: "q",
     ...overrides,
   };
@@ -34,7 +34,7 @@ describe("provision", () => {
   });
 
   it("creates only a position for the input of a drain", async () => {
-    const { open } = setup({ side: "input", draining: true });
+    const { open } = setup({ side: "input", drain: {} });
     await expect(open()).rejects.toThrow("a drain does not create the queue");
     expect(await open(undefined, { isPosition: true })).toBe("created");
   });

@@ -1,5 +1,12 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { CollectingPublisher, disposeSession, fakePlugin, isPending, texts } from "@mqb/testkit";
+import {
+  CollectingPublisher,
+  disposeSession,
+  type FakeContextOverrides,
+  fakePlugin,
+  isPending,
+  texts,
+} from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import {
   ACK,
@@ -12,7 +19,6 @@ import {
   Message,
   NACK,
   nack,
-  type OpenContext,
   pushSource,
   reply,
   type Subscription,
@@ -21,7 +27,7 @@ import { CONFIG, type Config, type FakeClient, fakeConnector, never } from "./su
 
 function setup(
   subscription: Subscription<string>,
-  context: Partial<OpenContext> = {},
+  context: FakeContextOverrides = {},
   capabilities: Partial<InputCapabilities> = { redelivery: "durable", bounded: true },
 ) {
   const inboxes: Inbox<string>[] = [];
@@ -161,7 +167,7 @@ describe("pushSource", () => {
 
   it("ends a drain only when the server is drained", async () => {
     let drained = false;
-    const { openSource, clock } = setup({ ack() {}, isDrained: () => drained }, { draining: true });
+    const { openSource, clock } = setup({ ack() {}, isDrained: () => drained }, { drain: {} });
     const receiving = (await openSource()).receive(1, never).catch(isEndOfInput);
     await clock.advance(5000);
     expect(await isPending(receiving)).toBe(true);
@@ -171,7 +177,7 @@ describe("pushSource", () => {
   });
 
   it("reports a tentative end while unacked messages block the window, and requests another read", async () => {
-    const { openSource, push, clock, context } = setup({ ack() {}, isDrained: () => false }, { draining: true });
+    const { openSource, push, clock, context } = setup({ ack() {}, isDrained: () => false }, { drain: {} });
     const consumer = await openSource();
     push("a");
     const held = await consumer.receive(1, never);
@@ -223,7 +229,7 @@ describe("a partly finished delivery", () => {
     ["stays with the route when a source without acks fails", {}, 0],
   ])("%s", async (_, subscription, releases) => {
     const ownership = { release: vi.fn(), lose() {}, resume() {} };
-    const { openSource, push, clients } = setup(subscription, { ownership }, QUEUE);
+    const { openSource, push, clients } = setup(subscription, { acks: { ownership } }, QUEUE);
     const consumer = await openSource();
     push("a");
     await consumer.receive(9, never);
@@ -258,7 +264,7 @@ describe.each(["nack", "release"])("the %s handler", (handler) => {
 });
 
 describe("a drain that ends at its backlog", () => {
-  const context = { draining: true, endsAtBacklog: true };
+  const context = { drain: { endsAtBacklog: true } };
   const isDrained = () => false;
 
   it.each([2, (item: string) => item === "b"])(

@@ -1,6 +1,6 @@
-import { type FakeContext, fakeContext } from "@mqb/testkit";
+import { type FakeContext, fakeContext, type FakeContextOverrides } from "@mqb/testkit";
 import * as z from "zod";
-import { type ConnectContext, type ConnectorOptions, defineConnector, type OpenContext } from "../src/index.ts";
+import { type ConnectContext, type ConnectorOptions, defineConnector } from "../src/index.ts";
 
 export const never = new AbortController().signal;
 
@@ -16,7 +16,7 @@ export interface FakeClient {
 /** Defines a connector with a fake client, and records every client that it connects. */
 export function fakeConnector(
   options: Partial<ConnectorOptions<Config, FakeClient>>,
-  overrides: Partial<OpenContext> = {},
+  overrides: FakeContextOverrides = {},
 ) {
   const clients: FakeClient[] = [];
   const connector = defineConnector<Config, FakeClient>({

@@ -111,7 +111,7 @@ function deadLetterStore(config: SqlxConfig, suffix: string): RetainedLog | stri
   };
 }
 
-function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Partial<InputCapabilities> {
+function inputCapabilities(config: SqlxConfig, { drain }: CheckContext): Partial<InputCapabilities> {
   if (config.publication != null) return changeCapabilities({ hasSnapshot: false });
   if (isOutbox(config)) return outboxCapabilities(config);
   const isCursor = config.cursor_column != null;
@@ -129,7 +129,7 @@ function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Part
     insertsOnly: config.tables != null,
     bounded: true,
     advances: isCursor ? config.cursor_id != null : isQueue(config) && !config.peek,
-    rereadsRows: isCursor && (config.cursor_id != null || !draining),
+    rereadsRows: isCursor && (config.cursor_id != null || !drain),
   };
 }
 

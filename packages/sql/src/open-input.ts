@@ -69,7 +69,9 @@ export async function openInput(config: SqlxConfig, context: OpenContext): Promi
  */
 export function mayScanCursor(config: SqlxConfig, context: OpenContext): boolean {
   if (config.cursor_id != null || config.source_metadata || context.positions) return false;
-  return config.last == null ? context.endsAtBacklog === true && config.cursor_safety == null : context.draining;
+  return config.last == null
+    ? context.drain?.endsAtBacklog === true && config.cursor_safety == null
+    : context.drain !== undefined;
 }
 
 /** Returns `undefined` if the table must be read as a queue or with a cursor. */

@@ -146,7 +146,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     }
     if (isTarget) TABLE_SINKS.of(context).add((registered = { database: shared.value, tableFor, checkNames, changes }));
     const publisher = changes?.publisher ?? positions?.wrap(tables) ?? sequentialIfStopping(tables, context, target);
-    const advancesAtFlush = config.advance_sequences && context.draining && !isLoad(config, context);
+    const advancesAtFlush = config.advance_sequences && context.drain !== undefined && !isLoad(config, context);
     return reportingLockWaits(advancesAtFlush ? sequences.afterFlush(publisher) : publisher, shared.value, context);
   } catch (error) {
     await release();
@@ -277,7 +277,10 @@ function bySourceTable(
       throw invalidDestination(target, `it has no metadata ${CHANGE_METADATA.table}, and table is not set`);
     },
     expected: async () =>
-      (isForwarded ? [] : await context.describeInput()).map((description) => [tableOf(description.name), description]),
+      (isForwarded ? [] : await context.tables.describeInput()).map((description) => [
+        tableOf(description.name),
+        description,
+      ]),
   };
 }
 

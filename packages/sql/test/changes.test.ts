@@ -18,7 +18,7 @@ const config = (more: Readonly<Record<string, unknown>>): SqlxConfig =>
   sqlxSchema.parse({ url: "postgres://u@h/d", table: "s.t", publication: "p", ...more });
 
 function codes(more: Readonly<Record<string, unknown>>, own: object = driver): string[] {
-  const at = { side: "input", draining: false, service: () => own } as unknown as CheckContext;
+  const at = { side: "input", service: () => own } as unknown as CheckContext;
   return check(config(more), at).map(({ level, path, code }) => `${level} ${path.join(".")} ${code}`);
 }
 

@@ -10,7 +10,7 @@ function codes(
 ): string[] {
   const driver = { validateUrl: () => undefined, dialect: { name: scheme } };
   const options = { url: `${scheme}://h/d`, table: "t", cursor_column: "id", cursor_id: "c", ...config };
-  const at = { side: "input", draining: false, service: () => driver, ...context } as unknown as CheckContext;
+  const at = { side: "input", service: () => driver, ...context } as unknown as CheckContext;
   return check(options as unknown as SqlxConfig, at).map(
     ({ level, path, code }) => `${level} ${path.join(".")} ${code}`,
   );
@@ -25,7 +25,7 @@ describe("a cursor", () => {
   });
 
   it("without cursor_id causes a note", () => {
-    const once = codes("postgres", { cursor_id: null }, { draining: true });
+    const once = codes("postgres", { cursor_id: null }, { drain: {} });
     expect(once).toEqual(["note cursor_column MQB_SQL_NO_CURSOR_ID"]);
   });
 

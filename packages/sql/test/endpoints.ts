@@ -31,7 +31,7 @@ export function sqlEndpoints(plugin: Plugin) {
   /** Drains an input and returns its payloads. */
   async function read(options: Options, max = 1000): Promise<string[]> {
     const consumer = await openInput(options as SqlxConfig, {
-      ...fakeContext({ plugins: [plugin], draining: true }),
+      ...fakeContext({ plugins: [plugin], drain: {} }),
       clock: systemClock,
     });
     const texts: string[] = [];

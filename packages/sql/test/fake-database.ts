@@ -10,7 +10,7 @@ export async function openFake(methods: Partial<SqlDatabase>, config: Partial<Sq
   const schemaDialect = async () => ({ quote: quoteIdentifier });
   const database = { close: async () => {}, describe: async () => queue, schemaDialect, ...methods };
   const driver = { dialect: { name: "postgres" }, target: () => "postgres://h/d", connect: async () => database };
-  const context = fakeContext({ service: () => driver as never, draining });
+  const context = fakeContext({ service: () => driver as never, drain: draining ? {} : undefined });
   const consumer = await openInput({ url: "postgres://h/d", table: "t", ...config } as SqlxConfig, context);
   return { consumer, clock: context.clock, log: context.log };
 }

@@ -24,11 +24,6 @@ export const errors = defineErrors("MQB_TESTKIT", {
     message: ({ url }) => `no plugin given to the test provides a state store for ${url}`,
     hint: "Pass the plugin in `fakeContext({ plugins })`; `memory:` needs none.",
   }),
-  NO_EXPRESSIONS: errorRow<Record<string, never>>({
-    kind: "config",
-    message: () => "no plugin given to the test compiles expressions",
-    hint: "Pass it in `fakeContext({ plugins })`.",
-  }),
   STORE_CLOSED: errorRow<Record<string, never>>({
     kind: "permanent",
     message: () => "the state store is closed",

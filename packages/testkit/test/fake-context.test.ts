@@ -59,10 +59,10 @@ describe("fakeContext", () => {
       fakePlugin({ sink: { publisher: sink }, source: { consumer: source } }),
     ];
     const context = fakeContext({ plugins });
-    const publisher = await context.openPublisher({ sink: {}, middlewares: [{ mw: {} }] }, "dlq.endpoint");
+    const publisher = await context.nested.openPublisher({ sink: {}, middlewares: [{ mw: {} }] }, "dlq.endpoint");
     await publisher.send(messageBatch(2), signal);
     expect(texts(sink.messages)).toEqual(["message 0", "message 1"]);
-    const consumer = await context.openConsumer({ source: {}, middlewares: ["mw"] }, "[0]");
+    const consumer = await context.nested.openConsumer({ source: {}, middlewares: ["mw"] }, "[0]");
     await consumer.close();
     expect(source.closed).toBe(true);
   });
@@ -78,9 +78,9 @@ describe("fakeContext", () => {
       path: "output.fanout",
       side: "output",
     });
-    await context.openPublisher({ sink: {} }, "[1]");
-    await context.openPublisher({ sink: {} }, "[1]");
-    await context.openPublisher({ sink: {} }, "mirror");
+    await context.nested.openPublisher({ sink: {} }, "[1]");
+    await context.nested.openPublisher({ sink: {} }, "[1]");
+    await context.nested.openPublisher({ sink: {} }, "mirror");
     expect(seen.map(({ path }) => path)).toEqual(["output.fanout[1]", "output.fanout[1]", "output.fanout.mirror"]);
     expect(seen[0]!.session).toBe(seen[1]!.session);
     expect(seen[0]!.session).not.toBe(seen[2]!.session);
@@ -88,15 +88,17 @@ describe("fakeContext", () => {
 
   it("names what it cannot open", async () => {
     const context = fakeContext({ plugins: [fakePlugin({ sink: { publisher: () => new CollectingPublisher() } })] });
-    await expect(context.openPublisher({ kafka: {} }, "x")).rejects.toMatchObject({
+    await expect(context.nested.openPublisher({ kafka: {} }, "x")).rejects.toMatchObject({
       code: "MQB_TESTKIT_UNKNOWN_ENDPOINT",
     });
-    await expect(context.openConsumer({ sink: {} }, "x")).rejects.toMatchObject({ code: "MQB_TESTKIT_WRONG_SIDE" });
-    await expect(context.openPublisher({ sink: {}, middlewares: [{ no: {} }] }, "x")).rejects.toMatchObject({
+    await expect(context.nested.openConsumer({ sink: {} }, "x")).rejects.toMatchObject({
+      code: "MQB_TESTKIT_WRONG_SIDE",
+    });
+    await expect(context.nested.openPublisher({ sink: {}, middlewares: [{ no: {} }] }, "x")).rejects.toMatchObject({
       code: "MQB_TESTKIT_UNKNOWN_MIDDLEWARE",
     });
     await expect(context.openStore("redis://host")).rejects.toMatchObject({ code: "MQB_TESTKIT_UNKNOWN_STORE" });
-    expect(() => context.expressions()).toThrow("compiles expressions");
+    expect(context.service("expressions")).toBeUndefined();
   });
 
   it("opens a store of the scope that outlives its handles", async () => {
@@ -114,11 +116,11 @@ describe("fakeContext", () => {
     const context = fakeContext({
       clock: systemClock,
       signal: stop.signal,
-      draining: true,
+      drain: {},
       references: { a: { x: 1 } },
     });
-    expect(context).toMatchObject({ clock: systemClock, draining: true });
-    expect([context.reference("a"), context.reference("toString")]).toEqual([{ x: 1 }, undefined]);
+    expect(context).toMatchObject({ clock: systemClock, drain: {} });
+    expect([context.nested.reference("a"), context.nested.reference("toString")]).toEqual([{ x: 1 }, undefined]);
     expect(context.signal.aborted).toBe(false);
     stop.abort();
     expect(context.signal.aborted).toBe(true);

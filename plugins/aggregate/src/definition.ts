@@ -13,6 +13,7 @@ import {
 } from "@mqb/sdk";
 import type { StepRequest } from "@mqb/sdk/commands";
 import { withComputedFields } from "@mqb/sdk/tables";
+import { expressionsOf } from "@mqb/sdk/unstable";
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";
@@ -90,7 +91,7 @@ async function open(settings: AggregateSettings, context: OpenContext, stopsAtIn
   const rethrow = (error: MqbError): never => {
     throw error;
   };
-  const { entries, paths, timeSlot } = compileEntries(settings, context.clock, rethrow, () => context.expressions());
+  const { entries, paths, timeSlot } = compileEntries(settings, context.clock, rethrow, () => expressionsOf(context));
   const aggregator = new Aggregator(entries, new FieldReader(paths), {
     onError,
     stopsAtInvalid,
@@ -146,7 +147,7 @@ function check(settings: AggregateSettings, context: CheckContext): readonly Dia
       ["table"],
     );
   compileEntries(settings, { now: Date.now, monotonic: () => 0, timer: () => () => {} }, report, () =>
-    context.expressions(),
+    expressionsOf(context),
   );
   return diagnostics;
 }

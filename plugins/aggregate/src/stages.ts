@@ -135,10 +135,9 @@ export class AggregateInput implements Stage {
   }
 
   private async backOff({ max, signal }: StageCall): Promise<number> {
-    const { clock, draining } = this.context;
+    const { clock, drain } = this.context;
     const attempts = this.attemptsWithoutProgress;
-    if (draining && attempts >= MAX_DRAIN_ATTEMPTS)
-      throw errors.NO_PROGRESS({ times: attempts, reason: this.lastError });
+    if (drain && attempts >= MAX_DRAIN_ATTEMPTS) throw errors.NO_PROGRESS({ times: attempts, reason: this.lastError });
     return (await sleep(clock, backoffDelay(BACKOFF, attempts - 1), signal)) ? this.beginRead(max) : 0;
   }
 
@@ -167,10 +166,10 @@ export class AggregateInput implements Stage {
 
   /** Nacks the whole batch after a store failure. */
   private nackAll(length: number, read: number, error: Error): StageResult {
-    const { accounting, below, draining } = this.context;
+    const { accounting, below, drain } = this.context;
     // The route handles failed drains and unreadable states.
     if (kindOf(error, "permanent") !== "retryable") throw error;
-    if (draining) throw commonErrors.UNAVAILABLE({ target: "the state store of aggregate" }, { cause: error });
+    if (drain) throw commonErrors.UNAVAILABLE({ target: "the state store of aggregate" }, { cause: error });
     const isNew = this.recordNoProgress(read, error.message);
     accounting.settle(below.redelivery === "none" ? "dropped" : "nacked", length);
     this.reporter.failed(error, length, isNew);

@@ -21,7 +21,10 @@ async function input(
   draining = false,
 ): Promise<Input> {
   const source = new ScriptedConsumer();
-  const context = contextWith({ below: { bounded: false, orderedCommit: false, ...below }, draining });
+  const context = contextWith({
+    below: { bounded: false, orderedCommit: false, ...below },
+    drain: draining ? {} : undefined,
+  });
   const counting: Consumer = {
     async receive(max, signal) {
       const delivery = await source.receive(max, signal);

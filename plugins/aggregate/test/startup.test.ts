@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { AggregateConfig } from "../src/index.ts";
 import { byK, definition } from "./setup.ts";
 
-const context = { expressions: () => expression.services!.expressions! } as unknown as CheckContext;
+const context = { service: () => expression.services!.expressions } as unknown as CheckContext;
 
 function check(config: AggregateConfig): readonly Diagnostic[] {
   return definition.check!(config, context);

@@ -90,7 +90,7 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
     const mayRequeue = requeueGuard(queue, context);
     function requeue(delivery: ConsumeMessage): boolean {
       // A drain would report success after the broker has discarded the message.
-      if (context.draining) return false;
+      if (context.drain) return false;
 
       // The message comes first again, so it would occupy a window of one.
       window.endProbe();
@@ -122,7 +122,7 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
       return state.messageCount + unacked.size;
     }
 
-    const size = context.endsAtBacklog && !config.subscribe_mode ? await backlogSize() : undefined;
+    const size = context.drain?.endsAtBacklog && !config.subscribe_mode ? await backlogSize() : undefined;
     return {
       backlogEnd: size ? backlogEnd(size, isEmpty, inbox.fail) : size,
       stopReceiving: () => window.cancel(),

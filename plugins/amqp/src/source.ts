@@ -83,7 +83,7 @@ function readerOf(type: QueueType, config: Config, context: OpenContext, target:
   if (!ANY_QUEUE_OFFSETS.includes(config.stream_offset))
     throw invalid("stream_offset requires a stream queue on RabbitMQ 3.10.8 or later", "remove stream_offset");
   if (config.selective && !config.peek) {
-    if (type === "classic" && context.draining) return peek;
+    if (type === "classic" && context.drain) return peek;
     if (type === "classic")
       throw invalid(
         "a copy that follows would withhold the unmatched messages from other consumers",
@@ -102,7 +102,7 @@ function readerOf(type: QueueType, config: Config, context: OpenContext, target:
         : "a peek could discard messages at a delivery limit, because it is not known to be a classic queue on RabbitMQ 3.10.8 or later";
     throw invalid(reason, VIA_FILE_HINT);
   }
-  if (context.draining) return peek;
+  if (context.drain) return peek;
   const hint = "omit --follow or set exit_on_empty; to watch new messages, read their exchange with ?exchange=NAME";
   throw invalid(
     "a peek cannot follow a classic queue, because it would withhold every message from its consumers",

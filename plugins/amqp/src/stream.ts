@@ -176,11 +176,11 @@ class StreamReader implements CursorReader {
 
   async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
     const { context, range } = this;
-    const { draining, config } = context;
+    const { drain, config } = context;
     const from = after === undefined ? range.first : Number(after) + 1;
     this.isRewound = false;
-    if (draining && from > range.last && !context.endsAtBacklog) range.last = await lastOffset(context);
-    if (draining && from > range.last) return undefined;
+    if (drain && from > range.last && !context.drain?.endsAtBacklog) range.last = await lastOffset(context);
+    if (drain && from > range.last) return undefined;
     if (from !== this.next) await this.subscribe(from);
     await this.changed.until(() => this.buffer.length > 0 || this.failure !== undefined || this.isRewound, signal);
     if (this.failure) throw this.failure;

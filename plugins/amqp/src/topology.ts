@@ -67,7 +67,7 @@ async function ensure(context: Context, name: string, check: Operation, declare:
     async find() {
       if (!(await isMissing(client, check))) return "found";
       if (!config.no_declare_queue) return undefined;
-      const isDrained = context.side === "input" && context.draining;
+      const isDrained = context.side === "input" && context.drain !== undefined;
       const hint = `check the name and the virtual host${isDrained ? "" : ", or set no_declare_queue=false to create it"}`;
       throw errors.NOT_FOUND({ target, reason: `${name} does not exist` }, { hint });
     },

@@ -44,7 +44,7 @@ export function openPeek(
     const reason = `each peek counts as a receive, and its redrive policy dead-letters a message after ${client.maxReceiveCount}`;
     throw invalid(reason, VIA_FILE_HINT);
   }
-  if (!context.draining)
+  if (!context.drain)
     throw invalid(
       "a peek cannot follow a queue, because it would hide every message",
       "omit --follow, or set exit_on_empty",

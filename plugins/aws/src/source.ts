@@ -56,7 +56,7 @@ export const source = pollSource<Config, Client, SqsMessage>({
     const { client, config, clock, signal } = context;
     const holds = config.peek || config.selective;
     if (client.isPolicyUnknown && !holds) warnOfUnknownPolicy(context);
-    if (!holds && !context.endsAtBacklog) return new QueuePoller(context);
+    if (!holds && !context.drain?.endsAtBacklog) return new QueuePoller(context);
     const snapshot = await takeSnapshot(client.sqs!, client.queueUrl!, clock.now(), signal);
     const poller = new QueuePoller(context, new Backlog(snapshot, client.queueUrl!.endsWith(".fifo"), clock));
     return holds ? openPeek(poller, snapshot, context) : poller;
@@ -71,12 +71,14 @@ export async function backlog(context: BacklogContext<Config, Client>): Promise<
   return messages === undefined ? undefined : { messages };
 }
 
-function warnOfUnknownPolicy({ session, log, target, draining }: ConnectorContext<Config, Client>): void {
+function warnOfUnknownPolicy({ session, log, target, drain }: ConnectorContext<Config, Client>): void {
   if (!session.first(WARNED_ABOUT_POLICY)) return;
 
   const drop = `a dropped message reaches a dead-letter queue only if maxReceiveCount is at most ${ASSUMED_MAX_RECEIVES}`;
-  const drain = draining ? ", and the drain ends at an empty response, which may leave messages in the queue" : "";
-  log.warn(`the attributes of ${target} cannot be read, so ${drop}${drain}`, { hint: "grant sqs:GetQueueAttributes" });
+  const earlyEnd = drain ? ", and the drain ends at an empty response, which may leave messages in the queue" : "";
+  log.warn(`the attributes of ${target} cannot be read, so ${drop}${earlyEnd}`, {
+    hint: "grant sqs:GetQueueAttributes",
+  });
 }
 
 function unwrapIfEnabled(received: SqsMessage, context: ConnectorContext<Config, Client>): SqsMessage {
@@ -127,11 +129,11 @@ class QueuePoller implements Poller<SqsMessage> {
   /** @param initial The messages that existed at the start, if the drain ends there. */
   constructor(context: ConnectorContext<Config, Client>, initial?: Backlog) {
     this.initial = initial;
-    const { client, config, draining } = context;
+    const { client, config, drain } = context;
     this.context = context;
     this.sqs = client.sqs!;
     this.queueUrl = client.queueUrl!;
-    this.waitSeconds = clamp(config.wait_time_seconds, 0, draining ? 1 : 20);
+    this.waitSeconds = clamp(config.wait_time_seconds, 0, drain ? 1 : 20);
     this.intervalMs = this.waitSeconds > 0 ? 0 : undefined;
     this.visibilitySeconds =
       config.visibility_timeout_seconds ??
@@ -147,7 +149,8 @@ class QueuePoller implements Poller<SqsMessage> {
     };
 
     this.maxReceives = client.maxReceiveCount ?? (client.isPolicyUnknown ? ASSUMED_MAX_RECEIVES : 0);
-    if (this.maxReceives > 0 && !context.deferredAcks) this.slowStart = new SlowStart(this.maxReceives, context.clock);
+    if (this.maxReceives > 0 && !context.acks.deferredAcks)
+      this.slowStart = new SlowStart(this.maxReceives, context.clock);
   }
 
   async poll(max: number, signal: AbortSignal): Promise<SqsMessage[]> {

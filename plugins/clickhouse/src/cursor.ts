@@ -99,7 +99,7 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
       return new RowConverter(client, selection.columns, binary);
     });
     const isInteger = type.name.includes("Int");
-    const mode = config.cursor_nulls ?? (context.endsAtBacklog && config.last == null ? "auto" : "skip");
+    const mode = config.cursor_nulls ?? (context.drain?.endsAtBacklog && config.last == null ? "auto" : "skip");
     if (type.nullable && mode === "skip" && config.cursor_nulls == null)
       log.warn(`rows of ${target} whose cursor column "${name}" is NULL are not read; set cursor_nulls`);
     const rowsFrom = rowRange(name, { type, selection });
@@ -127,8 +127,8 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
 
     const openPass: OpenPass = async (first) => {
       let start = first;
-      const end = context.endsAtBacklog ? await loadEnd() : undefined;
-      let hasEnded = context.endsAtBacklog === true && end === undefined;
+      const end = context.drain?.endsAtBacklog ? await loadEnd() : undefined;
+      let hasEnded = context.drain?.endsAtBacklog === true && end === undefined;
       return async (max, signal) => {
         if (hasEnded) return undefined;
         const { from, params } = rowsFrom(start, end);
@@ -151,7 +151,7 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
     };
     // ClickHouse has no unique constraints.
     const loadPasses = once(async () => {
-      const isReadAgain = isStored || !context.draining;
+      const isReadAgain = isStored || !context.drain;
       if (type.name.startsWith("DateTime") && isReadAgain && (await outputUpserts(context)))
         return new OverlappingCursor(openPass, context);
       if (type.name.startsWith("Date"))

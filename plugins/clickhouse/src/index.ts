@@ -67,7 +67,7 @@ const plugin: Plugin = definePlugin({
       ...cursor,
       capabilities: (config, context) => input(config).capabilities(config, context),
       open: (config, context, connect) =>
-        (config.last != null && context.draining ? scanSource : input(config)).open(config, context, connect),
+        (config.last != null && context.drain ? scanSource : input(config)).open(config, context, connect),
     },
     sink: {
       capabilities: (config, context) => output(config).capabilities(config, context),

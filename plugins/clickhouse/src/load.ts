@@ -17,9 +17,9 @@ export async function openLoad<Row>(
   context: Context,
   openWriter: (context: Context, exists: boolean) => Promise<Writer<Row> & { readonly hasRows: boolean }>,
 ): Promise<Writer<Row>> {
-  const { client, config, load, target, signal } = context;
+  const { client, config, acks, target, signal } = context;
   const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
-  if (!load) throw invalid("load_mode needs the output of a drain", "remove load_mode");
+  if (!acks.load) throw invalid("load_mode needs the output of a drain", "remove load_mode");
   const table = config.table!;
   const [name = "", database] = table.split(".").reverse();
   const qualified = (other: string): string => (database ? `${database}.${other}` : other);
@@ -56,7 +56,9 @@ export async function openLoad<Row>(
       if (original) await run(`EXCHANGE TABLES ${from} AND ${to}`);
       else if (writer.hasRows || (await named(staging))) await run(`RENAME TABLE ${from} TO ${to}`);
     };
-    load.onCommit(() => commit().catch((error: unknown) => Promise.reject(classifyError(error, target, classify))));
+    acks.load.onCommit(() =>
+      commit().catch((error: unknown) => Promise.reject(classifyError(error, target, classify))),
+    );
     return Object.assign(writer, { close: () => drop(staging) });
   } catch (error) {
     await drop(staging).catch(() => {});

@@ -102,7 +102,7 @@ async function replacesRows(context: ConnectorContext<Config, Client>, name: str
   const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(name)}`, { signal });
   if (found?.result) return (await loadEngine(client, name, [], signal)).isReplacing;
 
-  const hasKey = Boolean((await context.describeInput())[0]?.primaryKey?.length);
+  const hasKey = Boolean((await context.tables.describeInput())[0]?.primaryKey?.length);
   return config.auto_create_table === true && routeInput?.rereadsRows === true && hasKey;
 }
 
@@ -229,7 +229,7 @@ class RowWriter implements Writer<Row> {
   async flush(): Promise<void> {
     const { constant } = this.destination;
     if (constant === undefined || !this.schema || this.hasRows) return;
-    const [source, other] = await this.context.describeInput();
+    const [source, other] = await this.context.tables.describeInput();
     if (source && !other && !this.hasRows) await this.schema.ensure(constant, source, [], this.context.signal);
   }
 

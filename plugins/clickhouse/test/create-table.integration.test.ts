@@ -76,7 +76,7 @@ it("creates one table from the rows of a cursor, even if a flush overtakes them"
     side: "output",
     clock: systemClock,
     routeInput: { rereadsRows: true } as InputCapabilities,
-    describeInput: async () => [{ columns: [], fields: ["id", "n"], primaryKey: ["id"] }],
+    tables: { describeInput: async () => [{ columns: [], fields: ["id", "n"], primaryKey: ["id"] }] },
   });
   const publisher = await output!.open((parsed as { value: never }).value, context);
   onTestFinished(() => publisher.close());

@@ -128,7 +128,7 @@ export class Encoder implements Stage {
 
   private async loadTable({ table: name, event, row }: Input): Promise<Table> {
     const { config } = this;
-    const [found, other] = await this.context.describeInput(event.table);
+    const [found, other] = await this.context.tables.describeInput(event.table);
     const description = other || found?.untyped ? undefined : found;
     const earlier = this.tables.get(name)?.seen ?? new Set();
     const seen = new Set([...(earlier.size < MAX_SEEN_FIELDS ? earlier : []), ...row.keys()]);

@@ -99,7 +99,7 @@ export async function run(
   const publisher = (_: unknown, context: OpenContext) => ({
     async send(batch: Iterable<Message>) {
       sent.push(...Array.from(batch, (message) => message.detach()));
-      described = await context.describeInput();
+      described = await context.tables.describeInput();
       return undefined;
     },
     async close() {},

@@ -69,7 +69,7 @@ export const source = pollSource<Config, Spool, Chunk>({
     if (context.readOnly) return new SpoolReader(context, undefined);
     await spool.provision(context);
     // `stop_on_done` asks to wait for the producer.
-    const size = context.endsAtBacklog && !config.stop_on_done ? await spool.count() : undefined;
+    const size = context.drain?.endsAtBacklog && !config.stop_on_done ? await spool.count() : undefined;
     if (config.drain_on_read) return new SpoolReader(context, await claimRole(context, config.consumer_file), size);
     const holder = await readHolder(spool.path(config.consumer_file));
     if (holder?.isAlive) log.warn(`${target} is being drained by ${holder.description}; this reader will miss chunks`);
@@ -287,7 +287,7 @@ class SpoolReader implements Poller<Chunk> {
       this.assertAllRead();
       throw errors.FINISHED({ target });
     }
-    this.context.deferredAcks?.demand();
+    this.context.acks.deferredAcks?.demand();
     this.nextWaitWarningAt ??= clock.monotonic() + WAIT_WARNING_MS;
     if (clock.monotonic() < this.nextWaitWarningAt) return;
     this.nextWaitWarningAt = undefined;

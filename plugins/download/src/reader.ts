@@ -102,7 +102,7 @@ export class Download implements ScanReader {
   async run(onPage: (page: ScanPage) => Promise<void>, signal: AbortSignal): Promise<void> {
     const { config, context } = this;
     const delayMs = config.polling_interval_ms ?? (config.reconnect && this.first.isStream ? RECONNECT_MS : undefined);
-    if (delayMs === undefined || context.draining) return this.readOnce(onPage);
+    if (delayMs === undefined || context.drain) return this.readOnce(onPage);
     let first: Page | undefined = this.first;
     do {
       try {

@@ -47,7 +47,7 @@ export async function probeFile(config: FileConfig, context: ProbeContext): Prom
 /** Probes a directory or a pattern. Returns `undefined` for a single file. */
 async function probeListing(config: FileConfig, { baseDir }: ProbeContext): Promise<ProbeResult[] | undefined> {
   try {
-    const files = await listSource(config, { baseDir, draining: true });
+    const files = await listSource(config, { baseDir, drain: {} });
     if (!files) return undefined;
     if (files.length === 0) return [failedCheck("exists", `no files were found for ${config.path}`, "check the path")];
     const results = [passedCheck("exists", `${config.path} has ${files.length} file(s)`)];

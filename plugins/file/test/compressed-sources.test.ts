@@ -100,7 +100,7 @@ describe.each(codecs)("a file in %s", (compression) => {
   it("resumes after the acked records on reconnect", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("in", await member(compression, lines(0, 6)));
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const before = await workspace.source(config, context);
     await (await before.receive(2)).commit();
     await (await before.receive(2)).commit([NACK, NACK]);
@@ -126,7 +126,7 @@ describe.each(codecs)("a file in %s", (compression) => {
 it("retains the header of a gzip CSV across a reconnect", async () => {
   await using workspace = await Workspace.create();
   await workspace.dir.write("in.csv.gz", gzipSync("id,name\n1,a\n2,b\n"));
-  const context = workspace.context({ draining: true });
+  const context = workspace.context({ drain: {} });
   const config = { path: "in.csv.gz", format: "csv", compression: "gzip" } as const;
   const before = await workspace.source(config, context);
   await (await before.receive(1)).commit();

@@ -67,7 +67,7 @@ describe("a source that deletes while another program appends", () => {
     let hasMore = true;
     while (hasMore) {
       hasMore = writing;
-      const source = await workspace.source(config, workspace.context({ clock: systemClock as never, draining: true }));
+      const source = await workspace.source(config, workspace.context({ clock: systemClock as never, drain: {} }));
       for (let remaining = 20; remaining > 0; remaining--) {
         const records = await source.take(50);
         if (records.length === 0) break;

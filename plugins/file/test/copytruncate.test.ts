@@ -23,7 +23,7 @@ it("delivers each line once with copytruncate, both while running and while stop
   expect(warned()).toBe(0);
 
   await writeFile(workspace.dir.file("app.log"), lines(1050, 1060));
-  const later = workspace.context({ draining: true });
+  const later = workspace.context({ drain: {} });
   received.push(...(await (await workspace.source(config, later)).drain()));
   expect(received).toEqual(lines(0, 1060).split("\n").slice(0, -1));
   expect(later.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);

@@ -88,7 +88,7 @@ describe("a source with delete: true", () => {
     await using workspace = await Workspace.create();
     const content = `${"a".repeat(1024 * 1024)},b\n1,2\n3,4\n`;
     await workspace.dir.write("q.csv", content);
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const source = await workspace.source({ ...config, path: "q.csv", format: "csv" }, context);
     expect([...(await source.take(1)), ...(await source.take(1))]).toHaveLength(2);
     await source.close();
@@ -189,7 +189,7 @@ describe("a source with delete: true", () => {
   it("continues after a reconnect without reading anything twice", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", lines(0, 6));
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const before = await workspace.source(config, context);
     await (await before.receive(2)).commit();
     const open = await before.receive(2);
@@ -202,7 +202,7 @@ describe("a source with delete: true", () => {
   it("delivers no duplicates in one run if compaction fails", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", lines(0, 4));
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const source = await workspace.source(config, context);
     const first = await source.receive(3);
     using faults = new FsFaults();

@@ -59,7 +59,7 @@ describe("a draining source", () => {
   it("skips oversized records if configured", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", `0123456789\n${"x".repeat(3 << 20)}\n${"y".repeat(9 << 20)}\n9876543210\n`);
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const config = { path: "in.txt", format: "raw", max_message_bytes: 8 << 20, on_oversize: "skip" } as const;
     const records = await (await workspace.source(config, context)).drain();
     expect(records.map((record) => record.length)).toEqual([10, 3 << 20, 10]);
@@ -79,7 +79,7 @@ describe("a draining source", () => {
   it("warns once about records that are not envelopes", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "x\ny\n");
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const source = await workspace.source({ path: "in.txt" }, context);
     expect(await source.drain()).toEqual(["x", "y"]);
     expect(context.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);

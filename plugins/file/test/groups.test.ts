@@ -9,7 +9,7 @@ const group = { path: "a.log", format: "raw", mode: "group_subscribe", group_id:
 async function run(
   workspace: Workspace,
   config: Parameters<Workspace["source"]>[0] = group,
-  context = workspace.context({ draining: true }),
+  context = workspace.context({ drain: {} }),
 ) {
   const source = await workspace.source(config, context);
   const records = await source.drain();
@@ -109,7 +109,7 @@ describe("a group", () => {
     await expect(run(workspace, group)).rejects.toMatchObject({ code: "MQB_STORE_HEADER_LOST" });
 
     await workspace.dir.write("a.log.g.offset", "");
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     expect(await run(workspace, group, context)).toEqual(["a"]);
     expect(context.log.entries.some(({ message }) => message.includes("a.log.g.offset"))).toBe(true);
   });
@@ -142,7 +142,7 @@ describe("two readers of one group", () => {
   it("release the group if opening fails", async () => {
     await using workspace = await Workspace.create();
     const { scope } = workspace.context();
-    const draining = () => workspace.source(group, workspace.context({ scope, draining: true }));
+    const draining = () => workspace.source(group, workspace.context({ scope, drain: {} }));
     await expect(draining()).rejects.toMatchObject({ code: "MQB_FILE_NOT_READABLE" });
     await workspace.dir.write("a.log", "a\n");
     expect(await (await draining()).drain()).toEqual(["a"]);

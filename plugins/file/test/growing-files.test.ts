@@ -11,7 +11,7 @@ async function setUp() {
   const { openStore } = workspace.context();
 
   async function open(draining: boolean, now = () => 0) {
-    const context = workspace.context({ draining, openStore });
+    const context = workspace.context({ drain: draining ? {} : undefined, openStore });
     vi.spyOn(context.clock, "now").mockImplementation(now);
     return await workspace.source(config, context);
   }

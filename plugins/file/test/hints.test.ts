@@ -8,7 +8,7 @@ describe("a CSV with the wrong separator", () => {
   ])("is warned about: %j", async (text, hint) => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("in.csv", text);
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const source = await workspace.source({ path: "in.csv", format: "csv" }, context);
     await source.take();
     const warnings = context.log.at("warn");
@@ -23,7 +23,7 @@ describe("a CSV with the wrong separator", () => {
   ])("causes no warning if the separator matches: %j with %j", async (text, csv) => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("in.csv", text);
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const source = await workspace.source({ path: "in.csv", format: "csv", csv }, context);
     await source.take();
     expect(context.log.at("warn")).toEqual([]);

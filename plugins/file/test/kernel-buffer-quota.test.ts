@@ -11,7 +11,7 @@ it("repeated nacks do not exhaust the kernel buffers or stop the route", async (
   await using workspace = await Workspace.create();
   const numbers = Array.from({ length: RECORDS }, (_, n) => n);
   await workspace.dir.write("in", numbers.map((n) => `${n} ${"x".repeat(990)}\n`).join(""));
-  const context = workspace.context({ draining: true });
+  const context = workspace.context({ drain: {} });
   const read: number[] = [];
   let nacked = 0;
   // Each round is a new connection that ends when a batch in kernel memory is nacked.

@@ -50,7 +50,7 @@ async function setUp(options: Options = {}) {
   onTestFinished(() => workspace[Symbol.asyncDispose]());
   const path = workspace.dir.file("app.log");
   const { openStore, log } = workspace.context();
-  const newContext = (draining = true) => workspace.context({ draining, openStore, log });
+  const newContext = (draining = true) => workspace.context({ drain: draining ? {} : undefined, openStore, log });
   const position = store || from ? { checkpoint_store: "memory:positions" } : { mode: "group_subscribe" as const };
   const open = (context = newContext()) =>
     workspace.source({ path: from ?? path, format: "raw", group_id: "g", ...position }, context);
@@ -470,7 +470,10 @@ it.each(["none", "gzip"] as const)(
     const append = (file: string, text: string) =>
       fs.appendFileSync(file, compression === "gzip" ? gzipSync(text) : text);
     append(path, "old\n1\n");
-    const source = await workspace.source({ path, format: "csv", compression }, workspace.context({ draining: false }));
+    const source = await workspace.source(
+      { path, format: "csv", compression },
+      workspace.context({ drain: undefined }),
+    );
     await source.take();
 
     fs.renameSync(path, `${path}.1`);
@@ -544,7 +547,7 @@ it.each(["app.log.gz", "*.log.gz", "app.log", "*.log"])(
     }
 
     async function run(): Promise<string[]> {
-      const source = await workspace.source(config, workspace.context({ draining: true, openStore }));
+      const source = await workspace.source(config, workspace.context({ drain: {}, openStore }));
       const lines = await source.drain();
       await source.close();
       return lines;
@@ -588,7 +591,7 @@ describe("a gzip log that leaves its pattern", () => {
     const append = (name: string, line: string) => fs.appendFileSync(workspace.dir.file(name), gzipSync(`${line}\n`));
 
     async function run(): Promise<string[]> {
-      const source = await workspace.source(config, workspace.context({ draining: true, openStore }));
+      const source = await workspace.source(config, workspace.context({ drain: {}, openStore }));
       const lines = await source.drain();
       await source.close();
       return lines;
@@ -622,7 +625,7 @@ describe("a gzip file that is written again during a stop", () => {
     await using workspace = await Workspace.create();
     const { openStore } = workspace.context();
     const config = { path: "*.log.gz", format: "raw", checkpoint_store: "memory:positions", group_id: "g" } as const;
-    const open = () => workspace.source(config, workspace.context({ draining: true, openStore }));
+    const open = () => workspace.source(config, workspace.context({ drain: {}, openStore }));
     const path = workspace.dir.file("app.log.gz");
     fs.writeFileSync(path, gzipSync("1\n2\n3\n", { level: 0 }));
     fs.utimesSync(path, 1, 1);
@@ -660,7 +663,7 @@ it("reads the rotations of a gzip log in a folder oldest first", async () => {
 
   const source = await workspace.source(
     { path: "./", format: "raw", compression: "gzip", checkpoint_store: "memory:positions", group_id: "g" },
-    workspace.context({ draining: true }),
+    workspace.context({ drain: {} }),
   );
   expect(await source.drain()).toEqual(["0", "1", "2"]);
 });

@@ -73,7 +73,7 @@ describe("a directory or pattern", () => {
 
   it("continues after the last acked record when the route reconnects", async () => {
     await using workspace = await workspaceWith({ a: "1\n", b: "2\n3\n", c: "4\n" });
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const before = await workspace.source({ path: "in/*", format: "raw" }, context);
     expect([await before.take(1), await before.take(1)]).toEqual([["1"], ["2"]]);
     expect([texts((await before.receive(1)).batch), texts((await before.receive(1)).batch)]).toEqual([["3"], ["4"]]);

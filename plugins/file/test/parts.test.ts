@@ -168,7 +168,7 @@ describe("a sink of part files", () => {
     const sink = await workspace.sink(config);
     for (const text of ["", "b\n"]) {
       await workspace.append("in.txt", text);
-      const context = workspace.context({ draining: true });
+      const context = workspace.context({ drain: {} });
       await context.clock.advance(text === "" ? 0 : 5000);
       const source = await workspace.source(group, context);
       const delivery = await source.receive();

@@ -41,7 +41,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     await using workspace = await withPipe();
     let demands = 0;
     const deferredAcks = { until() {}, onDemand: () => () => {}, demand: () => void demands++ };
-    const source = await workspace.source(raw, workspace.context({ deferredAcks }));
+    const source = await workspace.source(raw, workspace.context({ acks: { deferredAcks } }));
     const writer = await open(workspace.dir.file("pipe"), "w");
     await writer.write("a\n");
     await writer.close();

@@ -11,7 +11,7 @@ async function setUp(path = "in/*.{log,csv}") {
 
   const config = { path, infer_format: true, group_id: "g", checkpoint_store: "memory:positions" };
   const { openStore, log } = workspace.context();
-  const newContext = (draining = true) => workspace.context({ draining, openStore, log });
+  const newContext = (draining = true) => workspace.context({ drain: draining ? {} : undefined, openStore, log });
   const open = (context = newContext()) => workspace.source(config, context);
 
   return {

@@ -45,7 +45,7 @@ describe("a reconnect", () => {
   it("resumes after the contiguous acked prefix", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", lines(0, 10));
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const before = await workspace.source(raw, context);
     const [first, second, third] = [await before.receive(2), await before.receive(2), await before.receive(2)];
     await first.commit();
@@ -69,7 +69,7 @@ describe("a reconnect", () => {
   ] as const)("preserves record numbers and column names in %s", async (format, text, rest) => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", text);
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const config = { path: "in.txt", format, source_metadata: true } as const;
     const before = await workspace.source(config, context);
     await (await before.receive(1)).commit();

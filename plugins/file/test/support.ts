@@ -34,7 +34,7 @@ export class Workspace implements AsyncDisposable {
     return fakeContext({ baseDir: this.dir.path, ...overrides });
   }
 
-  async source(config: FileOptions, context: OpenContext = this.context({ draining: true })): Promise<Source> {
+  async source(config: FileOptions, context: OpenContext = this.context({ drain: {} })): Promise<Source> {
     const consumer = await file.input!.open(fileConfig.parse(config), context);
     this.opened.push(consumer);
     return new Source(consumer, context);
@@ -74,7 +74,7 @@ export class Source {
     const clock = this.context.clock as Partial<FakeClock>;
     // No limit: fake time passes quickly while the test waits for a slow write.
     const delivery = clock.runUntil ? clock.runUntil(receiving, Number.POSITIVE_INFINITY) : receiving;
-    return this.context.draining ? delivery.catch(emptyAtEnd) : delivery;
+    return this.context.drain ? delivery.catch(emptyAtEnd) : delivery;
   }
 
   /** Payloads of the next delivery, which is acked. */

@@ -227,7 +227,7 @@ describe("a source that follows its file", () => {
 
   it.runIf(process.platform === "linux")("ends at the end of a file that has contents and no size", async () => {
     await using workspace = await Workspace.create();
-    const context = workspace.context({ draining: true });
+    const context = workspace.context({ drain: {} });
     const source = await workspace.source({ path: "/proc/self/limits", format: "raw" }, context);
     const all = await source.drain();
     expect(all.filter((line) => line.startsWith("Max open files"))).toHaveLength(1);

@@ -55,7 +55,7 @@ it("unwraps every object at a pointer, and continues after a reconnect", async (
   await using workspace = await Workspace.create();
   await workspace.append("in.json", '{"x":{"y":[1,2,3]}} {"x":{"y":[4]}}');
   const config = { path: "in.json", format: "json_array", records_at: "/x/y" } as const;
-  const context = workspace.context({ draining: true });
+  const context = workspace.context({ drain: {} });
   const first = await workspace.source(config, context);
   const delivery = await first.receive(2);
   expect(texts(delivery.batch)).toEqual(["1", "2"]);

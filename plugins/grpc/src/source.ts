@@ -90,7 +90,7 @@ async function subscribeTo(topic: string, context: Context, inbox: Inbox<Receive
 
 /** Calls a unary or server-streaming method, and delivers its responses as JSON. */
 export async function callMethod(context: Context, inbox: Inbox<Received>): Promise<Subscription<Received>> {
-  const { client, config, target, clock, accounting, draining } = context;
+  const { client, config, target, clock, accounting, drain } = context;
   const metadata = callMetadata(config, target);
   const method = await loadMethod(context);
   const request = encodeRequest(method, context);
@@ -107,7 +107,7 @@ export async function callMethod(context: Context, inbox: Inbox<Received>): Prom
   // The server cannot redeliver, so the end is reported only after all received messages were delivered.
   const reportEnd = (): void => {
     if (!ended || unsettled > 0) return;
-    if (ended.error || !draining) inbox.fail(ended.error ?? errors.FINISHED({ target }));
+    if (ended.error || !drain) inbox.fail(ended.error ?? errors.FINISHED({ target }));
   };
   const end = (error?: unknown): void => {
     ended ??= { error };
@@ -120,7 +120,7 @@ export async function callMethod(context: Context, inbox: Inbox<Received>): Prom
     cancelIdleTimer?.();
     if (!idleMs || !method.streams || ended || call.isPaused()) return;
     const reason = `the stream was idle for ${idleMs} ms`;
-    cancelIdleTimer = clock.timer(idleMs, () => end(draining ? undefined : errors.TIMEOUT({ target, reason })));
+    cancelIdleTimer = clock.timer(idleMs, () => end(drain ? undefined : errors.TIMEOUT({ target, reason })));
   };
   /** The stream does not end before the dead letter of an undecodable response is written. */
   const rejectResponse = async (message: Message, error: Error): Promise<void> => {

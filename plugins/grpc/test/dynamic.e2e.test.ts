@@ -5,6 +5,7 @@ import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
 import { type Metadata, ServerCredentials, status } from "@grpc/grpc-js";
 import { ACK, idFromBytes, isEndOfInput, Message, NACK, reply } from "@mqb/core";
 import { parseProto } from "@mqb/protobuf";
+import type {} from "@mqb/sdk/unstable";
 import { FakeClock, recordingLogger, testCertificates } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { schema } from "../src/config.ts";
@@ -90,7 +91,7 @@ describe("a dynamic input", () => {
       "/e.S/Tail": { serverStream: (call) => call.write(Buffer.from("08017801", "hex"), () => call.end()) },
     });
     const log = recordingLogger();
-    const consumer = await openInput(method("Tail", url), { draining: true, log });
+    const consumer = await openInput(method("Tail", url), { drain: {}, log });
     await take(consumer, 1);
     await expect(consumer.receive(1, NEVER)).rejects.toSatisfy(isEndOfInput);
     expect(log.text()).toContain("field 15 of e.Event is omitted");

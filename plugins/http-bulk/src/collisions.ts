@@ -37,15 +37,15 @@ export class Collisions {
 
   /** @throws If the event could overwrite or delete the documents of another table. */
   async claim(index: string, { table, operation }: ChangeEvent): Promise<void> {
-    const { config, receivesAll, target } = this.context;
+    const { config, tables, target } = this.context;
     const { product } = config;
-    const described = (await this.context.describeInput()).flatMap(({ name }) => name ?? []);
+    const described = (await this.context.tables.describeInput()).flatMap(({ name }) => name ?? []);
     const owner = this.owners.get(index);
     // A table that the input no longer has was renamed or dropped.
     const others = owner !== undefined && (described.length === 0 || described.includes(owner)) ? [owner] : [];
     const isConstant = templateParts(product?.index.template ?? config.delete?.path).length === 0;
     // The other tables may be idle during this run.
-    if (receivesAll && isConstant && described.includes(table!)) others.push(...described);
+    if (tables.receives === "all" && isConstant && described.includes(table!)) others.push(...described);
     const other = others.find((name) => name !== table);
     const separate = `put ${TABLE_TOKEN} in ${product?.index.option ?? "the request paths"}`;
     if (operation === "truncate" && (other !== undefined || this.idNamesTable || this.sharedIndexes.has(index))) {

@@ -296,7 +296,7 @@ export class Converter {
     if (!rule.isOptional) return this.identity.valid(id, rule, row);
     if (this.api.product?.name !== "elasticsearch") return id;
     if (id !== undefined) return this.identity.valid(id, rule);
-    if (this.context.requiredDelivery !== "effectively_once" || (rule === NO_ID && row.get("id") != null))
+    if (this.context.tables.requiredDelivery !== "effectively_once" || (rule === NO_ID && row.get("id") != null))
       return undefined;
     throw this.rejected("it has no id, so a replay would duplicate it", "set id_field, or lower required_delivery");
   }

@@ -86,12 +86,12 @@ export class BulkActions {
 
   /** A data stream discards a document whose id it has, so only a copy of the same event may get that id. */
   private eventId({ id, isMutable, guessedFrom }: Write): string | undefined {
-    const { config, requiredDelivery, routeInput, target } = this.context;
+    const { config, tables, routeInput, target } = this.context;
     // A new version of a row is not a duplicate of the first.
     if (isMutable && !config.product!.idField) return undefined;
     if (!guessedFrom) return id;
 
-    if (requiredDelivery === "effectively_once" && !routeInput?.stableIds)
+    if (tables.requiredDelivery === "effectively_once" && !routeInput?.stableIds)
       throw errors.INVALID_CONFIG(
         { target, reason: "it is a data stream, and nothing identifies an event that the input replays" },
         { hint: "set id_field to a value that identifies an event, or lower required_delivery" },

@@ -191,7 +191,8 @@ export class Identity {
 
   /** One row does not tell, because a delete may have only its key. */
   private isNoColumn(field: string, { table, row }: Change): boolean {
-    if (!table || table.partial || table.untyped || !this.context.receivesAll || field.includes(".")) return false;
+    if (!table || table.partial || table.untyped || this.context.tables.receives !== "all" || field.includes("."))
+      return false;
     return !row.has(field) && !table.columns.some(({ name }) => name === field);
   }
 

@@ -56,7 +56,7 @@ export const sink: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Entry>({
     declareUpserts(context, async () => {
       const { product } = context.config;
       if (product?.idField) return !product.idField.includes("${metadata:");
-      return product !== undefined && Boolean((await context.describeInput())[0]?.primaryKey?.length);
+      return product !== undefined && Boolean((await context.tables.describeInput())[0]?.primaryKey?.length);
     });
     return new BulkWriter(context);
   },

@@ -67,7 +67,7 @@ export const source: Source<Api, HttpClient> = cursorSource<Api, HttpClient>({
   },
   async open(context) {
     const read = context.config.read!;
-    if (context.config.product?.total && !context.draining) {
+    if (context.config.product?.total && !context.drain) {
       context.log.warn(
         `${context.target} has no change feed: the route misses updates, and new documents that take the place of deleted ones; to get those, copy the whole index on a schedule`,
       );
@@ -120,7 +120,7 @@ class PageReader implements CursorReader {
     const { value: after, detail: previousTotal } = previous === undefined ? {} : splitPosition(previous);
     this.finished = after === END;
     if (this.finished) return undefined;
-    if (this.emptyPages >= (this.context.draining ? MAX_EMPTY_PAGES : 1)) {
+    if (this.emptyPages >= (this.context.drain ? MAX_EMPTY_PAGES : 1)) {
       this.emptyPages = 0;
       return undefined;
     }

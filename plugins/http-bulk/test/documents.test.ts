@@ -1,6 +1,6 @@
-import { Message, type OpenContext } from "@mqb/sdk";
+import { Message } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { httpStub, type StubResponse } from "@mqb/testkit";
+import { type FakeContextOverrides, httpStub, type StubResponse } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { change, input, output, readAll, SWAP } from "./support.ts";
 
@@ -11,7 +11,7 @@ async function open(
   name: string,
   config: object,
   respond: (path: string, text: string) => StubResponse | undefined = () => undefined,
-  context: Partial<OpenContext> = {},
+  context: FakeContextOverrides = {},
 ) {
   const stub = await httpStub(({ path, text }) => {
     const items = Array.from(text.matchAll(/^\{"(index|create|update|delete)":\{/gm), ([, action]) => ({
@@ -40,7 +40,9 @@ describe("elasticsearch", () => {
     };
     const mappings = { properties: { id: { type: "keyword" }, at: { type: "date_nanos" } } };
     const respond = (path: string) => (path.endsWith("_mapping") ? { json: { a: { mappings } } } : undefined);
-    const { send, sent } = await open("elasticsearch", { index: "a" }, respond, { describeInput: async () => [table] });
+    const { send, sent } = await open("elasticsearch", { index: "a" }, respond, {
+      tables: { describeInput: async () => [table] },
+    });
     await send({ id: "\\x00ff", at: "2024-01-02 03:04:05+00", price: "1.50" });
     expect(sent()).toEqual([
       "GET /a/_mapping",
@@ -129,7 +131,9 @@ describe("elasticsearch", () => {
     await send({ n: 1 }, { _id: "x", id: 2 });
     expect(sent()).toEqual(['POST /a/_bulk {"index":{}}\n{"n":1}\n{"index":{"_id":"x"}}\n{"id":2}']);
     expect(await send(change("update", { n: "a" }), change("delete", { n: "a" }))).toEqual(["permanent", "permanent"]);
-    const strict = await open("elasticsearch", { index: "a" }, undefined, { requiredDelivery: "effectively_once" });
+    const strict = await open("elasticsearch", { index: "a" }, undefined, {
+      tables: { requiredDelivery: "effectively_once" },
+    });
     expect(await strict.send({ n: 1 })).toEqual(["permanent"]);
   });
 
@@ -170,7 +174,7 @@ it.each([
   ["elasticsearch", "id", { index: "a", id_field: "id" }, "accepted"],
 ])("%s and rows without a key that repeat their %s, with %j: %s", async (name, field, config, outcome) => {
   const table: TableDescription = { primaryKey: [], columns: [] };
-  const { send } = await open(name, config, undefined, { describeInput: async () => [table] });
+  const { send } = await open(name, config, undefined, { tables: { describeInput: async () => [table] } });
   const row = { [field]: 1, tenant: "eu" };
   if (name === "elasticsearch") expect(await send(row, row)).toEqual(["accepted", "accepted"]);
   expect(await send(row, { ...row, tenant: "us" })).toEqual([outcome, outcome]);

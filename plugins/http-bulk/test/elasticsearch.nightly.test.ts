@@ -6,7 +6,7 @@ import { CHANGES, change, output, probe, SWAP } from "./support.ts";
 const ELASTICSEARCH = process.env["MQB_TEST_ELASTICSEARCH_URL"] ?? "http://127.0.0.1:29210";
 const OPENSEARCH = process.env["MQB_TEST_OPENSEARCH_URL"] ?? "http://127.0.0.1:29200";
 
-const FROM_CSV = { describeInput: async () => [{ columns: [], primaryKey: [], untyped: true }] };
+const FROM_CSV = { tables: { describeInput: async () => [{ columns: [], primaryKey: [], untyped: true }] } };
 
 interface Hit {
   readonly _id: string;
@@ -234,7 +234,7 @@ describe.each([
     // As in a CSV file, where a repeated id would stop a copy into an index.
     const describeInput = async () => [{ primaryKey: [], columns: [] }];
     const events = [event(1), event(2), event(2)];
-    const sendRows = await output("elasticsearch", { url, index }, { describeInput });
+    const sendRows = await output("elasticsearch", { url, index }, { tables: { describeInput } });
     expect(await sendRows(...events)).toEqual(["accepted", "accepted", "accepted"]);
     const send = await output("elasticsearch", { url, index });
     expect(await send(events[0]!, event(3))).toEqual(["deduplicated", "accepted"]);
@@ -242,7 +242,7 @@ describe.each([
 
     const sendById = await output("elasticsearch", { url, index, id_field: "id" });
     expect(await sendById(event(4), event(5))).toEqual(["accepted", "deduplicated"]);
-    const strict = await output("elasticsearch", { url, index }, { requiredDelivery: "effectively_once" });
+    const strict = await output("elasticsearch", { url, index }, { tables: { requiredDelivery: "effectively_once" } });
     expect(await strict(event(6))).toEqual(["config"]);
     expect(await count()).toBe(5);
   });

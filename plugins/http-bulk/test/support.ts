@@ -1,13 +1,13 @@
-import { batchOf, Message, type OpenContext, type Outcome, type Side, systemClock } from "@mqb/sdk";
+import { batchOf, Message, type Outcome, type Side, systemClock } from "@mqb/sdk";
 import { type ChangeEvent, writeChangeEvent } from "@mqb/sdk/tables";
 import standard from "@mqb/standard";
-import { fakeContext } from "@mqb/testkit";
+import { fakeContext, type FakeContextOverrides } from "@mqb/testkit";
 import { onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 
 export const never = new AbortController().signal;
 
-async function prepare(name: string, written: object, overrides: Partial<OpenContext> & { side: Side }) {
+async function prepare(name: string, written: object, overrides: FakeContextOverrides & { side: Side }) {
   const definition = plugin.endpoints![name]!;
   const result = await definition.schema["~standard"].validate(written);
   if (result.issues) throw new Error(JSON.stringify(result.issues));
@@ -16,7 +16,7 @@ async function prepare(name: string, written: object, overrides: Partial<OpenCon
 }
 
 /** Opens an output and returns a function that sends one batch. */
-export async function output(name: string, written: object, overrides: Partial<OpenContext> = {}) {
+export async function output(name: string, written: object, overrides: FakeContextOverrides = {}) {
   const { definition, config, context } = await prepare(name, written, { ...overrides, side: "output" });
   const publisher = await definition.output!.open(config, context);
   onTestFinished(() => publisher.close());
@@ -44,8 +44,8 @@ export async function rejection(name: string, written: object, document: object)
   return outcome?.type === "failed" ? outcome.error : undefined;
 }
 
-export async function input(name: string, written: object, overrides: Partial<OpenContext> = {}) {
-  const { definition, config, context } = await prepare(name, written, { ...overrides, side: "input", draining: true });
+export async function input(name: string, written: object, overrides: FakeContextOverrides = {}) {
+  const { definition, config, context } = await prepare(name, written, { ...overrides, side: "input", drain: {} });
   const consumer = await definition.input!.open(config, context);
   onTestFinished(() => consumer.close());
   return consumer;

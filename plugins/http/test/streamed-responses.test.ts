@@ -229,7 +229,7 @@ describe("the items of a streamed response", () => {
     });
     await using opened = await sink({ url: server.url, stream_response_to: { stream_buffer: { topic: "answers" } } });
     expect(await opened.end.send(batchOf([request]), forever())).toEqual([{ type: "accepted" }]);
-    const reader = await opened.context.openConsumer(
+    const reader = await opened.context.nested.openConsumer(
       { stream_buffer: { topic: "answers", correlation_id: "c-1" } },
       "x",
     );

@@ -46,11 +46,11 @@ export const source = pollSource<Config, Client, Item>({
     const browses = config.peek && !config.topic;
     const rows = session.get(BROWSED);
     // A browse cursor ends with its connection.
-    if (rows && context.draining)
+    if (rows && context.drain)
       throw scanErrors.INTERRUPTED({ target, rows }, { hint: "the queue is unchanged; run the peek again" });
     await client.call("openInput", destinationOf(config, context));
     const depth = await client.call("depth");
-    if (context.endsAtBacklog && !depth && !config.topic)
+    if (context.drain?.endsAtBacklog && !depth && !config.topic)
       context.log.warn(`the depth of ${target} cannot be inquired, so the drain ends only when the queue is empty`);
     const removes = !config.topic && !browses;
     if (removes && (await client.call("backoutQueue")) === undefined && session.first(WARNED_ABOUT_BACKOUT)) {

@@ -14,7 +14,7 @@ export async function openSink(plugin: Plugin, config: object) {
 }
 
 export async function openSource(plugin: Plugin, config: object, draining = false) {
-  const context = fakeContext({ side: "input", clock: systemClock, draining });
+  const context = fakeContext({ side: "input", clock: systemClock, drain: draining ? {} : undefined });
   const consumer = await plugin.endpoints!["ibmmq"]!.input!.open(schema.parse({ ...SERVER, ...config }), context);
   onTestFinished(() => consumer.close());
   return { consumer, receive: (max = 1000) => consumer.receive(max, context.signal), log: context.log };

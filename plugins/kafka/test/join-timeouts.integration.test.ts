@@ -62,7 +62,7 @@ await withKafka(() => {
       proxy.dropResponses(API.JOIN_GROUP, ALWAYS, "silent");
       process.env["MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS"] = "300";
       try {
-        const consumer = await openInput(input, { draining: true });
+        const consumer = await openInput(input, { drain: {} });
         const received = consumer.receive(1, AbortSignal.timeout(60_000));
         await expect(received).rejects.toMatchObject({
           code: "MQB_UNAVAILABLE",

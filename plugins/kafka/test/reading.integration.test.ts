@@ -149,7 +149,7 @@ await withKafka(() => {
     });
 
     it("fails a drain if nothing matches", async () => {
-      const opening = openInput({ url: KAFKA_URL, topic: `^${freshName()}` }, { draining: true });
+      const opening = openInput({ url: KAFKA_URL, topic: `^${freshName()}` }, { drain: {} });
       await expect(opening).rejects.toMatchObject({ code: "MQB_KAFKA_NO_TOPIC" });
     });
   });

@@ -20,7 +20,7 @@ await withKafka(() => {
       await faults[Symbol.asyncDispose]();
       proxy.close();
       await killed.close();
-      const input = await openInput({ url: KAFKA_URL, topic, group_id: topic }, { draining: true });
+      const input = await openInput({ url: KAFKA_URL, topic, group_id: topic }, { drain: {} });
       onTestFinished(() => input.close());
       expect(texts((await input.receive(1, AbortSignal.timeout(120_000))).batch)).toEqual(["a"]);
     });

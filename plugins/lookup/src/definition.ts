@@ -64,7 +64,7 @@ function stageFactory(side: Side): StageFactory<LookupSettings> {
       { side, step, isRetried: context.retries !== undefined },
     );
 
-    const readsForRoute = side === "input" && context.ownership !== undefined;
+    const readsForRoute = side === "input" && context.acks.ownership !== undefined;
     return isSlow && readsForRoute ? withTimedReads(stage, settings.concurrency, context.clock) : stage;
   };
 }
@@ -133,7 +133,7 @@ async function openLookup(
   const requests = new RequestBuilder(configured.settings, compile);
   const keys = cache == null ? undefined : new CacheKey(cache.key, compile);
   const endpoint = withStatus(from);
-  const open = () => context.openPublisher(endpoint, relative);
+  const open = () => context.nested.openPublisher(endpoint, relative);
   const first = await open();
   const toleratesOutages = on_error === "write_null" || on_error === "leave_out";
   const client = new LookupClient({

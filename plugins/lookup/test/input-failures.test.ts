@@ -111,7 +111,7 @@ it("ends its retries at a rebalance", async () => {
   const lab = await start(failing(503, 1), WITH_LETTERS, { orderedCommit: true });
   lab.push(3);
   await lab.run(5000);
-  lab.openSource.mock.calls[0]![1].ownership!.release();
+  lab.openSource.mock.calls[0]![1].acks.ownership!.release();
   expect(await lab.committed()).toBe("ack,nack,nack");
   expect(lab.letters.messages).toEqual([]);
 });
@@ -123,9 +123,9 @@ it("writes nothing that another reader took over during the lookup", async () =>
   lab.push(2);
   await remote.sent(2);
 
-  const { ownership } = lab.openSource.mock.calls[0]![1];
-  ownership!.lose();
-  ownership!.resume();
+  const { acks } = lab.openSource.mock.calls[0]![1];
+  acks.ownership!.lose();
+  acks.ownership!.resume();
   remote.release();
   expect(await lab.committed()).toBe("nack,nack");
   expect(lab.written()).toEqual([]);

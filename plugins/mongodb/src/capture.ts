@@ -89,7 +89,7 @@ export async function openCapture(
     .db(config.database, { readPreference: "primary" })
     .collection(collectionOf(config, context));
   // A change stream can wait for its collection, and a stored position can cover changes before a drop.
-  const needsCollection = mode === "snapshot" || (context.draining && restored === undefined);
+  const needsCollection = mode === "snapshot" || (context.drain !== undefined && restored === undefined);
   const type = needsCollection ? await collectionType(context, collection.collectionName) : undefined;
   if (needsCollection && type === undefined)
     throw errors.NOT_FOUND({ target: context.target }, { hint: "check the names of the database and the collection" });
@@ -103,7 +103,7 @@ export async function openCapture(
     // Stored at once: a later attempt would start at a later token and miss the changes in between.
     await checkpoint?.write(start);
     session.set(START, start);
-    if (!checkpoint && mode.startsWith("capture") && !context.draining && config.last == null)
+    if (!checkpoint && mode.startsWith("capture") && !context.drain && config.last == null)
       context.log.warn(`the position in ${context.target} is not stored; set cursor_id to resume after a restart`);
   }
   const operationTime = await awaitMajority(client, collection);
@@ -112,7 +112,7 @@ export async function openCapture(
   const tracked = tracksPositions(config) ? partition : undefined;
   // The change stream delivers the newer documents of a tail, so its snapshot would repeat them.
   const isTail = config.last != null && mode === "capture_all";
-  const isBounded = (context.endsAtBacklog || isTail) && !isView && parsePosition(start).snapshot !== undefined;
+  const isBounded = (context.drain?.endsAtBacklog || isTail) && !isView && parsePosition(start).snapshot !== undefined;
   const [greatestId] = isBounded ? await greatestIds(context, collection, 0, 1) : [];
   const opened = { start, openedAt: operationTime, isView, partition: tracked, greatestId };
   return new CaptureReader(context, collection, opened);
@@ -298,7 +298,7 @@ class CaptureReader implements CursorReader {
     const { context, collection } = this;
     this.caughtUp = (await collectionType(context, collection.collectionName)) === undefined;
     if (this.caughtUp) {
-      if (!context.draining) await sleep(context.clock, AWAIT_MS, context.signal);
+      if (!context.drain) await sleep(context.clock, AWAIT_MS, context.signal);
       return undefined;
     }
     const { _data } = await currentToken(collection, context.config);
@@ -428,7 +428,7 @@ class CaptureReader implements CursorReader {
 
   /** A busy collection never gives the empty response that otherwise ends a drain. */
   private isPastBacklog({ _data }: Position): boolean {
-    return this.context.endsAtBacklog === true && timeOf(_data!) > this.opened.openedAt;
+    return this.context.drain?.endsAtBacklog === true && timeOf(_data!) > this.opened.openedAt;
   }
 
   /** Waits for one response of the server. An invalidate event closes the stream. */
@@ -489,7 +489,7 @@ class CaptureReader implements CursorReader {
       ...(this.context.config.old_values && { fullDocument: "required", fullDocumentBeforeChange: "required" }),
       fieldsAsRaw: { raw: true },
       batchSize: max,
-      maxAwaitTimeMS: this.context.draining ? 50 : AWAIT_MS,
+      maxAwaitTimeMS: this.context.drain ? 50 : AWAIT_MS,
     });
   }
 

@@ -12,9 +12,9 @@ type Context = ConnectorContext<Config, MongoClient>;
  * which one rename puts in its place. A load drops the staging collections of earlier ones, which then fail.
  */
 export async function openLoad(context: Context): Promise<Writer<Entry>> {
-  const { client, config, load, target } = context;
+  const { client, config, acks, target } = context;
   const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
-  if (!load) throw invalid("load_mode needs the output of a drain", "remove load_mode");
+  if (!acks.load) throw invalid("load_mode needs the output of a drain", "remove load_mode");
   const db = client.db(config.database, { readPreference: "primary" });
   const name = collectionOf(config, context);
   const original = await infoOf(db, name);
@@ -45,7 +45,9 @@ export async function openLoad(context: Context): Promise<Writer<Entry>> {
         throw invalid("a later load of the collection has started", "run one load at a time");
       await db.renameCollection(staging, name, { dropTarget: true });
     };
-    load.onCommit(() => commit().catch((error: unknown) => Promise.reject(classifyError(error, target, classify))));
+    acks.load.onCommit(() =>
+      commit().catch((error: unknown) => Promise.reject(classifyError(error, target, classify))),
+    );
     return Object.assign(writer, { close: () => drop(staging) });
   } catch (error) {
     await drop(staging).catch(() => {});

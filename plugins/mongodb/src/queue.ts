@@ -82,7 +82,7 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
   // The previous connection may have been lost while it held locks.
   if (session.has(CLAIM_TOKEN)) await unlockAll();
   session.set(CLAIM_TOKEN, token);
-  const backlog = context.endsAtBacklog ? [await backlogFilter(collection)] : [];
+  const backlog = context.drain?.endsAtBacklog ? [await backlogFilter(collection)] : [];
   const drainDeadline = clock.monotonic() + config.lock_timeout_ms + 2000;
 
   async function candidates(max: number): Promise<Pick<Claimed, "id" | "key">[]> {

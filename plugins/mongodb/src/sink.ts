@@ -44,7 +44,9 @@ export const sink = batchSink<Config, MongoClient, unknown>({
     declareUpserts(context, async () => {
       if (config.request_reply || !upsertsRows(config, context, false)) return false;
       if (config.id_field) return !config.id_field.includes("${metadata:");
-      return formatOf(config, context) === "raw" && Boolean((await context.describeInput())[0]?.primaryKey?.length);
+      return (
+        formatOf(config, context) === "raw" && Boolean((await context.tables.describeInput())[0]?.primaryKey?.length)
+      );
     });
     return (await import("./writer.ts")).CollectionWriter.open(context);
   },

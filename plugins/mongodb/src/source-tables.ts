@@ -39,7 +39,7 @@ export class SourceTables {
 
   /** @throws A `config` error if another table owns the collection. */
   async claim(collection: string, table: string): Promise<void> {
-    if ((await this.context.describeInput()).length !== 1) await this.store(collection, table);
+    if ((await this.context.tables.describeInput()).length !== 1) await this.store(collection, table);
     if (this.owners.size >= MAX_COLLECTIONS) this.owners.clear();
     this.owners.set(collection, table);
   }

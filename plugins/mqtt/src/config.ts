@@ -135,7 +135,7 @@ export const schema = options.meta({
 export type MqttConfig = z.input<typeof schema>;
 export type Config = z.output<typeof schema>;
 
-type Lifecycle = Pick<ProbeContext, "route"> & { readonly draining?: boolean };
+type Lifecycle = Pick<CheckContext, "route" | "drain">;
 
 export function qosOf({ qos }: Config): 0 | 1 | 2 {
   return qos === 0 || qos === 2 ? qos : 1;
@@ -156,8 +156,8 @@ export function ephemeralSetting(config: Config): string | undefined {
 }
 
 /** Whether each run continues the previous one, wherever it runs: a drain, a scheduled route or a copy. */
-export function isJob({ route, draining }: Lifecycle): boolean {
-  return draining === true || route === COPY_ROUTE;
+export function isJob({ route, drain }: Lifecycle): boolean {
+  return drain !== undefined || route === COPY_ROUTE;
 }
 
 /** Whether a source leaves its shared subscription when it ends. A session that ends with its connection always does. */

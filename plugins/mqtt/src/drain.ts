@@ -41,7 +41,7 @@ export class Drain {
   constructor(context: ConnectorContext<Config, Client>) {
     const { client, clock } = context;
     this.context = context;
-    this.waitsUntil = context.drainWaitsUntil;
+    this.waitsUntil = context.drain?.waitsUntil;
     this.subscriptionId = client.hasSubscriptionIds ? randomInt(1, MAX_SUBSCRIPTION_ID) : undefined;
     this.lastActivityAt = this.lastBacklogAt = clock.monotonic();
     client.mqtt.on("packetsend", ({ cmd }) => {
@@ -96,9 +96,10 @@ export class Drain {
 
   /** For a drain that ends when its input is empty: nothing was received or acked for the idle time. */
   async isIdle(): Promise<boolean> {
-    const { client, clock, drainIdleMs = DEFAULT_IDLE_MS } = this.context;
+    const { client, clock, drain } = this.context;
+    const idleMs = drain?.idleMs ?? DEFAULT_IDLE_MS;
     const { lastActivityAt } = this;
-    if (clock.monotonic() < Math.max(lastActivityAt + drainIdleMs, this.waitsUntil ?? 0)) return false;
+    if (clock.monotonic() < Math.max(lastActivityAt + idleMs, this.waitsUntil ?? 0)) return false;
     return (await client.roundTrip()) && this.lastActivityAt === lastActivityAt;
   }
 

@@ -61,13 +61,13 @@ export class TrailReader {
   }
 
   read({ topic, payload, retain, properties }: IPublishPacket): string | undefined {
-    const { client, draining } = this.context;
+    const { client, drain } = this.context;
     const announced = this.expected.size > 0 ? this.take(fingerprint(this.key, topic, payload)) : undefined;
     if (announced !== undefined && this.context.config.protocol === "v5") return announced;
     const trail = announced ?? properties?.userProperties?.[HOPS_PROPERTY];
     if (typeof trail !== "string" || !TRAIL.test(trail)) return undefined;
     // A retained message outlives its original, so a new subscription may be restoring the broker that it came from.
-    return retain && !client.sessionPresent && (draining || this.isOld(trail)) ? undefined : trail;
+    return retain && !client.sessionPresent && (drain || this.isOld(trail)) ? undefined : trail;
   }
 
   /**
@@ -75,9 +75,8 @@ export class TrailReader {
    * Returns the function that withdraws it.
    */
   expect({ topic, payload, properties, retain }: Publication, trail: string): (() => void) | undefined {
-    const { config, draining } = this.context;
-    if ((properties && config.protocol === "v5" && !(retain && draining)) || !this.pattern.test(topic))
-      return undefined;
+    const { config, drain } = this.context;
+    if ((properties && config.protocol === "v5" && !(retain && drain)) || !this.pattern.test(topic)) return undefined;
     for (const [print, trails] of this.expected) {
       if (!this.isOld(trails.at(-1)!)) break;
       this.expected.delete(print);

@@ -35,10 +35,10 @@ export class Membership implements AsyncDisposable {
 
   /** Whether the route is ending, and no successor takes over the session. */
   get mustLeave(): boolean {
-    const { config, draining, path } = this.context;
+    const { config, drain, path } = this.context;
     const closing = this.context.closing();
     if (!leavesSubscription(config, this.context) || closing?.reason === "reconnect") return false;
-    if (draining) return true;
+    if (drain) return true;
 
     const stop = closing?.stopRequest;
     if (!stop) return false;
@@ -81,8 +81,8 @@ export class Membership implements AsyncDisposable {
     await this.close();
 
     // A route that failed may be restarted, so it stays subscribed.
-    const { client, config, draining, log, target } = this.context;
-    if (draining || ephemeralSetting(config) || this.context.closing()?.stopRequest) return;
+    const { client, config, drain, log, target } = this.context;
+    if (drain || ephemeralSetting(config) || this.context.closing()?.stopRequest) return;
     log.warn(`the broker keeps assigning messages of ${target} to the client id "${client.mqtt.options.clientId}"`);
   }
 
@@ -138,7 +138,7 @@ export async function retireRouteSession(context: ConnectorContext<Config, Clien
   const { config, clock, log, target } = context;
   let client: Client | undefined;
   try {
-    const asDrain = { ...context, draining: true, fail: () => {} };
+    const asDrain = { ...context, drain: {}, fail: () => {} };
     const connected = await Client.connect(config, asDrain);
     client = connected;
     if (!connected.sessionPresent) return;

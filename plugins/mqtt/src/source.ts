@@ -86,7 +86,7 @@ export const source = pushSource<Config, Client, Received>({
       log.warn(`the broker no longer has the session for ${target}; messages queued in it may be lost`);
     // A broker does not announce how many messages it leaves in flight, and discards those that overflow its queue.
     const window = config.max_inflight ?? Math.min(client.window, USUAL_BROKER_WINDOW);
-    const drain = context.draining ? new Drain(context) : undefined;
+    const drain = context.drain ? new Drain(context) : undefined;
     const membership = isShared(filter) ? new Membership(context, () => unacked.size) : undefined;
     const trails = new TrailReader(context);
     client.mqtt.once("close", () => trails.close());
@@ -114,14 +114,14 @@ export const source = pushSource<Config, Client, Received>({
         if (drain) drain.waitsUntil = undefined;
         inbox.push(packet);
       },
-      context.endsAtBacklog,
+      context.drain?.endsAtBacklog,
     );
     // After subscribing, so that the group always has a member.
     if (!session.has(SUBSCRIBED) && !context.readOnly && derivesReplicaId(config, context))
       await retireRouteSession(context);
     session.set(SUBSCRIBED, true);
     const closing = new AbortController();
-    if (context.endsAtBacklog) drain?.watch(closing.signal).catch(inbox.fail);
+    if (context.drain?.endsAtBacklog) drain?.watch(closing.signal).catch(inbox.fail);
 
     return {
       ...(deferred && {
@@ -143,7 +143,7 @@ export const source = pushSource<Config, Client, Received>({
       capacity: maxInflight(config),
       isBlocked: () => unacked.size >= window || membership?.isLeaving === true,
       ...(drain && {
-        isDrained: () => (context.endsAtBacklog ? drain.isComplete : drain.isIdle()),
+        isDrained: () => (context.drain?.endsAtBacklog ? drain.isComplete : drain.isIdle()),
         backlogEnd: () => drain.isComplete,
       }),
       stopReceiving: () => (membership?.mustLeave ? membership.leave() : client.ignoreMessages()),

@@ -76,7 +76,7 @@ describe.skipIf(!hasBinary)("a user with the least privilege", () => {
     ["an existing consumer", READ, { filter_subject: "S.a" }, {}],
     ["an existing consumer without a filter", READ, {}, {}],
     ["an existing consumer in order", READ, {}, { keepsOrder: true }],
-    ["an existing consumer to its end", READ, {}, { draining: true, endsAtBacklog: true }],
+    ["an existing consumer to its end", READ, {}, { drain: { endsAtBacklog: true } }],
     ["a consumer that it creates", [...READ, ...CREATE_CONSUMER], undefined, {}],
   ])("reads %s", async (_, permissions, consumer, route) => {
     const { admin, config } = await restricted(permissions);

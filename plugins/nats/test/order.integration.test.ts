@@ -37,7 +37,10 @@ await withServer("nats", NATS_URL, () => {
       const lost = await abandon(fixture, 100);
       await eventually(() => lost.length === 100, "the first deliveries");
 
-      await using endpoints = new Endpoints({ keepsOrder: true, draining, endsAtBacklog: draining });
+      await using endpoints = new Endpoints({
+        keepsOrder: true,
+        drain: draining ? { endsAtBacklog: true } : undefined,
+      });
       expect((await receive(await endpoints.input(fixture.config), 300, () => ACK)).texts).toEqual(range(300));
       expect(logOf(endpoints)).not.toContain("another reader");
     });

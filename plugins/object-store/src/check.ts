@@ -68,7 +68,7 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
     checkSource(config, location, report);
     checkDecoding(config, report);
     diagnostics.push(...checkRecordsAt(config));
-    if (context.requiredDelivery != null && context.requiredDelivery !== "at_most_once") {
+    if (context.tables.requiredDelivery != null && context.tables.requiredDelivery !== "at_most_once") {
       const message = `required_delivery does not cover an object that appears more than late_window_ms (${config.late_window_ms}) after its modification time`;
       report(
         "warning",

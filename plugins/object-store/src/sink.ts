@@ -27,7 +27,7 @@ export const sink: Sink<Config, Client> = {
       context,
       async ({ client, target }, connection) => {
         const { bucket, location } = client;
-        if (context.endsAtBacklog && location.prefix !== "")
+        if (context.drain?.endsAtBacklog && location.prefix !== "")
           outputFolder(context, options, client).prefix = `${location.prefix}/`;
         const mode = writeModeOf(options, context.routeInput);
         const folder = { bucket, prefix: location.prefix, isLocal: location.provider === "local", target };

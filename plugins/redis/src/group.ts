@@ -38,7 +38,7 @@ end`;
 /** Joins a consumer group, creating it if necessary. */
 export async function openGroup(context: Context): Promise<Poller<Entry>> {
   const { client, config, session } = context;
-  const end = context.endsAtBacklog ? await newestId(client, streamOf(config, context)) : undefined;
+  const end = context.drain?.endsAtBacklog ? await newestId(client, streamOf(config, context)) : undefined;
   await ensureGroup(context, session.has(SESSION_KEY));
   const state = session.ensure(SESSION_KEY, () => ({
     consumer: config.consumer_name ?? `mq-bridge-${randomBytes(16).toString("hex")}`,
@@ -124,7 +124,7 @@ class GroupConsumer implements Poller<Entry> {
     this.deleteAcked = config.delete_acked ? ackAndDelete(this.client, this.stream, this.group) : undefined;
     this.timeoutMs = config.redelivery_timeout_ms;
     this.claimIntervalMs = Math.max(MIN_CLAIM_INTERVAL_MS, Math.min(this.timeoutMs || Infinity, readers.blockMs));
-    this.intervalMs = context.draining ? DRAIN_POLL_MS : 0;
+    this.intervalMs = context.drain ? DRAIN_POLL_MS : 0;
     // Resetting the idle time keeps other consumers from claiming entries that a slow sink still holds.
     this.lease = {
       renewEveryMs: Math.ceil((this.timeoutMs || 60_000) / 3),
@@ -315,7 +315,7 @@ class GroupConsumer implements Poller<Entry> {
         .sort((a, b) => compareIds(`${a[0]![0]}`, `${b[0]![0]}`));
       return this.readers.toEntries(ranges.flat());
     }
-    const blockMs = this.context.draining ? undefined : Math.min(this.readers.blockMs, this.claimIntervalMs);
+    const blockMs = this.context.drain ? undefined : Math.min(this.readers.blockMs, this.claimIntervalMs);
     const reply = await this.readGroup(clients[0]!, count, ">", blockMs);
     this.hasBacklog = reply.length === count;
     return this.readers.toEntries(reply);

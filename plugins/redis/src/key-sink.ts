@@ -74,7 +74,7 @@ async function warnOfSharedKeys(context: ConnectorContext<Config, Client>): Prom
   const fields = parts.map((part) => part.slice("payload:".length));
   const option = key == null ? "hash" : "key";
   const id = { option, fields, remedy: `use the source's key in ${option}`, appliesChanges: false };
-  for (const table of await context.describeInput()) {
+  for (const table of await context.tables.describeInput()) {
     const warning = checkUniqueId(id, table, context);
     if (warning !== undefined) context.log.warn(warning);
   }

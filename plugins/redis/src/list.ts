@@ -45,7 +45,7 @@ export const listSource = pollSource<Config, Client, Element>({
     const locate = ({ index }: Element): string => `the element read at index ${index} of list ${config.list}`;
     if (!config.delete_acked || context.readOnly) return { ...(await openSnapshot(context)), locate };
     const poller = { ...openQueue(context), locate };
-    if (!context.endsAtBacklog) return poller;
+    if (!context.drain?.endsAtBacklog) return poller;
     const length = await client.llen(config.list!);
     if (length === 0) context.log.warn(`${target} is empty or does not exist`);
     return { ...poller, backlogEnd: length };
@@ -53,15 +53,8 @@ export const listSource = pollSource<Config, Client, Element>({
 });
 
 /** One command reads the whole list, because its indexes shift when another client pushes or pops. */
-async function openSnapshot({
-  client,
-  config,
-  draining,
-  readOnly,
-  session,
-  target,
-}: Context): Promise<Poller<Element>> {
-  if (!draining && !readOnly) {
+async function openSnapshot({ client, config, drain, readOnly, session, target }: Context): Promise<Poller<Element>> {
+  if (!drain && !readOnly) {
     const hint = "set exit_on_empty: true to read it once, or delete_acked: true to take its elements as they arrive";
     throw errors.INVALID_CONFIG({ target, reason: "a list has no position from which to follow it" }, { hint });
   }

@@ -35,7 +35,7 @@ export const sink = batchSink<Config, Client, Addition>({
   capabilities: () => ({ confirms: true }),
   async open(context) {
     const { client, config, target } = context;
-    if (context.draining && !isTemplate(streamOf(config, context))) await streamExists(context, true);
+    if (context.drain && !isTemplate(streamOf(config, context))) await streamExists(context, true);
     const keepsForm = config.format === "auto" && context.routeInput?.system?.name === "redis";
     const headers = Object.keys(config.headers ?? {});
     const fieldsOf = (batch: MessageBatch, index: number): Value[] => {

@@ -47,10 +47,13 @@ export const source: Source<Config, Client> = {
     },
     readOnly: true,
     async open(context) {
-      const { config, draining, log, session, target } = context;
-      const exists = await streamExists(context, draining || (!joinsGroup(config) && !session.has(RANGE_KEY)));
+      const { config, drain, log, session, target } = context;
+      const exists = await streamExists(
+        context,
+        drain !== undefined || (!joinsGroup(config) && !session.has(RANGE_KEY)),
+      );
       // Outside a drain a stream may be missing: it has no settings, and a server without persistence loses it in a restart.
-      if (draining && !exists) {
+      if (drain && !exists) {
         const hint = "check the stream's name and the database number";
         throw errors.NOT_FOUND({ target, reason: "the key does not exist, and a drain does not create it" }, { hint });
       }
@@ -98,10 +101,10 @@ async function findRange(context: ConnectorContext<Config, Client>): Promise<Ran
   const { client, config } = context;
   const stream = streamOf(config, context);
   const isRelative = config.start_from == null ? !config.read_from_start : typeof config.start_from === "number";
-  const newest = isRelative || context.endsAtBacklog ? await newestId(client, stream) : START;
+  const newest = isRelative || context.drain?.endsAtBacklog ? await newestId(client, stream) : START;
   const group = config.subscriber_mode ? undefined : await groupInfo(client, stream, groupOf(config, context));
   const until = config.until == null ? newest : predecessor(`${Math.max(0, Date.parse(config.until))}`);
-  if (config.until != null && !context.endsAtBacklog) {
+  if (config.until != null && !context.drain?.endsAtBacklog) {
     const hint = "omit --follow and --wait, or set exit_on_empty: true and drain_end: backlog";
     throw errors.INVALID_CONFIG(
       { target: context.target, reason: "until requires a drain that ends at the backlog" },
@@ -111,7 +114,7 @@ async function findRange(context: ConnectorContext<Config, Client>): Promise<Ran
   const end = compareIds(until, newest) < 0 ? until : newest;
   return {
     history: new ReadHistory(group?.lastDelivered ?? (await startPosition(client, stream, config, newest))),
-    end: context.endsAtBacklog ? end : undefined,
+    end: context.drain?.endsAtBacklog ? end : undefined,
   };
 }
 
@@ -135,7 +138,7 @@ async function openSubscriber(context: ConnectorContext<Config, Client>): Promis
   }
 
   // A drain of the whole stream ends after an empty read, which must not block.
-  const isBounded = end !== undefined || (context.draining && hasBacklog(config));
+  const isBounded = end !== undefined || (context.drain !== undefined && hasBacklog(config));
   const block = isBounded ? [] : ["BLOCK", readers.blockMs];
   return {
     intervalMs: isBounded ? DRAIN_POLL_MS : 0,

@@ -137,7 +137,7 @@ describe("pending entries", () => {
   it("a drain leaves those of a live consumer alone and ends", async () => {
     const { stream, input, deliverTo, ids, pending } = await createStream(["held", "free"]);
     await deliverTo("live", 1);
-    const context = fakeContext({ draining: true });
+    const context = fakeContext({ drain: {} });
     const consumer = await plugin.endpoints!["redis_streams"]!.input!.open(
       schema.parse(input().redis_streams),
       context,

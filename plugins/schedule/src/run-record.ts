@@ -95,10 +95,11 @@ export function runRecord(
         route: `${route} ${randomUUID()}`,
         clock,
         signal,
-        draining: false,
-        standby() {
-          onStandby();
-          return () => {};
+        acks: {
+          standby() {
+            onStandby();
+            return () => {};
+          },
         },
         onLost: (error) => lost.abort(error),
       });

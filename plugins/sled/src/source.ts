@@ -50,10 +50,10 @@ export const source = pollSource<Config, string, Row>({
     context.session.set(READER, { database, unsettled });
     return {
       intervalMs: 0,
-      backlogEnd: context.endsAtBacklog ? database.count(tree, isQueue ? undefined : cursor.after) : undefined,
+      backlogEnd: context.drain?.endsAtBacklog ? database.count(tree, isQueue ? undefined : cursor.after) : undefined,
       async poll(max, signal) {
         let rows = database.take(tree, cursor, max, POLL_BYTES);
-        if (rows.length === 0 && !context.draining) {
+        if (rows.length === 0 && !context.drain) {
           await database.changed.wait(signal, IDLE_CHECK_MS);
           if (!signal.aborted) rows = database.take(tree, cursor, max, POLL_BYTES);
         }

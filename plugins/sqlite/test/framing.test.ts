@@ -14,7 +14,7 @@ it.each([
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const sqlx = { url: `sqlite://${join(directory, "a.db")}`, table: "t", columns: "auto", auto_create_table: true };
   const context = fakeContext({ side: "output", clock: systemClock, plugins: [plugin] });
-  const publisher = await context.openPublisher({ sqlx }, "output");
+  const publisher = await context.nested.openPublisher({ sqlx }, "output");
   onTestFinished(() => publisher.close());
   const batch = batchOf([...valid, new Message('\0\0\0\0\x07{"id":2}')]);
   const error = await publisher.send(batch, new AbortController().signal).then(

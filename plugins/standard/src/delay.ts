@@ -17,14 +17,14 @@ export const delay = defineMiddleware({
   readOnly: true,
   effects: () => ({}),
   preservesPayload: true,
-  input(inner, { delay_ms }, { clock, draining }) {
+  input(inner, { delay_ms }, { clock, drain }) {
     const closing = new AbortScope();
     return wrapConsumer(inner, {
       async receive(max, signal) {
-        if (delay_ms > 0 && !draining) await sleep(clock, delay_ms, signal, closing.signal);
+        if (delay_ms > 0 && !drain) await sleep(clock, delay_ms, signal, closing.signal);
         const delivery = await inner.receive(max, signal);
         // A drain pauses after the read, so that reporting the end of input is not delayed.
-        if (delay_ms > 0 && draining && delivery.batch.length > 0) await sleep(clock, delay_ms, signal, closing.signal);
+        if (delay_ms > 0 && drain && delivery.batch.length > 0) await sleep(clock, delay_ms, signal, closing.signal);
         return delivery;
       },
       close() {

@@ -130,7 +130,7 @@ export const dlq = defineMiddleware({
   deadLetters: true,
   async output(inner, settings, context) {
     const limits = limitsOf(settings);
-    const letters = await context.openPublisher(settings.endpoint, "endpoint");
+    const letters = await context.nested.openPublisher(settings.endpoint, "endpoint");
     let digest: string | undefined;
     const writer = new DeadLetterWriter(letters, context, {
       keepsCredentials: settings.keep_credentials === true,

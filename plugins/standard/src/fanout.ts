@@ -54,7 +54,7 @@ export const fanout = defineEndpoint({
     capabilities: (_, { children }) => combineCapabilities(children),
     async open(legs, context) {
       const { clock, log } = context;
-      const opened = await openPublishers(legs.map((leg, index) => context.openPublisher(leg, `[${index}]`)));
+      const opened = await openPublishers(legs.map((leg, index) => context.nested.openPublisher(leg, `[${index}]`)));
       const accepted = context.session.ensure(ACCEPTED_CACHE, () => new AcceptedCache());
       return new FanoutPublisher({
         legs: opened,

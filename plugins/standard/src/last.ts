@@ -30,7 +30,7 @@ export const last = defineMiddleware({
   effects: () => ({ losesPositions: true, hazard: { reason: "selects other messages once the input has grown" } }),
   preservesPayload: true,
   input(inner, { count }, context) {
-    if (context.draining && !context.below.advances) return lastMessages(inner, count, context);
+    if (context.drain && !context.below.advances) return lastMessages(inner, count, context);
     const reason = "it needs a drain of an input that neither consumes its messages nor stores a position";
     throw errors.INVALID_CONFIG({ target: "the last middleware", reason });
   },

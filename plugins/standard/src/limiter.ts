@@ -128,13 +128,13 @@ function portionOf(batch: MessageBatch, from: number, max: number): StageResult 
   return { batch: batch.select(origins), origins, rest };
 }
 
-type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" | "below">;
+type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "drain" | "below">;
 
 /**
  * Receives small batches at the configured rate. A drain reads first and waits afterwards, so that reporting the end of
  * input is not delayed.
  */
-function limitedConsumer(inner: Consumer, rateLimiter: RateLimiter, { clock, draining, below }: Context): Consumer {
+function limitedConsumer(inner: Consumer, rateLimiter: RateLimiter, { clock, drain, below }: Context): Consumer {
   const closing = new AbortScope();
   const redelivers = below.redelivery !== "none";
   /** A delivery whose wait was interrupted. */
@@ -165,7 +165,7 @@ function limitedConsumer(inner: Consumer, rateLimiter: RateLimiter, { clock, dra
 
   return wrapConsumer(inner, {
     receive: (max, signal) =>
-      (draining ? receiveThenWait : waitThenReceive)(Math.min(max, rateLimiter.maxBatchSize), signal),
+      (drain ? receiveThenWait : waitThenReceive)(Math.min(max, rateLimiter.maxBatchSize), signal),
     close() {
       closing.abort();
       return inner.close();

@@ -68,7 +68,7 @@ function check(settings: RandomPanicSettings, context: CheckContext): Diagnostic
     const hint = "set `allow_fault_injection: true` in the route, in tests only";
     return [{ level: "note", path: [], code: "MQB_CONFIG_NO_EFFECT", message, hint }];
   }
-  if (context.side !== "input" || !context.draining || settings.trigger_on_message != null) return [];
+  if (context.side !== "input" || !context.drain || settings.trigger_on_message != null) return [];
   const message = "every receive fails, so this route never reaches the end of its source";
   const hint = "set `trigger_on_message`";
   return [{ level: "warning", path: ["trigger_on_message"], code: "MQB_STANDARD_FAULTS_BLOCK_DRAIN", message, hint }];

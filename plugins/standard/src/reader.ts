@@ -44,7 +44,7 @@ export const reader = defineEndpoint({
     }),
     async open(endpoint, context) {
       // In a drain, an unbounded source must end too.
-      const source = await context.openConsumer(endpoint, "", { draining: context.draining });
+      const source = await context.nested.openConsumer(endpoint, "", { draining: context.drain !== undefined });
       const { clock, path } = context;
       return new ReaderPublisher({
         source,

@@ -23,12 +23,12 @@ export const ref = defineEndpoint({
   input: {
     capabilities: (_, context) => target(context)?.input ?? {},
     hints: (_, context) => target(context)?.hints ?? {},
-    open: (name, context) => context.openConsumer(resolveReference(name, context), name),
+    open: (name, context) => context.nested.openConsumer(resolveReference(name, context), name),
   },
   output: {
     capabilities: (_, context) => target(context)?.output ?? {},
     hints: (_, context) => target(context)?.hints ?? {},
-    open: (name, context) => context.openPublisher(resolveReference(name, context), name),
+    open: (name, context) => context.nested.openPublisher(resolveReference(name, context), name),
   },
   commands: { probe: probeComposite },
   children(name, side, references) {
@@ -43,7 +43,7 @@ function target({ children }: CheckContext) {
 }
 
 function resolveReference(name: string, context: OpenContext): unknown {
-  const endpoint = context.reference(name);
+  const endpoint = context.nested.reference(name);
   if (endpoint === undefined) throw errors.REF_UNKNOWN({ name, known: [] });
   return endpoint;
 }

@@ -102,7 +102,7 @@ function capabilities(_: RequestSettings, { children }: CheckContext): OutputCap
 async function open({ to, forward_to: next, on_failure }: RequestSettings, context: OpenContext): Promise<Publisher> {
   const { clock, log, path } = context;
   const discards = isNull(next) && on_failure !== "fail";
-  const openTo = () => context.openPublisher(to, "to");
+  const openTo = () => context.nested.openPublisher(to, "to");
   const first = await openTo().catch((error: unknown) => {
     // If replies are discarded, the route starts even while the endpoint is unreachable.
     if (discards && kindOf(error, "connection") === "connection") return undefined;
@@ -110,7 +110,7 @@ async function open({ to, forward_to: next, on_failure }: RequestSettings, conte
   });
   const reconnecting = new ReconnectingPublisher({ open: openTo, path: `${path}.request.to`, clock, log }, first);
   try {
-    const forward = await context.openPublisher(next, "forward_to");
+    const forward = await context.nested.openPublisher(next, "forward_to");
     return new RequestPublisher({
       to: reconnecting,
       forward,

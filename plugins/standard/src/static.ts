@@ -76,7 +76,7 @@ export const staticEndpoint = defineEndpoint({
       // A source never encodes the body; `raw` only applies to replies.
       const template = bodyTemplate(config, { encode: false, clock: context.clock, counter: counterOf(context) });
       return new StaticConsumer(template, config, {
-        once: context.draining,
+        once: context.drain !== undefined,
         delivered: context.session.has(DELIVERED),
         settled: () => context.session.set(DELIVERED, true),
       });

@@ -19,6 +19,7 @@ import {
 import {
   type ChildEndpoint,
   type ExpressionCompiler,
+  expressionsOf,
   type FieldReference,
   FieldWatch,
   lenientField,
@@ -147,16 +148,18 @@ function effects(
   { metadata_key: key, when, lenient, default: fallback }: SwitchSettings,
   context: CheckContext,
 ): MessageEffects {
-  if (!key) return { selectsBy: (when ?? []).flatMap((item) => context.expressions().reads(item.if, { lenient })) };
+  if (!key) return { selectsBy: (when ?? []).flatMap((item) => expressionsOf(context).reads(item.if, { lenient })) };
   // Without a default, every message that lacks the key would be discarded.
   return { selectsBy: [`metadata:${key}`], requires: fallback === undefined ? [`metadata:${key}`] : [] };
 }
 
 async function open(settings: SwitchSettings, context: OpenContext): Promise<SwitchPublisher> {
   const { clock, log } = context;
-  const router = routerOf(settings, () => context.expressions());
+  const router = routerOf(settings, () => expressionsOf(context));
   const children = destinationsOf(settings);
-  const opened = await openPublishers(children.map(({ endpoint, path }) => context.openPublisher(endpoint, path)));
+  const opened = await openPublishers(
+    children.map(({ endpoint, path }) => context.nested.openPublisher(endpoint, path)),
+  );
   const destinations = new Map(children.map(({ path }, index) => [[path].flat().join("."), opened[index]!]));
   const watch = FieldWatch.of("the switch", router.references, context);
   return new SwitchPublisher({ router, destinations, clock, log, watch });
@@ -166,7 +169,7 @@ async function open(settings: SwitchSettings, context: OpenContext): Promise<Swi
 function check({ when, lenient }: SwitchSettings, context: CheckContext): Diagnostic[] {
   const report = new Diagnostics();
   for (const [index, item] of (when ?? []).entries())
-    report.attempt(["when", index, "if"], () => context.expressions().predicate(item.if, { lenient }));
+    report.attempt(["when", index, "if"], () => expressionsOf(context).predicate(item.if, { lenient }));
   return report.all;
 }
 

@@ -19,7 +19,7 @@ async function preparedAndSent(name: string, config: unknown) {
     plugins: [standard, fakeExpressions],
     side: "output",
     allowFaultInjection: true,
-    openPublisher: async () => new CollectingPublisher(),
+    nested: { openPublisher: async () => new CollectingPublisher() },
   });
   const publisher = await middleware.output!(sink, parsed.value, context);
   const batch = messageBatch(3);

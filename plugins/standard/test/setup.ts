@@ -23,10 +23,10 @@ export class TestBridge {
   }
 
   consumer(endpoint: unknown, context = this.context()): Promise<Consumer> {
-    return context.openConsumer(endpoint, "endpoint");
+    return context.nested.openConsumer(endpoint, "endpoint");
   }
 
   publisher(endpoint: unknown, context = this.context()): Promise<Publisher> {
-    return context.openPublisher(endpoint, "endpoint");
+    return context.nested.openPublisher(endpoint, "endpoint");
   }
 }

@@ -14,7 +14,7 @@ import {
   sessionKey,
 } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { FieldWatch } from "@mqb/sdk/unstable";
+import { expressionsOf, FieldWatch } from "@mqb/sdk/unstable";
 import { ChangeTransform } from "./change-transform.ts";
 import { type TransformSettings, toJsonValue, transformSchema } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
@@ -59,7 +59,7 @@ export const transform = defineMiddleware({
   readOnly: true,
   effects: ({ expression, lenient }, context) => ({
     writes: {
-      payload: ["payload", ...(expression == null ? [] : context.expressions().reads(expression, { lenient }))],
+      payload: ["payload", ...(expression == null ? [] : expressionsOf(context).reads(expression, { lenient }))],
       "metadata:mqb.transform_error": ["payload"],
     },
   }),
@@ -79,7 +79,7 @@ async function open(
   const createStages = (): Stages => ({
     mapping: mapping && Object.keys(mapping).length > 0 ? compileMapping(mapping) : undefined,
     expression:
-      expression == null ? undefined : new ExpressionStage(expression, context.expressions(), settings.lenient),
+      expression == null ? undefined : new ExpressionStage(expression, expressionsOf(context), settings.lenient),
     schema: schema && new SchemaStage(schema.node, optionsOf(settings)),
   });
   const stages = createStages();
@@ -91,8 +91,7 @@ async function open(
 
   const references = stages.mapping?.references ?? stages.expression?.evaluator.references;
   // In a route, a mapping states which fields are required.
-  if (context.fieldChecks ?? context.columnChecks)
-    transformer.watch = FieldWatch.of("transform", references ?? [], context);
+  if (context.fieldChecks) transformer.watch = FieldWatch.of("transform", references ?? [], context);
   return transformer;
 }
 
@@ -170,7 +169,7 @@ function check(settings: TransformSettings, context: CheckContext): readonly Dia
     );
   for (const [key, rule] of Object.entries(mapping ?? {})) report.attempt(["mapping", key], () => checkRule(key, rule));
   if (expression != null)
-    report.attempt(["expression"], () => context.expressions().evaluator(expression, { lenient: settings.lenient }));
+    report.attempt(["expression"], () => expressionsOf(context).evaluator(expression, { lenient: settings.lenient }));
   if (schema != null) {
     report.attempt(["schema"], () => {
       const { ignored } = compileSchema(toJsonValue(schema), optionsOf(settings));

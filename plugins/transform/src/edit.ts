@@ -43,6 +43,7 @@ import {
 } from "@mqb/sdk";
 import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
 import {
+  expressionsOf,
   type FieldReference,
   FieldWatch,
   listsAllFields,
@@ -163,7 +164,7 @@ const editSchema = z
 export type EditConfig = z.input<typeof editSchema>;
 export type EditSettings = z.output<typeof editSchema>;
 
-type Context = Pick<OpenContext, "clock" | "session" | "expressions">;
+type Context = Pick<OpenContext, "clock" | "session" | "service" | "path">;
 /** Computes JSON from a batch of one message. */
 type Value = (batch: MessageBatch) => Uint8Array;
 
@@ -229,7 +230,7 @@ export const edit = defineMiddleware<EditSettings>({
     },
   },
   check(settings, context) {
-    createEditor(settings, { expressions: () => context.expressions(), clock: systemClock, session: new Session() });
+    createEditor(settings, { ...context, clock: systemClock, session: new Session() });
     return [];
   },
 });
@@ -289,7 +290,7 @@ function effects({ wrap, rename, set, compute, metadata }: EditSettings, context
   }
   const beforeCompute = { ...writes };
   for (const [text, source] of Object.entries(compute)) {
-    const parts = context.expressions().reads(source, FIELD_EXPRESSION);
+    const parts = expressionsOf(context).reads(source, FIELD_EXPRESSION);
     writes[payloadPart(exactPath(text))] = ["payload", ...parts.flatMap((part) => beforeCompute[part] ?? part)];
   }
   for (const [key, value] of Object.entries(metadata))
@@ -322,7 +323,7 @@ function referencesOf(settings: EditSettings, context: OpenContext): FieldRefere
     isUniform &&
     routeInput?.advances === true &&
     routeInput.redelivery === "durable" &&
-    !context.fieldChecks?.onlyTypos;
+    !context.fieldChecks?.atEnd?.onlyTypos;
   const read = [
     ...named([...settings.hash, ...settings.mask]).map((one) => ({ ...one, isUrgent: isUniform })),
     ...[...named(settings.keep), ...templates.flatMap(templateReferences)].map((one) => ({
@@ -330,7 +331,7 @@ function referencesOf(settings: EditSettings, context: OpenContext): FieldRefere
       isUrgent: consumes,
     })),
     ...Object.values(compute)
-      .flatMap((source) => context.expressions().evaluator(source, FIELD_EXPRESSION).references ?? [])
+      .flatMap((source) => expressionsOf(context).evaluator(source, FIELD_EXPRESSION).references ?? [])
       .filter(({ paths }) => !paths.some(([name]) => setFields.includes(name)))
       .map((one) => ({ ...one, isUrgent: consumes && !one.isOptional })),
     ...named(settings.remove),
@@ -346,7 +347,7 @@ function referencesOf(settings: EditSettings, context: OpenContext): FieldRefere
   ];
   const received = all.filter(({ key, paths }) => key !== undefined || paths.every(([name]) => name !== wrap));
   // A route only warns, so it need not wait for a sparse field.
-  return context.fieldChecks ? received : received.map((one) => ({ ...one, isUrgent: !one.isOptional }));
+  return context.fieldChecks?.atEnd ? received : received.map((one) => ({ ...one, isUrgent: !one.isOptional }));
 }
 
 /** The top-level fields that the settings change. A path into a field changes that field. */
@@ -455,13 +456,13 @@ function compileSetters({ set, compute }: EditSettings, options: TemplateOptions
   );
 
   const computed = Object.entries(compute).map(([text, source]): Setter => {
-    const evaluator = context.expressions().evaluator(source, FIELD_EXPRESSION);
+    const evaluator = expressionsOf(context).evaluator(source, FIELD_EXPRESSION);
     const fields = evaluator.fields ?? [];
     const inputs = assigned.filter(({ path }) => fields.includes(String(path[0])));
     const received = fields.filter((name) => !inputs.some(({ path }) => path.length === 1 && path[0] === name));
     const reads = [...received.map((name) => payloadPart([name])), ...inputs.flatMap((input) => input.reads)];
     if (source.includes("$root")) reads.push("payload");
-    if (context.expressions().reads(source, FIELD_EXPRESSION).includes("generated")) reads.push("generated");
+    if (expressionsOf(context).reads(source, FIELD_EXPRESSION).includes("generated")) reads.push("generated");
     const { distinguishes = [] } = evaluator;
     return { path: exactPath(text), value: (batch) => evaluator.evaluate(batch.at(0)), reads, distinguishes, inputs };
   });

@@ -4,7 +4,7 @@ import expression from "@mqb/expression";
 import { describe, expect, it } from "vitest";
 import plugin, { type TransformConfig } from "../src/index.ts";
 
-const context = { expressions: () => expression.services!.expressions! } as unknown as CheckContext;
+const context = { service: () => expression.services!.expressions } as unknown as CheckContext;
 
 function check(config: TransformConfig): readonly Diagnostic[] {
   return plugin.middlewares!["transform"]!.check!(config, context);

@@ -29,7 +29,7 @@ const capabilities = (config: WebSocketSettings): Partial<InputCapabilities> => 
 const clientSource = pushSource<WebSocketSettings, Peer, Received>({
   capabilities,
   toMessage,
-  async subscribe({ client: peer, config, draining, target }, inbox) {
+  async subscribe({ client: peer, config, drain, target }, inbox) {
     const { socket } = peer;
     const metadata = frameMetadata([
       ["ws_path", new URL(config.url).pathname],
@@ -39,7 +39,7 @@ const clientSource = pushSource<WebSocketSettings, Peer, Received>({
     socket.on("message", (data: Buffer, binary) => inbox.push({ peer, message: new Message(data, metadata(binary)) }));
     // Runs before the client's listener, which reports every close as a lost connection.
     socket.prependListener("close", (code: number) => {
-      if (draining && code === NORMAL_CLOSURE) inbox.fail(errors.FINISHED({ target }));
+      if (drain && code === NORMAL_CLOSURE) inbox.fail(errors.FINISHED({ target }));
     });
     if (config.first_message != null) socket.send(config.first_message);
     peer.setPaused(false);

@@ -214,7 +214,7 @@ class SocketWriter implements Writer<Outgoing> {
   }
 
   private async send(socket: Socket, frames: Frame[], signal: AbortSignal, deadline?: number): Promise<undefined> {
-    const { clock, config, draining } = this.context;
+    const { clock, config, drain } = this.context;
     for (;;) {
       signal.throwIfAborted();
       try {
@@ -226,7 +226,7 @@ class SocketWriter implements Writer<Outgoing> {
         if (!wouldBlock(error)) throw error;
       }
       this.blocked = true;
-      deadline ??= draining ? clock.monotonic() + config.linger_ms : Infinity;
+      deadline ??= drain ? clock.monotonic() + config.linger_ms : Infinity;
       if (clock.monotonic() >= deadline) throw this.timeout("no peer accepted the message");
       await sleep(clock, RETRY_MS, signal);
     }
@@ -265,12 +265,12 @@ class SocketWriter implements Writer<Outgoing> {
 
   /** A publisher discards messages until subscriptions have arrived, which would lose the start of every run. */
   private async waitForSubscribers(signal: AbortSignal): Promise<void> {
-    const { clock, config, draining, log, target } = this.context;
+    const { clock, config, drain, log, target } = this.context;
     const deadline = clock.monotonic() + config.linger_ms;
     do await sleep(clock, JOIN_MS, signal);
-    while (draining && this.subscriptions === 0 && !signal.aborted && !this.closed && clock.monotonic() < deadline);
+    while (drain && this.subscriptions === 0 && !signal.aborted && !this.closed && clock.monotonic() < deadline);
     if (this.subscriptions > 0) return;
-    if (draining) throw this.timeout("there is no subscriber");
+    if (drain) throw this.timeout("there is no subscriber");
     log.warn(`${target} has no subscriber; messages are discarded until one connects`);
   }
 

@@ -22,7 +22,7 @@ export async function bound<S extends Socket>(socket: S): Promise<{ peer: S; url
 }
 
 export async function openSink(config: object, draining = false) {
-  const context = fakeContext({ side: "output", clock: systemClock, draining });
+  const context = fakeContext({ side: "output", clock: systemClock, drain: draining ? {} : undefined });
   const publisher = await endpoint.output!.open(schema.parse(config), context);
   onTestFinished(() => publisher.close());
   const send = (messages: readonly Message[], signal = context.signal) => publisher.send(batchOf(messages), signal);

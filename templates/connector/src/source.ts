@@ -9,14 +9,14 @@ const MAX_READS = 128;
 export const source = pollSource<PigeonholeConfig, PigeonholeClient, Entry>({
   capabilities: () => ({ redelivery: "durable", orderedCommit: false, stableIds: true, bounded: true }),
   toMessage,
-  async open({ client, config, endsAtBacklog }) {
+  async open({ client, config, drain }) {
     // A file stays in the directory until it is acked, so a crash loses nothing.
     const unacked = new Set<string>();
     let listed: string[] = [];
     return {
       intervalMs: config.poll_ms,
       // `mqb copy --drain` ends after this many messages, even if more arrive.
-      backlogEnd: endsAtBacklog ? (await client.list()).length : undefined,
+      backlogEnd: drain?.endsAtBacklog ? (await client.list()).length : undefined,
       async poll(max) {
         if (listed.length === 0) {
           // Copied first, because an ack can remove a file while the directory is being listed.

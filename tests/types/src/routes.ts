@@ -48,7 +48,7 @@ export async function record(input: object): Promise<Recording> {
   const recording = { messages: [] as Message[], tables: [] as readonly TableDescription[], changes: false };
   const publisher = (_: unknown, context: OpenContext) =>
     collector(recording.messages, async () => {
-      recording.tables = await context.describeInput();
+      recording.tables = await context.tables.describeInput();
       recording.changes = context.routeInput?.changes === true;
     });
   await drain({ input, output: { collect: {} } }, { collect: { publisher } });

@@ -60,7 +60,7 @@ function consumerOf(config: unknown, context: OpenContext): Consumer {
     async receive(_max, signal) {
       throwIf("receive", config, context);
       deliveredCount += 1;
-      if (deliveredCount > 1 && context.draining) throw endOfInput();
+      if (deliveredCount > 1 && context.drain) throw endOfInput();
       if (deliveredCount > 1)
         await new Promise<void>((resolve) => {
           if (signal.aborted) resolve();

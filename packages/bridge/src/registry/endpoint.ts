@@ -112,7 +112,7 @@ export function toEndpointDefinition(
         new CodeConsumer(
           name,
           await open(config, context, "receiveBatch"),
-          context.draining && options.input?.bounded !== false,
+          context.drain !== undefined && options.input?.bounded !== false,
         ),
     },
     output: {

@@ -14,8 +14,8 @@ export interface FactoryContext {
   readonly draining: boolean;
 }
 
-export function factoryContext({ path, side, log, signal, baseDir, draining }: OpenContext): FactoryContext {
-  return { path, side, log, signal, baseDir, draining };
+export function factoryContext({ path, side, log, signal, baseDir, drain }: OpenContext): FactoryContext {
+  return { path, side, log, signal, baseDir, draining: drain !== undefined };
 }
 
 /** Factories validate their own configuration. */

@@ -149,7 +149,7 @@ function replacesFirst({ config, source, table }: CopyRequest, others: readonly 
 
 /** Returns the source's description if the table is to have the same columns and key. */
 async function describeSource({ config, context, source }: CopyRequest): Promise<TableDescription | undefined> {
-  const [description] = config.extra_column == null ? await context.describeInput(source.table) : [];
+  const [description] = config.extra_column == null ? await context.tables.describeInput(source.table) : [];
   return description &&
     !description.partial &&
     (config.key == null || sameNames(keyNames(config.key), description.primaryKey))

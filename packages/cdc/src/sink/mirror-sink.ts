@@ -131,7 +131,7 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
     return this.run(async () => {
       const { config, context, database } = this;
       // Otherwise this sink may get no row of the table.
-      if (!context.receivesAll) return;
+      if (context.tables.receives !== "all") return;
 
       const table = this.manage(this.tableFor(name));
       if (!(await database.exists(table.name))) return;
@@ -215,7 +215,7 @@ export class MirrorSink implements MirrorTarget, SinkController, TableOwner {
 
   /** The source has no description while it opens, so this is repeated until it succeeds. */
   private async addDescribedColumns(table: MirroredTable, source: string): Promise<void> {
-    const [description] = await this.context.describeInput(source);
+    const [description] = await this.context.tables.describeInput(source);
     if (!description) return;
     await table.addColumns(this.database, description);
     if (table.stale !== undefined) await table.saveStale(this.database);

@@ -189,7 +189,8 @@ export class MirroredTable implements ManagedTable {
   isInStep(source: string | undefined, position: string | undefined): boolean {
     const { context, storesPositions, mayBeReplayed } = this.owner;
     const { isDescribed, hasGaps } = this.record;
-    if (!isDescribed || hasGaps || !this.isExclusive || !context.receivesAll || !storesPositions) return false;
+    if (!isDescribed || hasGaps || !this.isExclusive || context.tables.receives !== "all" || !storesPositions)
+      return false;
     return source !== undefined && position !== undefined && mayBeReplayed?.(source) === false;
   }
 

@@ -107,17 +107,17 @@ export class TableCopy {
   /** Whether a copy without rows means that the table is to be empty, and not that the route sends its rows elsewhere. */
   private get isExpected(): boolean {
     const { config, context, source, table } = this.setup;
-    if (context.receivesAll || table.record.sources?.some((other) => isSame(other, source))) return true;
+    if (context.tables.receives === "all" || table.record.sources?.some((other) => isSame(other, source))) return true;
     if (!table.traits) return followsSourceTables(config) && config.auto_create_table === true;
 
-    return context.receivesAllTables === true && (followsSourceTables(config) || config.load_mode === "replace");
+    return context.tables.receives !== "some" && (followsSourceTables(config) || config.load_mode === "replace");
   }
 
   /** A row arrives again if another output of the route has failed, or an earlier row of its batch. */
   private async writeOnce(rows: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const { context, stream, table } = this.setup;
     let send = (part: MessageBatch) => (this.load ?? stream).send(part, signal);
-    const partition = context.positionLink?.isIntact ? rows.positions?.(0)?.partition : undefined;
+    const partition = context.acks.positionLink?.isIntact ? rows.positions?.(0)?.partition : undefined;
     if (!partition) return await send(rows);
     const coverage = (this.coverage ??= new Coverage(partition, undefined));
     coverage.advance();

@@ -5,19 +5,19 @@
  */
 
 import { type CheckContext, type InputCapabilities, isMqbError, type MessageEffects } from "@mqb/core/plugin";
-import { expressionsOf, Problems, resolveEndpoint } from "@mqb/core/unstable";
+import { Problems, resolveEndpoint } from "@mqb/core/unstable";
 import { longForm } from "./long-form.ts";
 import type { Endpoint, Scope, Step } from "./tree.ts";
 
 /** The capabilities of a source behind its steps. */
 export function capabilitiesOf(source: Endpoint, draining: boolean, scope: Scope): InputCapabilities | undefined {
-  const known = { ...scope, draining, allowFaultInjection: true, requiredDelivery: undefined };
+  const known = { ...scope, drain: draining ? {} : undefined, allowFaultInjection: true, requiredDelivery: undefined };
   return resolveEndpoint(longForm(source), "input", known, new Problems())?.input;
 }
 
 /** Whether a target stores nothing and only replies to the caller. */
 export function onlyReplies(target: Endpoint, scope: Scope): boolean | undefined {
-  const known = { ...scope, draining: false, allowFaultInjection: true, requiredDelivery: undefined };
+  const known = { ...scope, allowFaultInjection: true, requiredDelivery: undefined };
   return resolveEndpoint(longForm({ ...target, steps: [] }), "output", known, new Problems())?.output?.replyOnly;
 }
 
@@ -31,13 +31,12 @@ export function effectsOf(
   const context: CheckContext = {
     route,
     side: definition.input ? "input" : "output",
-    draining: false,
     allowFaultInjection: true,
-    requiredDelivery: undefined,
+    tables: {},
     routeInput: undefined,
     middlewares: [name],
     children: [],
-    expressions: () => expressionsOf(registry, name),
+    path: name,
     service: registry.service,
   };
   try {

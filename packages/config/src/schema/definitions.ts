@@ -9,7 +9,6 @@ import {
   type MiddlewareDefinition,
   type Side,
 } from "@mqb/core/plugin";
-import { configErrors } from "../errors.ts";
 import { orVariable, ref } from "./node.ts";
 
 export type Kind = "endpoint" | "middleware";
@@ -150,13 +149,11 @@ function batchSizeOf(definition: EndpointDefinition, root: JsonSchema): number |
   const context: CheckContext = {
     side: "output",
     route: "route",
-    draining: false,
     allowFaultInjection: false,
     middlewares: [],
     children: [],
-    expressions() {
-      throw configErrors.SIZE_BY_EXPRESSION({});
-    },
+    path: "output",
+    tables: {},
     service: () => undefined,
   };
   try {

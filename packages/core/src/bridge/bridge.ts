@@ -234,7 +234,7 @@ export function createBridge(options: BridgeOptions): Bridge {
     },
     async openConsumer(config, { draining = false, storesDeadLetters, signal } = {}) {
       const opening = (direct: OpenScope) => {
-        const own = { ...direct, draining, storesDeadLetters, signal: signal ?? direct.signal };
+        const own = { ...direct, drain: draining ? {} : undefined, storesDeadLetters, signal: signal ?? direct.signal };
         return openConsumer(resolveDirect(config, "input", own), own);
       };
       const { end, close } = await openDirect(scope, opening);

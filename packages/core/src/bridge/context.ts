@@ -1,7 +1,7 @@
 import { formatPath } from "../config/path.ts";
-import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware } from "../config/resolve.ts";
+import type { ResolvedEndpoint, ResolvedMiddleware } from "../config/resolve.ts";
 import { findStore } from "../config/stores.ts";
-import type { Closing, OpenContext, Side } from "../contract/context.ts";
+import type { Closing, OpenContext, Side, TableContext } from "../contract/context.ts";
 import { Session } from "../contract/session.ts";
 import { UNPACED } from "../contract/slow-step.ts";
 import { type StateStore, type StoreOptions, storeScheme } from "../contract/store.ts";
@@ -11,17 +11,14 @@ import { getOrCreate } from "../util/get-or-create.ts";
 import { assertReadOnly, withWritesInMemory } from "./read-only.ts";
 import type { BridgeScope, OpenScope } from "./scope.ts";
 
-/** The members of a context that open other endpoints. */
-export type NestedOpeners = Pick<OpenContext, "openConsumer" | "openPublisher" | "pin">;
-
 export type Component = ResolvedEndpoint | ResolvedMiddleware;
 
 export function isEndpoint(component: Component): component is ResolvedEndpoint {
   return "type" in component;
 }
 
-/** Creates the context of an endpoint or middleware, except for its `NestedOpeners`. */
-export function ownContext(component: Component, side: Side, scope: OpenScope): Omit<OpenContext, keyof NestedOpeners> {
+/** Creates the context of an endpoint or middleware, except for `nested`. */
+export function ownContext(component: Component, side: Side, scope: OpenScope): Omit<OpenContext, "nested"> {
   // The named members are private to the runtime.
   const {
     bridge,
@@ -36,11 +33,14 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
   } = scope;
   const name = isEndpoint(component) ? component.type : component.name;
   const path = formatPath(component.path);
+  // A nested input that stays empty must not delay the others.
+  const waitsUntil = path === "input" ? bridge.drainWaitsUntil : undefined;
 
   return {
     ...visible,
     path,
     side,
+    drain: scope.drain && { ...scope.drain, idleMs: bridge.drainIdleMs, waitsUntil },
     stopsAtFailure: scope.failsToRoute && scope.accounting.stopsAtInvalid(),
     hasDeadLetter: scope.deadLetters !== undefined,
     reportDropped(id, error) {
@@ -48,7 +48,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
       scope.accounting.receive(1);
       scope.accounting.drop(1, id, error);
     },
-    describeInput: scope.describeInput ?? describeNothing,
+    tables: { ...scope.tables, describeInput: scope.tables.describeInput ?? describeNothing },
     slowStep: (concurrency) =>
       (side === "output" && pacer?.register({ path, isSink: isEndpoint(component) }, concurrency)) || UNPACED,
     session: getOrCreate(sessions, path, () => new Session()),
@@ -56,9 +56,6 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     log: bridge.log.module?.(name) ?? bridge.log,
     clock: bridge.clock,
     baseDir: bridge.baseDir,
-    drainIdleMs: bridge.drainIdleMs,
-    // A nested input that stays empty must not delay the others.
-    drainWaitsUntil: path === "input" ? bridge.drainWaitsUntil : undefined,
     readOnly: bridge.readOnly,
     assertWritable: bridge.assertWritable,
     redact: bridge.redact,
@@ -66,8 +63,6 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     local: bridge.local,
     share: (key, create, dispose) => bridge.shared.acquire(key, create, dispose),
     openStore: (url, options) => openStore(url, bridge, options),
-    reference: (endpointName) => bridge.references.get(endpointName),
-    expressions: () => expressionsOf(bridge.registry, path),
     service: bridge.registry.service,
   };
 }
@@ -87,10 +82,10 @@ export function standaloneScope(own: Pick<OpenScope, "bridge" | "route" | "signa
     ...own,
     accounting: new Accounting(),
     handlerWrappers: new Map(),
-    draining: false,
     allowFaultInjection: false,
     closing: () => undefined,
-    standby: () => () => {},
+    acks: { standby: () => () => {} },
+    tables: { receives: "some" },
     positions: false,
   };
 }
@@ -115,14 +110,17 @@ export function nestedOutputScope(parent: Component, side: Side, scope: OpenScop
   const carriesRouteMessages = isEndpoint(parent) && side === "output";
   const forwardsPayloads = side === "output" && parent.definition.preservesPayload;
   const isDeadLetterSink = !isEndpoint(parent) && parent.definition.deadLetters;
+  const { tables } = scope;
 
   return {
     ...(carriesRouteMessages ? scope : withoutLinks(scope)),
-    describeInput: forwardsPayloads ? scope.describeInput : undefined,
-    peekInput: carriesRouteMessages && forwardsAll(parent) ? scope.peekInput : undefined,
+    tables: {
+      ...tables,
+      describeInput: forwardsPayloads ? tables.describeInput : undefined,
+      peekInput: carriesRouteMessages && forwardsAll(parent) ? tables.peekInput : undefined,
+      receives: isEndpoint(parent) ? receivesAfter([parent], tables.receives) : "some",
+    },
     failsToRoute: forwardsPayloads && isEndpoint(parent) && scope.failsToRoute,
-    receivesAll: isEndpoint(parent) && scope.receivesAll && forwardsAll(parent),
-    receivesAllTables: isEndpoint(parent) && scope.receivesAllTables && forwardsAllTables(parent),
     storesDeadLetters: scope.storesDeadLetters || isDeadLetterSink,
   };
 }
@@ -134,17 +132,23 @@ export function nestedOutputScope(parent: Component, side: Side, scope: OpenScop
 export function withoutLinks(scope: OpenScope): OpenScope {
   return {
     ...scope,
-    peekInput: undefined,
-    positionLink: undefined,
-    load: undefined,
-    deferredAcks: undefined,
+    acks: { standby: scope.acks.standby },
+    tables: { ...scope.tables, peekInput: undefined },
     keepsOrder: false,
-    ownership: undefined,
     pacer: undefined,
     requests: undefined,
     retries: undefined,
     deadLetters: undefined,
   };
+}
+
+/** How much of the route's input passes through these components, given how much of it reaches them. */
+export function receivesAfter(
+  components: readonly Component[],
+  before: TableContext["receives"],
+): TableContext["receives"] {
+  if (before === "all" && components.every(forwardsAll)) return "all";
+  return before !== "some" && components.every(forwardsAllTables) ? "all-tables" : "some";
 }
 
 /** Whether a middleware or a structural endpoint passes on every message with its payload. */
@@ -153,7 +157,7 @@ export function forwardsAll({ definition, effects }: Component): boolean {
 }
 
 /** Whether a middleware or a structural endpoint selects nothing but the rows of a change stream, by their columns. */
-export function forwardsAllTables({ effects }: Component): boolean {
+function forwardsAllTables({ effects }: Component): boolean {
   if (!effects) return false;
 
   const { selectsBy, selectsRows } = effects;

@@ -1,8 +1,8 @@
 import type { ResolvedMiddleware } from "../config/resolve.ts";
-import type { OpenContext } from "../contract/context.ts";
+import type { OpenContext, TableContext } from "../contract/context.ts";
 
 /** Describes the tables whose rows reach one layer of a route. */
-export type Describe = OpenContext["describeInput"];
+export type Describe = TableContext["describeInput"];
 
 export const describeNothing: Describe = async () => [];
 

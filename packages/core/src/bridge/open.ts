@@ -8,7 +8,7 @@ import { type ResolvedEndpoint, type ResolvedMiddleware, resolveEndpoint } from 
 import { orAborted } from "../contract/abort.ts";
 import type { BacklogProbe } from "../contract/backlog.ts";
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
-import type { MiddlewareContext, OpenContext, Side } from "../contract/context.ts";
+import type { MiddlewareContext, NestedContext, OpenContext, Side } from "../contract/context.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import { silentLogger } from "../contract/log.ts";
 import type { MaybePromise } from "../contract/maybe-promise.ts";
@@ -23,12 +23,11 @@ import { commitGuard } from "./commit-guard.ts";
 import {
   type Component,
   forwardsAll,
-  forwardsAllTables,
   isEndpoint,
-  type NestedOpeners,
   nestedInputScope,
   nestedOutputScope,
   ownContext,
+  receivesAfter,
   standaloneScope,
 } from "./context.ts";
 import { type Describe, describeAfter, describeNothing } from "./describe.ts";
@@ -73,8 +72,8 @@ export async function openConsumer(
   if (scope.requests && !readsNestedSources(resolved)) {
     source = scope.requests.wrap(source, transportCapabilities(resolved));
   }
-  if (scope.draining && needsIdleTimeout(resolved)) {
-    source = untilIdle(source, resolved.type, scope, context.drainWaitsUntil);
+  if (context.drain && needsIdleTimeout(resolved)) {
+    source = untilIdle(source, resolved.type, scope, context.drain.waitsUntil);
   }
   const keepsUnsettled = scope.accounting.policy.afterNack === "lost" && resolved.path.length === 1;
   if (keepsUnsettled && scope.deadLetters) source = withUnsettledLetters(source, scope.deadLetters, scope);
@@ -107,7 +106,7 @@ async function withInputMiddlewares(
 
   const openLayer: OpenLayer<Consumer, InputCapabilities> = async (middleware, inner, context) => {
     const { definition, config } = middleware;
-    const layer = await definition.input!(inner, config, { ...context, describeInput: describe ?? describeNothing });
+    const layer = await definition.input!(inner, config, withDescription(context, describe));
 
     const hasOwnDescription = layer.describe && layer.describe !== inner.describe && !definition.preservesPayload;
     describe = hasOwnDescription ? layer.describe?.bind(layer) : describeAfter(middleware, describe, context);
@@ -208,12 +207,12 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   const openLayer: OpenLayer<Publisher, OutputCapabilities> = (middleware, inner, context) => {
     let below = inner;
     if (scope.reentries && middleware.definition.deadLetters) {
-      below = shareForReplay(inner, context, scope.reentries, scope.deferredAcks);
+      below = shareForReplay(inner, context, scope.reentries, scope.acks.deferredAcks);
     }
 
     const above = middlewares.slice(middlewares.indexOf(middleware) + 1);
-    const describeInput = describeBelow(above, outer) ?? describeNothing;
-    return middleware.definition.output!(below, middleware.config, { ...context, describeInput });
+    const described = withDescription(context, describeBelow(above, outer));
+    return middleware.definition.output!(below, middleware.config, described);
   };
   const publisher = await openMiddlewares(sink, resolved, scope, openLayer);
 
@@ -230,22 +229,29 @@ function scopeBelow(middlewares: readonly ResolvedMiddleware[], outer: OpenScope
 
   return {
     ...outer,
-    describeInput: describeBelow(middlewares, outer),
-    peekInput: middlewares.every(forwardsAll) ? outer.peekInput : undefined,
-    receivesAll: outer.receivesAll && middlewares.every(forwardsAll),
-    receivesAllTables: outer.receivesAllTables && middlewares.every(forwardsAllTables),
+    tables: {
+      ...outer.tables,
+      describeInput: describeBelow(middlewares, outer),
+      peekInput: middlewares.every(forwardsAll) ? outer.tables.peekInput : undefined,
+      receives: receivesAfter(middlewares, outer.tables.receives),
+    },
     failsToRoute: outer.failsToRoute && !takesFailures,
-    deferredAcks: needsDurableSend ? undefined : outer.deferredAcks,
+    acks: needsDurableSend ? { ...outer.acks, deferredAcks: undefined } : outer.acks,
   };
 }
 
 /** Describes the route's messages after they have passed through these output middlewares. */
 function describeBelow(middlewares: readonly ResolvedMiddleware[], outer: OpenScope): Describe | undefined {
-  let describe = outer.describeInput;
+  let describe = outer.tables.describeInput;
   for (const middleware of middlewares.toReversed()) {
     describe = describeAfter(middleware, describe, contextFor(middleware, "output", outer));
   }
   return describe;
+}
+
+/** Gives a middleware the description of the messages that reach it, instead of those that reach the transport. */
+function withDescription<Context extends OpenContext>(context: Context, describe: Describe | undefined): Context {
+  return { ...context, tables: { ...context.tables, describeInput: describe ?? describeNothing } };
 }
 
 type OpenLayer<Layer, Capabilities> = (
@@ -316,11 +322,9 @@ export async function openBacklog(
   sessions: OpenScope["sessions"],
   signal: AbortSignal,
 ): Promise<BacklogProbe | undefined> {
-  const { exitOnEmpty: draining = false, drainEnd } = options ?? {};
   const scope = {
     ...standaloneScope({ bridge: { ...bridge, log: silentLogger, readOnly: true }, route, signal, sessions }),
-    draining,
-    endsAtBacklog: draining && drainEnd === "backlog",
+    drain: options?.exitOnEmpty ? { endsAtBacklog: options.drainEnd === "backlog" } : undefined,
     positions,
   };
   return await input.definition.openBacklog?.(input.config, contextFor(input, "input", scope));
@@ -333,17 +337,18 @@ export async function openBacklog(
 export function resolveToOpen(endpoint: unknown, side: Side, path: Path, scope: OpenScope): ResolvedEndpoint {
   const { registry, references } = scope.bridge;
   const problems = new Problems(path);
-  const resolved = resolveEndpoint(endpoint, side, { registry, references, ...scope }, problems);
+  const { requiredDelivery } = scope.tables;
+  const resolved = resolveEndpoint(endpoint, side, { ...scope, registry, references, requiredDelivery }, problems);
   if (!resolved) throw coreErrors.INVALID_ENDPOINT({ problems: problems.errors });
   return resolved;
 }
 
 function contextFor(component: Component, side: Side, scope: OpenScope): OpenContext {
-  return { ...ownContext(component, side, scope), ...nestedOpeners(component, side, scope) };
+  return { ...ownContext(component, side, scope), nested: nestedContext(component, side, scope) };
 }
 
 /** A nested endpoint, such as a branch of a `fanout` or the target of a `dlq`, gets its own stack of layers. */
-function nestedOpeners(parent: Component, side: Side, scope: OpenScope): NestedOpeners {
+function nestedContext(parent: Component, side: Side, scope: OpenScope): NestedContext {
   const parentPath = isEndpoint(parent) ? parent.configPath : parent.path;
   const resolveChild = (endpoint: unknown, childSide: Side, path: string | Path): ResolvedEndpoint =>
     resolveToOpen(endpoint, childSide, [...parentPath, ...splitPath(path)], scope);
@@ -351,7 +356,8 @@ function nestedOpeners(parent: Component, side: Side, scope: OpenScope): NestedO
   return {
     async openConsumer(endpoint, path, { draining = false } = {}) {
       const child = resolveChild(endpoint, "input", path);
-      const childScope = { ...nestedInputScope(parent, side, scope), draining: draining || scope.draining };
+      const drain = scope.drain ?? (draining ? {} : undefined);
+      const childScope = { ...nestedInputScope(parent, side, scope), drain };
       return await openConsumer(child, childScope);
     },
 
@@ -366,5 +372,7 @@ function nestedOpeners(parent: Component, side: Side, scope: OpenScope): NestedO
       const child = resolveChild(endpoint, "input", path);
       await child.definition.pin?.(child.config, contextFor(child, "input", scope));
     },
+
+    reference: (name) => scope.bridge.references.get(name),
   };
 }

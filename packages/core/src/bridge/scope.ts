@@ -1,4 +1,4 @@
-import type { OpenContext } from "../contract/context.ts";
+import type { AckContext, OpenContext, TableContext } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
 import type { BatchHandler, Handler, HandlerModule } from "../contract/handler.ts";
 import type { StoreContext } from "../contract/plugin.ts";
@@ -31,35 +31,29 @@ export interface OpenScope
     OpenContext,
     | "route"
     | "signal"
-    | "draining"
-    | "endsAtBacklog"
-    | "messageLimit"
-    | "fieldChecks"
-    | "columnChecks"
-    | "allowFaultInjection"
-    | "positions"
-    | "positionLink"
-    | "load"
-    | "accounting"
+    | "drain"
     | "closing"
-    | "standby"
     | "routeInput"
     | "routeOutput"
-    | "requiredDelivery"
-    | "failsToRoute"
     | "keepsOrder"
-    | "handlerWrappers"
-    | "ownership"
+    | "storesDeadLetters"
+    | "positions"
+    | "messageLimit"
+    | "accounting"
     | "retries"
     | "deadLetters"
-    | "peekInput"
-    | "receivesAll"
-    | "receivesAllTables"
+    | "failsToRoute"
+    | "handlerWrappers"
     | "beforeSend"
-    | "storesDeadLetters"
+    | "allowFaultInjection"
+    | "fieldChecks"
   > {
   readonly bridge: BridgeScope;
-  readonly deferredAcks?: AckGate | undefined;
+  readonly acks: AckContext & { readonly deferredAcks?: AckGate | undefined };
+  readonly tables: Omit<TableContext, "describeInput"> & {
+    /** Absent where payloads may differ from those that the route's input produced. */
+    readonly describeInput?: TableContext["describeInput"] | undefined;
+  };
   readonly requests?: RouteRequests | undefined;
   readonly pacer?: Pacer | undefined;
   /** The messages need their order because of their source or the key of a handler, so a sink must keep it even if it does not need it itself. */
@@ -68,8 +62,6 @@ export interface OpenScope
   readonly guarded?: GuardedKeys;
   /** By path; outlives reconnects. */
   readonly sessions: Map<string, Session>;
-  /** Absent where payloads may differ from those that the route's input produced. */
-  readonly describeInput?: OpenContext["describeInput"] | undefined;
   /** The open publishers that dead-letter middlewares wrap, by the middleware's path. */
   readonly reentries?: Map<string, Reentry> | undefined;
   /** Called with the path of a middleware that could not be opened. */

@@ -79,7 +79,8 @@ function planOf(
   const schedule = checkSchedule(raw, known.registry, problems);
   const written = checkHandler(raw["handler"], known.registry, problems.at("handler"));
   const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = options;
-  const scope = { ...known, route: name, draining, allowFaultInjection, requiredDelivery };
+  const drain = draining ? { endsAtBacklog: options.drainEnd === "backlog" } : undefined;
+  const scope = { ...known, route: name, drain, allowFaultInjection, requiredDelivery };
   const input = resolveInput(raw["input"], scope, problems.at("input"));
   const middlewares = input?.middlewares.map((one) => one.name) ?? [];
   const upstream = input && {

@@ -58,11 +58,9 @@ export interface ResolvedEndpoint {
   readonly children: readonly ResolvedEndpoint[];
 }
 
-export interface ResolveScope
-  extends Pick<
-    CheckContext,
-    "route" | "draining" | "allowFaultInjection" | "upstream" | "routeInput" | "requiredDelivery"
-  > {
+export interface ResolveScope extends Pick<CheckContext, "route" | "drain" | "upstream" | "routeInput"> {
+  readonly allowFaultInjection: boolean;
+  readonly requiredDelivery?: CheckContext["tables"]["requiredDelivery"];
   readonly registry: Registry;
   readonly references: References;
 }
@@ -186,15 +184,14 @@ function checkConfig(
   for (const { path, url } of storeFields(definition.schema, config)) {
     guarded(report.at(...path), () => findStore(url, scope.registry));
   }
-  const { route, draining, allowFaultInjection, routeInput, requiredDelivery } = scope;
-  const expressions = (): ExpressionCompiler => expressionsOf(scope.registry, formatPath(report.path));
+  const { route, drain, allowFaultInjection, routeInput, requiredDelivery } = scope;
   const upstream = ancestors.length === 1 ? scope.upstream : undefined;
-  const known = { side, route, draining, allowFaultInjection, routeInput, middlewares, ...(upstream && { upstream }) };
+  const known = { side, route, drain, allowFaultInjection, routeInput, middlewares, ...(upstream && { upstream }) };
   const context: CheckContext = {
     ...known,
-    requiredDelivery,
+    tables: { requiredDelivery },
     children: resolved,
-    expressions,
+    path: formatPath(report.path),
     service: scope.registry.service,
   };
   for (const diagnostic of guarded(report, () => definition.check?.(config, context)) ?? []) report.add(diagnostic);
@@ -203,9 +200,12 @@ function checkConfig(
   return { config, context, children, effects };
 }
 
-/** Returns the expression compiler, or throws a `config` error for `path`. */
-export function expressionsOf(registry: Registry, path: string): ExpressionCompiler {
-  const expressions = registry.service("expressions");
+/**
+ * Returns the expression compiler for a component.
+ * @throws A `config` error if no plugin provides one.
+ */
+export function expressionsOf({ service, path }: Pick<CheckContext, "service" | "path">): ExpressionCompiler {
+  const expressions = service("expressions");
   if (!expressions) throw coreErrors.NO_EXPRESSIONS({ path });
   return expressions;
 }

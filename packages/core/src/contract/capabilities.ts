@@ -157,7 +157,7 @@ export interface AdvancedOutputCapabilities {
    */
   readonly storesPositions?: { readonly requiredBy?: string } | undefined;
   /**
-   * Set if the sink writes all messages of a drain as one unit, through `OpenContext.load`. The source is acknowledged before
+   * Set if the sink writes all messages of a drain as one unit, through `AckContext.load`. The source is acknowledged before
    * that unit is committed, so one that `advances` is a configuration error, unless it is a pipe.
    */
   readonly load?:
@@ -170,7 +170,7 @@ export interface AdvancedOutputCapabilities {
         readonly alternative?: string;
       }
     | undefined;
-  /** The sink collects many batches before it stores them, as in a rolling file. See `OpenContext.deferredAcks`. */
+  /** The sink collects many batches before it stores them, as in a rolling file. See `AckContext.deferredAcks`. */
   readonly defersAcks?: boolean;
 }
 
@@ -181,7 +181,7 @@ export interface EndpointHints extends EndpointHintsSlot {
   /**
    * Input: what happens when several processes run the route.
    * - `shared`: they divide the messages, as in a queue, a consumer group or behind a load balancer.
-   * - `standby`: one reads, and another takes over when it stops. See `OpenContext.standby`.
+   * - `standby`: one reads, and another takes over when it stops. See `AckContext.standby`.
    * - `independent` (default): they do not coordinate.
    */
   readonly scaling?: "shared" | "standby" | "independent" | undefined;

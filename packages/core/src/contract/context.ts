@@ -1,6 +1,5 @@
 import type { Path } from "../config/path.ts";
 import type { MessageBatch } from "../message/batch.ts";
-import type { Accounting } from "../route/status/accounting.ts";
 import type { EndpointHints, Guarantee, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
 import type { DeferredAcks } from "./deferred-acks.ts";
@@ -8,8 +7,6 @@ import type { Diagnostic } from "./diagnostic.ts";
 import type { MessageEffects } from "./effects.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
-import type { DeadLetters, Retries } from "./failures.ts";
-import type { HandlerWrapper } from "./handler.ts";
 import type { LoadLink } from "./load.ts";
 import type { Logger } from "./log.ts";
 import type { Ownership } from "./ownership.ts";
@@ -20,182 +17,162 @@ import type { SlowStep } from "./slow-step.ts";
 import type { StateStore, StoreOptions } from "./store.ts";
 import type { TableDescription } from "./table.ts";
 
-/** Passed to an endpoint or middleware each time it is opened. Valid until its `close` resolves. */
+/**
+ * Passed to an endpoint or middleware each time it is opened: at startup and at every reconnect. It is valid until the
+ * component's `close` resolves, and its properties do not change meanwhile.
+ *
+ * Most components need only `log`, `clock`, `signal`, `session` and `drain`. The groups `acks`, `tables` and `nested` are for
+ * the few that take part in the route's acknowledgments, write tables or open other endpoints.
+ */
 export interface OpenContext {
-  /** The route's name. */
+  // Identity.
+
+  /** The route's name. It is the usual default for the name of a topic, queue or consumer group. */
   readonly route: string;
-  /** The config path within the route, such as `output.middlewares[0].dlq.endpoint`. */
+  /** The component's config path within the route, such as `output.middlewares[0].dlq.endpoint`. Use it in error messages. */
   readonly path: string;
+  /** `input` for a source and its middlewares, `output` for a sink and its middlewares. */
   readonly side: Side;
-  /** For an output endpoint: its resolved capabilities, including changes made by its middlewares. */
-  readonly declared?: OutputCapabilities;
-  /** For an output at any depth: the capabilities of the route's input. Absent for a publisher outside a route. */
-  readonly routeInput?: InputCapabilities | undefined;
-  /** The capabilities of the route's output, including changes made by its middlewares. Absent outside a route. */
-  readonly routeOutput?: OutputCapabilities | undefined;
-  /** On an output: a permanent failure reaches the route's policy, because no `dlq` or enclosing endpoint takes it. */
-  readonly failsToRoute?: boolean | undefined;
-  /**
-   * For a sink: a permanent failure stops the route, and the source redelivers from that message on. Write nothing after
-   * it, and fail the rest of the batch with `errors.NOT_ATTEMPTED`, so that the next run neither repeats nor reorders them.
-   */
-  readonly stopsAtFailure?: boolean | undefined;
-  /**
-   * Nothing may overtake a failed message on this route. A source delivers its unacknowledged messages before newer ones. On
-   * an output, start nothing after a transient failure, and fail the rest of the batch with `errors.NOT_ATTEMPTED`.
-   */
-  readonly keepsOrder?: boolean | undefined;
-  /**
-   * On an output, while it opens: declares that the component works on one message after another.
-   * @param concurrency How many messages it works on at a time.
-   */
-  slowStep(concurrency: number): SlowStep;
-  /**
-   * The wrappers around each call of the route's handler, outermost first. A middleware sets an
-   * entry while it opens. Several instances of it use one name, so that a call is wrapped once.
-   */
-  readonly handlerWrappers: Map<string, HandlerWrapper>;
-  /** For the source of a route. */
-  readonly ownership?: Ownership | undefined;
-  /** For an input middleware: the policy for transient failures, if the route retries messages itself. */
-  readonly retries?: Retries | undefined;
-  /** For an input or input middleware: set if the route has a `dead_letter`. */
-  readonly deadLetters?: DeadLetters | undefined;
-  /** For a sink: it gets every message of the route's input with its payload, because nothing selects or changes them. */
-  readonly receivesAll?: boolean | undefined;
-  /** For a sink: steps may select and change rows, but none drops a table of the route's input or sends it elsewhere. */
-  readonly receivesAllTables?: boolean | undefined;
-  /** For a sink: it stores the dead letters of another sink. Create local files with `fileModes` of the SDK. */
-  readonly storesDeadLetters?: boolean | undefined;
-  /**
-   * Set for an output that the application sends to, at any depth. A middleware adds an entry while it opens. Each entry maps
-   * a batch to one of the same length in the async context of the caller, which a `buffer` or a queue would otherwise lose.
-   */
-  readonly beforeSend?: Map<string, (batch: MessageBatch) => MessageBatch> | undefined;
-  /** Aborted when opening times out or is canceled, and after the route has closed its endpoints. */
-  readonly signal: AbortSignal;
+
+  // Services.
+
   /** Adds the field `route` to each entry. */
   readonly log: Logger;
+  /** Use it for the time and for all timers, so that a test can control them. */
   readonly clock: Clock;
-  /** The directory that relative paths in the configuration are resolved against. */
-  readonly baseDir: string;
-  /** The component must have no side effect in any system, as in a dry run. See `EndpointSide.readOnly`. */
-  readonly readOnly?: boolean | undefined;
   /**
-   * Call it with the absolute path before creating, changing or deleting a local file or directory.
+   * Pass it to each wait in `open`. It aborts when opening times out or is canceled, and after the route has closed its
+   * endpoints. If `open` ignores it and resolves later, the route closes the result.
+   */
+  readonly signal: AbortSignal;
+  /**
+   * State of this component that survives reconnects, such as the last acknowledged offset. See `sessionKey`. When the route
+   * ends, values that implement `Symbol.asyncDispose` are disposed, with a timeout of two seconds each.
+   */
+  readonly session: Session;
+  /** The directory against which to resolve relative paths in the configuration. */
+  readonly baseDir: string;
+  /**
+   * Returns the value that all routes of the bridge share under `key`. It is never disposed; use `share` for a resource.
+   * @param create Called on first use. If it throws, so does `local`, and the next call tries again.
+   */
+  local<T>(key: string, create: () => T): T;
+  /**
+   * Acquires a reference to a resource that all routes of the bridge share, such as a client keyed by its connection settings.
+   * Call it in `open`, and release the reference in `close`.
+   * @param create Concurrent callers share one attempt. If it rejects, so do their calls, and the next call tries again.
+   * @param dispose Called after the last release.
+   */
+  share<T>(key: string, create: () => Promise<T>, dispose: (value: T) => Promise<void>): Promise<Shared<T>>;
+  /**
+   * Opens a state store by URL, such as `file:///var/lib/mqb/state.json` or `memory:`. The caller closes it. With `readOnly`,
+   * its writes stay in memory.
+   * @throws A `config` error if no plugin provides the URL's scheme, or the store's own error if it cannot open.
+   */
+  openStore(url: string, options?: StoreOptions): Promise<StateStore>;
+  /** Returns a service of another plugin, such as `expressions`, or `undefined` if no plugin provides it. */
+  readonly service: FindService;
+  /**
+   * Call it with the absolute path before creating, changing or deleting a local file or directory. Absent if the host
+   * protects no paths.
    * @throws A `config` error if the host loads code or configuration from that path.
    */
   readonly assertWritable?: ((path: string) => void) | undefined;
-  /** Masks known secrets and the usual forms of credentials. Apply it to error text that is stored or sent to another system. */
+  /**
+   * Masks known secrets and the usual forms of credentials. Apply it to error text before storing it or sending it to another
+   * system. Absent if the host provides none.
+   */
   readonly redact?: ((text: string) => string) | undefined;
-  /** The route ends at the end of input (`exit_on_empty`, `--drain`). See `endOfInput`. */
-  readonly draining: boolean;
   /**
-   * The drain ends at the backlog that exists when the source opens, even if producers continue (`drain_end: backlog`, as in
-   * a copy). The source may deliver newer messages that it has already received.
+   * For a sink or an output middleware that works on one message after another. Call it in `open`, so that the route
+   * acknowledges finished work about once a second instead of once per batch. On an input, the result has no effect.
+   * @param concurrency How many messages the component works on at a time.
    */
-  readonly endsAtBacklog?: boolean | undefined;
-  /**
-   * The route stops after it has delivered this many more messages (`--limit`). A source whose server counts deliveries should
-   * not prefetch beyond what `receive` requests. Default: no limit.
-   */
-  readonly messageLimit?: number | undefined;
-  /** For a `bounded` source that cannot always see its end: the idle time after which a drain ends. Default: 1000 ms. */
-  readonly drainIdleMs?: number | undefined;
-  /** For such a source, if it misses messages while it is closed: wait for the first one until this monotonic time (`--wait`). */
-  readonly drainWaitsUntil?: number | undefined;
-  /** The route's `required_delivery`. See `Idempotence.verifies`. */
-  readonly requiredDelivery?: Guarantee | undefined;
-  /** The output requires source positions, or the route refers to `mqb.src.*`: add that metadata to each message. */
-  readonly positions: boolean;
-  /**
-   * Set for the route's input and its sinks if one of those declares `storesPositions`. A source that declares
-   * `tracksPositions` then sets `MessageBatch.positions`.
-   */
-  readonly positionLink?: PositionLink | undefined;
-  /** Set for the route's input and its sinks if one of those declares `load`. */
-  readonly load?: LoadLink | undefined;
-  /**
-   * Set for the route's input and its sinks if one of those declares `defersAcks`. Absent for a sink whose middleware may act
-   * on the result of `send`: the sink must then make each batch durable before `send` resolves.
-   */
-  readonly deferredAcks?: DeferredAcks | undefined;
-  /** Counters that an input or input middleware updates when it removes, rejects or splits messages. */
-  readonly accounting: Accounting;
-  /**
-   * Set if a field that no message has fails the route, as in a copy. The route calls the `checks` at its end, before it
-   * commits a load, and fails with the first error. With `onlyTypos`, an earlier run may have seen the field, so its absence
-   * alone is no error. See `FieldWatch` in the SDK.
-   */
-  readonly fieldChecks?: { readonly checks: Set<() => Error | undefined>; readonly onlyTypos: boolean } | undefined;
-  /**
-   * Set if a field that the input's description lacks fails the route, as in a copy. The route calls these checks before it
-   * reads, when `describeInput` is available, and fails with the first error.
-   */
-  readonly columnChecks?: Set<() => Promise<Error | undefined>> | undefined;
-  /** The route's `allow_fault_injection`. */
-  readonly allowFaultInjection: boolean;
-  /**
-   * State for this config path that survives reconnects, such as the last acked offset. See `sessionKey`. When the route ends, values
-   * that implement `Symbol.asyncDispose` are disposed, with a timeout of two seconds each.
-   */
-  readonly session: Session;
-  /**
-   * Returns why the route is closing its endpoints. Call it in `close`, when a message is nacked, or when a value of `session`
-   * is disposed. It is `undefined` while the route opens or runs, even if it closes this endpoint alone, and outside a route.
-   */
-  closing(): Closing | undefined;
-  /** For a source or an input middleware: the route has a `dead_letter`, which takes the messages that keep failing. */
-  readonly hasDeadLetter: boolean;
+  slowStep(concurrency: number): SlowStep;
   /**
    * For a source that discards a message after the route has nacked it, as at a delivery limit. Logs the error and counts the
    * message as received again and dropped, so that it appears in the route's status and a drain exits with 1.
    */
   reportDropped(id: string, error: unknown): void;
+
+  // Facts about the route.
+
   /**
-   * On an output: calls `Consumer.describe` of the route's input. Use it in `send` or `flush`, because the input opens
-   * after the output. Returns an empty array if the input has no description, or if a handler, middleware or endpoint
-   * in between has neither `preservesPayload` nor `describe`. On an input middleware: describes what it receives.
+   * Set if the route ends at the end of its input (`exit_on_empty`, `--drain`). A `bounded` source then throws `endOfInput()`
+   * instead of waiting for new messages. Absent in a continuous route.
    */
-  describeInput(table?: string): Promise<readonly TableDescription[]>;
+  readonly drain?: Drain | undefined;
   /**
-   * For a sink, during `send`: reads ahead until the unwritten batches have that many messages or payload bytes, and returns
-   * them in order. They are still sent as usual. It returns fewer at the end of the input, at `max_in_flight_bytes`, or after
-   * waiting for one second. Absent if a handler, middleware or endpoint changes or selects the messages after the input.
-   * @returns An empty array unless the route drains a source with cumulative positions and without change events.
+   * Returns why the route is closing its endpoints. Call it in `close`, when a message is nacked, or when a value of `session`
+   * is disposed. It is `undefined` while the route opens or runs, even if it closes this endpoint alone, and outside a route.
    */
-  readonly peekInput?: ((messages: number, bytes: number) => Promise<readonly MessageBatch[]>) | undefined;
+  closing(): Closing | undefined;
   /**
-   * For a source that allows one reader and is waiting in `open` for another process to release it. Until the returned
-   * function is called, the route is in the healthy state `standby` and the startup timeout does not apply.
+   * The component must have no side effect in any system, as in a dry run. See `EndpointSide.readOnly`. Default: `false`.
    */
-  standby(reason: string): () => void;
-  /** Returns the bridge-wide value for `key`, creating it on first use. */
-  local<T>(key: string, create: () => T): T;
+  readonly readOnly?: boolean | undefined;
+  /** The capabilities of the route's input, including changes made by its middlewares. Absent outside a route. */
+  readonly routeInput?: InputCapabilities | undefined;
+  /** The capabilities of the route's output, including changes made by its middlewares. Absent outside a route. */
+  readonly routeOutput?: OutputCapabilities | undefined;
   /**
-   * Acquires a reference-counted, bridge-wide resource, such as a client keyed by its connection settings. Concurrent
-   * callers share one creation attempt, and a failure is not cached. `dispose` runs after the last release.
+   * Nothing may overtake a failed message on this route. A source delivers its unacknowledged messages before newer ones. A
+   * sink starts nothing after a transient failure, and fails the rest of the batch with `errors.NOT_ATTEMPTED`.
+   * Default: `false`.
    */
-  share<T>(key: string, create: () => Promise<T>, dispose: (value: T) => Promise<void>): Promise<Shared<T>>;
+  readonly keepsOrder?: boolean | undefined;
   /**
-   * Opens a nested source. The caller closes it.
-   * @param path Relative to this endpoint's configuration, as in `ChildEndpoint`.
-   * @param options With `draining`, the source reports `endOfInput()` even if the route is not draining.
+   * For a sink: a permanent failure stops the route, and the source redelivers from that message on. Write nothing after
+   * it, and fail the rest of the batch with `errors.NOT_ATTEMPTED`, so that the next run neither repeats nor reorders them.
+   * Default: `false`.
    */
-  openConsumer(endpoint: unknown, path: string | Path, options?: { readonly draining?: boolean }): Promise<Consumer>;
-  /** Calls `EndpointDefinition.pin` of a nested endpoint, if it has one. */
-  pin(endpoint: unknown, path: string | Path): Promise<void>;
-  openPublisher(endpoint: unknown, path: string | Path): Promise<Publisher>;
-  /** Opens a state store by URL, e.g. `file:///var/lib/mqb/state.json` or `memory:`. */
-  openStore(url: string, options?: StoreOptions): Promise<StateStore>;
-  /** Returns the raw configuration of a named endpoint, or `undefined`. */
-  reference(name: string): unknown;
+  readonly stopsAtFailure?: boolean | undefined;
   /**
-   * Returns the expression compiler.
-   * @throws A `config` error if no plugin provides one.
+   * For a source or an input middleware: the route has a `dead_letter`, which takes the messages that keep failing. Always
+   * `false` on an output.
    */
-  expressions(): ExpressionCompiler;
-  readonly service: FindService;
+  readonly hasDeadLetter: boolean;
+  /**
+   * The endpoint holds dead letters, which may contain sensitive data. Make the local files that it creates readable only by
+   * their owner. Default: `false`.
+   */
+  readonly storesDeadLetters?: boolean | undefined;
+  /**
+   * For a source: add the `mqb.src.*` metadata to each message, because the output requires positions or the route refers to
+   * those keys. Otherwise the source may save that work.
+   */
+  readonly positions: boolean;
+  /**
+   * The route stops after it has delivered this many more messages (`--limit`). A source whose server counts deliveries should
+   * not prefetch beyond what `receive` requests. Default: no limit.
+   */
+  readonly messageLimit?: number | undefined;
+
+  // Groups that a simple component does not need.
+
+  /** For components that influence when the source is acknowledged, or that share a source with other readers. */
+  readonly acks: AckContext;
+  /** For components that work with the tables and columns of the route's input. */
+  readonly tables: TableContext;
+  /** For components whose configuration contains other endpoints. */
+  readonly nested: NestedContext;
+}
+
+/** How a drain ends. See `OpenContext.drain`. */
+export interface Drain {
+  /**
+   * The drain ends at the backlog that exists when the source opens, even if producers continue (`drain_end: backlog`, as in
+   * a copy). Determine that end in `open`. The source may deliver newer messages that it has already received.
+   * Default: `false`, so the drain ends when the source is empty.
+   */
+  readonly endsAtBacklog?: boolean | undefined;
+  /** For a `bounded` source that cannot always see its end: report it after this many idle milliseconds. Default: 1000. */
+  readonly idleMs?: number | undefined;
+  /**
+   * For such a source, if it misses messages while it is closed: wait for the first one until this time of `clock.monotonic()`
+   * (`--wait`). Default: no longer than `idleMs`.
+   */
+  readonly waitsUntil?: number | undefined;
 }
 
 /** The state of a route that is closing its endpoints. See `OpenContext.closing`. */
@@ -220,6 +197,97 @@ export interface Closing {
    * messages that the source has buffered. Default: `false`.
    */
   readonly stoppedReading?: boolean | undefined;
+}
+
+/**
+ * Coordinates the acknowledgments of a route's source with its sinks and with other readers. See `OpenContext.acks`.
+ *
+ * The optional members are absent outside a route, and for an endpoint that does not carry the route's messages, such as that
+ * of a lookup.
+ */
+export interface AckContext {
+  /**
+   * Lets a sink accept a batch before it is durable. Set for the route's input and its sinks if one of those declares
+   * `defersAcks`. Absent for a sink whose middleware may act on the result of `send`: the sink must then make each batch
+   * durable before `send` resolves.
+   */
+  readonly deferredAcks?: DeferredAcks | undefined;
+  /**
+   * Lets a sink make all messages of a drain visible at once. Set for the route's input and its sinks if one of those declares
+   * `load`. The sink registers its commit in `open`.
+   */
+  readonly load?: LoadLink | undefined;
+  /**
+   * Lets a sink store the source's position together with the messages. Set for the route's input and its sinks if one of
+   * those declares `storesPositions`. A source that declares `tracksPositions` then sets `MessageBatch.positions`.
+   */
+  readonly positionLink?: PositionLink | undefined;
+  /** For a source whose messages can move to another reader. Call its methods at each rebalance. */
+  readonly ownership?: Ownership | undefined;
+  /**
+   * For a source that allows one reader. Call it in `open`, before waiting for another process to release the source. The route
+   * is then in the healthy state `standby`, and the startup timeout does not apply. At any other time, it has no effect.
+   * @param reason Appears in the log.
+   * @returns A function to call when the wait is over. It restarts the timeout.
+   */
+  standby(reason: string): () => void;
+}
+
+/** Describes the rows that reach a component, so that a sink can create its tables and keys. See `OpenContext.tables`. */
+export interface TableContext {
+  /**
+   * Returns the tables of the route's input, as they reach this component. On an output, call it in `send` or `flush`, because
+   * the input opens after the output. It rejects if `Consumer.describe` of the input does.
+   * @param table The name of one table. Default: all tables.
+   * @returns An empty array if the input has no description, or if a handler, middleware or endpoint in between has neither
+   * `preservesPayload` nor `describe`.
+   */
+  describeInput(table?: string): Promise<readonly TableDescription[]>;
+  /**
+   * For a sink that infers column types. Call it during `send` to read ahead until the unwritten batches have that many
+   * messages or payload bytes. It returns fewer at the end of the input, at `max_in_flight_bytes`, or after waiting for one
+   * second. Absent if a handler, middleware or endpoint changes or selects the messages after the input.
+   * @returns Those batches in order. They are still sent as usual. The array is empty unless the route drains a source with
+   * cumulative positions and without change events.
+   */
+  readonly peekInput?: ((messages: number, bytes: number) => Promise<readonly MessageBatch[]>) | undefined;
+  /**
+   * For a sink: how much of the route's input reaches it.
+   * - `all`: every message with its payload, because nothing selects or changes them.
+   * - `all-tables`: steps may select and change rows, but none drops a table or sends it elsewhere.
+   * - `some`: neither is certain, as after a handler or outside a route.
+   */
+  readonly receives: "all" | "all-tables" | "some";
+  /** The route's `required_delivery`. See `Idempotence.verifies`. Absent if it has none, and for its `dead_letter`. */
+  readonly requiredDelivery?: Guarantee | undefined;
+}
+
+/**
+ * Opens the endpoints in a component's configuration, each with its own middlewares. See `OpenContext.nested`.
+ *
+ * `endpoint` is the configuration as the user wrote it, and `path` is relative to the component's, as in `ChildEndpoint`. List
+ * the same endpoints in the definition's `children`, so that they are validated before the route starts.
+ */
+export interface NestedContext {
+  /**
+   * Opens a nested sink. The caller closes it.
+   * @throws A `config` error if the configuration is invalid, or the error of the sink's `open`.
+   */
+  openPublisher(endpoint: unknown, path: string | Path): Promise<Publisher>;
+  /**
+   * Opens a nested source. The caller closes it.
+   * @param options With `draining`, the source reports `endOfInput()` even if the route is not a drain. Default: `false`.
+   * @throws A `config` error if the configuration is invalid, or the error of the source's `open`.
+   */
+  openConsumer(endpoint: unknown, path: string | Path, options?: { readonly draining?: boolean }): Promise<Consumer>;
+  /**
+   * Makes a nested source that opens later retain its messages from now on. Does nothing with `readOnly`, or if the source has
+   * no `EndpointDefinition.pin`.
+   * @throws A `config` error if the configuration is invalid, or the error of the source's `pin`.
+   */
+  pin(endpoint: unknown, path: string | Path): Promise<void>;
+  /** Returns the configuration of a named endpoint as the user wrote it, or `undefined` if there is none with that name. */
+  reference(name: string): unknown;
 }
 
 /** Passed to a middleware each time it is opened. */
@@ -257,7 +325,7 @@ export type Side = "input" | "output";
 /** A reference acquired with `OpenContext.share`. */
 export interface Shared<T> {
   readonly value: T;
-  /** Idempotent. */
+  /** Call it in `close`. The last release disposes the value. Idempotent. */
   release(): Promise<void>;
 }
 

@@ -1,7 +1,7 @@
 import type { EndpointCommandsSlot, MiddlewareCommandsSlot } from "../slots.ts";
 import type { BacklogProbe } from "./backlog.ts";
 import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
-import type { ChildDescription, MiddlewareContext, OpenContext, Side } from "./context.ts";
+import type { ChildDescription, Drain, MiddlewareContext, OpenContext, Side, TableContext } from "./context.ts";
 import type { Diagnostic } from "./diagnostic.ts";
 import type { MessageEffects } from "./effects.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
@@ -26,20 +26,22 @@ export interface References {
 /** A nested endpoint after validation. */
 export interface ResolvedChild extends ChildEndpoint, ChildDescription {}
 
-/** Passed to `check`, `capabilities` and `hints`. Compile expressions in `check` to report errors before startup. */
-export interface CheckContext extends Pick<OpenContext, "requiredDelivery" | "expressions" | "service" | "routeInput"> {
-  readonly side: Side;
-  /** The route name, which is the default topic, queue or collection name. */
-  readonly route: string;
-  readonly draining: boolean;
-  readonly allowFaultInjection: boolean;
+/**
+ * Passed to `check`, `capabilities`, `hints` and `effects` when a route is validated, before anything opens. Compile expressions
+ * in `check` to report errors before startup.
+ */
+export interface CheckContext extends Pick<OpenContext, "route" | "side" | "service" | "routeInput"> {
+  /** The config path of the component's options, for error messages. */
+  readonly path: string;
+  /** Set if the route ends at the end of its input. See `OpenContext.drain`. */
+  readonly drain?: Pick<Drain, "endsAtBacklog"> | undefined;
+  /** The part of `OpenContext.tables` that is known before the input opens. */
+  readonly tables: Pick<TableContext, "requiredDelivery">;
   /** The names of all middlewares on this endpoint, in configuration order. */
   readonly middlewares: readonly string[];
+  /** The validated nested endpoints, in the order returned by the definition's `children`. */
   readonly children: readonly ResolvedChild[];
-  /**
-   * Set only for the route's own output, not for nested endpoints. A sink whose capabilities depend on it reads the
-   * result from `OpenContext.declared` when it opens.
-   */
+  /** The route that feeds this sink. Set only for the route's own output, not for nested endpoints. */
   readonly upstream?: Upstream;
 }
 
@@ -89,7 +91,7 @@ export interface EndpointDefinition<C = unknown> {
   readonly aliases?: readonly string[];
   /** Composes other endpoints or shapes routing, instead of talking to a system. */
   readonly structural?: boolean;
-  /** A structural output that sends payloads to its nested endpoints unchanged. See `OpenContext.describeInput`. */
+  /** A structural output that sends payloads to its nested endpoints unchanged. See `TableContext.describeInput`. */
   readonly preservesPayload?: boolean;
   /**
    * For a structural endpoint: what it does with the messages that it passes to or from its nested endpoints. See
@@ -128,7 +130,7 @@ export interface MiddlewareDefinition<C = unknown> {
   readonly description: string;
   readonly schema: ConfigSchema<C>;
   readonly aliases?: readonly string[];
-  /** Never changes a payload, so the input's description remains valid. See `OpenContext.describeInput`. */
+  /** Never changes a payload, so the input's description remains valid. See `TableContext.describeInput`. */
   readonly preservesPayload?: boolean;
   /**
    * For a middleware that changes payloads: describes its results, given the description of what it receives. Without it or

@@ -23,7 +23,7 @@ export interface DeliveryPolicy extends FailurePolicy {
   /** An input middleware, such as `aggregate`, counts a message again if it returns to the source. */
   readonly countsMessages: boolean;
 
-  /** At open: a sink may read ahead to infer column types. See `OpenContext.peekInput`. */
+  /** At open: a sink may read ahead to infer column types. See `TableContext.peekInput`. */
   readonly mayReadAhead: boolean;
   /** The route skips the settled messages that a log delivers again after a nack. */
   readonly remembersSettled: boolean;

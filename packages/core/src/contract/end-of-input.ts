@@ -8,7 +8,7 @@ import { findMqbError, type MqbError } from "../errors/mqb-error.ts";
  * route waits for the batches in flight and calls `receive` again if any message was nacked.
  *
  * @example
- * if (rows.length === 0 && context.draining) throw endOfInput();
+ * if (rows.length === 0 && context.drain) throw endOfInput();
  */
 export function endOfInput(): MqbError {
   return coreErrors.END_OF_INPUT({});

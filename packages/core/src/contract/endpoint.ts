@@ -65,7 +65,7 @@ export interface Consumer extends AdvancedConsumer {
 export interface AdvancedConsumer {
   /**
    * Describes the current columns of the tables that this source reads, or only of `table`. Sinks reach it through
-   * `OpenContext.describeInput`, and call it again when they see a new field. It may overlap `receive`.
+   * `TableContext.describeInput`, and call it again when they see a new field. It may overlap `receive`.
    * @param table A name as in `mqb.change.table`. A source with a single table ignores it.
    * @returns An empty array if the table is unknown.
    */

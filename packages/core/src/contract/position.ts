@@ -64,7 +64,7 @@ export type BatchPositions = (index: number) => SourcePosition | undefined;
 /** The positions of a batch that no source has read, such as replayed dead letters. */
 export const NO_POSITIONS: BatchPositions = () => undefined;
 
-/** Connects the input of a route to the sinks that store its positions. See `OpenContext.positionLink`. */
+/** Connects the input of a route to the sinks that store its positions. See `AckContext.positionLink`. */
 export interface PositionLink {
   /** Every middleware on the way to those sinks keeps the positions. Otherwise the sinks must not skip any message. */
   readonly isIntact: boolean;

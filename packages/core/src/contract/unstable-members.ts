@@ -2,7 +2,7 @@
 // import this one, because its members would then be visible to every plugin.
 
 import type { Slab } from "../message/batch.ts";
-import type { OpenContext, Side } from "./context.ts";
+import type { Side } from "./context.ts";
 
 declare module "../plugin.ts" {
   interface MessageBatch {

@@ -57,7 +57,7 @@ export interface MessageBatch extends Iterable<Message> {
    */
   locate?: ((index: number) => string) | undefined;
   /**
-   * Set by a source if `OpenContext.positionLink` is. `select` and `batchStage` keep it; any other code that builds a batch
+   * Set by a source if `AckContext.positionLink` is. `select` and `batchStage` keep it; any other code that builds a batch
    * from another one calls `inheritPositions`.
    */
   positions?: BatchPositions | undefined;

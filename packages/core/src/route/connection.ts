@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { closeEndpoint } from "../bridge/close.ts";
-import { forwardsAll, forwardsAllTables, ownContext, withoutLinks } from "../bridge/context.ts";
+import { ownContext, receivesAfter, withoutLinks } from "../bridge/context.ts";
 import { openConsumer, openPublisher, reserveInput } from "../bridge/open.ts";
 import { GuardedKeys } from "../bridge/provenance.ts";
 import { type Reentry, shareForReplay } from "../bridge/reentry.ts";
@@ -16,6 +16,7 @@ import { failed } from "../contract/disposition.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
 import type { DeadLetters } from "../contract/failures.ts";
 import type { Session } from "../contract/session.ts";
+import type { FieldChecks } from "../contract/unstable-context.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
@@ -44,7 +45,7 @@ export interface ConnectionSettings extends RouteContext {
   readonly bridge: BridgeScope;
   /** See `RouteRunOptions.interactive`. */
   readonly interactive: boolean;
-  readonly fieldChecks: OpenScope["fieldChecks"];
+  readonly fieldChecks: FieldChecks["atEnd"];
   readonly stopRequest: () => Closing["stopRequest"];
   /** See `RouteRunOptions.requireColumns`. */
   readonly requireColumns: boolean;
@@ -99,28 +100,21 @@ export class Connection {
     this.assignments = new Assignments(plan.delivery, bridge.clock);
     this.pacer = new Pacer(plan, this.assignments, bridge.clock);
     this.scope = {
-      ownership: this.assignments,
       pacer: this.pacer,
       requests,
       handlerWrappers: new Map(),
       retries: plan.delivery.retries ? settings.attempts : undefined,
-      load: this.load,
-      deferredAcks: defersAcks ? new AckGate(bridge.clock, { listener, draining }) : undefined,
       reentries: this.reentries,
       onMiddlewareFailed: (error, path) => void (this.pump ?? this.failedMiddlewares.set(error, path)),
       guarded: new GuardedKeys(bridge.log),
       bridge,
       route: plan.name,
       signal,
-      draining,
-      endsAtBacklog: draining && plan.options.drainEnd === "backlog",
+      drain: draining ? { endsAtBacklog: plan.options.drainEnd === "backlog" } : undefined,
       messageLimit: Number.isFinite(settings.remaining()) ? settings.remaining() : undefined,
-      fieldChecks: settings.fieldChecks,
-      columnChecks: settings.requireColumns ? new Set() : undefined,
+      fieldChecks: fieldChecksFor(settings),
       allowFaultInjection,
-      requiredDelivery,
       positions: plan.positions,
-      positionLink: plan.storedPositions && { ...plan.storedPositions, leader: undefined, sinks: new Set() },
       accounting,
       routeInput: plan.input.input!,
       routeOutput: plan.output.output!,
@@ -129,14 +123,22 @@ export class Connection {
       keepsOrder: plan.order.scope === "all" || (plan.order.scope === "key" && hasLayers(plan.output)),
       hasKeyOrder:
         plan.handler?.keyOf !== undefined || plan.input.input!.changes || plan.input.input!.keepsOrder !== undefined,
-      receivesAll: !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAll),
-      receivesAllTables:
-        !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAllTables),
       sessions,
       closing: () => this.closing(this.willReconnect?.()),
-      standby: (reason) => this.standby?.(reason) ?? (() => {}),
-      describeInput: settings.handler ? undefined : async (table) => (await this.consumer?.describe?.(table)) ?? [],
-      peekInput: settings.handler ? undefined : (messages, bytes) => this.peek(messages, bytes),
+      acks: {
+        deferredAcks: defersAcks ? new AckGate(bridge.clock, { listener, draining }) : undefined,
+        load: this.load,
+        positionLink: plan.storedPositions && { ...plan.storedPositions, leader: undefined, sinks: new Set() },
+        ownership: this.assignments,
+        standby: (reason) => this.standby?.(reason) ?? (() => {}),
+      },
+      tables: {
+        describeInput: settings.handler ? undefined : async (table) => (await this.consumer?.describe?.(table)) ?? [],
+        peekInput: settings.handler ? undefined : (messages, bytes) => this.peek(messages, bytes),
+        receives:
+          settings.handler || plan.input.definition.structural ? "some" : receivesAfter(plan.input.middlewares, "all"),
+        requiredDelivery,
+      },
     };
   }
 
@@ -222,7 +224,12 @@ export class Connection {
   /** Lets a replay pass the letters of the route's `dead_letter` to its output, or through its handler first. */
   private withReentries(output: Publisher, path: string, reentries: Map<string, Reentry>): Publisher {
     const { plan, handler } = this.settings;
-    const shared = shareForReplay(output, { path, below: plan.output.output! }, reentries, this.scope.deferredAcks);
+    const shared = shareForReplay(
+      output,
+      { path, below: plan.output.output! },
+      reentries,
+      this.scope.acks.deferredAcks,
+    );
     if (handler) reentries.set("handler", { send: throughHandler(reentries.get(path)!, handler, plan) });
     return shared;
   }
@@ -230,10 +237,7 @@ export class Connection {
   private async openDeadLetter(endpoint: ResolvedEndpoint, scope: OpenScope) {
     const publisher = await openPublisher(endpoint, {
       ...withoutLinks(scope),
-      describeInput: undefined,
-      receivesAll: false,
-      receivesAllTables: false,
-      requiredDelivery: undefined,
+      tables: { receives: "some" },
       storesDeadLetters: true,
     });
     const context = { ...ownContext(endpoint, "output", scope), log: scope.bridge.log };
@@ -268,7 +272,7 @@ export class Connection {
 
   /** Moves messages until something ends it, then flushes and commits a load. Never rejects. */
   async run(): Promise<ConnectionEnd> {
-    const error = this.scope.columnChecks?.size ? await this.checkColumns() : undefined;
+    const error = this.scope.fieldChecks?.atStart?.size ? await this.checkColumns() : undefined;
     const pumped: ConnectionEnd = error ? { reason: "failed", error } : await this.pumpAndFlush();
     const end = this.load ? await this.load.finish(pumped, this.aborting.signal) : pumped;
     this.reachedEnd &&= !isFailure(end);
@@ -282,7 +286,7 @@ export class Connection {
 
   /** Ignores a stop and a failure of the input, which the pump then reports. */
   private async checkColumns(): Promise<Error | undefined> {
-    for (const check of this.scope.columnChecks!) {
+    for (const check of this.scope.fieldChecks?.atStart ?? []) {
       const error = await orAborted(check(), this.lifetime.signal).catch(() => undefined);
       if (error) return error;
     }
@@ -290,14 +294,14 @@ export class Connection {
   }
 
   private async pumpAndFlush(): Promise<ConnectionEnd> {
-    const { accounting, deferredAcks: gate, handlerWrappers } = this.scope;
+    const { accounting, acks, handlerWrappers } = this.scope;
     const { injector, pacer, deadLetters } = this;
     const settings = {
       ...this.settings,
       accounting,
       policy: this.policy,
       closed: this.lifetime.signal,
-      gate,
+      gate: acks.deferredAcks,
       injector,
       assignments: this.assignments,
       pacer,
@@ -348,7 +352,7 @@ export class Connection {
   async close(willReconnect: () => boolean): Promise<void> {
     this.willReconnect = willReconnect;
     this.reentries?.clear();
-    this.scope.deferredAcks?.cancelTimers();
+    this.scope.acks.deferredAcks?.cancelTimers();
     if (this.consumer) await closeEndpoint(this.consumer, "input", this.scope);
     if (this.publisher) await closeEndpoint(this.publisher, "output", this.scope);
     this.deadLetters?.flushLog();
@@ -374,6 +378,11 @@ function statusOf(end: Consumer | Publisher | undefined): EndpointStatus | undef
   } catch (error) {
     return { healthy: false, target: "", error: describeError(error) };
   }
+}
+
+function fieldChecksFor({ requireColumns, fieldChecks: atEnd }: ConnectionSettings): FieldChecks | undefined {
+  if (!requireColumns && !atEnd) return undefined;
+  return { atStart: requireColumns ? new Set() : undefined, atEnd };
 }
 
 function hasLayers({ middlewares, children }: ResolvedEndpoint): boolean {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { createBridge } from "../../src/bridge/bridge.ts";
+import { expressionsOf } from "../../src/config/resolve.ts";
 import type { OpenContext } from "../../src/contract/context.ts";
 import type { ExpressionCompiler } from "../../src/contract/expression.ts";
 import type { StateStore } from "../../src/contract/store.ts";
@@ -37,7 +38,7 @@ async function contexts(config: unknown, more: Parameters<typeof plugin>[0] = {}
         capabilities: () => OUTPUT,
         open: async (config: unknown, context: OpenContext) => {
           note(context);
-          return await context.openPublisher((config as { to: unknown }).to, "cases.a[1]");
+          return await context.nested.openPublisher((config as { to: unknown }).to, "cases.a[1]");
         },
       },
     },
@@ -47,7 +48,7 @@ async function contexts(config: unknown, more: Parameters<typeof plugin>[0] = {}
       output: async (inner, config, context) => {
         note(context);
         const { to } = (config ?? {}) as { to?: unknown };
-        if (to) await context.openPublisher(to, "endpoint");
+        if (to) await context.nested.openPublisher(to, "endpoint");
         return inner;
       },
     }),
@@ -73,7 +74,7 @@ describe("the context of an open endpoint", () => {
       "output.middlewares[0].m.endpoint.middlewares[0].m",
       "output.middlewares[0].m.endpoint.middlewares[0].m.endpoint",
     ]);
-    expect(seen.get("output")).toMatchObject({ side: "output", route: "direct", baseDir: "/base", draining: false });
+    expect(seen.get("output")).toMatchObject({ side: "output", route: "direct", baseDir: "/base", drain: undefined });
   });
 
   it("rejects an invalid nested endpoint with its path and closes the open ones", async () => {
@@ -128,10 +129,10 @@ describe("the context of an open endpoint", () => {
   it("resolves the host's named endpoints", async () => {
     const { seen, bridge } = await contexts({ sink: {} });
     const context = seen.get("output")!;
-    expect(context.reference("named")).toEqual({ sink: {} });
-    expect(context.reference("other")).toBeUndefined();
+    expect(context.nested.reference("named")).toEqual({ sink: {} });
+    expect(context.nested.reference("other")).toBeUndefined();
     bridge.endpoint("other", { sink: { x: 1 } });
-    expect(context.reference("other")).toEqual({ sink: { x: 1 } });
+    expect(context.nested.reference("other")).toEqual({ sink: { x: 1 } });
     expect(() => bridge.endpoint("other", {})).toThrow('the endpoint name "other" is provided');
   });
 });
@@ -185,12 +186,12 @@ describe("the expression language", () => {
       computation: () => ({ compute: () => null, write: () => "null", read: () => null }),
     };
     const { seen } = await contexts({ sink: {} }, { services: { expressions } });
-    expect(seen.get("output")!.expressions()).toBe(expressions);
+    expect(expressionsOf(seen.get("output")!)).toBe(expressions);
   });
 
   it("is reported as missing with the path and the package to install", async () => {
     const { seen } = await contexts({ sink: {} });
-    expect(() => seen.get("output")!.expressions()).toThrow(
+    expect(() => expressionsOf(seen.get("output")!)).toThrow(
       expect.objectContaining({
         code: "MQB_CORE_NO_EXPRESSIONS",
         message: "output needs the expression language, which is not installed",

@@ -47,10 +47,11 @@ describe("a problem from a definition's check", () => {
     const around = {
       side: "output",
       route: "r",
-      draining: true,
+      drain: { endsAtBacklog: false },
+      tables: { requiredDelivery: undefined },
       allowFaultInjection: true,
       middlewares: ["m", "delay"],
-      expressions: expect.any(Function) as unknown,
+      path: expect.any(String) as unknown,
       service: expect.any(Function) as unknown,
       routeInput: expect.objectContaining({ redelivery: "durable" }) as unknown,
       upstream: expect.objectContaining({ type: "memory", concurrency: 1 }) as unknown,

@@ -24,14 +24,14 @@ export class FakePartition {
     this.length = length;
   }
 
-  open({ ownership, draining }: OpenContext): Consumer {
-    this.ownership = ownership;
+  open({ acks, drain }: OpenContext): Consumer {
+    this.ownership = acks.ownership;
     this.uncommittedDeliveries = 0;
     this.resume();
 
     const receive: Consumer["receive"] = async (max, signal) => {
       if (this.next < this.length && !this.isPaused) return this.deliver(Math.min(max, this.length - this.next));
-      if (draining) throw endOfInput();
+      if (drain) throw endOfInput();
 
       const woken = new Promise<void>((resolve) => (this.wake = resolve));
       await woken.then(onAbort(signal, this.wake));

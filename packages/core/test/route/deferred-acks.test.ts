@@ -20,12 +20,12 @@ class RollingSink {
 
   readonly open = (context: OpenContext): FakePublisher => {
     this.context = context;
-    context.deferredAcks?.onDemand(() => this.complete());
+    context.acks.deferredAcks?.onDemand(() => this.complete());
     return new FakePublisher((batch) => {
       const texts = [...batch].map((message) => message.text());
       this.file ??= { texts: [], done: deferred<void>() };
       this.file.texts.push(...texts.filter((text) => text !== "busy"));
-      context.deferredAcks?.until(this.file.done.promise);
+      context.acks.deferredAcks?.until(this.file.done.promise);
       return texts.map((text) => (text === "busy" ? failed(new MqbError("X", "retryable", text)) : ACCEPTED));
     });
   };
@@ -164,6 +164,6 @@ describe("a sink that defers acks", () => {
     const route = { output: { sink: {}, middlewares: [{ unknown: {} }] } };
     const h = rolling(new FakeConsumer(), { middlewares, route });
     await h.route.start();
-    expect(h.sink.context!.deferredAcks).toBeUndefined();
+    expect(h.sink.context!.acks.deferredAcks).toBeUndefined();
   });
 });

@@ -112,7 +112,7 @@ it.each(["takes over", "is stopped"])("a standby is healthy beyond the startup t
   const released = deferred();
   const h = harness({
     consumer: async (context) => {
-      const endStandby = context.standby("another process is reading");
+      const endStandby = context.acks.standby("another process is reading");
       await released.promise;
       endStandby();
       return new FakeConsumer([["a"]]);

@@ -210,7 +210,7 @@ describe("the backlog probe", () => {
 
   it("is not used by a standby", async () => {
     const { route, clock, probe } = probed((context) => {
-      context.standby("in use");
+      context.acks.standby("in use");
       return untilAborted(context.signal);
     }, false);
     await route.start();

@@ -13,7 +13,7 @@ const BATCHES = [["a"], ["b"], ["c"], ["d"], ["e"]];
 /** A drain whose sink peeks at four messages in its first send, and rejects the message `bad`. */
 function setUp(steps: readonly Step[], options: HarnessOptions<FakeConsumer, FakePublisher> = {}) {
   const peeked: string[] = [];
-  let peekInput: OpenContext["peekInput"];
+  let peekInput: OpenContext["tables"]["peekInput"];
   const publisher = new FakePublisher(async (batch, call) => {
     const batches = call === 1 ? await peekInput?.(4, Infinity) : [];
     for (const part of batches ?? []) peeked.push(...Array.from(part, (message) => message.text()));
@@ -23,7 +23,7 @@ function setUp(steps: readonly Step[], options: HarnessOptions<FakeConsumer, Fak
   const started = harness({
     consumer: new FakeConsumer(steps, { ends: true }),
     publisher: (context) => {
-      ({ peekInput } = context);
+      ({ peekInput } = context.tables);
       return publisher;
     },
     ...options,

@@ -29,7 +29,7 @@ describe("messages filtered from a nested source", () => {
           ...source(() => new FakeConsumer()),
           input: {
             capabilities: () => INPUT,
-            open: (_, context) => context.openConsumer({ source: {}, middlewares: ["first"] }, "from"),
+            open: (_, context) => context.nested.openConsumer({ source: {}, middlewares: ["first"] }, "from"),
           },
         },
       },
@@ -54,7 +54,7 @@ describe("messages filtered from a nested source", () => {
           output: {
             capabilities: () => OUTPUT,
             open: async (_, context) => {
-              const inner = await context.openConsumer({ sideInput: {}, middlewares: ["first"] }, "from");
+              const inner = await context.nested.openConsumer({ sideInput: {}, middlewares: ["first"] }, "from");
               const publisher = new FakePublisher(async (_batch, _call, signal) => {
                 await inner.receive(10, signal);
                 return undefined;

@@ -53,9 +53,9 @@ export class SimulatedSource {
     this.observer = observer;
   }
 
-  open({ ownership, draining }: OpenContext): Consumer {
+  open({ acks, drain }: OpenContext): Consumer {
     this.observer.opened();
-    this.ownership = ownership;
+    this.ownership = acks.ownership;
     this.uncommittedDeliveries = 0;
     this.resume();
 
@@ -72,7 +72,7 @@ export class SimulatedSource {
 
       const isPaused = this.isRevoked || this.isRewinding;
       if (!isPaused && this.waiting.length > 0) return this.deliver(this.waiting.splice(0, max), checkConnection);
-      if (!isPaused && draining) throw endOfInput();
+      if (!isPaused && drain) throw endOfInput();
 
       const woken = new Promise<void>((resolve) => (this.wake = resolve));
       await woken.then(onAbort(signal, this.wake));

@@ -15,7 +15,7 @@ const CARRIAGE_RETURN = 13;
 interface Input {
   readonly file: DataFile;
   readonly settings: RecordSettings;
-  readonly context: Pick<OpenContext, "log" | "clock" | "draining">;
+  readonly context: Pick<OpenContext, "log" | "clock" | "drain">;
   read(start: number, end: number): Promise<Buffer>;
 }
 
@@ -99,7 +99,7 @@ export class GrowingFile {
     if (length === 0 || this.start.isUnterminated) return true;
 
     const { file, settings, context, read } = this.input;
-    const isQuiet = context.draining || context.clock.now() - file.modifiedMs >= QUIET_MS;
+    const isQuiet = context.drain !== undefined || context.clock.now() - file.modifiedMs >= QUIET_MS;
     const line = (await read(file.size - length, file.size)).toString().trimStart();
     const isObject = settings.format !== "csv" && line.startsWith("{");
     const mayContinue = this.start.hasGrown && !file.isRotated;

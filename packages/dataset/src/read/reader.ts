@@ -125,7 +125,7 @@ export class DatasetReader implements CursorReader {
     if (!options.infer_format && options.format !== "parquet") await requireCodec(options.compression);
 
     const reader = new DatasetReader(dataset, options, selection, context);
-    const needsFiles = position === undefined && (context.draining || "files" in selection);
+    const needsFiles = position === undefined && (context.drain !== undefined || "files" in selection);
     const files = await reader.list(position, context.signal).catch(needsFiles ? ignoring("ENOENT") : ignoring());
     if (!files || (needsFiles && files.length === 0)) throw datasetErrors.NO_FILES({ path: reader.target });
     if (files.length === 0 && position === undefined)
@@ -203,7 +203,7 @@ export class DatasetReader implements CursorReader {
     // A busy log has always grown, and each pass over it computes its checksum.
     const pause = Math.max(responses, this.followsAppends ? 0.5 : 0) * this.intervalMs;
     // A drain reads what existed when it began, so that it ends while files arrive.
-    this.nextListingAt = context.draining || "files" in selection ? Infinity : context.clock.monotonic() + pause;
+    this.nextListingAt = context.drain || "files" in selection ? Infinity : context.clock.monotonic() + pause;
     if ("files" in selection) return files;
 
     const selected = files.filter((file) => !selection.omits?.(file));

@@ -389,7 +389,7 @@ export class Rotations {
   }
 
   private isFresh({ modifiedMs }: RotatedFile): boolean {
-    return !this.context.draining && Math.abs(this.context.clock.now() - modifiedMs) < QUIET_MS;
+    return !this.context.drain && Math.abs(this.context.clock.now() - modifiedMs) < QUIET_MS;
   }
 
   private async find(identity: FileIdentity, neighbors: Neighbors): Promise<ObjectInfo | undefined> {

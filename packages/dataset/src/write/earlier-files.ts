@@ -9,9 +9,9 @@ const MAX_LISTED = 1000;
 
 /** Warns if a copy that reads its source from the start adds to a folder that has data files. */
 export async function warnOfEarlierFiles(storage: Storage): Promise<void> {
-  const { endsAtBacklog, draining, routeInput: input, session, log, storesDeadLetters } = storage.context;
+  const { drain, routeInput: input, session, log, storesDeadLetters } = storage.context;
   const resumes = input?.advances === true && !input.isPipe;
-  if (!draining || !endsAtBacklog || resumes || storesDeadLetters || session.has(CHECKED)) return;
+  if (!drain?.endsAtBacklog || resumes || storesDeadLetters || session.has(CHECKED)) return;
   session.set(CHECKED, true);
 
   // A writer may lack the right to list, and reports every other failure when it writes.

@@ -67,7 +67,7 @@ export function withInferredTypes(inner: Publisher, options: InferOptions, conte
 }
 
 async function convertBatch(batch: MessageBatch, context: OpenContext): Promise<MessageBatch> {
-  const [table] = await context.describeInput();
+  const [table] = await context.tables.describeInput();
   if (!table?.untyped)
     throw errors.INVALID_CONFIG(
       { target: "infer_types", reason: "the source is not CSV, or a handler or step replaces its rows" },

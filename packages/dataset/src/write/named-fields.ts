@@ -23,7 +23,7 @@ export function watchPartitionFields(options: PartitionOptions, target: string, 
   const references = sources
     .flatMap((source) => templateReferences(sourceTemplate(source)))
     .filter((reference) => !FieldWatch.covers("the target", reference, context));
-  const withoutChecks = { ...context, fieldChecks: undefined, columnChecks: undefined };
+  const withoutChecks = { ...context, fieldChecks: undefined };
   return FieldWatch.of(`the partitioning of ${target}`, references, withoutChecks);
 }
 

@@ -128,7 +128,7 @@ export function writeModeOf(options: WriteOptions, input: InputCapabilities | un
 export function writeCapabilities(
   mode: WriteMode,
   options: WriteOptions,
-  { routeInput: input, requiredDelivery }: Pick<CheckContext, "routeInput" | "requiredDelivery">,
+  { routeInput: input, tables }: Pick<CheckContext, "routeInput" | "tables">,
 ): Partial<OutputCapabilities> {
   const byPosition = { key: ["position" as const] };
   if (mode === "single") {
@@ -150,7 +150,7 @@ export function writeCapabilities(
     const hazard = { reason: "has no stored positions for this input, so a replay writes records again", remedy };
     return { ...rolling, ...(input?.positions === "replayable" && { hazard }) };
   }
-  const guaranteeSetting = requiredDelivery === "effectively_once" ? "required_delivery" : undefined;
+  const guaranteeSetting = tables.requiredDelivery === "effectively_once" ? "required_delivery" : undefined;
   const requiredBy = naming === "source_position" ? "name_by: source_position with rolling files" : guaranteeSetting;
   const storesPositions = requiredBy === undefined ? {} : { requiredBy };
   if (input?.positions !== "transient") return { ...rolling, storesPositions, idempotent: byPosition };

@@ -26,7 +26,7 @@ export interface ParquetOptions extends RowOptions {
   readonly compression: CodecName | "none";
 }
 
-type FolderContext = ParquetContext & Pick<OpenContext, "log" | "peekInput">;
+type FolderContext = ParquetContext & Pick<OpenContext, "log" | "tables">;
 
 interface PreparedRows extends AddedRows {
   /** The `RowSchema.version` that a file needs for these rows. */
@@ -116,7 +116,7 @@ async function inferFromPrefix(
   context: FolderContext,
 ): Promise<void> {
   // One batch of a live source says less than the rows that arrive until the first row group is full.
-  const readsAhead = ((await context.peekInput?.(1, 1)) ?? []).length > 0;
+  const readsAhead = ((await context.tables.peekInput?.(1, 1)) ?? []).length > 0;
   if (!readsAhead) return;
 
   const metadata = batch.metadata(0);

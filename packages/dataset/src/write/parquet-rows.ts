@@ -63,7 +63,7 @@ export interface RowOptions {
   readonly hasRescueColumn?: boolean;
 }
 
-export type ParquetContext = Pick<OpenContext, "describeInput" | "routeInput" | "clock">;
+export type ParquetContext = Pick<OpenContext, "tables" | "routeInput" | "clock">;
 
 const UNDESCRIBED: TableDescription = { columns: [], primaryKey: [] };
 
@@ -154,7 +154,7 @@ export class ParquetRows {
 
   /** Like `originOf`, before any message. It has columns only if the input has one table. */
   async describe(): Promise<RowOrigin> {
-    const [description, other] = await this.context.describeInput();
+    const [description, other] = await this.context.tables.describeInput();
     return this.tableOf(other ? undefined : description).origin;
   }
 

@@ -64,8 +64,8 @@ export class RollingFiles implements FileSet {
   private hasReachedLimit = false;
 
   private constructor(output: Output, options: WriteOptions) {
-    const { draining, routeInput } = output.context;
-    const endsByItself = draining && routeInput?.bounded && !routeInput.isPipe;
+    const { drain, routeInput } = output.context;
+    const endsByItself = drain !== undefined && routeInput?.bounded && !routeInput.isPipe;
     this.output = output;
     this.staging = output.bucket.staging(output.root);
     this.log = new CommitLog(output, this.staging);
@@ -80,15 +80,15 @@ export class RollingFiles implements FileSet {
     const { context, target } = output;
     const files = new RollingFiles(output, options);
     const { log } = files;
-    if (storesPositions && context.positionLink?.isIntact) {
+    if (storesPositions && context.acks.positionLink?.isIntact) {
       await log.refresh(context.signal);
       const reason = `the role may not read ${log.file.key}, so a replay writes records again`;
       if (!log.file.isDenied) files.guard = new ReplayGuard(output, log);
-      else if (context.positionLink.isRequired) throw errors.PERMISSION_DENIED({ target, reason });
+      else if (context.acks.positionLink.isRequired) throw errors.PERMISSION_DENIED({ target, reason });
       else context.log.warn(`${target}: ${reason}; grant that permission`);
     }
     await files.sweep(context.signal);
-    files.removeListener = context.deferredAcks?.onDemand(files.completeSoon);
+    files.removeListener = context.acks.deferredAcks?.onDemand(files.completeSoon);
     return files;
   }
 
@@ -98,7 +98,7 @@ export class RollingFiles implements FileSet {
 
   write(batch: MessageBatch, outcomes: Outcome[]): Promise<void> {
     const { output } = this;
-    const { deferredAcks } = output.context;
+    const { acks } = output.context;
     return this.run(async () => {
       const positions = (await this.guard?.skip(batch, outcomes, () => this.complete())) ?? [];
       const groups = await output.plan(batch, outcomes, output.closing);
@@ -107,8 +107,8 @@ export class RollingFiles implements FileSet {
       for (const group of [...groups.filter(isOpen), ...groups.filter((one) => !isOpen(one))])
         await this.append(group, batch, positions);
       await this.limitResources();
-      if (!deferredAcks) await this.complete();
-      else if (this.files.size > 0) deferredAcks.until((this.durable ??= this.defer()).promise);
+      if (!acks.deferredAcks) await this.complete();
+      else if (this.files.size > 0) acks.deferredAcks.until((this.durable ??= this.defer()).promise);
     });
   }
 
@@ -138,7 +138,7 @@ export class RollingFiles implements FileSet {
       } catch (cause) {
         const { target, context } = this.output;
         let error = this.output.classify(cause);
-        if (context.deferredAcks) {
+        if (context.acks.deferredAcks) {
           if (error.kind !== "config" && error.kind !== "connection") error = errors.UNAVAILABLE({ target }, { cause });
           this.failure ??= error;
         }
@@ -229,8 +229,8 @@ export class RollingFiles implements FileSet {
   /** Retries a failed request if the input would lose the messages after a reconnect, or repeat all that it has read. */
   private async persist(request: () => Promise<void>): Promise<void> {
     const { context, closing, target } = this.output;
-    const { routeInput: input, deferredAcks, draining, clock, log } = context;
-    const retries = deferredAcks !== undefined && !(input?.redelivery === "durable" && input.advances);
+    const { routeInput: input, acks, drain, clock, log } = context;
+    const retries = acks.deferredAcks !== undefined && !(input?.redelivery === "durable" && input.advances);
     const backoff = new Backoff(RETRY_BACKOFF);
     for (let attempt = 1; ; attempt++) {
       try {
@@ -239,7 +239,7 @@ export class RollingFiles implements FileSet {
         return;
       } catch (error) {
         this.retried.delete(request);
-        if (!retries || isMqbError(error) || closing.aborted || (draining && attempt === DRAIN_ATTEMPTS)) throw error;
+        if (!retries || isMqbError(error) || closing.aborted || (drain && attempt === DRAIN_ATTEMPTS)) throw error;
         const failure = this.output.classify(error);
         this.retried.set(request, failure);
         log.warn(`an upload to ${target} failed and is retried`, { error: failure });

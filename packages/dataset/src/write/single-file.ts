@@ -22,7 +22,7 @@ export class SingleFile implements FileSet {
   static async open(output: Output, openFormat: OpenFormat, replaces: boolean): Promise<SingleFile> {
     const single = new SingleFile(output, replaces);
     await single.assertAbsent(output.context.signal);
-    output.context.load!.onCommit((signal) => single.mutex.run(() => single.commit(openFormat, signal)));
+    output.context.acks.load!.onCommit((signal) => single.mutex.run(() => single.commit(openFormat, signal)));
     return single;
   }
 

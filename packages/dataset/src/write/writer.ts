@@ -171,12 +171,12 @@ function formatOpener(
     if (options.format === "parquet") {
       if (mode === "single") return new SharedFormat(await openParquetObject(options, context, spoolDirectory));
 
-      const describeInput = (other?: string) => context.describeInput(other ?? table);
+      const describeInput = (other?: string) => context.tables.describeInput(other ?? table);
       // The messages ahead may belong to other tables.
-      const peekInput = table === undefined ? context.peekInput : undefined;
+      const peekInput = table === undefined ? context.tables.peekInput : undefined;
       const parquet = { ...options, omit: folders.fields, eventTime: options.partition_time, target: output.target };
       const open = (state: string | undefined) =>
-        openParquetFormat(parquet, { ...context, describeInput, peekInput }, state);
+        openParquetFormat(parquet, { ...context, tables: { ...context.tables, describeInput, peekInput } }, state);
       return await SharedFormat.load(output, name, open, signal);
     }
     const open = (state?: string): FileFormat => {

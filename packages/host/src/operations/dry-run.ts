@@ -1,7 +1,6 @@
 import { type ConfiguredRoute, type Redactor, shownPath, withShownPaths } from "@mqb/config";
-import { createBridge, type Registered, type Registry } from "@mqb/core";
+import { type AccountingSnapshot, createBridge, type Registered, type Registry } from "@mqb/core";
 import {
-  type AccountingSnapshot,
   type Consumer,
   describeError,
   type EndpointDefinition,

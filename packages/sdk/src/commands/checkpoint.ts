@@ -5,7 +5,7 @@ export type CheckpointContext = Pick<
   "route" | "log" | "clock" | "baseDir" | "openStore" | "service" | "assertWritable"
 >;
 
-export interface LeaseContext extends Pick<OpenContext, "route" | "clock" | "signal" | "draining" | "standby"> {
+export interface LeaseContext extends Pick<OpenContext, "route" | "clock" | "signal" | "drain" | "acks"> {
   /** Called once if another process takes the lease. The source must fail with this `connection` error. */
   onLost(error: Error): void;
   /** Called with the error of a failed renewal, which is tried again, and with `undefined` after a successful one. */

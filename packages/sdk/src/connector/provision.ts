@@ -5,7 +5,7 @@ import { errors } from "../errors.ts";
 const SESSION_KEY = sessionKey<Set<string>>("provisioned");
 
 /** The parts of an endpoint's context that {@link provision} uses. */
-export type ProvisionContext = Pick<OpenContext, "session" | "side" | "draining"> & { readonly target: string };
+export type ProvisionContext = Pick<OpenContext, "session" | "side" | "drain"> & { readonly target: string };
 
 /** A queue, topic, stream, consumer, collection or directory that an endpoint creates if it is missing. */
 export interface Resource<T> {
@@ -42,7 +42,7 @@ export async function provision<T>(context: ProvisionContext, resource: Resource
       const hint = "create it again, or restart the route to create it with default settings";
       throw errors.NOT_FOUND({ target, reason: `${name} was deleted while the route was running` }, { hint });
     }
-    if (context.side === "input" && context.draining && !resource.isPosition)
+    if (context.side === "input" && context.drain && !resource.isPosition)
       throw errors.NOT_FOUND({ target, reason: `a drain does not create ${name}` });
     found = await resource.create();
   }

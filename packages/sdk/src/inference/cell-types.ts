@@ -34,7 +34,7 @@ export class CellTypes {
   private readonly targets = new Map<string, CellTypes>();
 
   /** Call it for each batch before `convert`. It infers the columns that are new, as in the first batch or the next file. */
-  async prepare(context: Pick<OpenContext, "peekInput">, batch: MessageBatch): Promise<void> {
+  async prepare(context: Pick<OpenContext, "tables">, batch: MessageBatch): Promise<void> {
     if (batch.length === 0 || this.columns.size >= MAX_FIELDS) return;
     const fields = [0, batch.length - 1].flatMap((index) => [...(parseRowObject(batch.payload(index))?.keys() ?? [])]);
     if (fields.every((name) => this.columns.has(name))) return;

@@ -22,8 +22,8 @@ export function stringRuleOf(
  * @param context Pass `{}` if the sink distributes its messages over several tables.
  * @param batch The batch of that `send`. It is all that has arrived if the route cannot read ahead, as with a live source.
  */
-export async function readPrefix(context: Pick<OpenContext, "peekInput">, batch: MessageBatch): Promise<Uint8Array[]> {
-  const peeked = (await context.peekInput?.(PREFIX_MESSAGES, PREFIX_BYTES)) ?? [];
+export async function readPrefix(context: Pick<OpenContext, "tables">, batch: MessageBatch): Promise<Uint8Array[]> {
+  const peeked = (await context.tables.peekInput?.(PREFIX_MESSAGES, PREFIX_BYTES)) ?? [];
   const payloads: Uint8Array[] = [];
   let bytes = 0;
 

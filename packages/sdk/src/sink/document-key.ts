@@ -82,7 +82,7 @@ export function keyId(values: readonly JsonValue[], isValid: (id: string) => boo
   return `mqb-${createHash("sha256").update(writeJson(parts)).digest("hex")}`;
 }
 
-type PlacementContext = Pick<OpenContext, "routeInput" | "receivesAll" | "log"> & { readonly target: string };
+type PlacementContext = Pick<OpenContext, "routeInput" | "tables" | "log"> & { readonly target: string };
 
 export interface PlacementOptions {
   /** The name of the option, for errors. */

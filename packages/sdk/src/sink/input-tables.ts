@@ -20,10 +20,10 @@ interface Entry {
  * An unchanged description keeps its identity, so it can be the key of a `WeakMap`.
  */
 export class InputTables {
-  private readonly context: Pick<OpenContext, "describeInput" | "clock">;
+  private readonly context: Pick<OpenContext, "tables" | "clock">;
   private readonly entries = new Map<string | undefined, Entry>();
 
-  constructor(context: Pick<OpenContext, "describeInput" | "clock">) {
+  constructor(context: Pick<OpenContext, "tables" | "clock">) {
     this.context = context;
   }
 
@@ -53,7 +53,7 @@ export class InputTables {
     const fields = isTyped ? [...(parseRowObject(payload)?.keys() ?? [])] : [];
     const isOld = cached && table !== undefined && clock.monotonic() - cached.loadedAt > MAX_AGE_MS;
     if (cached && !isOld && fields.every((name) => cached.known.has(name))) return;
-    const [first, other] = await this.context.describeInput(table);
+    const [first, other] = await this.context.tables.describeInput(table);
     // The events of a dropped table still have its last columns.
     const loaded = (other ? undefined : first) ?? cached?.description;
     const description = JSON.stringify(loaded) === JSON.stringify(cached?.description) ? cached?.description : loaded;

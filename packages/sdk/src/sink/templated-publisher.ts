@@ -207,7 +207,7 @@ export class TemplatedPublisher implements Publisher {
   /** A destination that cannot be opened is never the fault of the message, and it does not end a continuous route. */
   private asEnvironmentFault(cause: unknown): unknown {
     const kind = kindOf(cause, "connection");
-    if (kind === "connection" || kind === "retryable" || (kind === "config" && this.context.draining)) return cause;
+    if (kind === "connection" || kind === "retryable" || (kind === "config" && this.context.drain)) return cause;
     return errors.UNAVAILABLE({ target: this.options.target }, { cause });
   }
 

@@ -22,7 +22,7 @@ export interface RowId {
 export function checkUniqueId(
   { option, fields, remedy, appliesChanges }: RowId,
   table: TableDescription,
-  context: Pick<OpenContext, "routeInput" | "receivesAll"> & { readonly target: string },
+  context: Pick<OpenContext, "routeInput" | "tables"> & { readonly target: string },
 ): string | undefined {
   const { primaryKey, uniqueKeys, name } = table;
   const keys = [primaryKey, ...(uniqueKeys ?? [])].filter((key) => key.length > 0);
@@ -37,7 +37,7 @@ export function checkUniqueId(
   const isComputed = (field: string): boolean =>
     table.fields?.includes(field) === true && !table.columns.some((column) => column.name === field);
   // A filter may select one value of the other key columns, such as one tenant.
-  const mayBeSelected = !context.receivesAll && fields.every((field) => primaryKey.includes(field));
+  const mayBeSelected = context.tables.receives !== "all" && fields.every((field) => primaryKey.includes(field));
   const isCertain = uniqueKeys !== undefined && primaryKey.length > 0 && !mayBeSelected && !fields.some(isComputed);
   if (isCertain && appliesChanges && !context.routeInput?.insertsOnly)
     throw errors.INVALID_CONFIG({ target: context.target, reason }, { hint });

@@ -35,7 +35,7 @@ export class AckWindow {
     if (ackTimeoutMs === undefined) return;
     this.cancelTimeout ??= this.context.clock.timer(ackTimeoutMs / 2, () => {
       this.cancelTimeout = undefined;
-      this.context.deferredAcks!.demand();
+      this.context.acks.deferredAcks!.demand();
     });
   }
 
@@ -63,7 +63,7 @@ export class AckWindow {
     // An early ack is always safe.
     const isBlocked = await (async () => await limits.isBlocked?.(unacked, idleMs))().catch(() => true);
     if (!(isBlocked ?? unacked >= (limits.capacity ?? Infinity))) return;
-    context.deferredAcks!.demand();
+    context.acks.deferredAcks!.demand();
     if (this.hasReported) return;
     this.hasReported = true;
     context.log.info(

@@ -74,7 +74,7 @@ export interface AckHandlers<Item> extends StatusHandlers {
    */
   isDrained?(): MaybePromise<boolean>;
   /**
-   * With `context.endsAtBacklog`, for a `bounded` source: the end of the backlog, determined in `open` before the first item is
+   * With `context.drain.endsAtBacklog`, for a `bounded` source: the end of the backlog, determined in `open` before the first item is
    * received. Either the number of items, or a function that is called once per item in order of receipt, and returns `true`
    * for the last item of the backlog or a newer one. The SDK then stops polling or calls `stopReceiving`, delivers everything
    * that it has received, and ends. `isDrained` still applies, because other consumers may take part of the backlog.
@@ -202,7 +202,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     this.handlers = handlers;
     this.reporter = new StatusReporter(handlers, this.connection.target, this.context.clock);
     this.scheduleRenewal();
-    if (!this.context.endsAtBacklog || handlers.backlogEnd === undefined) return;
+    if (!this.context.drain?.endsAtBacklog || handlers.backlogEnd === undefined) return;
     this.backlog = new Backlog(handlers.backlogEnd);
     for (const { item } of this.buffer.peek()) this.backlog.add(item);
   }
@@ -221,7 +221,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     // The server redelivers the unsettled messages. A route that is busy with them does not call `receive`, so it would
     // not notice the failure.
     const hasLostMessages = this.handlers.ack && this.unsettled.size > 0 && this.failure.kind !== "end";
-    if (hasLostMessages) this.context.ownership?.release();
+    if (hasLostMessages) this.context.acks.ownership?.release();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -261,7 +261,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     this.context = context;
     this.endIsTentative = false;
     this.limitAt = context.accounting.get("delivered") + (context.messageLimit ?? Infinity);
-    const isDeferred = context.deferredAcks && this.handlers.ack;
+    const isDeferred = context.acks.deferredAcks && this.handlers.ack;
     this.ackWindow = isDeferred && new AckWindow(this.handlers, context, this.connection.target);
     let closed = false;
     return {
@@ -299,7 +299,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   }
 
   private async receive(max: number, signal: AbortSignal, isClosed: () => boolean): Promise<Delivery> {
-    const { clock, draining } = this.context;
+    const { clock, drain } = this.context;
     const startedAt = clock.monotonic();
     const interrupted = (): boolean => signal.aborted || isClosed() || this.failure !== undefined;
     const isWaiting = (): boolean => this.buffer.length === 0 && !interrupted();
@@ -312,7 +312,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
         continue;
       }
       if (!(await this.fill(max, signal)) || !isWaiting() || this.isHandedOver) continue;
-      if (draining && this.capabilities.bounded) {
+      if (drain && this.capabilities.bounded) {
         const drained = await this.checkDrained(signal);
         if (!isWaiting()) break;
         this.endIsTentative = this.unsettled.size > 0;
@@ -554,7 +554,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       this.renewal = (async () => {
         if (items.length === 0 || (await lease.renew(items)) !== false || this.stopped) return;
         this.fail(leaseLost(this.connection.target));
-        this.context.ownership?.lose();
+        this.context.acks.ownership?.lose();
       })()
         .catch((error: unknown) => {
           const message = `failed to renew the lease of ${items.length} messages from ${this.connection.target}`;

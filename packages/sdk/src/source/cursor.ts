@@ -134,7 +134,7 @@ export function cursorSource<Config, Client>(options: CursorSourceOptions<Config
       const open = async (opened: ConnectorContext<Config, Client>, connection: Connection<Config, Client>) => {
         const checkpoint = options.checkpoint?.(config, context, async () => opened.client);
         const checkpointer = new Checkpointer(checkpoint, context);
-        const link = context.readOnly ? undefined : context.positionLink;
+        const link = context.readOnly ? undefined : context.acks.positionLink;
         const { cursor_id: name = "", restart_if_empty: restarts } = config as RawConfig;
         const partition =
           link &&
@@ -147,7 +147,7 @@ export function cursorSource<Config, Client>(options: CursorSourceOptions<Config
           // If the lease is lost before the consumer exists, its first commit fails.
           const position = await checkpointer.load((error) => {
             consumer?.fail(error);
-            if (consumer) context.ownership?.lose();
+            if (consumer) context.acks.ownership?.lose();
           });
           reader = await options.open(opened, position, partition);
           if (checkpoint) logPosition(checkpoint, position, reader, config as RawConfig, context);
@@ -267,7 +267,7 @@ class CursorConsumer implements Consumer {
     connection.onFailure((error) => {
       this.fail(error);
       // A route that waits at a failed message does not call `receive`, so it would not notice.
-      if (this.failure) context.ownership?.release();
+      if (this.failure) context.acks.ownership?.release();
     });
   }
 
@@ -324,10 +324,10 @@ class CursorConsumer implements Consumer {
   }
 
   private async idle(signal: AbortSignal): Promise<void> {
-    if (this.context.draining && (this.reader.isDrained?.() ?? true)) throw endOfInput();
+    if (this.context.drain && (this.reader.isDrained?.() ?? true)) throw endOfInput();
     if (this.reader.isFinished?.()) {
       if (this.position === this.checkpointer.acked) throw errors.FINISHED({ target: this.connection.target });
-      this.context.deferredAcks?.demand();
+      this.context.acks.deferredAcks?.demand();
     }
     await this.changed.wait(signal, this.backoff.next());
   }

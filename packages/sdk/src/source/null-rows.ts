@@ -17,7 +17,7 @@ export interface NullRows {
   readonly scan: ScanReader["run"];
 }
 
-type Context = Pick<OpenContext, "clock" | "draining" | "local" | "route">;
+type Context = Pick<OpenContext, "clock" | "drain" | "local" | "route">;
 
 interface UpsertDeclaration {
   current?: { readonly upserts: () => Promise<boolean>; readonly signal: AbortSignal };
@@ -99,18 +99,19 @@ class NullRowReader {
   }
 
   async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
-    const { clock, draining } = this.context;
+    const { clock, drain } = this.context;
     if (this.isRewound) await this.restart();
     const isDue = !this.pass && this.isCaughtUp && clock.monotonic() >= this.nextPassAt;
     if (isDue) await this.startPass(signal);
     const batch = this.pass && (await this.next(this.pass, max));
     // In a drain, `after` may be the position of a provisional page.
-    if (batch) return { batch, position: after ?? BEGINNING, isProvisional: draining || after === undefined };
+    if (batch)
+      return { batch, position: after ?? BEGINNING, isProvisional: drain !== undefined || after === undefined };
     if (isDue || this.pass) {
       this.delivered = this.pass?.seen ?? new Map();
       await this.endPass();
       const now = clock.monotonic();
-      this.nextPassAt = draining ? Infinity : now + Math.max(MIN_INTERVAL_MS, IDLE_FACTOR * (now - this.startedAt));
+      this.nextPassAt = drain ? Infinity : now + Math.max(MIN_INTERVAL_MS, IDLE_FACTOR * (now - this.startedAt));
     }
     const page = await this.reader.read(after, max, signal);
     this.isCaughtUp = (page?.batch.length ?? 0) < max;
@@ -162,7 +163,7 @@ class NullRowReader {
       const start = pass.nextRow;
       pass.nextRow = Math.min(start + max, pass.page.length);
       const all = pass.page.slice(start, pass.nextRow);
-      const batch = this.context.draining ? all : this.undelivered(all, pass.seen);
+      const batch = this.context.drain ? all : this.undelivered(all, pass.seen);
       batch.positions = NO_POSITIONS;
       if (batch.length > 0) return batch;
     }

@@ -57,7 +57,7 @@ interface RunningPass {
  */
 export class OverlappingCursor {
   private readonly openPass: OpenPass;
-  private readonly context: Pick<OpenContext, "clock" | "draining">;
+  private readonly context: Pick<OpenContext, "clock" | "drain">;
   private position: Position | undefined;
   /** The form of `position` that the caller has, which may list fewer rows. */
   private formatted: string | undefined;
@@ -69,7 +69,7 @@ export class OverlappingCursor {
   /** A pass began 30 seconds after the value was reached, and no row before its second can be late any more. */
   private isSettled = false;
 
-  constructor(openPass: OpenPass, context: Pick<OpenContext, "clock" | "draining">) {
+  constructor(openPass: OpenPass, context: Pick<OpenContext, "clock" | "drain">) {
     this.openPass = openPass;
     this.context = context;
   }
@@ -80,14 +80,14 @@ export class OverlappingCursor {
   }
 
   async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
-    const { clock, draining } = this.context;
+    const { clock, drain } = this.context;
     const { isCaughtUp } = this;
     this.isCaughtUp = false;
     if (after !== this.formatted) {
       this.pass = undefined;
       this.moveTo(after === undefined ? undefined : parse(after));
       this.formatted = after;
-    } else if (isCaughtUp || (!this.pass && !draining && clock.monotonic() < this.nextPassAt)) return undefined;
+    } else if (isCaughtUp || (!this.pass && !drain && clock.monotonic() < this.nextPassAt)) return undefined;
 
     for (;;) {
       const pass = (this.pass ??= await this.startPass(signal));

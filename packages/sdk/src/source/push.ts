@@ -101,8 +101,8 @@ class PushSource<Item> extends BufferedSource<Item> {
   }
 
   protected async idle(signal: AbortSignal): Promise<void> {
-    const { draining } = this.context;
-    await this.changed.wait(signal, draining ? DRAIN_CHECK_MS : undefined);
+    const { drain } = this.context;
+    await this.changed.wait(signal, drain ? DRAIN_CHECK_MS : undefined);
     // Clients parse one socket read over several ticks; let the rest of it join the batch.
     if (this.buffer.length > 0) await new Promise(setImmediate);
   }

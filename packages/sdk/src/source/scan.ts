@@ -38,7 +38,7 @@ export interface ScanReader {
   close(): Promise<void>;
 }
 
-type Context = Pick<OpenContext, "clock" | "deferredAcks" | "draining" | "session" | "closing">;
+type Context = Pick<OpenContext, "clock" | "acks" | "drain" | "session" | "closing">;
 
 /** Holds the scan in progress, or `null` once the input is known not to be one. */
 const SCAN = sessionKey<Scan | null>("scan");
@@ -114,7 +114,7 @@ class Scan {
   }
 
   /** Returns a consumer for one connection of the route. `onClose` decides whether the scan is kept. */
-  consumer({ deferredAcks }: Context, onClose: () => Promise<void>): Consumer {
+  consumer({ acks }: Context, onClose: () => Promise<void>): Consumer {
     const closed = new AbortController();
     const hasLostRows = this.detached > 0;
     return {
@@ -128,7 +128,7 @@ class Scan {
           const batch = this.take(max);
           if (batch) return this.deliver(batch, closed.signal);
           this.throwIfEnded();
-          if (this.end) deferredAcks?.demand();
+          if (this.end) acks.deferredAcks?.demand();
           await this.changed.wait(signal);
         }
         return EMPTY_DELIVERY;
@@ -232,7 +232,7 @@ class Scan {
       if (rows === 0 || kindOf(end.error, "connection") === "permanent") throw end.error;
       throw scanErrors.INTERRUPTED({ target, rows }, { cause: end.error });
     }
-    if (this.context.draining) throw endOfInput();
+    if (this.context.drain) throw endOfInput();
     if (this.inFlight.size + this.detached === 0) throw errors.FINISHED({ target });
   }
 }

@@ -62,23 +62,23 @@ const NO_ROWS: RowSet = { count: 0, sum: 0, hashes: [] };
  */
 export class TiedCursor {
   private readonly openPass: OpenPass;
-  private readonly context: Pick<OpenContext, "clock" | "draining">;
+  private readonly context: Pick<OpenContext, "clock" | "drain">;
   private position: Position | undefined;
   private pass: Pass | undefined;
   private rereading: Rereading | undefined;
   private nextPassAt = 0;
 
-  constructor(openPass: OpenPass, context: Pick<OpenContext, "clock" | "draining">) {
+  constructor(openPass: OpenPass, context: Pick<OpenContext, "clock" | "drain">) {
     this.openPass = openPass;
     this.context = context;
   }
 
   async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
-    const { clock, draining } = this.context;
+    const { clock, drain } = this.context;
     if (after !== (this.position && format(this.position))) {
       this.position = after === undefined ? undefined : parse(after);
       this.pass = undefined;
-    } else if (!this.pass && !draining && clock.monotonic() < this.nextPassAt) return undefined;
+    } else if (!this.pass && !drain && clock.monotonic() < this.nextPassAt) return undefined;
     for (;;) {
       this.pass ??= await this.startPass(signal);
       if (!this.pass) return undefined;

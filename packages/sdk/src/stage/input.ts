@@ -66,7 +66,7 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
 
     const delivery = await inner.receive(count, signal);
     if (delivery.batch.length === 0) return delivery;
-    owned = context.ownership?.signals?.();
+    owned = context.acks.ownership?.signals?.();
     return after(runner.process(delivery.batch, max), (result) =>
       begin(delivery, withFinalRequests(delivery.batch, result, context)),
     );

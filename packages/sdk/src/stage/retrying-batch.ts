@@ -1,15 +1,12 @@
 import {
   EMPTY_BATCH,
-  type FailingMessage,
   isNotAttempted,
   kindOf,
   type MaybePromise,
   type MessageBatch,
   type OpenContext,
-  type Retries,
-  type Verdict,
 } from "@mqb/core/plugin";
-import { classify } from "@mqb/core/unstable";
+import { classify, type FailingMessage, type Retries, type Verdict } from "@mqb/core/unstable";
 import type { FinalRejection, Portion } from "./staged-delivery.ts";
 import type { StageResult } from "./types.ts";
 

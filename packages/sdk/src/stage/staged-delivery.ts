@@ -7,9 +7,8 @@ import {
   NACK,
   type OpenContext,
   type Outcome,
-  type Verdict,
 } from "@mqb/core/plugin";
-import { classify } from "@mqb/core/unstable";
+import { classify, type Verdict } from "@mqb/core/unstable";
 import type {} from "./unsafe-members.ts";
 import { partsBefore } from "./runner.ts";
 import type { Rejection, Remainder, StageResult } from "./types.ts";

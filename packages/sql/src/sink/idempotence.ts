@@ -18,7 +18,7 @@ const UNVERIFIED: ReplayHazard = {
 /** What a replay does to the target of a valid output configuration. */
 export function replayCapabilities(
   config: SqlxConfig,
-  { requiredDelivery, routeInput }: CheckContext,
+  { tables, routeInput }: CheckContext,
 ): Pick<OutputCapabilities, "idempotent" | "hazard" | "readOnly"> {
   if (config.lookup_query != null)
     return { idempotent: false, readOnly: isReadOnly(parseStatement(config.lookup_query, "lookup_query")) };
@@ -40,7 +40,7 @@ export function replayCapabilities(
     const key = partsOf(target.flatMap((name) => columns.get(name)!));
     return { idempotent: { key, values: partsOf(overwrites) } };
   }
-  if (requiredDelivery !== "effectively_once") return { idempotent: false, hazard: UNVERIFIED };
+  if (tables.requiredDelivery !== "effectively_once") return { idempotent: false, hazard: UNVERIFIED };
   const key = partsOf([...columns.values()].flat());
   return { idempotent: { key: [], values: key, verifies: "insert_query fills a unique key of the table" } };
 }

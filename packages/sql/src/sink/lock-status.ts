@@ -9,7 +9,7 @@ const STALLED_MS = 1000;
  * Mirrors and loads also write between their batches, so for them every wait counts.
  */
 export function reportingLockWaits(inner: Publisher, database: SqlDatabase, context: OpenContext): Publisher {
-  const { clock, routeInput, load } = context;
+  const { clock, routeInput, acks } = context;
   if (!database.lockWait) return inner;
 
   let pending = 0;
@@ -27,7 +27,7 @@ export function reportingLockWaits(inner: Publisher, database: SqlDatabase, cont
     status() {
       const status = inner.status?.() ?? { healthy: true, target: database.target };
       const isStalled = pending > 0 && clock.monotonic() - progressAt >= STALLED_MS;
-      const error = isStalled || routeInput?.mirrors || load ? database.lockWait?.() : undefined;
+      const error = isStalled || routeInput?.mirrors || acks.load ? database.lockWait?.() : undefined;
       return error === undefined ? status : { ...status, healthy: false, error };
     },
   });

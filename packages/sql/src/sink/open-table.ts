@@ -110,7 +110,9 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
       evolve: (batch) => schema.evolve(batch).catch(asEnvironmentFault),
       rejectionWithoutTable: (batch, index) => schema.rejectionWithoutTable(batch, index),
       describeInput: async () =>
-        writesColumns(config) && config.auto_create_table && !state.schemaState.writes ? context.describeInput() : [],
+        writesColumns(config) && config.auto_create_table && !state.schemaState.writes
+          ? context.tables.describeInput()
+          : [],
       hasForeignKeys: async () =>
         !setup.managed && (foreignKeys ??= (await database.describe(table))?.hasForeignKeys === true),
     },
@@ -229,7 +231,8 @@ async function loadTemplate(sink: Sink, query: string, signal: AbortSignal): Pro
   checkEngine(sink, info);
   const map = new ColumnMap(info?.columns ?? [], undefined);
   const columns = inserted?.columns.map((name) => map.find(name));
-  const key = context.requiredDelivery === "effectively_once" ? await keyTokens(statement, database, signal) : [];
+  const key =
+    context.tables.requiredDelivery === "effectively_once" ? await keyTokens(statement, database, signal) : [];
   const rows = templateRows(
     insert,
     new TokenValues(statement, insert, warnings, columns, key, conversionsOf(config, dialect)),
@@ -299,7 +302,8 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     sourceTables,
     addsColumns: config.auto_create_table === true,
     isForwarded: context.routeInput?.forwardsChanges,
-    usesJournal: !isOneTimeCopy(context) && !(context.positionLink?.isIntact && storedPositionsOf(config, context)),
+    usesJournal:
+      !isOneTimeCopy(context) && !(context.acks.positionLink?.isIntact && storedPositionsOf(config, context)),
     route,
     log,
     pipe: mayPipe && isOneTimeCopy(context) && !info.rejectsUpserts ? new CopyPipe(database, info, rowKey) : undefined,
@@ -343,7 +347,7 @@ export async function upsertsRows({
   if (config.exactly_once || config.on_conflict === "fail") return false;
   if (idempotent) return idempotent.key.length > 0 && idempotent.key.every((part) => part.startsWith("payload"));
   if (!inheritsKey(config, context) || config.load_mode != null) return false;
-  const key = (await context.describeInput())[0]?.primaryKey ?? [];
+  const key = (await context.tables.describeInput())[0]?.primaryKey ?? [];
   if (key.length === 0) return false;
   const info = await database.describe(table);
   if (!info) return config.auto_create_table === true;

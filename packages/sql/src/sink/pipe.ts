@@ -19,7 +19,7 @@ export function allowsCopyPipe(config: SqlxConfig, dialect: Dialect): boolean {
 export function offersCopyPipe(config: SqlxConfig, context: OpenContext, dialect: Dialect): boolean {
   // A mirror loads its snapshots, but any other snapshot that a stream follows is applied as upserts.
   const upserts = changeModeOf(config, context) === "apply" && !isOneTimeCopy(context) && !context.routeInput?.mirrors;
-  return context.receivesAll === true && !upserts && allowsCopyPipe(config, dialect);
+  return context.tables.receives === "all" && !upserts && allowsCopyPipe(config, dialect);
 }
 
 /** Writes the text of a `CopyBatch` to a table that has each of its columns with the same name and type. */

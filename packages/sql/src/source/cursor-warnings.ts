@@ -20,7 +20,7 @@ export async function warnAboutCursor(
   pages: PreparedPages,
   limitation: string | undefined,
 ): Promise<void> {
-  const { config, client, session, log, target, draining } = context;
+  const { config, client, session, log, target, drain } = context;
   if (session.has(WARNED)) return;
   const column = config.cursor_column!;
   const warn = (problem: string): void => log.warn(`cursor_column ${column} of ${target} ${problem}`);
@@ -29,7 +29,7 @@ export async function warnAboutCursor(
   if (info && config.cursor_nulls == null && nullModeOf(context) === "skip" && (await hasNulls(context, info, columns)))
     warn("contains NULL, and those rows are skipped; use a NOT NULL column, or set cursor_nulls");
   // The other problems affect only rows that are inserted after the first pass.
-  if (!draining || config.cursor_id != null) {
+  if (!drain || config.cursor_id != null) {
     if (pages.kind === "str" && columns.length === 1 && UNORDERED_UUID.test((await pages.last(context.signal)) ?? ""))
       warn("contains random UUIDs: most new rows sort before the position and are skipped; use an increasing column");
     if (limitation !== undefined)

@@ -45,7 +45,7 @@ async function openCursor(
   restored: string | undefined,
   partition?: SourcePartition,
 ): Promise<CursorReader> {
-  const { config, client, target, clock, draining, log } = context;
+  const { config, client, target, clock, drain, log } = context;
   const column = config.cursor_column!;
   const table = parseTableName(config.table, "table");
   const addPositions = context.positions || config.source_metadata === true;
@@ -62,11 +62,11 @@ async function openCursor(
   await warnAboutCursor(context, table, pages, fences?.limitation);
   const waitMs = config.cursor_wait_ms ?? DEFAULT_WAIT_MS;
   const start = position && untyped(position);
-  const horizon = new Horizon({ pages, fences, start, draining, waitMs, clock, log, target });
+  const horizon = new Horizon({ pages, fences, start, draining: drain !== undefined, waitMs, clock, log, target });
   const warnings = context.session.ensure(WARNINGS, () => new Warnings(log, target));
   const info = partition && (await client.describe(table));
   const cursor = { cursor: pages.columns ?? [column], hasTies: tieBreakers !== undefined };
-  const hasOffsets = info && (context.positionLink?.isRequired || hasReliableOffsets({ ...cursor, info }));
+  const hasOffsets = info && (context.acks.positionLink?.isRequired || hasReliableOffsets({ ...cursor, info }));
   const offsets = hasOffsets ? new CursorOffsets(partition, { ...cursor, info }, target) : undefined;
   if (info && !offsets)
     log.warn(
@@ -74,7 +74,7 @@ async function openCursor(
     );
   const isProvisional = (): boolean => horizon.isProvisional;
   const options = { pages, column, table: table.written, target, addPositions, warnings, offsets, isProvisional };
-  let reader = new PageReader({ ...options, horizon: fences || context.endsAtBacklog ? horizon : undefined });
+  let reader = new PageReader({ ...options, horizon: fences || context.drain?.endsAtBacklog ? horizon : undefined });
   let overlap: Overlap | false | undefined;
   const openPass: OpenPass = async (from, signal) => {
     await reader.close();
@@ -191,7 +191,7 @@ async function prepareFences(context: Context, pages: PreparedPages): Promise<Fe
   const { cursor_safety: safety, cursor_lag_ms: lagMs, cursor_id: id } = context.config;
   if (safety === "lag") return lagFences(context.clock, lagMs!);
   // A drain without a stored position has no later read that could miss a row.
-  if (safety === "none" || (safety == null && context.draining && id == null)) return undefined;
+  if (safety === "none" || (safety == null && context.drain && id == null)) return undefined;
   const fences = await pages.prepareFences?.(context.signal);
   if (safety === "snapshot" && fences?.limitation !== undefined)
     throw invalidConfig(`cursor_safety: snapshot is not supported: ${fences.limitation}; use cursor_safety: lag`);

@@ -11,8 +11,8 @@ import { andWhere } from "./selection.ts";
 type Context = ConnectorContext<SqlxConfig, SqlDatabase>;
 
 /** The option `cursor_nulls` or its default. */
-export function nullModeOf({ config, endsAtBacklog }: Context): NonNullable<SqlxConfig["cursor_nulls"]> {
-  return config.cursor_nulls ?? (endsAtBacklog && config.last == null ? "auto" : "skip");
+export function nullModeOf({ config, drain }: Context): NonNullable<SqlxConfig["cursor_nulls"]> {
+  return config.cursor_nulls ?? (drain?.endsAtBacklog && config.last == null ? "auto" : "skip");
 }
 
 /** Applies `cursor_nulls` to the rows that have NULL in one of the cursor's columns. */

@@ -32,7 +32,7 @@ export async function openOutbox(context: Context): Promise<Poller<OutboxEntry>>
   let last: OutboxRow | undefined;
   try {
     await relay.start(readOnly);
-    if (context.endsAtBacklog) [last] = await table.rows.read(1, "DESC", new Set(), context.signal);
+    if (context.drain?.endsAtBacklog) [last] = await table.rows.read(1, "DESC", new Set(), context.signal);
   } catch (error) {
     await relay.close();
     throw error;
@@ -102,7 +102,7 @@ class Relay {
       if (this.leaseError) throw this.leaseError;
 
       // While a slow target holds all rows, counting them is cheaper than reading them again.
-      const isWaiting = this.isCaughtUp && inFlight.size > 0 && !this.context.draining;
+      const isWaiting = this.isCaughtUp && inFlight.size > 0 && !this.context.drain;
       if (isWaiting && (await table.count(inFlight.size + 1)) <= inFlight.size) return [];
 
       // The result includes the rows in flight. Asking for as many new ones keeps the total work linear.

@@ -26,16 +26,16 @@ export async function overlapOf(
   pages: PreparedPages,
   signal: AbortSignal,
 ): Promise<Overlap | false | undefined> {
-  const { config, session, log, target, draining } = context;
+  const { config, session, log, target, drain } = context;
   // A drain without a stored position has no later read that could miss a row.
-  if (config.cursor_safety != null || (draining && config.cursor_id == null)) return false;
+  if (config.cursor_safety != null || (drain && config.cursor_id == null)) return false;
 
   const columns = pages.columns ?? [config.cursor_column!];
   const time = await leadingTime(context, table, pages, columns, signal);
   if (!time) return time;
 
   const canOverlap = columns.length === 1 && (pages.kind === "str" || time.fractionDigits !== undefined);
-  if (canOverlap && !context.positionLink?.isRequired && (await outputUpserts(context))) return time;
+  if (canOverlap && !context.acks.positionLink?.isRequired && (await outputUpserts(context))) return time;
 
   if (!session.has(WARNED) && !context.readOnly)
     log.warn(

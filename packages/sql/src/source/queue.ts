@@ -52,7 +52,7 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
   // A claim skips locked rows, so the last row of the backlog can arrive before earlier ones. The drain therefore ignores
   // newer rows, and ends when no other row is pending.
   let lastId: bigint | undefined;
-  if (context.endsAtBacklog && queue.upTo) {
+  if (context.drain?.endsAtBacklog && queue.upTo) {
     lastId = await lastIdOf(client, table);
     if (lastId === undefined) return { poll: async () => [] };
     queue = queue.upTo(lastId);

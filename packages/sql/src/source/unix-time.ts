@@ -32,7 +32,7 @@ export class UnixTimeCursor {
   private readonly unitsPerSecond: bigint;
   private readonly cursor: OverlappingCursor;
 
-  constructor(fractionDigits: number, openPass: OpenPass, context: Pick<OpenContext, "clock" | "draining">) {
+  constructor(fractionDigits: number, openPass: OpenPass, context: Pick<OpenContext, "clock" | "drain">) {
     this.fractionDigits = fractionDigits;
     this.unitsPerSecond = 10n ** BigInt(fractionDigits);
     this.cursor = new OverlappingCursor(async (start, signal) => {

@@ -210,7 +210,7 @@ export class ConnectorLab implements AsyncDisposable {
       scope: this.scope,
       plugins: [plugin, ...plugins],
       baseDir: tmpdir(),
-      draining: options.draining ?? false,
+      drain: (options.draining ?? false) ? {} : undefined,
       positions: options.positions ?? false,
       session,
     });

@@ -1,12 +1,13 @@
 import { tmpdir } from "node:os";
 import type { StoreOptions } from "@mqb/core/plugin";
 import {
-  Accounting,
+  type AckContext,
   type ChildEndpoint,
   type Clock,
   type InputCapabilities,
   type Logger,
   type MiddlewareContext,
+  type NestedContext,
   type OpenContext,
   type OutputCapabilities,
   type Plugin,
@@ -14,8 +15,10 @@ import {
   type Side,
   type StateStore,
   sessionKey,
+  type TableContext,
   UNPACED,
 } from "@mqb/core/plugin";
+import { Accounting } from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
 import { FakeClock } from "./clock.ts";
 import { type RecordingLogger, recordingLogger } from "./logger.ts";
@@ -37,8 +40,14 @@ export interface FakeContext<C extends Clock = FakeClock, L extends Logger = Rec
 /** Covers both sides, so that one context can open a middleware on either. */
 export type FakeCapabilities = InputCapabilities & OutputCapabilities;
 
-export interface FakeContextOverrides<C extends Clock, L extends Logger>
-  extends Partial<Omit<OpenContext, "clock" | "log">> {
+export interface FakeContextOverrides<C extends Clock = FakeClock, L extends Logger = RecordingLogger>
+  extends Partial<Omit<OpenContext, "clock" | "log" | "acks" | "tables" | "nested">> {
+  /** The members of `acks` to replace. Default: no links, and a `standby` without effect. */
+  readonly acks?: Partial<AckContext>;
+  /** The members of `tables` to replace. Default: an input without a description. */
+  readonly tables?: Partial<TableContext>;
+  /** The members of `nested` to replace. Default: endpoints come from `plugins` and `references`. */
+  readonly nested?: Partial<NestedContext>;
   /** Capabilities of the wrapped endpoint that differ from those of `fakePlugin`. */
   readonly below?: Partial<FakeCapabilities>;
   /** Capabilities of the endpoints nested in a middleware's configuration. Default: none. */
@@ -49,7 +58,7 @@ export interface FakeContextOverrides<C extends Clock, L extends Logger>
   readonly scope?: FakeScope;
   /** Where nested endpoints, stores and the expression compiler are looked up. */
   readonly plugins?: readonly Plugin[];
-  /** The values returned by `reference`. */
+  /** The values returned by `nested.reference`. */
   readonly references?: Readonly<Record<string, unknown>>;
 }
 
@@ -69,7 +78,6 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     path: "input",
     side: "input",
     baseDir: tmpdir(),
-    draining: false,
     accounting: new Accounting(),
     allowFaultInjection: false,
     positions: false,
@@ -80,29 +88,27 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
       context.accounting.receive(1);
       context.accounting.drop(1, id, error);
     },
-    standby: () => () => {},
     handlerWrappers: new Map(),
     slowStep: () => UNPACED,
-    describeInput: async () => [],
     local: (key, create) => scope.local(key, create),
     share: (key, create, dispose) => scope.share(key, create, dispose),
-    openConsumer: (endpoint, path, { draining = false } = {}) => {
-      const nested = nestedContext(context, "input", path);
-      return openConsumer(plugins, endpoint, { ...nested, draining: draining || nested.draining });
-    },
-    pin: (endpoint, path) => pin(plugins, endpoint, nestedContext(context, "input", path)),
-    openPublisher: (endpoint, path) => openPublisher(plugins, endpoint, nestedContext(context, "output", path)),
     openStore: async (url, storeOptions) => openStore(url, plugins, scope, context, storeOptions),
-    reference: (name) => (Object.hasOwn(references, name) ? references[name] : undefined),
-    expressions() {
-      const compiler = plugins.find((plugin) => plugin.services?.expressions)?.services?.expressions;
-      if (!compiler) throw errors.NO_EXPRESSIONS({});
-      return compiler;
-    },
     service: (name) => plugins.find((plugin) => plugin.services?.[name])?.services?.[name],
     endpoint: { type: "test", config: {}, middlewares: [] },
     children: [],
     ...rest,
+    acks: { standby: () => () => {}, ...overrides.acks },
+    tables: { describeInput: async () => [], receives: "some", ...overrides.tables },
+    nested: {
+      openConsumer: (endpoint, path, { draining = false } = {}) => {
+        const drain = context.drain ?? (draining ? {} : undefined);
+        return openConsumer(plugins, endpoint, { ...childContext(context, "input", path), drain });
+      },
+      openPublisher: (endpoint, path) => openPublisher(plugins, endpoint, childContext(context, "output", path)),
+      pin: (endpoint, path) => pin(plugins, endpoint, childContext(context, "input", path)),
+      reference: (name) => (Object.hasOwn(references, name) ? references[name] : undefined),
+      ...overrides.nested,
+    },
     below: { ...INPUT, ...OUTPUT, ...below },
     clock,
     log,
@@ -122,7 +128,7 @@ export async function disposeSession(session: Session): Promise<void> {
 const NESTED_SESSIONS = sessionKey<Map<string, Session>>("nested sessions");
 
 /** The context of a nested endpoint, with its own path and a session tied to its owner's. */
-function nestedContext<C extends OpenContext>(owner: C, side: Side, steps: ChildEndpoint["path"]): C {
+function childContext<C extends OpenContext>(owner: C, side: Side, steps: ChildEndpoint["path"]): C {
   const path = [steps].flat().join(".");
   const sessions = owner.session.ensure(NESTED_SESSIONS, () => new Map());
   const key = `${side} ${path}`;

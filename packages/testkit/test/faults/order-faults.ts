@@ -79,12 +79,12 @@ export const drainFaults: Faults = {
   "ends a drain before the end": {
     scenario: "drains the source to the last message",
     fault: {
-      consumer(inner, { draining }) {
+      consumer(inner, { drain }) {
         let received = 0;
         return {
           ...source(inner),
           async receive(max, signal) {
-            const stop = draining && received >= 600;
+            const stop = drain !== undefined && received >= 600;
             const delivery = stop ? { batch: batchOf([]), commit: async () => {} } : await inner.receive(max, signal);
             received += delivery.batch.length;
             return delivery;
@@ -96,11 +96,11 @@ export const drainFaults: Faults = {
   "skips a commit during a drain": {
     scenario: "a drain commits every delivered message",
     fault: {
-      consumer(inner, { draining }) {
+      consumer(inner, { drain }) {
         let commits = 0;
-        return mapCommit(async (commit, dispositions) =>
-          draining && ++commits === 3 ? undefined : commit(dispositions),
-        )(inner);
+        return mapCommit(async (commit, dispositions) => (drain && ++commits === 3 ? undefined : commit(dispositions)))(
+          inner,
+        );
       },
     },
   },
@@ -120,10 +120,8 @@ export const drainFaults: Faults = {
   "does not ack filtered messages": {
     scenario: "batches that a middleware empties",
     fault: {
-      consumer: (inner, { draining }) =>
-        mapCommit(async (commit, dispositions) => (dispositions || !draining ? commit(dispositions) : undefined))(
-          inner,
-        ),
+      consumer: (inner, { drain }) =>
+        mapCommit(async (commit, dispositions) => (dispositions || !drain ? commit(dispositions) : undefined))(inner),
     },
   },
   "commits prefetched messages": {

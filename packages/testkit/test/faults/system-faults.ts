@@ -54,7 +54,7 @@ export const systemFaults: Faults = {
     fault: {
       consumer(inner, context, { topic }) {
         const drain = context.local(`drain ${topic}`, () => ({ runs: false }));
-        drain.runs = context.draining;
+        drain.runs = context.drain !== undefined;
         return {
           ...source(inner),
           async close() {
@@ -74,7 +74,7 @@ export const systemFaults: Faults = {
   },
   "follows a producer past the backlog": {
     scenario: "a drain with drain_end: backlog ends although the source is never empty",
-    fault: { context: { endsAtBacklog: false } },
+    fault: { context: { drain: { endsAtBacklog: false } } },
   },
   "retries an invalid configuration": {
     scenario: "a route with an invalid configuration fails immediately with a coded error and does not retry",

@@ -38,7 +38,7 @@ export function logPlugin(fault: Fault = {}): Plugin {
         ...fault.input,
       }),
       open(config, context) {
-        const consumer = new LogConsumer(logOf(config, context), context.draining);
+        const consumer = new LogConsumer(logOf(config, context), context.drain !== undefined);
         return fault.consumer?.(consumer, context, config) ?? consumer;
       },
     },

@@ -133,8 +133,8 @@ class QueueConsumer implements Consumer {
   constructor(topic: Topic, config: QueueConfig, context: OpenContext) {
     this.topic = topic;
     this.config = config;
-    this.draining = context.draining;
-    this.backlog = context.endsAtBacklog ? topic.waiting.length : Infinity;
+    this.draining = context.drain !== undefined;
+    this.backlog = context.drain?.endsAtBacklog ? topic.waiting.length : Infinity;
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {

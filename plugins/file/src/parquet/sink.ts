@@ -69,7 +69,8 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
   if (isStdout(configured) || (stats && !stats.isFile())) throw notRegularError(config.path, "format: parquet");
   const { routeInput } = context;
   // A copy of tables that are read once has only inserts, so it needs no columns that describe changes.
-  const isExport = context.endsAtBacklog && routeInput?.changes && !routeInput.advances && !routeInput.forwardsChanges;
+  const isExport =
+    context.drain?.endsAtBacklog && routeInput?.changes && !routeInput.advances && !routeInput.forwardsChanges;
   const input = new ParquetRows(
     config,
     isExport ? { ...context, routeInput: { ...routeInput, changes: false } } : context,
@@ -173,7 +174,7 @@ class JournaledParquet {
       checkDeclaredTypes(columnsOf(existing.reader), declared);
     }
     const lock = await lockOutput(path, config.path, fileModes(context));
-    if (!context.draining)
+    if (!context.drain)
       context.log.info(
         `${config.path} is written when the route stops; until then, rows are in ${journalOf(config.path)}`,
       );

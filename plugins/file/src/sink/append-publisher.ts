@@ -111,7 +111,7 @@ class AppendPublisher implements Publisher {
       if (this.config.fsync === "batch") await this.file.sync();
       this.periodic?.written();
       this.failure = undefined;
-      return outcomesOf(batch, rejected, this.context.draining);
+      return outcomesOf(batch, rejected, this.context.drain !== undefined);
     } catch (error) {
       this.failure = error instanceof Error ? error.message : String(error);
       throw error;
@@ -162,7 +162,7 @@ class AppendPublisher implements Publisher {
       await this.file.append(async (state) => {
         await this.loadColumns(state);
         const file = { columns: state.columns, empty: state.size === 0 };
-        if (file.empty) this.mayWiden = this.context.endsAtBacklog === true && !this.compressor;
+        if (file.empty) this.mayWiden = this.context.drain?.endsAtBacklog === true && !this.compressor;
         encoded = encodeUntilFailure(batch, this.context, this.config.path, (part) => rows.encode(part, file));
         isWidened = await this.widen(batch, rows, file.columns, encoded.rejected);
         if (isWidened) return [];

@@ -26,7 +26,7 @@ export function withEmptyFiles(
   const isPerTable = config.path.includes(TABLE_TOKEN);
   const pathFor = (table = ""): string => config.path.replaceAll(TABLE_TOKEN, () => table);
   const isNeeded = isPerTable || (config.format === "csv" && !isStdout(config.path));
-  if (!context.endsAtBacklog || !isNeeded || isTemplate(pathFor())) return inner;
+  if (!context.drain?.endsAtBacklog || !isNeeded || isTemplate(pathFor())) return inner;
   let tables: readonly TableDescription[] = [];
   let hasSent = false;
   return wrapPublisher(inner, {
@@ -36,7 +36,7 @@ export function withEmptyFiles(
     },
     async flush() {
       await inner.flush?.();
-      if (isPerTable || !hasSent) tables = await context.describeInput();
+      if (isPerTable || !hasSent) tables = await context.tables.describeInput();
     },
     close: once(async () => {
       await inner.close();
@@ -54,7 +54,10 @@ async function createEmpty(config: FileConfig, table: TableDescription, context:
   const path = pathOf(config, context);
   const stats = await statIfExists(path);
   if (stats && (stats.size > 0n || !stats.isFile())) return;
-  const publisher = await open(config.path, { ...context, describeInput: async () => [table] });
+  const publisher = await open(config.path, {
+    ...context,
+    tables: { ...context.tables, describeInput: async () => [table] },
+  });
   try {
     await publisher.flush?.();
   } finally {

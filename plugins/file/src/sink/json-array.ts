@@ -41,7 +41,7 @@ export async function openJsonArrayPublisher(
       hasSent = true;
       const { chunks, rejected } = encodeUntilFailure(batch, context, config.path, (part) => encoder.encode(part));
       if (chunks.length > 0) await target.append(chunks[1]);
-      return outcomesOf(batch, rejected, context.draining);
+      return outcomesOf(batch, rejected, context.drain !== undefined);
     },
     close: once(async () => {
       closed = true;

@@ -89,7 +89,7 @@ class StreamPublisher implements Publisher {
         this.columns = rows.columns;
         this.context.session.set(WRITTEN_COLUMNS, rows.columns);
       }
-      return outcomesOf(batch, encoded.rejected, this.context.draining);
+      return outcomesOf(batch, encoded.rejected, this.context.drain !== undefined);
     } finally {
       (this.rows ?? this.encoder!).release(encoded.chunks);
     }

@@ -15,11 +15,11 @@ export function datasetOf({ path }: FileConfig, baseDir: string): Dataset {
  */
 export async function listSource(
   config: FileConfig,
-  { baseDir, draining }: Pick<OpenContext, "baseDir" | "draining">,
+  { baseDir, drain }: Pick<OpenContext, "baseDir" | "drain">,
 ): Promise<readonly DataFile[] | undefined> {
   const stats = await statIfExists(pathOf(config, { baseDir })).catch(() => undefined);
   // A continuous route waits for a missing file, whose name may contain brackets.
-  const isGlob = !stats && (draining ? isPattern(config.path) : config.path.includes("*"));
+  const isGlob = !stats && (drain ? isPattern(config.path) : config.path.includes("*"));
   if (!isGlob && !stats?.isDirectory()) return undefined;
   try {
     return (await listFiles(datasetOf(config, baseDir))).files;

@@ -107,7 +107,7 @@ async function filesOf(config: FileConfig, context: OpenContext): Promise<DataFi
       { hint: "use the dir_spool endpoint to process and remove files as they arrive" },
     );
   }
-  if (!context.draining && path.includes("*")) {
+  if (!context.drain && path.includes("*")) {
     throw fileErrors.WRONG_TYPE(
       { path, found: "a pattern", reason: "following one requires a stored position" },
       {
@@ -121,7 +121,7 @@ async function filesOf(config: FileConfig, context: OpenContext): Promise<DataFi
   const others = files.filter(({ name }) => !OUTPUT_PATHS.of(context).has(resolve(context.baseDir, name)));
   if (others.length > inputs.length)
     context.log.warn(`${path}: skipping ${others.length - inputs.length} file(s) that belong to the target`);
-  if (!context.draining) context.log.warn(`${path}: reading ${inputs.length} file(s) once; new files are not followed`);
+  if (!context.drain) context.log.warn(`${path}: reading ${inputs.length} file(s) once; new files are not followed`);
   return inputs;
 }
 

@@ -17,13 +17,13 @@ interface StreamSession extends AsyncDisposable {
 
 const STREAM = sessionKey<StreamSession>("file stream");
 /** That of the current connection. */
-const DEFERRED_ACKS = sessionKey<OpenContext["deferredAcks"]>("file stream acks");
+const DEFERRED_ACKS = sessionKey<OpenContext["acks"]["deferredAcks"]>("file stream acks");
 
 /** Opens a pipe, a FIFO, a terminal or standard input. */
 export async function openStream(config: FileConfig, path: string, context: OpenContext): Promise<Consumer> {
   if (modeOf(config) === "group_subscribe") throw notRegularError(config.path, "mode: group_subscribe");
   if (deletes(config)) throw notRegularError(config.path, "delete: true");
-  context.session.set(DEFERRED_ACKS, context.deferredAcks);
+  context.session.set(DEFERRED_ACKS, context.acks.deferredAcks);
   const existing = context.session.get(STREAM);
   if (existing) {
     await existing.input.resume();
@@ -51,7 +51,7 @@ async function createConsumer(config: FileConfig, stream: StreamInput, context: 
   return new FileConsumer(
     {
       path: config.path,
-      draining: context.draining,
+      draining: context.drain !== undefined,
       log: context.log,
       clock: context.clock,
       accounting: context.accounting,

@@ -99,7 +99,7 @@ class FileSource {
       kernelBuffers: { left: MAX_KERNEL_BUFFERS },
     }));
     this.lateWrites = new LateWrites({
-      draining: context.draining,
+      draining: context.drain !== undefined,
       openReader: (file) => this.openLateReader(file),
       warn: (event, offset) => context.log.warn(`a renamed file of ${path} ${event}; ${lossNotice(offset)}`),
     });
@@ -127,7 +127,7 @@ class FileSource {
     return new FileConsumer(
       {
         path: config.path,
-        draining: context.draining,
+        draining: context.drain !== undefined,
         log: context.log,
         clock: context.clock,
         accounting: context.accounting,
@@ -180,11 +180,11 @@ class FileSource {
     const start = await this.start();
     let file: Awaited<ReturnType<typeof openRegular>>;
     try {
-      file = await openRegular(path, start, settings, context.log, context.draining);
+      file = await openRegular(path, start, settings, context.log, context.drain !== undefined);
     } catch (error) {
       const code = systemCodeOf((error as { cause?: unknown }).cause);
       if (isMqbError(error) && error.code === fileErrors.ROTATED.code) throw error;
-      if (context.draining || (code !== "ENOENT" && code !== "EACCES" && code !== "ENOTDIR")) throw error;
+      if (context.drain || (code !== "ENOENT" && code !== "EACCES" && code !== "ENOTDIR")) throw error;
       if (!this.warned) {
         const hint = isPattern(this.config.path) ? ". If it is a pattern, add a * to it or use --drain" : "";
         context.log.warn(`${this.config.path} cannot be opened yet (${code}); waiting for it${hint}`);
@@ -197,7 +197,7 @@ class FileSource {
     }
     const regular = new RegularInput(file.fd, file.identity, settings.isPacked ? 0 : file.offset, {
       path,
-      draining: context.draining,
+      draining: context.drain !== undefined,
       clock: context.clock,
       log: context.log,
       requiresUnread: this.requiresUnread,
@@ -356,7 +356,7 @@ class FileSource {
 
   /** Not in a drain, whose file is often rewritten on purpose, to repair the record at which it has stopped. */
   private get requiresUnread(): boolean {
-    return this.offsets !== undefined && !this.context.draining && !this.context.readOnly;
+    return this.offsets !== undefined && !this.context.drain && !this.context.readOnly;
   }
 
   /** Notes records that were seen but not acked, so that the next start fails if they are gone. */

@@ -80,7 +80,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     sign: config.webhook_signature ? signer(config.webhook_signature) : undefined,
     repeatable: config.idempotency_key_header != null,
   };
-  const stream = to === undefined ? undefined : await context.openPublisher(to, "stream_response_to");
+  const stream = to === undefined ? undefined : await context.nested.openPublisher(to, "stream_response_to");
   try {
     const options = {
       url: target.origin,

@@ -103,7 +103,7 @@ export async function openPublisher(
     records,
     config.transactional_id,
     TRANSACTION_LINK.of(context),
-    context.draining,
+    context.drain !== undefined,
   );
   try {
     await transactional.begin();

@@ -28,7 +28,7 @@ export async function openBacklog(config: KafkaConfig, context: OpenContext): Pr
       const offsets = await findStartOffsets(client, locations, {
         groupId: config.group_id ?? "",
         hasGroup: config.group_id != null,
-        start: startOf(config, options, context.draining),
+        start: startOf(config, options, context.drain !== undefined),
         isAdded: () => false,
         known: session.get(SUBSCRIBER_POSITIONS),
         readsCommitted,

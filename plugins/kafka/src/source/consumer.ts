@@ -99,7 +99,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       isOrderedByRow: context.routeOutput?.appliesChanges ? dividedChanges(context) : undefined,
       onInexactHeaders: (record) => this.warnAboutHeaders(record),
     };
-    this.sourcePositions = context.positionLink && new SourcePositions(client, groupId, stopping.signal);
+    this.sourcePositions = context.acks.positionLink && new SourcePositions(client, groupId, stopping.signal);
     this.subscription = new Subscription(client, topics, context);
     this.membership = new Membership(client, {
       subscription: this.subscription,
@@ -147,8 +147,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
     });
     this.generations = new Generations({
       ...parts,
-      draining: context.draining,
-      ownership: context.ownership,
+      draining: context.drain !== undefined,
+      ownership: context.acks.ownership,
       membership: this.membership,
       subscription: this.subscription,
       signal: stopping.signal,
@@ -165,7 +165,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
         this.paused = true;
         this.fetcher?.stop();
         // The partitions are released once their deliveries are settled.
-        context.deferredAcks?.demand();
+        context.acks.deferredAcks?.demand();
       },
     });
   }
@@ -288,7 +288,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
   }
 
   private isDrained(): boolean {
-    return this.context.draining && !this.paused && this.assigned.isDrained;
+    return this.context.drain !== undefined && !this.paused && this.assigned.isDrained;
   }
 
   private get isStopped(): boolean {

@@ -41,7 +41,7 @@ export interface GenerationsHost {
   readonly client: KafkaClient;
   readonly settings: ConsumerSettings;
   readonly draining: boolean;
-  readonly ownership: OpenContext["ownership"];
+  readonly ownership: OpenContext["acks"]["ownership"];
   readonly membership: Membership;
   readonly subscription: Subscription;
   readonly assigned: AssignedPartitions;

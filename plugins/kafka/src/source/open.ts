@@ -15,7 +15,7 @@ const SUBSCRIBER_GROUP = sessionKey<string>("kafka subscriber group");
 
 /** Connects and starts to join the group. */
 export async function openConsumer(config: KafkaConfig, context: OpenContext): Promise<Consumer> {
-  if (config.until != null && !context.draining) {
+  if (config.until != null && !context.drain) {
     const reason = "an input with `until` cannot follow its topic";
     throw errors.INVALID_CONFIG({ target: "kafka", reason }, { hint: "omit --follow, or set exit_on_empty" });
   }
@@ -38,7 +38,7 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
       context.positions ||
       SOURCE_LINK.of(context).needsPositions === true,
     exposesPositions: config.source_metadata === true,
-    start: startOf(config, options, context.draining),
+    start: startOf(config, options, context.drain !== undefined),
     options,
     drainJoinMs: drainJoinMs(options.sessionTimeoutMs),
   };

@@ -35,7 +35,7 @@ export class Subscription {
 
   /** @throws `MQB_KAFKA_NO_TOPIC` if a named topic is missing, or if a drain has no topic to read. */
   async open(): Promise<void> {
-    const { session, draining, log } = this.context;
+    const { session, drain, log } = this.context;
     const infos = await this.lookUp();
     for (const [topic, { id }] of infos) this.identify(topic, id);
 
@@ -43,7 +43,7 @@ export class Subscription {
     this.topics = [...counts.keys()];
     if (counts.size === 0) {
       const topic = this.patterns.join(", ");
-      if (draining) throw kafkaErrors.NO_TOPIC({ topic, side: "input" });
+      if (drain) throw kafkaErrors.NO_TOPIC({ topic, side: "input" });
       log.warn(`no Kafka topic matches ${topic} yet`);
     }
     session.ensure(INITIAL_PARTITIONS, () => counts);

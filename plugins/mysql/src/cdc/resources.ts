@@ -134,7 +134,7 @@ export class Resources extends CaptureSource<CdcConfig> {
     };
     const names = metadataNames(base);
     return this.stream(
-      { position, end: context.draining ? end : undefined, names, server: server.identity, skips, beforeCheckpoint },
+      { position, end: context.drain ? end : undefined, names, server: server.identity, skips, beforeCheckpoint },
       (host) => new BinlogReader(setup, host),
     );
   }

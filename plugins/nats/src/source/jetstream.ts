@@ -125,7 +125,7 @@ class StreamPoller implements Poller<Received> {
     this.state = state;
     this.partition = partition;
     this.end = end;
-    if (context.positionLink) this.positionOf = (item) => partition?.positionOf(item);
+    if (context.acks.positionLink) this.positionOf = (item) => partition?.positionOf(item);
     this.position = config.subscriber_mode ? state.position : undefined;
     this.capacity = maxAckPending > 0 ? maxAckPending : DEFAULTS.prefetchCount;
     this.readOptions = {
@@ -176,10 +176,10 @@ class StreamPoller implements Poller<Received> {
       this.trial = undefined;
     }
 
-    const { draining } = this.context;
-    const minBacklog = draining ? 1 : MIN_LIVE_BACKLOG;
+    const { drain } = this.context;
+    const minBacklog = drain ? 1 : MIN_LIVE_BACKLOG;
     const expectsMore = (): boolean => this.pending >= minBacklog && this.unsettled.size < this.capacity;
-    const items = await this.puller.next(max, signal, expectsMore, draining ? DRAIN_POLL_MS : undefined);
+    const items = await this.puller.next(max, signal, expectsMore, drain ? DRAIN_POLL_MS : undefined);
     if (!this.reachedEnd || !this.context.config.subscriber_mode) return items;
     // No other reader needs the newer messages of an ephemeral consumer.
     return items.filter(({ sequence }) => sequence <= this.end);

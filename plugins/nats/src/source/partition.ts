@@ -35,17 +35,12 @@ export class ConsumerPartition implements SourcePartition {
   static async open(
     streams: Streams,
     { stream_name: stream, name, config, ack_floor: floor, delivered }: ConsumerInfo,
-    {
-      clock,
-      log,
-      target,
-      positionLink,
-    }: Pick<OpenContext, "clock" | "log" | "positionLink"> & { readonly target: string },
+    { clock, log, target, acks }: Pick<OpenContext, "clock" | "log" | "acks"> & { readonly target: string },
   ): Promise<ConsumerPartition | undefined> {
-    if (!positionLink) return undefined;
+    if (!acks.positionLink) return undefined;
     // The ack floor would pass a message that has had its last delivery and is retried from memory.
     if ((config.max_deliver ?? -1) > 0) {
-      if (!positionLink.isRequired) return undefined;
+      if (!acks.positionLink.isRequired) return undefined;
       const reason = `exactly_once needs unlimited deliveries, but the consumer ${name} has max_deliver ${config.max_deliver}`;
       throw errors.INVALID_CONFIG(
         { target, reason },
@@ -57,7 +52,7 @@ export class ConsumerPartition implements SourcePartition {
     const info = await unlessDenied(manager.streams.info(stream));
     if (info === DENIED) {
       const need = `needs permission for ${streams.infoSubject(stream)} to recognize a recreated stream`;
-      if (positionLink.isRequired) throw errors.PERMISSION_DENIED({ target, reason: `exactly_once ${need}` });
+      if (acks.positionLink.isRequired) throw errors.PERMISSION_DENIED({ target, reason: `exactly_once ${need}` });
       log.warn(`the target may store a message twice after a crash, because storing positions ${need}`);
       return undefined;
     }

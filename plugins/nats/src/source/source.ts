@@ -70,7 +70,7 @@ export const source: Source<NatsConfig, NatsClient> = {
     } catch (error) {
       const isMissing = findMqbError(error, ({ code }) => code === natsErrors.NO_STREAM.code);
       const isUnknown = codeOf(error) === errors.PERMISSION_DENIED.code && !session.has(LOCATION_KEY);
-      if (!(isMissing || isUnknown) || !mayUseCore(config) || context.draining || context.readOnly) throw error;
+      if (!(isMissing || isUnknown) || !mayUseCore(config) || context.drain || context.readOnly) throw error;
       if (isUnknown) reason = `the user may not look up the stream of ${config.subject}`;
     }
     session.set(IS_CORE_KEY, true);
@@ -140,16 +140,16 @@ async function openStream(context: Context, name: string): Promise<Poller<{ read
   const { config, session, log, target } = context;
   const streams = await Streams.of(context);
   const isPassive = context.readOnly || config.peek;
-  if (config.until != null && !context.endsAtBacklog)
+  if (config.until != null && !context.drain?.endsAtBacklog)
     throw errors.INVALID_CONFIG(
       { target, reason: "until requires a drain that ends at the backlog" },
       { hint: DRAIN_HINT },
     );
-  if (!isPassive && !context.endsAtBacklog && config.allow_work_queue !== false)
+  if (!isPassive && !context.drain?.endsAtBacklog && config.allow_work_queue !== false)
     return openConsumer(context, streams, undefined);
   const isFirstOpen = !session.has(END_KEY);
   // Nothing will create the stream, so waiting for it would only delay the error.
-  const code = isFirstOpen && !context.draining && config.peek ? "INVALID_CONFIG" : "NOT_FOUND";
+  const code = isFirstOpen && !context.drain && config.peek ? "INVALID_CONFIG" : "NOT_FOUND";
   const stream = await unlessDenied(streams.existing(name, code));
   if (stream === DENIED) return openUninspected(context, streams, name);
   const retention: string = stream.config.retention;
@@ -158,7 +158,7 @@ async function openStream(context: Context, name: string): Promise<Poller<{ read
     const hint = "add --peek to delete nothing, select the messages by their subject, or set allow_work_queue=true";
     throw errors.INVALID_CONFIG({ target, reason }, { hint });
   }
-  const last = isFirstOpen && context.endsAtBacklog ? await lastSequence(context, stream) : undefined;
+  const last = isFirstOpen && context.drain?.endsAtBacklog ? await lastSequence(context, stream) : undefined;
   const end = session.ensure(END_KEY, () => last);
   if (!isPassive) return openConsumer(context, streams, end, stream);
   if (context.readOnly || !config.subscriber_mode) return openBrowser(context, streams, stream, end);

@@ -17,8 +17,8 @@ export async function findTrialMessage(
   consumer: ConsumerInfo,
 ): Promise<Stored | undefined> {
   const { config, ack_floor: floor } = consumer;
-  const endsAtFailure = context.stopsAtFailure || (context.draining && context.keepsOrder);
-  const acksLate = context.deferredAcks !== undefined;
+  const endsAtFailure = context.stopsAtFailure || (context.drain !== undefined && context.keepsOrder);
+  const acksLate = context.acks.deferredAcks !== undefined;
   if (!endsAtFailure || acksLate || (config.max_deliver ?? -1) <= 0 || consumer.num_ack_pending === 0) return undefined;
 
   // Before the first ack, the floor does not tell where the consumer began.

@@ -21,9 +21,9 @@ export async function reconcileSequences(
   database: SqlDatabase,
   table: TableName,
   { advance_sequences: advances }: SqlxConfig,
-  { clock, endsAtBacklog, log }: OpenContext,
+  { clock, drain, log }: OpenContext,
 ): Promise<void> {
-  if (!advances && !endsAtBacklog) return;
+  if (!advances && !drain?.endsAtBacklog) return;
   const target = `${database.target} ${table.written}`;
   const query = (sql: string, ...values: string[]) =>
     database.transaction(async (execute) => {

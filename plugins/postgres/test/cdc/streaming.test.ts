@@ -23,7 +23,7 @@ async function openStream(): Promise<StreamConsumer> {
   const signal = new AbortController().signal;
   const client = await connect({ url: server.url }, { path: "input", baseDir: "/", signal }, true);
   const types = new ValueForms();
-  const context = { clock: systemClock, session: new Session() };
+  const context = { clock: systemClock, session: new Session(), acks: { standby: () => () => {} } };
   const setup: SlotReaderSetup = {
     ...context,
     client,

@@ -16,7 +16,7 @@ import {
 } from "@mqb/sdk";
 import { selectionTokens } from "@mqb/sdk/commands";
 import { outputUpserts } from "@mqb/sdk/tables";
-import { FieldWatch, lenientField, type Predicate } from "@mqb/sdk/unstable";
+import { expressionsOf, FieldWatch, lenientField, type Predicate } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "../errors.ts";
 import { withShorthand } from "../shorthand.ts";
@@ -104,7 +104,7 @@ export const filter = defineMiddleware({
     }),
   },
   effects: (settings, context) => ({
-    selectsBy: context.expressions().reads(settings.expression, settings),
+    selectsBy: expressionsOf(context).reads(settings.expression, settings),
     selectsRows: selectsRows(settings),
   }),
   preservesPayload: true,
@@ -112,7 +112,7 @@ export const filter = defineMiddleware({
   input: (inner, settings, context) => refilling(inner, context, (source) => stage.input(source, settings, context)),
   output: stage.output,
   check(settings, context) {
-    context.expressions().predicate(settings.expression, settings);
+    expressionsOf(context).predicate(settings.expression, settings);
     return [];
   },
 });
@@ -130,7 +130,7 @@ class MessageFilter implements Stage {
 
   /** @throws If the expression does not compile. */
   constructor(settings: FilterSettings, context: MiddlewareContext<unknown>) {
-    this.predicate = context.expressions().predicate(settings.expression, settings);
+    this.predicate = expressionsOf(context).predicate(settings.expression, settings);
     this.watch = FieldWatch.of("the filter", this.predicate.references ?? [], context);
     this.settings = settings;
     this.changes = changeFilterOf(settings, this.predicate, context);
@@ -138,7 +138,7 @@ class MessageFilter implements Stage {
     this.mayLeaveRows =
       context.routeInput?.rereadsRows === true &&
       settings.apply_changes !== false &&
-      context.expressions().reads(settings.expression, settings).includes("payload");
+      expressionsOf(context).reads(settings.expression, settings).includes("payload");
     this.unsafeRunsEarly = !this.mayLeaveRows;
   }
 
@@ -201,7 +201,7 @@ function changeFilterOf(settings: FilterSettings, predicate: Predicate, context:
   const targetAppliesChanges = target?.appliesChanges === true;
   if (!(settings.apply_changes ?? targetAppliesChanges) || routeInput?.insertsOnly) return undefined;
 
-  const reads = context.expressions().reads(settings.expression, settings);
+  const reads = expressionsOf(context).reads(settings.expression, settings);
   if (!reads.includes("payload")) return undefined;
 
   return new ChangeFilter({

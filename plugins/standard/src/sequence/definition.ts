@@ -120,10 +120,10 @@ const PHASE = sessionKey<number>("sequence phase");
 
 async function open(settings: SequenceSettings, context: OpenContext): Promise<Consumer> {
   const { endpoints } = settings;
-  const { path, clock, log, session, draining, accounting } = context;
+  const { path, clock, log, session, drain, accounting } = context;
   const openPhase = (phase: number): Promise<Consumer> =>
-    context.openConsumer(endpoints[phase], `endpoints[${phase}]`, {
-      draining: draining || phase < endpoints.length - 1,
+    context.nested.openConsumer(endpoints[phase], `endpoints[${phase}]`, {
+      draining: drain !== undefined || phase < endpoints.length - 1,
     });
   const reached = async (phase: number): Promise<void> => {
     await withMarker(settings, context, (marker) => marker.write(phase));
@@ -133,12 +133,12 @@ async function open(settings: SequenceSettings, context: OpenContext): Promise<C
   const phase = session.get(PHASE) ?? stored ?? 0;
   // Prepare later phases before reading, so that they capture changes made in the meantime.
   for (let later = phase + 1; later < endpoints.length; later++) {
-    await context.pin(endpoints[later], `endpoints[${later}]`);
+    await context.nested.pin(endpoints[later], `endpoints[${later}]`);
   }
   const nackedBatches = (): number => accounting.source.rereads;
   const phases = endpoints.length;
   const setup = { phases, open: openPhase, reached, nackedBatches, path: `${path}.sequence`, clock, log };
-  return new SequenceConsumer({ ...setup, deferredAcks: context.deferredAcks }, phase, await openPhase(phase));
+  return new SequenceConsumer({ ...setup, deferredAcks: context.acks.deferredAcks }, phase, await openPhase(phase));
 }
 
 type StoreContext = Pick<OpenContext, "openStore">;

@@ -22,7 +22,7 @@ import { type Group, type Groups, type Joined, Joiner, type JoinState } from "./
 
 export type JoinContext = Pick<
   MiddlewareContext<InputCapabilities>,
-  "accounting" | "clock" | "draining" | "below" | "log" | "ownership"
+  "accounting" | "clock" | "drain" | "below" | "log" | "acks"
 >;
 
 const TOLERATED = { log: false, onError: "drop" } as const;
@@ -164,7 +164,7 @@ export class JoinConsumer implements Consumer {
     const { batch } = delivery;
     if (this.settings.ack === "on_receive") await delivery.commit();
     const pendingBatch = this.settings.ack === "on_join" ? this.commits.add(delivery) : undefined;
-    if (!this.survivesReconnect) this.released = context.ownership?.signals?.().released;
+    if (!this.survivesReconnect) this.released = context.acks.ownership?.signals?.().released;
     const now = context.clock.monotonic();
     for (let i = 0; i < batch.length; i++) {
       const group = groups.add(batch.at(i).detach(), now, pendingBatch, i);
@@ -173,7 +173,7 @@ export class JoinConsumer implements Consumer {
     if (groups.withoutKey > 0 && !this.warnedOfMissingKey) this.warnMissingKey();
     if (this.ready.length > 0) return this.deliver(max);
     if (batch.length === 0) return this.emptyDelivery();
-    return pendingBatch && context.draining && context.below.bounded ? undefined : this.emptyDelivery();
+    return pendingBatch && context.drain && context.below.bounded ? undefined : this.emptyDelivery();
   }
 
   /** Closes timed-out groups. Returns true if one was discarded. */

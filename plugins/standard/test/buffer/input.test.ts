@@ -6,7 +6,7 @@ import { connectionLost } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 
 async function setUp(config: object = {}, draining = false, below: Partial<InputCapabilities> = {}) {
-  const context = fakeContext({ draining, below });
+  const context = fakeContext({ drain: draining ? {} : undefined, below });
   const source = new ScriptedConsumer();
   const settings = { max_messages: 10, max_delay_ms: 20, ...config };
   const consumer = await standard.middlewares!["buffer"]!.input!(source, settings, context);

@@ -10,7 +10,7 @@ function topicFixture(input: object, output: object = {}) {
     input: { topic: "t", ...input },
     output: { topic: "t", capacity: 1_000, ...output },
     async request(message: Message, context: OpenContext): Promise<Message> {
-      const publisher = await context.openPublisher({ memory: { topic: "t", request_reply: true } }, "request");
+      const publisher = await context.nested.openPublisher({ memory: { topic: "t", request_reply: true } }, "request");
       const [outcome] = (await publisher.send(batchOf([message]), NEVER)) ?? [];
       if (outcome?.type !== "replied") throw new Error("there was no reply");
       return outcome.message;

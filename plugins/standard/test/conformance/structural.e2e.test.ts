@@ -7,7 +7,7 @@ const TOPIC = { memory: { topic: "t", capacity: 1_000 } };
 
 /** Everything that has arrived in the topic. */
 async function read(context: OpenContext): Promise<Message[]> {
-  const consumer = await context.openConsumer(TOPIC, "read");
+  const consumer = await context.nested.openConsumer(TOPIC, "read");
   const found: Message[] = [];
   for (;;) {
     const delivery = await consumer.receive(10_000, AbortSignal.abort());
@@ -25,7 +25,7 @@ let revoked = false;
 const guarded = fakePlugin({
   guarded: {
     async publisher(_, context) {
-      const topic = await context.openPublisher(TOPIC, "topic");
+      const topic = await context.nested.openPublisher(TOPIC, "topic");
       return {
         async send(batch, signal) {
           if (revoked) throw new MqbError("MQB_TEST", "connection", "permission denied");

@@ -27,7 +27,7 @@ it("pauses before each receive", async () => {
 });
 
 it("pauses after each batch in a drain, and returns the batch on abort", async () => {
-  const context = fakeContext({ draining: true });
+  const context = fakeContext({ drain: {} });
   const source = new ScriptedConsumer().push(messageBatch(1)).push(messageBatch(1)).pushEnd();
   const consumer = await delay.input!(source, { delay_ms: 2000 }, context);
   const idle = new AbortController();

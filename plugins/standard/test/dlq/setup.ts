@@ -8,7 +8,13 @@ export async function setUp(config: object = {}, session = new Session()) {
   const sink = new CollectingPublisher();
   const letters = new CollectingPublisher();
   const clock = new FakeClock();
-  const context = fakeContext({ clock, session, route: "orders", side: "output", openPublisher: async () => letters });
+  const context = fakeContext({
+    clock,
+    session,
+    route: "orders",
+    side: "output",
+    nested: { openPublisher: async () => letters },
+  });
   const settings = dlqSchema.parse({ endpoint: { sink: {} }, ...config });
   const publisher = await standard.middlewares!["dlq"]!.output!(sink, settings, context);
   return { sink, letters, clock, context, publisher, session };

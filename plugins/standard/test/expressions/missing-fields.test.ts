@@ -33,7 +33,7 @@ const filter = standard.middlewares!["filter"]!;
 const settings = { expression: "amount", on_error: "fail" };
 
 async function filteredSink(draining = true) {
-  const context = fakeContext({ plugins: [language], side: "output", draining });
+  const context = fakeContext({ plugins: [language], side: "output", drain: draining ? {} : undefined });
   const publisher = await filter.output!(new CollectingPublisher(), settings, context);
   return { publisher, warnings: () => context.log.at("warn") };
 }
@@ -81,7 +81,7 @@ describe("the filter of a route", () => {
 
   it("reports it on an input too", async () => {
     const source = new ScriptedConsumer();
-    const context = fakeContext({ plugins: [language], draining: true });
+    const context = fakeContext({ plugins: [language], drain: {} });
     const consumer = await filter.input!(source, settings, context);
     source.push(batchFrom("a", "b"));
     await (await consumer.receive(10, NEVER)).commit();
@@ -92,7 +92,7 @@ describe("the filter of a route", () => {
 
 it("a switch names the fields that no message had", async () => {
   const openPublisher = async () => new CollectingPublisher();
-  const context = fakeContext({ plugins: [language], side: "output", draining: true, openPublisher });
+  const context = fakeContext({ plugins: [language], side: "output", drain: {}, nested: { openPublisher } });
   const config = { when: ["a", "kind", "size"].map((one) => ({ if: one, to: "x" })), default: "y" };
   const publisher = await standard.endpoints!["switch"]!.output!.open(switchSchema.parse(config), context);
   await publisher.send(batchFrom("a", "c"), NEVER);

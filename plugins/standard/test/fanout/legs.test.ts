@@ -61,7 +61,7 @@ it.each<[string, Outcome[], Outcome]>([
   ["filtered when all are", [FILTERED, FILTERED], FILTERED],
 ])("counts a message as %s", async (_, outcomes, expected) => {
   const legs = outcomes.map((one): Publisher => ({ send: async () => [one], close: async () => {} }));
-  const context = fakeContext({ openPublisher: async (endpoint) => legs[endpoint as number]! });
+  const context = fakeContext({ nested: { openPublisher: async (endpoint) => legs[endpoint as number]! } });
   const publisher = await standard.endpoints!["fanout"]!.output!.open([0, 1], context);
   expect(await publisher.send(messageBatch(1), NEVER)).toEqual([expected]);
 });
@@ -98,7 +98,11 @@ it("keeps the order of each leg when the route sends in order", async () => {
 it("preserves other outcomes if a leg ignores an abort", async () => {
   const unresponsive: Publisher = { send: () => new Promise(() => {}), close: async () => {} };
   const { sinks, clock, session } = await setUp(1);
-  const context = fakeContext({ clock, session, openPublisher: async (leg) => (leg === 0 ? sinks[0]! : unresponsive) });
+  const context = fakeContext({
+    clock,
+    session,
+    nested: { openPublisher: async (leg) => (leg === 0 ? sinks[0]! : unresponsive) },
+  });
   const publisher = await standard.endpoints!["fanout"]!.output!.open([0, 1], context);
   const stop = new AbortController();
   const batch = messageBatch(2);
@@ -117,7 +121,9 @@ it("preserves other outcomes if a leg ignores an abort", async () => {
   async function setUpAgain() {
     const second = fakeContext({
       session,
-      openPublisher: async (leg) => (leg === 0 ? sinks[0]! : { ...unresponsive, send: async () => undefined }),
+      nested: {
+        openPublisher: async (leg) => (leg === 0 ? sinks[0]! : { ...unresponsive, send: async () => undefined }),
+      },
     });
     return standard.endpoints!["fanout"]!.output!.open([0, 1], second);
   }
@@ -158,7 +164,7 @@ it("is healthy when all legs are, and shows each", async () => {
 it("closes the legs that it has opened when another cannot be opened", async () => {
   const { sinks } = await setUp(1);
   const context = fakeContext({
-    openPublisher: async (leg) => (leg === 0 ? sinks[0]! : Promise.reject(connectionLost)),
+    nested: { openPublisher: async (leg) => (leg === 0 ? sinks[0]! : Promise.reject(connectionLost)) },
   });
   await expect(standard.endpoints!["fanout"]!.output!.open([0, 1], context)).rejects.toBe(connectionLost);
   expect(sinks[0]!.closed).toBe(true);

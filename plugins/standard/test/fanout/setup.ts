@@ -10,7 +10,7 @@ export async function setUp(legs = 2, session = new Session()) {
     clock,
     session,
     side: "output",
-    openPublisher: async (endpoint) => sinks[endpoint as number]!,
+    nested: { openPublisher: async (endpoint) => sinks[endpoint as number]! },
   });
   const publisher = await standard.endpoints!["fanout"]!.output!.open(
     sinks.map((_, index) => index),

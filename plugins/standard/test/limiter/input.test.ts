@@ -6,7 +6,7 @@ import standard from "../../src/index.ts";
 import { NEVER } from "../setup.ts";
 
 async function setUp(messages_per_second: number, draining = false, below: Partial<InputCapabilities> = {}) {
-  const context = fakeContext({ draining, below });
+  const context = fakeContext({ drain: draining ? {} : undefined, below });
   const source = new ScriptedConsumer();
   const consumer = await standard.middlewares!["limiter"]!.input!(source, { messages_per_second }, context);
   return { clock: context.clock, source, consumer };

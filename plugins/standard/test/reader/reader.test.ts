@@ -8,7 +8,13 @@ import { NEVER } from "../setup.ts";
 async function setUp(draining = false) {
   const source = new ScriptedConsumer();
   const clock = new FakeClock();
-  const context = fakeContext({ clock, draining, side: "output", path: "output", openConsumer: async () => source });
+  const context = fakeContext({
+    clock,
+    drain: draining ? {} : undefined,
+    side: "output",
+    path: "output",
+    nested: { openConsumer: async () => source },
+  });
   const publisher = await standard.endpoints!["reader"]!.output!.open({ source: {} }, context);
   const request = async (count: number, signal = NEVER) => {
     const triggers = messageBatch(count, { from: 100 });

@@ -27,11 +27,13 @@ export async function setUp({ discards = false, replies = false }: RequestOption
     side: "output",
     path: "output",
     declared,
-    async openPublisher(_, path) {
-      opened.push(String(path));
-      if (path === "forward_to") return forward;
-      if (down.error !== undefined) throw down.error;
-      return to;
+    nested: {
+      async openPublisher(_, path) {
+        opened.push(String(path));
+        if (path === "forward_to") return forward;
+        if (down.error !== undefined) throw down.error;
+        return to;
+      },
     },
   });
   const open = async () =>

@@ -23,16 +23,18 @@ async function setUp({ phases = 2, draining = false, session, scope, marker = fa
   const context = fakeContext({
     clock,
     log,
-    draining,
+    drain: draining ? {} : undefined,
     ...(session ? { session } : {}),
     ...(scope ? { scope } : {}),
-    openConsumer: async (_, path, options) => {
-      opened.push(`open ${path}${options?.draining ? " to its end" : ""}`);
-      const phase = Number(/\d+/.exec(String(path))![0]);
-      if (openError !== undefined && phase === 1) throw openError;
-      return sources[phase]!;
+    nested: {
+      openConsumer: async (_, path, options) => {
+        opened.push(`open ${path}${options?.draining ? " to its end" : ""}`);
+        const phase = Number(/\d+/.exec(String(path))![0]);
+        if (openError !== undefined && phase === 1) throw openError;
+        return sources[phase]!;
+      },
+      pin: async (_, path) => void opened.push(`pin ${path}`),
     },
-    pin: async (_, path) => void opened.push(`pin ${path}`),
   });
   const endpoints = sources.map((_, index) => ({ [`kind_${index}`]: {} }));
   const store = marker ? { cursor_id: "c", checkpoint_store: "memory:" } : {};

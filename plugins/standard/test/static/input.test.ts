@@ -33,7 +33,7 @@ it("emits empty bodies and bodies with newlines", async () => {
 });
 
 it("emits one batch in a drain, then ends", async () => {
-  const context = bridge.context({ draining: true });
+  const context = bridge.context({ drain: {} });
   const consumer = await bridge.consumer({ static: "hi" }, context);
   const first = await consumer.receive(5, NEVER);
   expect(first.batch.length).toBe(5);
@@ -45,7 +45,7 @@ it("emits one batch in a drain, then ends", async () => {
 });
 
 it("redelivers the nacked messages of a drain, then ends", async () => {
-  const context = bridge.context({ draining: true });
+  const context = bridge.context({ drain: {} });
   const consumer = await bridge.consumer({ static: "n${gen:counter}" }, context);
   await (await consumer.receive(3, NEVER)).commit([NACK, ACK, NACK]);
   const second = await consumer.receive(3, NEVER);
@@ -55,7 +55,7 @@ it("redelivers the nacked messages of a drain, then ends", async () => {
 });
 
 it("redelivers the unsettled batch of a drain after a reconnect", async () => {
-  const context = bridge.context({ draining: true });
+  const context = bridge.context({ drain: {} });
   const endpoint = { static: "n${gen:counter}" };
   const first = await (await bridge.consumer(endpoint, context)).receive(2, NEVER);
   await first.commit([NACK, NACK]);

@@ -12,7 +12,7 @@ export async function setUp(config: object, expressions: Plugin = fakeExpression
     clock,
     side: "output",
     plugins: [expressions],
-    openPublisher: async (name) => (sinks[name as string] ??= new CollectingPublisher()),
+    nested: { openPublisher: async (name) => (sinks[name as string] ??= new CollectingPublisher()) },
   });
   const publisher = await standard.endpoints!["switch"]!.output!.open(switchSchema.parse(config), context);
   return { sinks, clock, context, publisher };

@@ -33,7 +33,7 @@ export async function setUp(config: object = {}, options: Options = {}) {
   };
   const consumer = await standard.middlewares!["weak_join"]!.input!(counting, settings, {
     ...context,
-    ownership: options.ownership,
+    acks: { ...context.acks, ownership: options.ownership },
   });
   const receive = (max = 100): Promise<Delivery> => within(consumer.receive(max, NEVER), "a delivery arrives");
   return { context, clock: context.clock, source, consumer, receive };

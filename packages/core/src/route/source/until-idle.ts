@@ -121,7 +121,7 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope, wa
   }
 
   return {
-    receive: scope.endsAtBacklog && consumer.stopReceiving ? receiveBacklog : receive,
+    receive: scope.drain?.endsAtBacklog && consumer.stopReceiving ? receiveBacklog : receive,
     close: () => consumer.close(),
     ...(consumer.status && { status: () => consumer.status!() }),
   };

@@ -12,7 +12,7 @@ interface Peek {
 }
 
 /**
- * Implements `OpenContext.peekInput`. While a peek is pending, the pump reads although the sink is busy.
+ * Implements `TableContext.peekInput`. While a peek is pending, the pump reads although the sink is busy.
  *
  * The additional batches are *queued*: each starts only when the pump would otherwise have read it. The sink therefore sees the
  * same sends with and without a peek, and no batch overtakes one that has failed.

@@ -1,4 +1,4 @@
-import type { AccountingSnapshot } from "@mqb/core/plugin";
+import type { AccountingSnapshot } from "@mqb/core";
 import * as z from "zod";
 
 export const countsSchema = z.object({

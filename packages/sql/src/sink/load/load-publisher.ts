@@ -59,7 +59,8 @@ interface PublisherSetup extends Pick<TableSetup, "config" | "context" | "target
 /** One load, which the route commits. A failure that no row caused ends it, because its rows may have been written. */
 export function loadPublisher(load: TableLoad, setup: PublisherSetup): Publisher {
   const { config, context, target } = setup;
-  if (!context.load) throw invalidConfig(`load_mode needs the output of a drain, so it cannot write to ${target} here`);
+  if (!context.acks.load)
+    throw invalidConfig(`load_mode needs the output of a drain, so it cannot write to ${target} here`);
 
   let isEmpty = true;
   let failure: unknown;
@@ -68,7 +69,7 @@ export function loadPublisher(load: TableLoad, setup: PublisherSetup): Publisher
       kindOf(cause, "retryable") === "retryable"
         ? errors.LOAD({ target, reason: describeError(cause) }, { cause })
         : cause);
-  context.load.onCommit(async (signal) => {
+  context.acks.load.onCommit(async (signal) => {
     if (failure) throw failure;
     if (isEmpty) context.log.warn(`the input has no rows, so all rows of ${target} are removed`);
     await load.commit(signal);

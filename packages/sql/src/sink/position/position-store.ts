@@ -53,7 +53,7 @@ export class PositionStore {
     this.table = table;
     this.config = config;
     this.context = context;
-    this.link = context.positionLink!;
+    this.link = context.acks.positionLink!;
     this.appliesChanges = changeModeOf(config, context) === "apply";
     this.hasChangeSource = readsLog(context);
     this.link.sinks.add(this.onLeader);
@@ -65,10 +65,10 @@ export class PositionStore {
     config: SqlxConfig,
     context: OpenContext,
   ): Promise<PositionStore | undefined> {
-    const { route, path, signal, positionLink, storesDeadLetters, routeInput } = context;
+    const { route, path, signal, acks, storesDeadLetters, routeInput } = context;
     if (config.exactly_once && storesDeadLetters && routeInput)
       throw invalidConfig("exactly_once is not supported: dead letters have no source position");
-    if (!positionLink || !storedPositionsOf(config, context)) return undefined;
+    if (!acks.positionLink || !storedPositionsOf(config, context)) return undefined;
     const sink = `${path} ${config.table ?? config.insert_query ?? ""}`.trim();
     // For a change source, create the table later: a mirror may still find that this database is its own source.
     const table = routeInput?.changes

@@ -48,7 +48,7 @@ export class TableOwnership {
   private get isLasting(): boolean {
     const { config, context, managed } = this.setup;
     const resumes = context.routeInput?.advances === true && !context.routeInput.isPipe;
-    return (resumes || !context.draining) && config.auto_create_table === true && config.load_mode == null && !managed;
+    return (resumes || !context.drain) && config.auto_create_table === true && config.load_mode == null && !managed;
   }
 
   /** Continues with the inferred columns of an earlier run. Their types come from the table, because widening is not recorded. */

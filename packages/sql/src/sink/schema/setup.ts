@@ -21,10 +21,7 @@ export interface SchemaState {
 
 export interface SchemaSetup {
   readonly config: SqlxConfig;
-  readonly context: Pick<
-    OpenContext,
-    "describeInput" | "peekInput" | "draining" | "log" | "routeInput" | "receivesAll"
-  >;
+  readonly context: Pick<OpenContext, "tables" | "drain" | "log" | "routeInput">;
   /** See `isOneTimeCopy`. */
   readonly isOneTime?: boolean;
   readonly database: SqlDatabase;

@@ -144,7 +144,7 @@ export class TableSchema {
   }
 
   private async describe(batch: MessageBatch): Promise<TableDescription | undefined> {
-    const tables = await this.setup.context.describeInput(changeMetadata(batch, 0).get(CHANGE_METADATA.table));
+    const tables = await this.setup.context.tables.describeInput(changeMetadata(batch, 0).get(CHANGE_METADATA.table));
     return tables.length === 1 ? tables[0] : undefined;
   }
 

@@ -15,7 +15,7 @@ export const deferredAcks: ConnectorScenario = {
   async run(lab) {
     await lab.seed(lab.messages(COUNT));
     const files = new RollingFiles(lab);
-    const route = lab.routes.fromDeferring(({ deferredAcks }) => files.open(deferredAcks!), OPTIONS);
+    const route = lab.routes.fromDeferring(({ acks }) => files.open(acks.deferredAcks!), OPTIONS);
     await lab.withTimeout(route.start(), "the start of the route");
     let failure: unknown;
     void route.done.then(({ error }) => (failure = error));

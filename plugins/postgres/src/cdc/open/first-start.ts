@@ -70,7 +70,9 @@ export class FirstStart {
   /** A nack alone proves nothing: a handler or one of several targets may have the row, or its response was lost. */
   private mayTargetHaveRows(): boolean {
     const sinks = [...TABLE_SINKS.of(this.resources.context)];
-    const only = sinks.find(({ changes }) => changes?.context.path === "output" && changes.context.receivesAllTables);
+    const only = sinks.find(
+      ({ changes }) => changes?.context.path === "output" && changes.context.tables.receives !== "some",
+    );
     return only?.changes?.mayHaveWritten ?? true;
   }
 

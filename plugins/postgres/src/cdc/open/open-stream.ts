@@ -47,7 +47,7 @@ export async function openStream(
   const streamed = context.readOnly ? await copySlot(client, slot, target) : slot;
   await recordSender(resources, client);
   const [version, timeoutMs] = [await versionOf(admin), await senderTimeout(admin)];
-  const end = context.draining ? await endOfLog(admin) : undefined;
+  const end = context.drain ? await endOfLog(admin) : undefined;
   const isMirror = resources.consume === "mirror";
   const setup: SlotReaderSetup = {
     client,

@@ -32,7 +32,7 @@ export async function checkSlot(
   if (slot.isLost) throw errors.SLOT_INVALIDATED(name);
 }
 
-type SlotContext = Pick<OpenContext, "clock" | "log"> & Partial<Pick<OpenContext, "standby">>;
+type SlotContext = Pick<OpenContext, "clock" | "log"> & Partial<Pick<OpenContext, "acks">>;
 
 interface SlotOptions {
   readonly slot: string;
@@ -86,7 +86,7 @@ function waitForPrimary(creating: string, context: SlotContext): () => void {
     log.warn(
       `${creating} waits for the primary's open transactions, and until the primary logs them: every 15 s, but never while it is idle. To continue at once, a superuser can run SELECT pg_log_standby_snapshot() on the primary`,
     );
-    resumeTimeout = context.standby?.(`${creating} waits for the primary`);
+    resumeTimeout = context.acks?.standby(`${creating} waits for the primary`);
     cancel = clock.timer(PRIMARY_WAIT_MS, end);
   });
   return end;
@@ -106,14 +106,14 @@ export async function copySlot(client: pg.Client, slot: string, target: string):
 
 /** Waits as a standby while another process streams from the slot. A drain does not wait. */
 export async function waitForSlot(client: pg.ClientBase, config: CdcConfig, context: OpenContext): Promise<void> {
-  if (context.draining) return;
+  if (context.drain) return;
   const slot = slotOf(config);
   let endStandby: (() => void) | undefined;
   try {
     for (;;) {
       const found = await findSlot(client, slot);
       if (found?.activePid === undefined || found.confirmed === null) return;
-      endStandby ??= context.standby(
+      endStandby ??= context.acks.standby(
         `the replication slot "${slot}" is in use by the server process ${found.activePid}`,
       );
       await sleep(context.clock, STANDBY_POLL_MS, context.signal);

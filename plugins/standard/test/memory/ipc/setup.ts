@@ -50,13 +50,13 @@ export class SocketFixture implements AsyncDisposable {
   }
 
   async consumer(settings: object = {}, context = this.context()) {
-    const consumer = await context.openConsumer({ memory: { url: this.url, ...settings } }, "endpoint");
+    const consumer = await context.nested.openConsumer({ memory: { url: this.url, ...settings } }, "endpoint");
     this.opened.push(consumer);
     return consumer;
   }
 
   async publisher(context = this.context()) {
-    const publisher = await context.openPublisher({ memory: { url: this.url } }, "endpoint");
+    const publisher = await context.nested.openPublisher({ memory: { url: this.url } }, "endpoint");
     this.opened.push(publisher);
     return publisher;
   }

@@ -1,0 +1,53 @@
+// The members that `@mqb/core/unstable` adds to the contexts. They expose the runtime's bookkeeping to mqb's own plugins.
+
+import type { Accounting } from "../route/status/accounting.ts";
+import type { DeadLetters, Retries } from "./failures.ts";
+import type { HandlerWrapper } from "./handler.ts";
+
+/** Checks for the fields that components name. The route fails with the first error. See `FieldWatch` in the SDK. */
+export interface FieldChecks {
+  /**
+   * Set if a field that the input's description lacks fails the route. The route calls these checks before it reads, when
+   * `describeInput` is available.
+   */
+  readonly atStart?: Set<() => Promise<Error | undefined>> | undefined;
+  /**
+   * Set if a field that no message has fails the route. The route calls the `checks` at its end, before it commits a load. With
+   * `onlyTypos`, an earlier run may have seen the field, so its absence alone is no error.
+   */
+  readonly atEnd?: { readonly checks: Set<() => Error | undefined>; readonly onlyTypos: boolean } | undefined;
+}
+
+declare module "../plugin.ts" {
+  interface OpenContext {
+    /** Counters that an input or input middleware updates when it removes, rejects or splits messages. */
+    readonly accounting: Accounting;
+    /** For an input middleware: the policy for transient failures, if the route retries messages itself. */
+    readonly retries?: Retries | undefined;
+    /** For an input or input middleware: the route's open `dead_letter`, if it has one. */
+    readonly deadLetters?: DeadLetters | undefined;
+    /** For an output endpoint: its resolved capabilities, including changes made by its middlewares. */
+    readonly declared?: OutputCapabilities;
+    /** On an output: a permanent failure reaches the route's policy, because no `dlq` or enclosing endpoint takes it. */
+    readonly failsToRoute?: boolean | undefined;
+    /**
+     * The wrappers around each call of the route's handler, outermost first. A middleware sets an entry while it opens. Several
+     * instances of it use one name, so that a call is wrapped once.
+     */
+    readonly handlerWrappers: Map<string, HandlerWrapper>;
+    /**
+     * Set for an output that the application sends to, at any depth. A middleware adds an entry while it opens. Each entry maps
+     * a batch to one of the same length in the async context of the caller, which a `buffer` or a queue would otherwise lose.
+     */
+    readonly beforeSend?: Map<string, (batch: MessageBatch) => MessageBatch> | undefined;
+    /** The route's `allow_fault_injection`. */
+    readonly allowFaultInjection: boolean;
+    /** Set if a missing field fails the route, as in a copy. It then has at least one of its members. */
+    readonly fieldChecks?: FieldChecks | undefined;
+  }
+
+  interface CheckContext {
+    /** The route's `allow_fault_injection`. */
+    readonly allowFaultInjection: boolean;
+  }
+}
