@@ -73,7 +73,7 @@ export const backlogDrain: ConnectorScenario = {
     equal(result.outcome, "completed", describeError(result.error));
     ok(
       !hasProducerStopped,
-      "the drain followed the producer; with context.endsAtBacklog, set backlogEnd in the source",
+      "the drain followed the producer; with context.drain.endsAtBacklog, set backlogEnd in the source",
     );
     deepEqual(missing(BACKLOG_COUNT, found), [], "messages of the backlog are missing");
     for (const n of await lab.remaining()) found.add(n);
