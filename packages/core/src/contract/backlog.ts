@@ -1,4 +1,4 @@
-/** What a source holds that the route has not acknowledged. A source reports the members that it can know. */
+/** The data in a source that the route has not acknowledged. A source omits the members that it cannot know. */
 export interface SourceBacklog {
   /** Messages that are waiting or unacknowledged. It may be an estimate, or a lower bound if counting is expensive. */
   readonly messages?: number | undefined;
@@ -11,10 +11,15 @@ export interface SourceBacklog {
 /** Measures the backlog of a source without consuming it. See `EndpointDefinition.openBacklog`. */
 export interface BacklogProbe {
   /**
-   * Calls never overlap. After a rejection or a timeout, the route closes the probe and later opens another one.
-   * @param signal Aborts at the deadline and when the route ends.
+   * Measures the backlog. Called when the route's lag is requested, at most once a second. Calls never overlap.
+   * @param signal Aborts after 10 seconds, and when the route ends.
    * @returns `undefined` if the backlog is unknown. The route then reports the `pending` of its open consumer, if any.
+   * @throws The error is logged at debug level. As after a timeout, the route closes the probe and later opens another
+   *   one.
    */
   measure(signal: AbortSignal): Promise<SourceBacklog | undefined>;
+  /**
+   * Called when the route ends, after a failed measurement, and when the probe has been idle. An error is only logged.
+   */
   close(): Promise<void>;
 }

@@ -43,6 +43,7 @@ export class Backoff {
     return backoffDelay(this.options, this.retries++);
   }
 
+  /** Starts the schedule again from `initialMs`. Call it after a success. */
   reset(): void {
     this.retries = 0;
   }

@@ -70,6 +70,7 @@ type RouteShape<Config> = "uncheckedRoutes" extends keyof TypeOptions
         ? ShortRouteConfig
         : RouteConfig;
 
+/** Selects an endpoint or middleware by its registered name, without type checking of its options. */
 export interface CustomConfig {
   readonly name: string;
   /** The component's configuration; `{}` if it has no options. */

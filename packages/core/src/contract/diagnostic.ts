@@ -4,7 +4,10 @@ export interface Diagnostic {
   readonly level: "error" | "warning" | "note";
   /** Relative to the component's configuration; empty for the configuration as a whole. */
   readonly path: readonly (string | number)[];
+  /** A stable identifier that users can search for, such as `MQB_CONFIG_WRONG_SIDE`. */
   readonly code: string;
+  /** What is wrong. It must not contain secrets. */
   readonly message: string;
+  /** How to fix it. It is shown after the message. */
   readonly hint?: string;
 }

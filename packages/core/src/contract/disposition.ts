@@ -26,13 +26,17 @@ export type Disposition =
       readonly failure?: { readonly type: "ack" | "nack" | "reject"; readonly error: unknown };
     };
 
+/** Settles a message as processed, so that the source does not deliver it again. */
 export const ACK: Disposition = { type: "ack" };
+/** Returns a message to its source, which redelivers it if it can. */
 export const NACK: Disposition = { type: "nack" };
 
+/** Like `NACK`, with the error that caused it. A listener returns that error to its caller. */
 export function nack(error: unknown): Disposition {
   return { type: "nack", error };
 }
 
+/** Settles a message that the route has dropped because of `error`. The source does not deliver it again. */
 export function reject(error: unknown): Disposition {
   return { type: "reject", error };
 }
@@ -44,6 +48,7 @@ export function mergeDispositions(first: Disposition, second: Disposition): Disp
   return DISPOSITION_RANK[second.type] > DISPOSITION_RANK[first.type] ? second : first;
 }
 
+/** Acks a request, and sends `message` to its sender if the source declares `replies`. */
 export function reply(message: Message): Disposition {
   return { type: "reply", message };
 }
@@ -70,15 +75,21 @@ export type Outcome =
   | { readonly type: "dead_lettered"; readonly error?: unknown }
   | { readonly type: "failed"; readonly error: unknown };
 
+/** The sink has written the message. */
 export const ACCEPTED: Outcome = { type: "accepted" };
+/** A middleware has removed the message on purpose. The source is acked. */
 export const FILTERED: Outcome = { type: "filtered" };
+/** The server has reported a duplicate and stored nothing. The source is acked. */
 export const DEDUPLICATED: Outcome = { type: "deduplicated" };
+/** A middleware has written the message to a dead-letter endpoint instead. The source is acked. */
 export const DEAD_LETTERED: Outcome = { type: "dead_lettered" };
 
+/** The sink has written the message, and received `message` as the reply. */
 export function replied(message: Message): Outcome {
   return { type: "replied", message };
 }
 
+/** The message was not written. The kind of `error` decides what follows, as if `Publisher.send` had thrown it. */
 export function failed(error: unknown): Outcome {
   return { type: "failed", error };
 }

@@ -38,20 +38,33 @@ export interface MessageEffects {
   /** The parts that decide whether a message is passed on, or to which endpoint. */
   readonly selectsBy?: readonly MessagePart[];
   /**
-   * If it selects by the payload, it selects the rows of a change stream: deletes pass, and an update that does not match
-   * becomes a delete. With `if-applied`, it does so only before an output that declares `appliesChanges`. Such an output rejects
-   * any other selection by the payload.
+   * For a component that selects by the payload: whether it treats change events as rows. Deletes then always pass, and
+   * an update that does not match becomes a delete, so the target keeps exactly the matching rows.
+   * - `always`: it does.
+   * - `if-applied`: it does only before an output that declares `appliesChanges`.
+   *
+   * By default it does not, and such an output makes the route invalid, because a dropped update would leave a stale
+   * row.
    */
   readonly selectsRows?: "always" | "if-applied" | undefined;
-  /** Set if an output that applies change events would not end up with its results for the source's rows. The route is invalid. */
+  /**
+   * Set it if the component cannot process change events correctly: applying its results would not give the rows that
+   * it computes from the source's rows. Before an output that applies change events, the route is then invalid.
+   */
   readonly changeHazard?: ReplayHazard | undefined;
-  /** It removes messages that repeat an earlier one. */
+  /** Whether it removes messages that repeat an earlier one. Default: `false`. */
   readonly removesDuplicates?: boolean;
   /** The parts without which it cannot process a message. Templates marked `required` need not be listed. */
   readonly requires?: readonly MessagePart[];
-  /** It passes on messages that stem from several others or from none, so they have no `SourcePosition`. */
+  /**
+   * Whether it passes on messages that stem from several others or from none, as a join does. Default: `false`. They
+   * have no `SourcePosition`, so a sink that must store positions makes the route invalid.
+   */
   readonly losesPositions?: boolean;
-  /** It treats a batch as a unit, so the route does not divide batches to make progress during slow work. */
+  /**
+   * Whether it treats a batch as a unit. Default: `false`, which lets the route divide a batch to acknowledge slow work
+   * in parts.
+   */
   readonly keepsBatches?: boolean;
   /** Set if a replay has an effect even with an idempotent sink, for example on a stored sum. */
   readonly hazard?: ReplayHazard | undefined;

@@ -14,7 +14,9 @@ export interface Matches {
 export interface FieldReference {
   /** As the user wrote it. */
   readonly name: string;
+  /** The payload paths that the name can stand for. */
   readonly paths: readonly (readonly (string | number)[])[];
+  /** The metadata key that the name can stand for. */
   readonly key?: string | undefined;
   /** It has a default or is compared with null, so it may be absent from all messages. */
   readonly isOptional?: boolean;
@@ -24,8 +26,9 @@ export interface FieldReference {
 
 export interface ExpressionOptions {
   /**
-   * Compare text as the number, boolean or time that it spells, and prefer SQL's reading where mq-bridge has another, as for
-   * `"Unit Price" > 9`. Default: `false`.
+   * Whether a string is compared as the number, boolean or time that it contains, so that `"10"` is greater than 9.
+   * Where SQL and mq-bridge read an expression differently, as with `"Unit Price" > 9`, SQL's reading then applies.
+   * Default: `false`.
    */
   readonly lenient?: boolean | undefined;
   /**
@@ -35,7 +38,9 @@ export interface ExpressionOptions {
   readonly isField?: boolean | undefined;
 }
 
+/** A compiled condition. */
 export interface Predicate {
+  /** Evaluates the condition for each message. A message that cannot be evaluated is reported in `Matches.failed`. */
   test(batch: MessageBatch): Matches;
   /** The fields and metadata keys that it reads. */
   readonly references?: readonly FieldReference[];
@@ -47,14 +52,22 @@ export interface Evaluator {
   readonly fields?: readonly string[];
   /** The fields and metadata keys that it reads. */
   readonly references?: readonly FieldReference[];
-  /** The top-level fields for which two values always give two results, as `id` in `id + 1000` but not in `id % 4`. */
+  /**
+   * The top-level fields for which different values always give different results, as `id` in `id + 1000` but not in
+   * `id % 4`. A key that is computed from such a field remains unique.
+   */
   readonly distinguishes?: readonly string[];
+  /**
+   * Returns the value for one message, as UTF-8 JSON.
+   * @throws A `permanent` error if evaluation fails.
+   */
   evaluate(message: Message): Uint8Array;
   /**
    * Batch API: `begin` selects a batch and `write` appends one message's value. If `write` throws, the caller truncates
    * the partial output.
    */
   begin?(batch: MessageBatch): void;
+  /** Appends the value for the message at `index` of the batch that was passed to `begin`. */
   write?(index: number, into: ByteSink): void;
   /** Returns the fields of the result, if it is always an object with the same ones. */
   shape?(): ObjectShape | undefined;
@@ -107,14 +120,22 @@ export interface Computation {
   read(json: Uint8Array): unknown;
 }
 
-/** The expression language, provided by a plugin. Syntax errors are `config` errors with a source position. */
+/**
+ * The expression language, which a plugin provides as the service `expressions`. Its methods throw a `config` error,
+ * with the position in `source`, for invalid syntax. Call them in `check` to report that before startup.
+ */
 export interface ExpressionCompiler {
+  /** Compiles a condition. */
   predicate(source: string, options?: ExpressionOptions): Predicate;
+  /** Compiles an expression that computes a JSON value from a message. */
   evaluator(source: string, options?: ExpressionOptions): Evaluator;
-  /** @param variables Variable names. They shadow payload fields. */
+  /**
+   * Compiles an expression that also reads variables.
+   * @param variables Variable names. They shadow payload fields.
+   */
   computation(source: string, variables: readonly string[], options?: ExpressionOptions): Computation;
   /** The parts of a message that an expression reads, with `generated` if it uses the clock or random numbers. */
   reads(source: string, options?: ExpressionOptions): readonly MessagePart[];
-  /** Returns the expression with another key in each `meta.KEY` for which `rename` returns one. */
+  /** Returns the expression with each `meta.KEY` renamed. A key for which `rename` returns `undefined` is kept. */
   renameMetadata(source: string, rename: (key: string) => string | undefined): string;
 }

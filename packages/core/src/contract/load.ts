@@ -1,8 +1,12 @@
 /**
- * Connects a sink that declares `OutputCapabilities.load` to its route. The route commits the load once the whole input has
- * been written. It never reconnects, and discards the load after a nack, a stop or a failure.
+ * Connects a sink that declares `OutputCapabilities.load` to its route, as `OpenContext.acks.load`. The route commits
+ * the load once the whole input has been written. Such a route never reconnects, and discards the load after a nack, a
+ * stop or a failure.
  */
 export interface LoadLink {
-  /** For the sink, which calls it in `open`: `commit` makes the messages visible. Closing the sink discards them. */
+  /**
+   * Registers the function that makes the written messages visible; call it in `open`. If `commit` rejects, the route
+   * fails. A sink that is closed before `commit` must discard the messages.
+   */
   onCommit(commit: (signal: AbortSignal) => Promise<void>): void;
 }

@@ -10,6 +10,7 @@ export interface Logger {
   module?(name: string): Logger;
 }
 
+/** The structured values of a log entry, by name. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /** Returns a logger that adds the field `route` to each entry, also in its modules. */
@@ -42,6 +43,7 @@ function toFields(value: unknown): LogFields {
   return isRecord ? (value as LogFields) : { value };
 }
 
+/** A logger that discards every entry. */
 export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** The default logger: writes warnings and errors to stderr, so that dropped messages are visible without any setup. */

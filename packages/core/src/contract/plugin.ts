@@ -13,6 +13,7 @@ export type StoreContext = Pick<OpenContext, "log" | "clock" | "baseDir" | "loca
 
 /** A state store type, selected by URL scheme. */
 export interface StoreDefinition {
+  /** One line for `mqb describe` and the reference documentation. */
   readonly description: string;
   /** Whether the state survives a process restart. */
   readonly durable: boolean;
@@ -21,6 +22,11 @@ export interface StoreDefinition {
    * in memory. A store that does not declare it is rejected in a dry run.
    */
   readonly readOnly?: true;
+  /**
+   * Opens the store. Called when a component passes a URL with this scheme to `OpenContext.openStore`.
+   * @throws A `connection` error if the server is unreachable, or a `config` error for an invalid URL. The error
+   *   reaches that component.
+   */
   open(url: string, context: StoreContext, options?: StoreOptions): MaybePromise<StateStore>;
   /** Hooks for commands such as `mqb doctor`. A route never calls them; `@mqb/sdk/commands` has their types. */
   readonly commands?: StoreCommandsSlot;
@@ -38,17 +44,26 @@ export interface ControlKey {
   readonly hostileValue: string;
 }
 
+/**
+ * The components of a plugin. They are read once, when a registry is created. A name that two plugins provide is a
+ * `config` error.
+ */
 export interface PluginDefinition {
   /** The package name, used in error messages. */
   readonly name: string;
+  /** The `API_VERSION` that the plugin was built with. An unsupported version is a `config` error. */
   readonly apiVersion: number;
+  /** Endpoint types, by their configuration key. */
   readonly endpoints?: Readonly<Record<string, EndpointDefinition>>;
+  /** Middleware types, by their configuration key. */
   readonly middlewares?: Readonly<Record<string, MiddlewareDefinition>>;
-  /** By URL scheme, without the colon. */
+  /** State store types, by URL scheme without the colon. */
   readonly stores?: Readonly<Record<string, StoreDefinition>>;
+  /** The URI forms of the endpoints, by scheme without the colon. */
   readonly schemes?: Readonly<Record<string, SchemeDefinition>>;
+  /** Services that other components look up with `OpenContext.service`, such as `expressions`. */
   readonly services?: Partial<PluginServices>;
-  /** Every metadata key that the plugin interprets. */
+  /** Every metadata key that the plugin interprets. The conformance suite checks that a sender cannot abuse them. */
   readonly controlMetadata?: readonly ControlKey[];
 }
 

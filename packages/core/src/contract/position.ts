@@ -5,26 +5,36 @@ export interface OffsetRange {
 }
 
 /**
- * One assignment of an ordered part of a stream to this process. A source creates a new object whenever it starts to read
- * the part, which makes a sink take a new epoch and reject the writes of earlier readers.
+ * One assignment of an ordered part of a stream, such as a Kafka partition, to this process. A source creates a new
+ * object whenever it starts to read the part. A sink that sees a new object increments a counter in its database, the
+ * epoch, so that the writes of an earlier reader are rejected.
  */
 export interface SourcePartition {
   /** Names the system, the object, the reader's group and the partition, such as `kafka:CLUSTER/GROUP/orders/0`. */
   readonly id: string;
-  /** Differs once offsets may be reused, as in a recreated stream. A sink ignores what it stored for another value. */
+  /**
+   * A value that changes whenever offsets may be reused, as when a stream is recreated. A sink ignores the positions
+   * that it stored under another value. Default: offsets are never reused.
+   */
   readonly incarnation?: string | undefined;
   /**
    * The id that the system gave the stream, such as a Kafka topic id. A sink that has stored another one treats the stream as
    * `replaced`. Unlike with `incarnation`, positions that were stored without one remain valid.
    */
   readonly streamId?: string | undefined;
-  /** Several processes read it at the same time, so none of them excludes the others. */
+  /** Whether several processes read it at the same time, so that none may fence the others. Default: `false`. */
   readonly isShared?: boolean | undefined;
-  /** Its offsets are valid only for this object, as in a mirror's copy of a table, so a sink must not store them. */
+  /**
+   * Whether its offsets are valid only for this object, as in the initial copy of a table. A sink must not store such
+   * offsets. Default: `false`.
+   */
   readonly isTransient?: boolean | undefined;
   /** The greatest `SourcePosition.time` among the messages that were read so far. */
   readonly latestTime?: number | undefined;
-  /** The acked prefix, from the offset at which reading began. No message before its end may still have to be written. */
+  /**
+   * The range of offsets that is acked without gaps, from the offset at which reading began, or `undefined` if there is
+   * none yet. No message before its end may still have to be written.
+   */
   readonly settled: OffsetRange | undefined;
   /**
    * Compares the present state of the source with what a sink has stored. Called after the sink has taken its epoch.
@@ -44,7 +54,7 @@ export interface StoredOffsets {
 
 /** Identifies a message every time that it is read. It is not metadata, so a sender cannot set it. */
 export interface SourcePosition {
-  /** The same object for all messages of one assignment. */
+  /** The part of the stream from which the message was read. */
   readonly partition: SourcePartition;
   /** Unique within the partition, and ascending in the order of its acked prefix. */
   readonly offset: bigint;
@@ -64,19 +74,29 @@ export type BatchPositions = (index: number) => SourcePosition | undefined;
 /** The positions of a batch that no source has read, such as replayed dead letters. */
 export const NO_POSITIONS: BatchPositions = () => undefined;
 
-/** Connects the input of a route to the sinks that store its positions. See `AckContext.positionLink`. */
+/** Connects the input of a route to the sinks that store its positions. See `OpenContext.acks.positionLink`. */
 export interface PositionLink {
-  /** Every middleware on the way to those sinks keeps the positions. Otherwise the sinks must not skip any message. */
+  /** Whether every middleware before those sinks keeps the positions. If not, the sinks must not skip any message. */
   readonly isIntact: boolean;
-  /** A sink has `requiredBy`. Otherwise a source that cannot identify its messages sets `NO_POSITIONS` instead of failing. */
+  /**
+   * Whether a sink declares `storesPositions.requiredBy`. A source that cannot identify its messages must then fail.
+   * Otherwise it sets `NO_POSITIONS` on its batches.
+   */
   readonly isRequired: boolean;
-  /** The partition of an input that allows one reader. Its epoch also guards the messages that have no position. */
+  /**
+   * The partition of an input that allows only one reader, set by `fencePredecessor`. Sinks also check its epoch when
+   * they write messages that have no position.
+   */
   leader: SourcePartition | undefined;
-  /** Each open sink adds a function that takes a new epoch. */
+  /** Each open sink adds a function that takes a new epoch for a partition. `fencePredecessor` calls them. */
   readonly sinks: Set<(partition: SourcePartition) => Promise<void>>;
 }
 
-/** Called by an input that allows one reader, once it holds its lease: makes the sinks reject its predecessor's writes. */
+/**
+ * Makes the sinks reject the writes of the previous reader. An input that allows only one reader calls it once it holds
+ * its lease.
+ * @throws The error of a sink that could not take a new epoch.
+ */
 export async function fencePredecessor(link: PositionLink, partition: SourcePartition): Promise<void> {
   link.leader = partition;
   for (const acquire of link.sinks) await acquire(partition);

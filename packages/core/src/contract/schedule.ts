@@ -23,8 +23,8 @@ export interface RunSummary {
 /** Returns the first time after `after`, or `undefined` if there is none. Both are in Unix milliseconds. */
 export type NextTime = (after: number) => number | undefined;
 
-/** The service behind a route's `schedule`, provided by `@mqb/schedule`. See also `route/scheduler.ts`. */
+/** The service that implements a route's `schedule`, provided by `@mqb/schedule`. */
 export interface Scheduler {
-  /** Returns the times of an expression, or why it is invalid. */
+  /** Parses a cron expression. Returns a function for its times, or the invalid field and the reason. */
   parse(cron: string, timezone: string): NextTime | { readonly field: "cron" | "timezone"; readonly reason: string };
 }

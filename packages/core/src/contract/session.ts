@@ -14,7 +14,10 @@ export function sessionKey<T = true>(name: string): SessionKey<T> {
   return Symbol(name);
 }
 
-/** The state of one component of a route that survives reconnects. */
+/**
+ * The state of one component of a route that survives reconnects. See `OpenContext.session`. When the route ends, it
+ * disposes each value that implements `Symbol.asyncDispose`, and only logs an error of that call.
+ */
 export class Session {
   private readonly entries = new Map<symbol, unknown>();
   private position: symbol | undefined;
@@ -49,13 +52,15 @@ export class Session {
   }
 
   /**
-   * Marks the value for `key` as the position of an input that stores none. It outlives the route, so that a route that
-   * replaces it with the same input continues there. The value must not need disposing.
+   * Keeps the value for `key` after the route ends. An input that stores no position elsewhere uses it for its position
+   * in memory, so that a route that replaces this one with the same input continues there. The value must not need
+   * disposing.
    */
   keepAsPosition<T>(key: SessionKey<T>): void {
     this.position = key;
   }
 
+  /** Whether `keepAsPosition` has been called. */
   get keepsPosition(): boolean {
     return this.position !== undefined;
   }

@@ -19,18 +19,22 @@ export interface SlowStep {
 /** The time that a slow step spends on one batch. */
 export interface Slice {
   /**
-   * Whether the step should start no further message, because a second has passed or the route is stopping. It then fails the
-   * remaining ones with `errors.NOT_ATTEMPTED`. Always `false` if sending them again would repeat the work of an earlier step;
-   * the route sends smaller batches instead.
+   * Returns whether the step should start no further message, because a second has passed or the route is stopping.
+   * Call it before each message. Once it is `true`, fail the remaining messages with `errors.NOT_ATTEMPTED`, and the
+   * route sends them again.
+   *
+   * It is always `false` if sending them again would repeat the work of an earlier step. The route then sends smaller
+   * batches instead.
    * @param started The number of messages of this batch that the step has started.
    */
   isOver(started: number): boolean;
   /** Aborts when a stop ends the slice, for a step that waits between messages. */
   readonly stopping: AbortSignal | undefined;
   /**
-   * Call it once, when the step's own work is done. A middleware does not include the time of the publisher that it wraps.
-   * @param reservedMs The time that the started messages use up, if later ones wait for it. A rate limiter passes its first
-   * message at once, so the route would otherwise take it for a fast step. Default: 0.
+   * Call it once, when the step's own work is done. A middleware calls it before it sends to the publisher that it
+   * wraps.
+   * @param reservedMs The milliseconds that later messages must wait because of the started ones. Default: 0. A rate
+   *   limiter sets it, because it passes its first message at once and would otherwise be measured as a fast step.
    */
   end(reservedMs?: number): void;
 }

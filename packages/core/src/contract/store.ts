@@ -7,11 +7,13 @@ export interface StateEntry {
   readonly expiresAt?: number;
 }
 
+/** One write of `StateStore.putMany`. */
 export interface StateWrite {
   readonly key: string;
   readonly value: Uint8Array;
   /** Compare-and-set condition: the required version, or `null` if the key must not exist. Default: unconditional. */
   readonly expectedVersion?: string | null;
+  /** Unix milliseconds after which the entry counts as absent. Default: it never expires. */
   readonly expiresAt?: number;
 }
 
@@ -26,13 +28,16 @@ export type WriteResult =
  * write survives a crash of the process.
  */
 export interface StateStore {
-  /** One result per key, by position; `undefined` where the key is absent or expired. */
+  /** Reads entries. Returns one result per key, by index; `undefined` if the key is absent or expired. */
   getMany(keys: readonly string[]): Promise<readonly (StateEntry | undefined)[]>;
-  /** One result per write, by position. Writes of one call that name the same key are applied in order. */
+  /**
+   * Writes entries. Returns one result per write, by index; a failed `expectedVersion` is a `conflict`, not an error.
+   * Writes of one call that name the same key are applied in order.
+   */
   putMany(writes: readonly StateWrite[]): Promise<readonly WriteResult[]>;
-  /** Ignores keys that do not exist. */
+  /** Deletes entries, and ignores keys that do not exist. */
   deleteMany(keys: readonly string[]): Promise<void>;
-  /** Idempotent. */
+  /** Releases the store's connections and files. It must be idempotent. */
   close(): Promise<void>;
 }
 
@@ -41,6 +46,7 @@ export interface StateStore {
  * key prefix from both fields. Without options, a store opens its general-purpose key space.
  */
 export interface StoreOptions {
+  /** The kind of state. */
   readonly purpose: "checkpoint" | "dedup" | "aggregate";
   /** The source name for `checkpoint`, otherwise the route name. May contain any character. */
   readonly namespace: string;

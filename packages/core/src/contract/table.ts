@@ -29,8 +29,9 @@ export interface ColumnDescription {
   readonly type: ColumnType;
   readonly nullable: boolean;
   /**
-   * The declared type, if every database of that system has it, such as `{ system: "postgres", type: "inet" }`. A sink
-   * of the same system prefers it to `type`. `unenforced` means that the column may also hold other values, as in SQLite.
+   * The column's type in the source's own system, such as `{ system: "postgres", type: "inet" }`. A sink of the same
+   * system prefers it to `type`, so set it only for a type that every database of that system has. `unenforced` means
+   * that the column may also hold other values, as in SQLite.
    */
   readonly native?: { readonly system: string; readonly type: string; readonly unenforced?: boolean } | undefined;
 }
@@ -54,11 +55,17 @@ export interface TableDescription {
   readonly layout?:
     | { readonly system: string; readonly keys: Readonly<Record<string, string>>; readonly columns: readonly string[] }
     | undefined;
-  /** The format has no types, as in CSV: a string in a field that `columns` omits may stand for another type. */
+  /**
+   * Whether the format has no types, as in CSV. A string in a field that `columns` omits may then stand for a number or
+   * another type. Default: `false`.
+   */
   readonly untyped?: boolean | undefined;
-  /** Rows can have fields that `columns` omits, including those of `primaryKey`. A sink infers their types. */
+  /**
+   * Whether rows can have fields that `columns` omits, including those of `primaryKey`. A sink infers their types.
+   * Default: `false`.
+   */
   readonly partial?: boolean | undefined;
-  /** With `partial`: `fields` names every field, and only types are missing. */
+  /** With `partial`: whether `fields` names every field, so that only types are missing. Default: `false`. */
   readonly isComplete?: boolean | undefined;
 }
 
