@@ -1,3 +1,5 @@
+/** @import {} from "../../packages/core/src/unstable.ts" */
+
 /**
  * The manifest in a plugin's package.json, so that the plugin can be listed and checked without importing it.
  * @param {any} manifest the parsed package.json

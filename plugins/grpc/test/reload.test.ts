@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { Client, credentials, status } from "@grpc/grpc-js";
 import { Message } from "@mqb/core";
+import type {} from "@mqb/core/unstable";
 import { renewCertificates } from "@mqb/net/unstable";
 import { testCertificates } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
