@@ -3,6 +3,29 @@
 /** The sources that prove the stable API sufficient. Kafka is exempt: it encodes record batches with unstable buffers and codecs. */
 const STABLE_ONLY = "^(plugins/(amqp|aws|mqtt|nats|redis|zeromq)|templates/[^/]+)/src/";
 
+const ROUTE = "^packages/core/src/route/";
+
+/** The parts of the route runtime, in the direction of its calls. See packages/core/INTERNALS.md. */
+const ROUTE_LAYERS = [
+  "route",
+  "connection",
+  "pump",
+  "flow/reader",
+  "flow/dispatcher",
+  "flow/batch-run",
+  "flow/(task-list|worklist|output)",
+  "flow/committer",
+];
+
+/** Forbids each layer, and all the rest of route/, to import an earlier layer. */
+const routeDirectionRules = ROUTE_LAYERS.map((layer, index) => ({
+  name: "route-imports-earlier-stage",
+  comment: "Calls go from Route to Committer. A stage reaches an earlier one only through state/.",
+  severity: "error",
+  from: { path: ROUTE, pathNot: `${ROUTE}(scheduler|${ROUTE_LAYERS.slice(0, index + 1).join("|")})\\.ts$` },
+  to: { path: `${ROUTE}${layer}\\.ts$` },
+}));
+
 /** @type {import("dependency-cruiser").IConfiguration} */
 export default {
   forbidden: [
@@ -47,6 +70,29 @@ export default {
       severity: "error",
       from: { path: STABLE_ONLY },
       to: { path: "^packages/", pathNot: "^packages/(sdk/src/(index|tables|commands)|net/src/index)\\.ts$" },
+    },
+    ...routeDirectionRules,
+    {
+      name: "route-support-imports-flow",
+      comment: "The stages use the other folders of route/, and not the reverse.",
+      severity: "error",
+      from: { path: `${ROUTE}(state|status|failure|handler|source)/` },
+      to: { path: `${ROUTE}flow/` },
+    },
+    {
+      name: "stage-inspects-error",
+      comment:
+        "flow/ and state/ may create errors, but get what an error means from failure/interpret.ts and Attempts.",
+      severity: "error",
+      from: { path: `${ROUTE}(flow|state)/` },
+      to: { path: "^packages/core/src/(errors/|route/failure/decide)", pathNot: "/errors/errors\\.ts$" },
+    },
+    {
+      name: "contract-imports-runtime",
+      comment: "Validation and the stable contract do not depend on the runtime.",
+      severity: "error",
+      from: { path: "^packages/core/src/(config|contract)/", pathNot: "/contract/unstable-" },
+      to: { path: ROUTE },
     },
     {
       name: "app-imports-plugin",

@@ -315,9 +315,15 @@ export function reserveInput(resolved: ResolvedEndpoint, scope: OpenScope): void
   if (!scope.bridge.readOnly) resolved.definition.reserve?.(resolved.config, contextFor(resolved, "input", scope));
 }
 
+/** A route, or an input outside any route. */
+interface ProbedRoute extends Partial<Pick<RoutePlan, "options" | "positions">> {
+  readonly name: string;
+  readonly input: ResolvedEndpoint;
+}
+
 /** Calls `EndpointDefinition.openBacklog` of a route's input with a read-only context. */
 export async function openBacklog(
-  { name: route, input, options, positions = false }: Pick<RoutePlan, "name" | "input"> & Partial<RoutePlan>,
+  { name: route, input, options, positions = false }: ProbedRoute,
   bridge: BridgeScope,
   sessions: OpenScope["sessions"],
   signal: AbortSignal,

@@ -4,9 +4,9 @@ import type { BatchHandler, Handler, HandlerModule } from "../contract/handler.t
 import type { StoreContext } from "../contract/plugin.ts";
 import type { Session } from "../contract/session.ts";
 import type { Registry } from "../plugin/registry.ts";
+import type { RouteRequests } from "../route/failure/requests.ts";
 import type { AckGate } from "../route/state/ack-gate.ts";
 import type { Pacer } from "../route/state/pacer.ts";
-import type { RouteRequests } from "../route/failure/requests.ts";
 import type { GuardedKeys } from "./provenance.ts";
 import type { Reentry } from "./reentry.ts";
 import type { SharedResources } from "./shared.ts";

@@ -1,24 +1,30 @@
 import type { OutputCapabilities } from "../contract/capabilities.ts";
+import type { References } from "../contract/definition.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { OnError } from "../contract/disposition.ts";
-import type { References } from "../contract/definition.ts";
 import { handlerEffects } from "../contract/effects.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { SOURCE_PREFIX } from "../message/origin.ts";
 import type { Registry } from "../plugin/registry.ts";
-import { type InferredGuarantee, inferGuarantee, isWeaker, type ReachedSink } from "./guarantee.ts";
-import { inferOrder, type RouteOrder } from "./order.ts";
 import { checkChanges } from "./check-changes.ts";
 import { checkDeadLetter } from "./check-dead-letter.ts";
 import { checkHandler, type HandlerPlan, withDefaultKey } from "./check-handler.ts";
 import { checkLoad } from "./check-load.ts";
 import { checkSchedule, checkScheduledInput, type SchedulePlan } from "./check-schedule.ts";
 import { deliveryPolicy } from "./delivery-policy.ts";
+import { inferGuarantee, type InferredGuarantee, isWeaker, type ReachedSink } from "./guarantee.ts";
 import { followMessages, HANDLER_REMEDY, type Stage } from "./message-flow.ts";
 import { checkKeyReferences, checkMetadataReferences, referencesSourceMetadata } from "./metadata-references.ts";
+import { inferOrder, type RouteOrder } from "./order.ts";
 import { type Problem, Problems } from "./problem.ts";
-import { type ResolvedEndpoint, type ResolveScope, resolveEndpoint } from "./resolve.ts";
-import { type RouteOptions, readRouteOptions } from "./route-options.ts";
+import {
+  type ResolvedEndpoint,
+  type ResolvedInput,
+  type ResolvedOutput,
+  resolveEndpoint,
+  type ResolveScope,
+} from "./resolve.ts";
+import { readRouteOptions, type RouteOptions } from "./route-options.ts";
 import { checkStoredPositions, type StoredPositions } from "./stored-positions.ts";
 import { isMap, typeName } from "./value-type.ts";
 import { endpointWarnings } from "./warnings.ts";
@@ -27,9 +33,9 @@ import { endpointWarnings } from "./warnings.ts";
 export interface RoutePlan {
   readonly name: string;
   readonly options: RouteOptions;
-  readonly input: ResolvedEndpoint;
+  readonly input: ResolvedInput;
   readonly handler: HandlerPlan | undefined;
-  readonly output: ResolvedEndpoint;
+  readonly output: ResolvedOutput;
   readonly deadLetter: ResolvedEndpoint | undefined;
   readonly guarantee: InferredGuarantee;
   readonly order: RouteOrder;
@@ -84,10 +90,10 @@ function planOf(
   const input = resolveInput(raw["input"], scope, problems.at("input"));
   const middlewares = input?.middlewares.map((one) => one.name) ?? [];
   const upstream = input && {
-    upstream: { type: input.type, input: input.input!, middlewares, concurrency: options.concurrency },
-    routeInput: input.input!,
+    upstream: { type: input.type, input: input.input, middlewares, concurrency: options.concurrency },
+    routeInput: input.input,
   };
-  const output = resolveEndpoint(raw["output"], "output", { ...scope, ...upstream }, problems.at("output"));
+  const output = resolveOutput(raw["output"], { ...scope, ...upstream }, problems.at("output"));
   const deadLetter =
     raw["dead_letter"] == null
       ? undefined
@@ -101,7 +107,7 @@ function planOf(
   if (deadLetter) checkDeadLetter(input, deadLetter, problems);
   const endpoints = deadLetter ? [input, output, deadLetter] : [input, output];
   for (const warning of endpoints.flatMap((one) => endpointWarnings(one, options.concurrency))) problems.add(warning);
-  if (schedule) checkScheduledInput(input.type, input.input!, problems);
+  if (schedule) checkScheduledInput(input.type, input.input, problems);
   checkPositions(input, output, problems.at("output"));
   checkChanges(input, output, problems);
   const sinks: ReachedSink[] = [];
@@ -120,14 +126,14 @@ function planOf(
   }
   const batchSize = (raw["batch_size"] ?? output.hints.defaultBatchSize ?? options.batchSize) as number;
   const load = checkLoad({ input, output }, sinks, draining, problems);
-  const needsEveryMessage = output.output!.appliesChanges || load || input.input!.keepsOrder;
+  const needsEveryMessage = output.output.appliesChanges || load || input.input.keepsOrder;
   const onError = options.onError ?? (needsEveryMessage ? "fail" : "drop");
   const usesSourceMetadata = endpoints.some(referencesSourceMetadata) || keyTemplate.includes(SOURCE_PREFIX);
-  const positions = output.output!.requiresPositions !== undefined || usesSourceMetadata;
-  const hasResponse = output.output!.replies && sinks.some(({ endpoint }) => endpoint.output!.replyOnly);
-  const responds = input.input!.replies && hasResponse;
+  const positions = output.output.requiresPositions !== undefined || usesSourceMetadata;
+  const hasResponse = output.output.replies && sinks.some(({ endpoint }) => endpoint.output!.replyOnly);
+  const responds = input.input.replies && hasResponse;
   // Each request has its own caller, so one must not wait for another only because they share a key.
-  const handler = written && !responds ? withDefaultKey(written, input.input!.orderKeys) : written;
+  const handler = written && !responds ? withDefaultKey(written, input.input.orderKeys) : written;
   const route = {
     name,
     options: { ...options, batchSize },
@@ -147,17 +153,21 @@ function planOf(
   return { ...route, delivery: deliveryPolicy(route) };
 }
 
-function resolveInput(raw: unknown, scope: ResolveScope, problems: Problems): ResolvedEndpoint | undefined {
-  if (raw != null) return resolveEndpoint(raw, "input", scope, problems);
+function resolveInput(raw: unknown, scope: ResolveScope, problems: Problems): ResolvedInput | undefined {
+  if (raw != null) return resolveEndpoint(raw, "input", scope, problems) as ResolvedInput | undefined;
 
   const hint = raw === null ? "null can only be an output" : undefined;
   return problems.error("MQB_CONFIG_MISSING", `route "${scope.route}" has no "input"`, hint);
 }
 
+function resolveOutput(raw: unknown, scope: ResolveScope, problems: Problems): ResolvedOutput | undefined {
+  return resolveEndpoint(raw, "output", scope, problems) as ResolvedOutput | undefined;
+}
+
 /** Reports a sink that requires positions from a source that has none. */
-function checkPositions(input: ResolvedEndpoint, output: ResolvedEndpoint, problems: Problems): void {
-  const setting = output.output!.requiresPositions;
-  if (setting === undefined || input.input!.positions !== "none") return;
+function checkPositions(input: ResolvedInput, output: ResolvedOutput, problems: Problems): void {
+  const setting = output.output.requiresPositions;
+  if (setting === undefined || input.input.positions !== "none") return;
   const message = `${setting} of "${output.type}" needs an input with a replayable position, which "${input.type}" does not have`;
   problems.error("MQB_CONFIG_NO_POSITION", message, "remove that setting, or use an input with positions");
 }

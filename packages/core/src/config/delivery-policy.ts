@@ -2,18 +2,18 @@ import type { InputCapabilities } from "../contract/capabilities.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { OnError } from "../contract/disposition.ts";
 import { SOURCE_PART } from "../message/origin.ts";
-import type { RouteOrder } from "./order.ts";
 import type { HandlerPlan } from "./check-handler.ts";
-import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
+import type { RouteOrder } from "./order.ts";
+import type { ResolvedEndpoint, ResolvedInput, ResolvedMiddleware, ResolvedOutput } from "./resolve.ts";
 import type { RouteOptions } from "./route-options.ts";
 import { withDescendants } from "./stored-positions.ts";
 
 /** The members of a `RoutePlan` from which its policy is derived. */
 interface PlannedRoute {
   readonly options: RouteOptions;
-  readonly input: ResolvedEndpoint;
+  readonly input: ResolvedInput;
   readonly handler: HandlerPlan | undefined;
-  readonly output: ResolvedEndpoint;
+  readonly output: ResolvedOutput;
   readonly deadLetter: ResolvedEndpoint | undefined;
   readonly order: RouteOrder;
   readonly responds: boolean;
@@ -34,8 +34,8 @@ export interface OpenFacts {
 
 export function deliveryPolicy(route: PlannedRoute): DeliveryPolicy {
   const { options, input, handler, output, order } = route;
-  const source = input.input!;
-  const sink = output.output!;
+  const source = input.input;
+  const sink = output.output;
 
   const isOrdered = order.scope !== "none";
   const losesAtStop = source.redelivery !== "durable" || source.isPipe === true;
@@ -79,7 +79,7 @@ export function afterOpen(
 
 function dependingOnSource(route: PlannedRoute, facts: OpenFacts) {
   const { finite = false, acksIndividually = false, canUnsubscribe = false, failIfStuck = false } = facts;
-  const source = route.input.input!;
+  const source = route.input.input;
   const isDrain = route.options.exitOnEmpty;
   const afterNack = afterNackOf(source);
 
@@ -110,7 +110,7 @@ function afterNackOf({ redelivery, listener }: InputCapabilities): DeliveryPolic
 }
 
 function repliesOvertake({ responds, order, input, output }: PlannedRoute): boolean {
-  const needsOrder = order.scope === "all" || output.output!.ordered || input.input!.orderedReplies;
+  const needsOrder = order.scope === "all" || output.output.ordered || input.input.orderedReplies;
   return responds && !needsOrder;
 }
 

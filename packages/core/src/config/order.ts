@@ -1,5 +1,5 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
-import type { ResolvedEndpoint } from "./resolve.ts";
+import type { ResolvedEndpoint, ResolvedInput, ResolvedOutput } from "./resolve.ts";
 
 /** Whether later messages wait for one that fails. */
 export interface RouteOrder {
@@ -34,20 +34,20 @@ export function readerCondition({ type, input }: ResolvedEndpoint): string | und
   return sourceOrder(input!) === "single-reader" ? `the input "${type}" has no other reader` : undefined;
 }
 
-export function inferOrder(input: ResolvedEndpoint, output: ResolvedEndpoint, hasHandlerKey: boolean): RouteOrder {
-  const order = sourceOrder(input.input!);
+export function inferOrder(input: ResolvedInput, output: ResolvedOutput, hasHandlerKey: boolean): RouteOrder {
+  const order = sourceOrder(input.input);
   const condition = readerCondition(input);
-  const { keepsOrder } = input.input!;
+  const { keepsOrder } = input.input;
   const requirement = keepsOrder ? `the input "${input.type}" ${keepsOrder}` : requirementOf(output);
 
   let obstacle: string | undefined;
   if (order === "none") obstacle = `the input "${input.type}" has no order`;
-  else if (input.input!.listener) obstacle = `the input "${input.type}" returns a failure to its caller`;
+  else if (input.input.listener) obstacle = `the input "${input.type}" returns a failure to its caller`;
 
   if (requirement && !obstacle) return { scope: "all", reason: requirement, condition };
   if (hasHandlerKey) return { scope: "key", reason: "the handler has a key", condition };
   // Whoever reads the output applies the changes. Concurrent requests have no order that could be kept.
-  if (input.input!.changes && !output.output!.replies && !obstacle)
+  if (input.input.changes && !output.output.replies && !obstacle)
     return { scope: "all", reason: `the output "${output.type}" passes on change events`, condition };
   return { scope: "none", reason: obstacle ?? `the output "${output.type}" does not replace records by key` };
 }

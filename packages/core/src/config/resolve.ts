@@ -58,6 +58,16 @@ export interface ResolvedEndpoint {
   readonly children: readonly ResolvedEndpoint[];
 }
 
+/** An endpoint that was resolved as an input, and so has a source's capabilities. */
+export interface ResolvedInput extends ResolvedEndpoint {
+  readonly input: InputCapabilities;
+}
+
+/** An endpoint that was resolved as an output, and so has a sink's capabilities. */
+export interface ResolvedOutput extends ResolvedEndpoint {
+  readonly output: OutputCapabilities;
+}
+
 export interface ResolveScope extends Pick<CheckContext, "route" | "drain" | "upstream" | "routeInput"> {
   readonly allowFaultInjection: boolean;
   readonly requiredDelivery?: CheckContext["tables"]["requiredDelivery"];

@@ -14,7 +14,7 @@ import type { Closing } from "../contract/context.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import { failed } from "../contract/disposition.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
-import type { DeadLetters } from "../contract/failures.ts";
+import type { DeadLetters, RouteStep } from "../contract/failures.ts";
 import type { Session } from "../contract/session.ts";
 import type { FieldChecks } from "../contract/unstable-context.ts";
 import { coreErrors } from "../errors/errors.ts";
@@ -33,9 +33,8 @@ import { Assignments } from "./state/assignment.ts";
 import { Pacer } from "./state/pacer.ts";
 import { type ConnectionEnd, isFailure } from "./state/phase.ts";
 import { Accounting } from "./status/accounting.ts";
-import type { FailureLocation, RouteStatus } from "./status/status.ts";
+import type { ConnectionReport } from "./status/report.ts";
 
-export const NO_LOAD = { batches: 0, bytes: 0 };
 const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoint", output: "the output" };
 
 /** Settings shared by all connections of a route. */
@@ -55,9 +54,17 @@ export interface ConnectionSettings extends RouteContext {
   readonly sessions: Map<string, Session>;
 }
 
-/** A single connection attempt: opens the endpoints, runs a pump and closes the endpoints. */
+/**
+ * One attempt to connect: it opens the endpoints, runs a `Pump` between them, and closes them. It is never reused.
+ *
+ * `open` → `run` → `close`. A failed `open` skips `run`. `stop` and `abort` may be called at any time.
+ *
+ * Invariants:
+ * - The output opens before the input and closes after it, so nothing is read that could not be written.
+ * - `policy` does not change after `open`.
+ * - After `close`, no message is in flight, and late results no longer reach the route's counters.
+ */
 export class Connection {
-  /** Final once `open` has resolved. */
   policy: DeliveryPolicy;
   readonly injector: Injector | undefined;
   readonly reentries: Map<string, Reentry> | undefined;
@@ -68,8 +75,12 @@ export class Connection {
   private readonly load: RouteLoad | undefined;
   /** Aborted when opening is canceled, and after the endpoints are closed. */
   private readonly lifetime = new AbortController();
+  /** Aborted when the grace period of a stop has expired. */
   private readonly aborting = new AbortController();
+  /** The path of each middleware that could not be opened, by its error. */
   private readonly failedMiddlewares = new Map<unknown, string>();
+  /** The step whose endpoint is opening, or was opened last. */
+  private opening: RouteStep = "input";
   /** Set by `close`. */
   private willReconnect: (() => boolean) | undefined;
   private reachedEnd = false;
@@ -78,72 +89,27 @@ export class Connection {
   private pump: Pump | undefined;
   private consumer: Consumer | undefined;
   private publisher: Publisher | undefined;
-  private deadLetter: Publisher | undefined;
+  private deadLetterPublisher: Publisher | undefined;
   private deadLetters: DeadLetterWriter | undefined;
 
   constructor(settings: ConnectionSettings) {
+    const { plan, bridge, clock, interactive } = settings;
     this.settings = settings;
-    this.policy = settings.plan.delivery;
-    const requests = sendsErrorReplies(settings.plan) ? new RouteRequests(settings.plan, settings.bridge) : undefined;
-    // Separate counters, so that late updates from an aborted connection can be ignored.
-    const accounting = new Accounting(settings.accounting, { requests });
-    const { plan, bridge, sessions } = settings;
-    const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = plan.options;
-    const { signal } = this.lifetime;
-    // Nested endpoints open concurrently, and Node warns above ten listeners.
-    setMaxListeners(0, signal);
-    this.injector = settings.interactive ? new Injector(accounting) : undefined;
-    this.reentries = settings.interactive ? new Map() : undefined;
-    this.load = plan.load && new RouteLoad(plan, accounting);
-    const defersAcks = !plan.load && withDescendants(plan.output).some(({ output }) => output?.defersAcks);
-    const { listener } = plan.input.input!;
-    this.assignments = new Assignments(plan.delivery, bridge.clock);
-    this.pacer = new Pacer(plan, this.assignments, bridge.clock);
-    this.scope = {
-      pacer: this.pacer,
-      requests,
-      handlerWrappers: new Map(),
-      retries: plan.delivery.retries ? settings.attempts : undefined,
-      reentries: this.reentries,
-      onMiddlewareFailed: (error, path) => void (this.pump ?? this.failedMiddlewares.set(error, path)),
-      guarded: new GuardedKeys(bridge.log),
-      bridge,
-      route: plan.name,
-      signal,
-      drain: draining ? { endsAtBacklog: plan.options.drainEnd === "backlog" } : undefined,
-      messageLimit: Number.isFinite(settings.remaining()) ? settings.remaining() : undefined,
-      fieldChecks: fieldChecksFor(settings),
-      allowFaultInjection,
-      positions: plan.positions,
-      accounting,
-      routeInput: plan.input.input!,
-      routeOutput: plan.output.output!,
-      failsToRoute: !plan.deadLetter,
-      // The route itself keeps the order of each key, but it cannot see a failure that a middleware retries or merges.
-      keepsOrder: plan.order.scope === "all" || (plan.order.scope === "key" && hasLayers(plan.output)),
-      hasKeyOrder:
-        plan.handler?.keyOf !== undefined || plan.input.input!.changes || plan.input.input!.keepsOrder !== undefined,
-      sessions,
-      closing: () => this.closing(this.willReconnect?.()),
-      acks: {
-        deferredAcks: defersAcks ? new AckGate(bridge.clock, { listener, draining }) : undefined,
-        load: this.load,
-        positionLink: plan.storedPositions && { ...plan.storedPositions, leader: undefined, sinks: new Set() },
-        ownership: this.assignments,
-        standby: (reason) => this.standby?.(reason) ?? (() => {}),
-      },
-      tables: {
-        describeInput: settings.handler ? undefined : async (table) => (await this.consumer?.describe?.(table)) ?? [],
-        peekInput: settings.handler ? undefined : (messages, bytes) => this.peek(messages, bytes),
-        receives:
-          settings.handler || plan.input.definition.structural ? "some" : receivesAfter(plan.input.middlewares, "all"),
-        requiredDelivery,
-      },
-    };
-  }
+    this.policy = plan.delivery;
 
-  get lastError(): unknown {
-    return this.pump?.context.progress.lastError;
+    // Nested endpoints open concurrently, and Node warns above ten listeners.
+    setMaxListeners(0, this.lifetime.signal);
+
+    // Use separate counters, so that late updates from an aborted connection can be ignored.
+    const requests = sendsErrorReplies(plan) ? new RouteRequests(plan, bridge) : undefined;
+    const accounting = new Accounting(settings.accounting, { requests });
+
+    this.injector = interactive ? new Injector(accounting) : undefined;
+    this.reentries = interactive ? new Map() : undefined;
+    this.load = plan.load && new RouteLoad(plan, accounting);
+    this.assignments = new Assignments(plan.delivery, clock);
+    this.pacer = new Pacer(plan, this.assignments, clock);
+    this.scope = this.createScope(accounting, requests);
   }
 
   /** The number of messages in the batches in flight. */
@@ -151,87 +117,202 @@ export class Connection {
     return this.pump?.context.inFlight.messages ?? 0;
   }
 
-  get problem(): string | undefined {
-    return this.pump?.context.watchdog.problem;
-  }
-
-  status(): Pick<RouteStatus, "inFlight" | "input" | "output"> {
-    const input = statusOf(this.consumer);
-    const output = statusOf(this.publisher);
-    const { batches, bytes } = this.pump?.context.inFlight ?? NO_LOAD;
-    return { inFlight: { batches, bytes }, ...(input ? { input } : {}), ...(output ? { output } : {}) };
-  }
-
-  /** The side that is stuck or reports itself as unhealthy. */
-  unhealthyStep({ input, output }: Pick<RouteStatus, "input" | "output">): FailureLocation["step"] {
-    if (this.pump?.context.watchdog.problem !== undefined) return this.pump.context.watchdog.step;
-    if (output?.healthy === false) return "output";
-    return input?.healthy === false ? "input" : undefined;
+  report(): ConnectionReport {
+    const { inFlight, progress, watchdog } = this.pump?.context ?? {};
+    return {
+      inFlight: { batches: inFlight?.batches ?? 0, bytes: inFlight?.bytes ?? 0 },
+      input: statusOf(this.consumer),
+      output: statusOf(this.publisher),
+      overdue: watchdog?.overdue,
+      nackError: progress?.lastError,
+    };
   }
 
   /**
-   * Opens both ends. Rejects with the cause, or with a timeout that has `lastError` as its cause.
+   * Opens the output, the dead-letter endpoint and the input.
+   * @param timeoutMs For all of them together. Only the time in which the process is idle counts.
+   * @param lastError Why the previous attempt failed. It becomes the cause of a timeout.
    * @param onStandby Called when the input starts to wait for another process, which suspends the timeout.
+   * @throws The error of the endpoint or middleware, or a timeout. The caller must still call `close`.
    */
-  async open(ms: number, lastError: unknown, onStandby: (reason: string) => void): Promise<void> {
-    const { plan, bridge } = this.settings;
-    const { name: route, options } = plan;
-    let step: keyof typeof ENDPOINT_OF_STEP = "input";
-    const expire = (): void => {
-      const params = {
-        route,
-        ms: Math.max(Math.round(ms), options.startupTimeoutMs),
-        waitingFor: ENDPOINT_OF_STEP[step],
-      };
-      this.lifetime.abort(coreErrors.START_TIMEOUT(params, lastError === undefined ? {} : { cause: lastError }));
-    };
-    let cancel = idleTimer(bridge.clock, Math.max(1, ms), expire);
-    this.standby = (reason) => {
-      cancel();
-      onStandby(reason);
-      return () => {
-        if (this.standby) cancel = idleTimer(bridge.clock, Math.max(1, ms, options.startupTimeoutMs), expire);
-      };
-    };
+  async open(timeoutMs: number, lastError: unknown, onStandby: (reason: string) => void): Promise<void> {
+    const { plan, health } = this.settings;
+    const cancelTimeout = this.startOpenTimeout(timeoutMs, lastError, onStandby);
+
     try {
       reserveInput(plan.input, this.scope);
-      step = "output";
-      // Open the output first, so that nothing is consumed while it is unavailable.
-      this.publisher = await openPublisher(plan.output, this.scope);
-      if (plan.deadLetter) {
-        step = "handler";
-        const { publisher, writer, path } = await this.openDeadLetter(plan.deadLetter, this.scope);
-        this.deadLetter = publisher;
-        this.deadLetters = writer;
-        if (this.reentries) this.publisher = this.withReentries(this.publisher, path, this.reentries);
-      }
-      step = "input";
+      await this.openSinks();
+
+      this.opening = "input";
       const deadLetters = this.deadLetters && { write: this.writeInputLetters };
       const inputScope = { ...this.scope, keepsOrder: plan.order.scope !== "none", deadLetters };
       this.consumer = await openConsumer(plan.input, inputScope, this.injector);
       this.policy = this.policyFor(this.consumer);
     } catch (error) {
+      const step = this.opening;
       const middleware = this.failedMiddlewares.get(error);
-      if (codeOf(error) !== coreErrors.STOPPED.code)
-        this.settings.health.openFailed(error, { step, ...(middleware !== undefined && { middleware }) });
+      const location = middleware === undefined ? { step } : { step, middleware };
+      if (codeOf(error) !== coreErrors.STOPPED.code) health.openFailed(error, location);
       throw error;
     } finally {
-      this.standby = undefined;
-      cancel();
+      cancelTimeout();
     }
   }
 
-  /** Lets a replay pass the letters of the route's `dead_letter` to its output, or through its handler first. */
-  private withReentries(output: Publisher, path: string, reentries: Map<string, Reentry>): Publisher {
+  /** Moves messages until something ends the connection. After an orderly end, it flushes and commits a load. Never rejects. */
+  async run(): Promise<ConnectionEnd> {
+    const error = this.scope.fieldChecks?.atStart?.size ? await this.checkColumns() : undefined;
+    let end: ConnectionEnd = error ? { reason: "failed", error } : await this.startPump().run();
+
+    if (!isFailure(end) && !this.aborting.signal.aborted) end = await this.flush(end);
+    if (this.load) end = await this.load.finish(end, this.aborting.signal);
+
+    this.reachedEnd &&= !isFailure(end);
+    return end;
+  }
+
+  /** Cancels opening, or stops reading and lets the batches in flight finish. See `Pump.windDown`. */
+  stop(windDownMs: number, successor?: Promise<void>): void {
+    if (this.pump) this.pump.windDown(windDownMs, successor);
+    else this.lifetime.abort(coreErrors.STOPPED({ route: this.settings.plan.name }));
+  }
+
+  /** Abandons the batches in flight, so that a stuck endpoint cannot block shutdown. */
+  abort(reason: unknown): void {
+    this.aborting.abort(reason);
+    this.pump?.abort(reason);
+  }
+
+  /**
+   * Closes each endpoint with a timeout, and counts the remaining messages as nacked or dropped. Never rejects.
+   * @param willReconnect Its result can change while the endpoints close, because the route may be stopped.
+   */
+  async close(willReconnect: () => boolean): Promise<void> {
+    const { scope } = this;
+    this.willReconnect = willReconnect;
+    this.reentries?.clear();
+    scope.acks.deferredAcks?.cancelTimers();
+
+    // The dead-letter endpoint closes last, because a source that cannot redeliver writes its buffer there.
+    if (this.consumer) await closeEndpoint(this.consumer, "input", scope);
+    if (this.publisher) await closeEndpoint(this.publisher, "output", scope);
+    this.deadLetters?.flushLog();
+    if (this.deadLetterPublisher) await closeEndpoint(this.deadLetterPublisher, "dead-letter endpoint", scope);
+
+    this.assignments.cancelTimer();
+    this.settings.attempts.disconnected();
+    this.settleRemaining();
+
+    const stopped = coreErrors.STOPPED({ route: scope.route });
+    this.injector?.close(this.pump?.context.progress.lastError ?? stopped);
+    this.lifetime.abort(stopped);
+  }
+
+  /** Describes this connection to its endpoints and middlewares. Each of them gets an `OpenContext` that is derived from it. */
+  private createScope(accounting: Accounting, requests: RouteRequests | undefined): OpenScope {
+    const { settings } = this;
+    const { plan, bridge, clock, handler } = settings;
+    const { exitOnEmpty: draining, drainEnd, allowFaultInjection, requiredDelivery } = plan.options;
+    const source = plan.input.input;
+    const remaining = settings.remaining();
+
+    // The route itself keeps the order of each key, but it cannot see a failure that a middleware retries or merges.
+    const keepsOrder = plan.order.scope === "all" || (plan.order.scope === "key" && hasLayers(plan.output));
+    const defersAcks = !plan.load && withDescendants(plan.output).some(({ output }) => output?.defersAcks);
+    const mayChangeMessages = handler !== undefined || plan.input.definition.structural;
+
+    return {
+      bridge,
+      route: plan.name,
+      signal: this.lifetime.signal,
+      sessions: settings.sessions,
+      closing: () => this.closing(this.willReconnect?.()),
+
+      routeInput: source,
+      routeOutput: plan.output.output,
+      drain: draining ? { endsAtBacklog: drainEnd === "backlog" } : undefined,
+      messageLimit: Number.isFinite(remaining) ? remaining : undefined,
+      positions: plan.positions,
+      failsToRoute: !plan.deadLetter,
+      keepsOrder,
+      hasKeyOrder: plan.handler?.keyOf !== undefined || source.changes || source.keepsOrder !== undefined,
+      allowFaultInjection,
+
+      accounting,
+      requests,
+      retries: plan.delivery.retries ? settings.attempts : undefined,
+      pacer: this.pacer,
+      reentries: this.reentries,
+      handlerWrappers: new Map(),
+      guarded: new GuardedKeys(bridge.log),
+      fieldChecks: fieldChecksFor(settings),
+      onMiddlewareFailed: (error, path) => {
+        if (!this.pump) this.failedMiddlewares.set(error, path);
+      },
+
+      acks: {
+        deferredAcks: defersAcks ? new AckGate(clock, { listener: source.listener, draining }) : undefined,
+        load: this.load,
+        positionLink: plan.storedPositions && { ...plan.storedPositions, leader: undefined, sinks: new Set() },
+        ownership: this.assignments,
+        standby: (reason) => this.standby?.(reason) ?? (() => {}),
+      },
+      tables: {
+        describeInput: handler ? undefined : async (table) => (await this.consumer?.describe?.(table)) ?? [],
+        peekInput: handler ? undefined : (messages, bytes) => this.peek(messages, bytes),
+        receives: mayChangeMessages ? "some" : receivesAfter(plan.input.middlewares, "all"),
+        requiredDelivery,
+      },
+    };
+  }
+
+  /**
+   * Aborts the opening after a timeout. `standby` suspends it, and it then starts again in full.
+   * @returns A function that cancels the timeout, and ends the time in which the input may go on standby.
+   */
+  private startOpenTimeout(timeoutMs: number, lastError: unknown, onStandby: (reason: string) => void): () => void {
+    const { plan, clock } = this.settings;
+    const fullMs = Math.max(timeoutMs, plan.options.startupTimeoutMs);
+
+    const expire = (): void => {
+      const params = { route: plan.name, ms: Math.round(fullMs), waitingFor: ENDPOINT_OF_STEP[this.opening] };
+      this.lifetime.abort(coreErrors.START_TIMEOUT(params, lastError === undefined ? {} : { cause: lastError }));
+    };
+    let cancel = idleTimer(clock, Math.max(1, timeoutMs), expire);
+
+    this.standby = (reason) => {
+      cancel();
+      onStandby(reason);
+      return () => {
+        if (this.standby) cancel = idleTimer(clock, Math.max(1, fullMs), expire);
+      };
+    };
+
+    return () => {
+      this.standby = undefined;
+      cancel();
+    };
+  }
+
+  /** Opens the output, and the dead-letter endpoint if the route has one. */
+  private async openSinks(): Promise<void> {
     const { plan, handler } = this.settings;
-    const shared = shareForReplay(
-      output,
-      { path, below: plan.output.output! },
-      reentries,
-      this.scope.acks.deferredAcks,
-    );
+    const { reentries, scope } = this;
+
+    this.opening = "output";
+    this.publisher = await openPublisher(plan.output, scope);
+    if (!plan.deadLetter) return;
+
+    this.opening = "handler";
+    const { publisher, writer, path } = await this.openDeadLetter(plan.deadLetter, scope);
+    this.deadLetterPublisher = publisher;
+    this.deadLetters = writer;
+    if (!reentries) return;
+
+    // Let a replay pass the dead letters to the output, or through the handler first.
+    const target = { path, below: plan.output.output };
+    this.publisher = shareForReplay(this.publisher, target, reentries, scope.acks.deferredAcks);
     if (handler) reentries.set("handler", { send: throughHandler(reentries.get(path)!, handler, plan) });
-    return shared;
   }
 
   private async openDeadLetter(endpoint: ResolvedEndpoint, scope: OpenScope) {
@@ -246,8 +327,8 @@ export class Connection {
   }
 
   /**
-   * Opens the dead-letter endpoint again if the connection has closed. A source can stay subscribed during a reconnect, and has
-   * to dead-letter its buffer if the route is stopped meanwhile.
+   * Writes the dead letters of the input, and opens their endpoint again if the connection has closed. A source can stay
+   * subscribed during a reconnect, and has to dead-letter its buffer if the route is stopped meanwhile.
    */
   private readonly writeInputLetters: DeadLetters["write"] = async (step, failures, signal) => {
     if (!this.lifetime.signal.aborted) return await this.deadLetters!.write(step, failures, signal);
@@ -270,21 +351,10 @@ export class Connection {
     return bridge.reuseBuffers ? policy : { ...policy, recyclesBuffers: false };
   }
 
-  /** Moves messages until something ends it, then flushes and commits a load. Never rejects. */
-  async run(): Promise<ConnectionEnd> {
-    const error = this.scope.fieldChecks?.atStart?.size ? await this.checkColumns() : undefined;
-    const pumped: ConnectionEnd = error ? { reason: "failed", error } : await this.pumpAndFlush();
-    const end = this.load ? await this.load.finish(pumped, this.aborting.signal) : pumped;
-    this.reachedEnd &&= !isFailure(end);
-    return end;
-  }
-
-  /** Reads ahead, so that a sink can infer column types before its first write. */
-  private async peek(messages: number, bytes: number): Promise<readonly MessageBatch[]> {
-    return this.policy.mayReadAhead && this.pump ? await this.pump.peek(messages, bytes) : [];
-  }
-
-  /** Ignores a stop and a failure of the input, which the pump then reports. */
+  /**
+   * Runs the checks of the input's columns, and returns the first error. It ignores a stop and a failure of the input, which the
+   * pump then reports.
+   */
   private async checkColumns(): Promise<Error | undefined> {
     for (const check of this.scope.fieldChecks?.atStart ?? []) {
       const error = await orAborted(check(), this.lifetime.signal).catch(() => undefined);
@@ -293,46 +363,65 @@ export class Connection {
     return undefined;
   }
 
-  private async pumpAndFlush(): Promise<ConnectionEnd> {
-    const { accounting, acks, handlerWrappers } = this.scope;
-    const { injector, pacer, deadLetters } = this;
-    const settings = {
+  private startPump(): Pump {
+    const { consumer, publisher, scope, policy, assignments, pacer, deadLetters, injector } = this;
+    if (!consumer || !publisher) throw new Error("the connection is not open");
+
+    this.pump = new Pump(this.load?.wrap(consumer) ?? consumer, publisher, {
       ...this.settings,
-      accounting,
-      policy: this.policy,
-      closed: this.lifetime.signal,
-      gate: acks.deferredAcks,
-      injector,
-      assignments: this.assignments,
+      policy,
+      assignments,
       pacer,
       deadLetters,
-      handlerWrappers,
-    };
-    this.pump = new Pump(this.load?.wrap(this.consumer!) ?? this.consumer!, this.publisher!, settings);
+      injector,
+      accounting: scope.accounting,
+      handlerWrappers: scope.handlerWrappers,
+      gate: scope.acks.deferredAcks,
+      closed: this.lifetime.signal,
+    });
+
+    // The route was stopped after the input had opened, but before there was a pump to tell.
     if (this.lifetime.signal.aborted) this.pump.stop();
-    const end = await this.pump.run();
-    if (isFailure(end) || this.aborting.signal.aborted) return end;
+    return this.pump;
+  }
+
+  /** Flushes the sinks and runs the final checks of fields. Returns `end`, or the failure that replaces it. */
+  private async flush(end: ConnectionEnd): Promise<ConnectionEnd> {
+    const { plan, fieldChecks } = this.settings;
     try {
-      const flushed = Promise.all([this.publisher, this.deadLetter].map(async (sink) => await sink?.flush?.()));
-      await orAborted(flushed, this.aborting.signal);
+      const flushes = [this.publisher, this.deadLetterPublisher].map(async (sink) => await sink?.flush?.());
+      await orAborted(Promise.all(flushes), this.aborting.signal);
       this.reachedEnd = end.reason === "drained" || end.reason === "end";
-      const error = Array.from(this.settings.fieldChecks?.checks ?? [], (check) => check()).find(Boolean);
+
+      const error = Array.from(fieldChecks?.checks ?? [], (check) => check()).find(Boolean);
       return error ? { reason: "failed", error } : end;
     } catch (cause) {
-      return { reason: "failed", error: coreErrors.FLUSH_FAILED({ route: this.settings.plan.name }, { cause }) };
+      return { reason: "failed", error: coreErrors.FLUSH_FAILED({ route: plan.name }, { cause }) };
     }
   }
 
-  /** Cancels opening, or stops reading and lets the batches in flight finish. See `Pump.windDown`. */
-  stop(windDownMs: number, successor?: Promise<void>): void {
-    if (this.pump) this.pump.windDown(windDownMs, successor);
-    else this.lifetime.abort(coreErrors.STOPPED({ route: this.settings.plan.name }));
+  /**
+   * Reads ahead, so that a sink can infer column types before its first write.
+   *
+   * It returns no batches unless the input ends and can be read again, like a file. On a queue, reading ahead would use up
+   * delivery attempts. On a change stream, the sample would mix tables.
+   */
+  private async peek(messages: number, bytes: number): Promise<readonly MessageBatch[]> {
+    return this.policy.mayReadAhead && this.pump ? await this.pump.peek(messages, bytes) : [];
   }
 
-  /** Abandons the batches in flight, so that a stuck endpoint cannot block shutdown. */
-  abort(reason: unknown): void {
-    this.aborting.abort(reason);
-    this.pump?.abort(reason);
+  /** Counts the messages that are still in flight as nacked. If the source cannot redeliver them, it logs and counts a loss. */
+  private settleRemaining(): void {
+    const { plan, log } = this.settings;
+    const { accounting } = this.scope;
+    const redelivers = this.policy.afterNack !== "lost";
+
+    const count = accounting.get("inFlight");
+    if (count > 0 && !redelivers) {
+      const reason = `the input "${plan.input.type}" cannot redeliver`;
+      log.error(`route ${plan.name}: ${count} messages were read and not delivered; ${reason}`);
+    }
+    accounting.close(redelivers);
   }
 
   /**
@@ -347,34 +436,12 @@ export class Connection {
     if (state.stopRequest) return { reason: "stop", ...state };
     return state.stoppedReading || willReconnect === false ? { reason: "other", ...state } : undefined;
   }
-
-  /** Closes each endpoint with a timeout and settles the remaining messages. Never rejects. */
-  async close(willReconnect: () => boolean): Promise<void> {
-    this.willReconnect = willReconnect;
-    this.reentries?.clear();
-    this.scope.acks.deferredAcks?.cancelTimers();
-    if (this.consumer) await closeEndpoint(this.consumer, "input", this.scope);
-    if (this.publisher) await closeEndpoint(this.publisher, "output", this.scope);
-    this.deadLetters?.flushLog();
-    if (this.deadLetter) await closeEndpoint(this.deadLetter, "dead-letter endpoint", this.scope);
-    this.assignments.cancelTimer();
-    this.settings.attempts.disconnected();
-    const { name: route, input } = this.settings.plan;
-    const redelivers = this.policy.afterNack !== "lost";
-    const inFlightCount = this.scope.accounting.get("inFlight");
-    const lost = `route ${route}: ${inFlightCount} messages were read and not delivered; the input "${input.type}" cannot redeliver`;
-    if (inFlightCount > 0 && !redelivers) this.settings.bridge.log.error(lost);
-    this.scope.accounting.close(redelivers);
-    const stopped = coreErrors.STOPPED({ route: this.scope.route });
-    this.injector?.close(this.lastError ?? stopped);
-    this.lifetime.abort(stopped);
-  }
 }
 
-/** Reports an endpoint whose `status` throws as unhealthy. */
-function statusOf(end: Consumer | Publisher | undefined): EndpointStatus | undefined {
+/** Returns the status of an endpoint. One whose `status` throws is unhealthy. */
+function statusOf(endpoint: Consumer | Publisher | undefined): EndpointStatus | undefined {
   try {
-    return end?.status?.();
+    return endpoint?.status?.();
   } catch (error) {
     return { healthy: false, target: "", error: describeError(error) };
   }
@@ -385,6 +452,7 @@ function fieldChecksFor({ requireColumns, fieldChecks: atEnd }: ConnectionSettin
   return { atStart: requireColumns ? new Set() : undefined, atEnd };
 }
 
+/** Whether a middleware or a nested endpoint lies between the route and its sink. */
 function hasLayers({ middlewares, children }: ResolvedEndpoint): boolean {
   return middlewares.length > 0 || children.length > 0;
 }

@@ -3,8 +3,8 @@ import { disposeSessions } from "../bridge/close.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope } from "../bridge/scope.ts";
 import type { RoutePlan } from "../config/check-route.ts";
-import { describeGuarantee } from "../config/guarantee.ts";
 import { orAborted, sleep } from "../contract/abort.ts";
+import type { Backoff } from "../contract/backoff.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
@@ -13,7 +13,7 @@ import { codeOf, describeError, findMqbError, outageOf } from "../errors/mqb-err
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { Wakeup } from "../util/async.ts";
-import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
+import { Connection, type ConnectionSettings } from "./connection.ts";
 import { Attempts, RetryLog } from "./failure/attempts.ts";
 import { connectionEndOf } from "./failure/interpret.ts";
 import { type HandlerCaller, openHandler } from "./handler/caller.ts";
@@ -24,15 +24,8 @@ import type { ConnectionEnd } from "./state/phase.ts";
 import { Accounting, Drops } from "./status/accounting.ts";
 import { HealthMonitor } from "./status/health.ts";
 import { BacklogPoller, LagTracker } from "./status/lag.ts";
-import { redactStatus } from "./status/report.ts";
-import {
-  HEALTHY_STATES,
-  roleOf,
-  type RouteLag,
-  type RouteResult,
-  type RouteState,
-  type RouteStatus,
-} from "./status/status.ts";
+import { buildStatus } from "./status/report.ts";
+import type { RouteResult, RouteState, RouteStatus } from "./status/status.ts";
 
 export interface RouteRunOptions {
   /** Endpoints for `ref` that this route uses instead of the bridge's endpoints of the same name. */
@@ -87,8 +80,8 @@ const UNAVAILABLE_CODES: ReadonlySet<unknown> = new Set([
 ]);
 
 /**
- * A route outlives the call that starts it. In that call's async context, every handler would see its active span or its
- * request, so routes run in the context in which this module was loaded.
+ * Runs a function in the async context in which this module was loaded. A route outlives the call that starts it, and in that
+ * call's context every handler would see the caller's active span or request.
  */
 const runDetached = AsyncLocalStorage.snapshot();
 
@@ -97,7 +90,19 @@ type StartOutcome = "running" | "standby" | "connecting" | { readonly error: unk
 /** A route, created by `Bridge.route`. It can be started once. */
 export interface Route extends Pick<RouteRun, keyof RouteRun> {}
 
-/** A route from its start to its end, or one run of a scheduled route. */
+/**
+ * A route from its start to its end, or one run of a scheduled route. It opens one `Connection` after another, and keeps what
+ * must outlive them: the counters, health, lag, sessions, attempts and the handler.
+ *
+ * idle → connecting → running ⇄ reconnecting → completed, failed or stopped
+ * - `standby` precedes `running` while another process reads the source.
+ * - `stopping` precedes the end after a call of `stop`, in any state.
+ *
+ * Invariants:
+ * - At most one connection exists, and it is closed before the next one opens.
+ * - The end states are final, and `done` resolves once.
+ * - Only progress resets the backoff of reconnects. A successful open does not, because the next send may fail again.
+ */
 export class RouteRun {
   readonly name: string;
   readonly plan: RoutePlan;
@@ -110,7 +115,7 @@ export class RouteRun {
   private readonly drops: Drops;
   private readonly retryLog: RetryLog;
   private readonly stopping = new AbortController();
-  private readonly backoff: ReturnType<typeof createBackoff>;
+  private readonly backoff: Backoff;
   private readonly settings: Omit<ConnectionSettings, "handler">;
   private readonly backlog: BacklogPoller;
   private readonly observers = new Set<(batch: MessageBatch) => void>();
@@ -124,7 +129,7 @@ export class RouteRun {
   private wasConnected = false;
   /** The monotonic time at which the latest attempt connected, or `undefined` if it has not. */
   private connectedAt: number | undefined;
-  /** That of the latest connection. */
+  /** The policy of the latest connection. */
   private policy: DeliveryPolicy;
   private isPaused = false;
   private reconnects = 0;
@@ -144,50 +149,11 @@ export class RouteRun {
     this.retryLog = new RetryLog(plan.name, bridge);
     this.accounting = new Accounting(undefined, { drops: this.drops, policy: plan.delivery });
     this.backoff = createBackoff(plan.options.reconnectIntervalMs);
-    const { limit = Number.POSITIVE_INFINITY } = run;
-    const remaining = (): number => limit - this.delivered();
-    const { accounting, backoff } = this;
-    const onProgress = (isOpen: boolean): void => {
-      // Only progress resets the backoff; a successful open does not.
-      backoff.reset();
-      if (isOpen) this.logRecovery();
-    };
-    const health = new HealthMonitor(bridge.clock, accounting);
-    const redelivers = plan.delivery.afterNack === "redelivered";
-    const lag = new LagTracker(bridge.clock, redelivers);
-    this.settings = {
-      plan,
-      bridge,
-      clock: bridge.clock,
-      log: bridge.log,
-      capacityChanged: new Wakeup(),
-      accounting,
-      sessions: new Map(run.inputSession && [["input", run.inputSession]]),
-      fieldChecks: run.requireFields ? { checks: new Set(), onlyTypos: run.requireFields === "typos" } : undefined,
-      requireColumns: run.requireColumns ?? false,
-      interactive: run.interactive ?? false,
-      health,
-      lag,
-      remaining,
-      isPaused: () => this.isPaused,
-      stopping: this.stopping.signal,
-      stopRequest: () => this.stopRequest,
-      failIfStuck: run.failIfStuck ?? false,
-      attempts: new Attempts({
-        route: plan.name,
-        clock: bridge.clock,
-        log: bridge.log,
-        retryLog: this.retryLog,
-        policy: () => this.policy,
-        stopping: this.stopping.signal,
-        onUnhealthy: (step, error) => health.failures.record(error, { step }),
-      }),
-      finishedWork: redelivers ? new FinishedWork(bridge.clock, plan.options.maxInFlightBytes) : undefined,
-      onBatch: (batch) => this.notifyObservers(batch),
-      onProgress,
-    };
-    this.backlog = new BacklogPoller(this.settings, (backlog) => lag.measured(backlog));
-    this.done = new Promise((resolve) => void (this.resolveDone = resolve));
+    this.settings = this.createSettings(run);
+    this.backlog = new BacklogPoller(this.settings, (backlog) => this.settings.lag.measured(backlog));
+    this.done = new Promise((resolve) => {
+      this.resolveDone = resolve;
+    });
   }
 
   get state(): RouteState {
@@ -209,7 +175,7 @@ export class RouteRun {
     this.current = "connecting";
     this.startedAt = this.bridge.clock.now();
     const outcome = await new Promise<StartOutcome>((resolve) => {
-      const running = runDetached(() => this.runLoop(resolve));
+      const running = runDetached(() => this.run(resolve));
       running.catch((error: unknown) => this.finish({ reason: "failed", error }, resolve));
     });
     if (typeof outcome === "string") return outcome;
@@ -223,19 +189,20 @@ export class RouteRun {
    */
   async stop(options: StopOptions = {}): Promise<RouteResult> {
     if (this.current === "idle") this.finish({ reason: "stopped" }, () => {});
-    if (!this.hasEnded) {
-      const first = !this.stopping.signal.aborted;
-      const graceMs = options.graceMs ?? this.bridge.graceMs ?? DEFAULT_GRACE_MS;
-      if (first || options.graceMs !== undefined) {
-        this.cancelGrace?.();
-        this.cancelGrace = this.bridge.clock.timer(graceMs, () => this.abort(graceMs));
-      }
-      if (first) {
-        this.current = "stopping";
-        this.stopRequest = options;
-        this.stopping.abort();
-        this.connection?.stop(graceMs * WIND_DOWN_SHARE, options.successor);
-      }
+    if (this.hasEnded) return await this.done;
+
+    const isFirstCall = !this.stopping.signal.aborted;
+    const graceMs = options.graceMs ?? this.bridge.graceMs ?? DEFAULT_GRACE_MS;
+    if (isFirstCall || options.graceMs !== undefined) {
+      this.cancelGrace?.();
+      this.cancelGrace = this.bridge.clock.timer(graceMs, () => this.abort(graceMs));
+    }
+
+    if (isFirstCall) {
+      this.current = "stopping";
+      this.stopRequest = options;
+      this.stopping.abort();
+      this.connection?.stop(graceMs * WIND_DOWN_SHARE, options.successor);
     }
     return await this.done;
   }
@@ -282,10 +249,11 @@ export class RouteRun {
   async inject(message: Message): Promise<Injection> {
     const injector = this.connection?.injector;
     const reject = (reason: string) => coreErrors.CANNOT_INJECT({ route: this.name, reason });
+
     if (!this.settings.interactive) throw reject("it was not created with the interactive option");
     if (!injector || this.current !== "running") throw reject(`its state is ${this.current}`);
     if (this.isPaused) throw reject("it is paused");
-    const setting = this.plan.output.output!.requiresPositions;
+    const setting = this.plan.output.output.requiresPositions;
     if (setting !== undefined) throw reject(`${setting} requires a source position`);
     return await injector.send(message);
   }
@@ -308,100 +276,113 @@ export class RouteRun {
   }
 
   status(): RouteStatus {
-    const { latency } = this.settings.lag;
-    const drops = this.drops.list();
-    const ends = this.connection?.status() ?? { inFlight: NO_LOAD };
-    const unhealthyEnd = [ends.input, ends.output].find((end) => end?.healthy === false);
-    const retried = this.settings.attempts.problem;
-    let overdue = this.connection?.problem;
-    // The sink may know why its send is pending.
-    if (overdue !== undefined && ends.output?.healthy === false && ends.output.error)
-      overdue += `: ${ends.output.error}`;
-    const problem = this.hasEnded ? undefined : (retried?.error ?? overdue ?? this.settings.health.problem);
-    const error =
-      this.lastError ?? problem ?? this.connection?.lastError ?? unhealthyEnd?.error ?? this.drops.lastCause;
-    const errorCode = codeOf(error);
-    const isFailing = this.lastError !== undefined || problem !== undefined || unhealthyEnd !== undefined;
-    const status: RouteStatus = {
-      name: this.name,
-      state: this.current,
-      role: roleOf(this),
-      ...(this.plan.input.hints.scaling === "standby" && { isExclusive: true }),
-      ...(!this.hasEnded && { lag: this.lag(ends.input?.pending) }),
-      ...(latency.count > 0 && { latency }),
-      ...(errorCode !== undefined && { errorCode }),
-      healthy: HEALTHY_STATES.includes(this.current) && problem === undefined && !unhealthyEnd,
-      ...(error === undefined ? {} : { error: describeError(error) }),
-      ...this.settings.health.report(
-        isFailing ? error : undefined,
-        retried?.step ?? this.connection?.unhealthyStep(ends),
-      ),
-      guarantee: this.plan.guarantee.level,
-      guaranteeReason: describeGuarantee(this.plan.guarantee),
-      accounting: this.accounting.snapshot(),
-      drops,
-      reconnects: this.reconnects,
-      retries: this.settings.attempts.retries,
-      ...(this.startedAt === undefined ? {} : { startedAt: this.startedAt }),
-      ...ends,
+    const { plan, state, paused, hasEnded, startedAt, reconnects, lastError, accounting, drops } = this;
+    const { attempts, health, lag } = this.settings;
+    const route = { plan, state, paused, hasEnded, startedAt, reconnects, lastError, accounting, drops };
+    const sources = { attempts, health, lag, connection: this.connection?.report(), backlog: this.backlog.latest };
+    return buildStatus({ ...route, ...sources }, this.bridge.redact ?? maskSecrets);
+  }
+
+  /** Creates what the connections of this route share. */
+  private createSettings(run: RouteRunOptions): Omit<ConnectionSettings, "handler"> {
+    const { plan, bridge, accounting, retryLog } = this;
+    const { clock, log } = bridge;
+    const { limit = Number.POSITIVE_INFINITY } = run;
+    const stopping = this.stopping.signal;
+    const redelivers = plan.delivery.afterNack === "redelivered";
+
+    const health = new HealthMonitor(clock, accounting);
+    const attempts = new Attempts({
+      route: plan.name,
+      clock,
+      log,
+      retryLog,
+      stopping,
+      policy: () => this.policy,
+      onUnhealthy: (step, error) => health.failures.record(error, { step }),
+    });
+
+    return {
+      plan,
+      bridge,
+      clock,
+      log,
+      stopping,
+
+      accounting,
+      attempts,
+      health,
+      lag: new LagTracker(clock, redelivers),
+      finishedWork: redelivers ? new FinishedWork(clock, plan.options.maxInFlightBytes) : undefined,
+      sessions: new Map(run.inputSession && [["input", run.inputSession]]),
+      capacityChanged: new Wakeup(),
+
+      fieldChecks: run.requireFields ? { checks: new Set(), onlyTypos: run.requireFields === "typos" } : undefined,
+      requireColumns: run.requireColumns ?? false,
+      interactive: run.interactive ?? false,
+      failIfStuck: run.failIfStuck ?? false,
+
+      remaining: () => limit - this.delivered(),
+      isPaused: () => this.isPaused,
+      stopRequest: () => this.stopRequest,
+      onBatch: (batch) => this.notifyObservers(batch),
+      onProgress: (isOpen) => {
+        this.backoff.reset();
+        if (isOpen) this.logRecovery();
+      },
     };
-    return redactStatus(status, this.bridge.redact ?? maskSecrets);
   }
 
-  /** @param pending What the open consumer reports, which applies if the source has no probe. */
-  private lag(pending: number | undefined): RouteLag {
-    if (this.current === "standby") return { oldestAgeMs: 0 };
-    const backlog = this.backlog.latest ?? (pending === undefined ? {} : { messages: pending });
-    return { ...backlog, oldestAgeMs: this.settings.lag.oldestAgeMs };
-  }
+  /** The life of a route, from loading its handler to its result. */
+  private async run(reportStart: (outcome: StartOutcome) => void): Promise<void> {
+    const { guarantee, handler, load } = this.plan;
+    this.bridge.log.info(`route ${this.name}: ${guarantee.level} (${guarantee.reason})`);
+    if (handler) await this.loadHandler();
 
-  /** Connects and reconnects until the route ends. */
-  private async runLoop(reportStart: (outcome: StartOutcome) => void): Promise<void> {
-    const { clock, log } = this.bridge;
-    const { options, guarantee } = this.plan;
-    const { startupTimeoutMs, reconnectIntervalMs } = options;
-    const startPause = Math.max(START_BACKOFF_MS.min, Math.min(reconnectIntervalMs, START_BACKOFF_MS.max));
-    log.info(`route ${this.name}: ${guarantee.level} (${guarantee.reason})`);
-    if (this.plan.handler) await this.loadHandler();
-
-    const deadline = clock.monotonic() + startupTimeoutMs;
-    const openTimeout = new OpenTimeout(startupTimeoutMs);
-    const reportOnce = (startOutcome: StartOutcome): void => {
+    let end = await this.connectUntilEnd((outcome) => {
       this.isStarting = false;
-      reportStart(startOutcome);
-    };
-    let end: ConnectionEnd = { reason: "stopped" };
-    while (!this.stopping.signal.aborted) {
-      const remainingMs = deadline - clock.monotonic();
-      if (this.isStarting && remainingMs <= 0 && this.lastError !== undefined) {
-        end = { reason: "failed", error: this.lastError };
-        if (this.unreachable !== "keep") break;
-        reportOnce("connecting");
-      }
-      end = await this.connectOnce(this.isStarting ? remainingMs : openTimeout.ms, reportOnce);
-      if (end.reason !== "connection") break;
-      const { error } = end;
-      openTimeout.failed(error);
-      end = { reason: "stopped" };
-      if (this.stopping.signal.aborted) break;
-      const final = this.policy.givesUp ? this.drainFailure(error) : undefined;
-      if (final !== undefined) {
-        end = { reason: "failed", error: final };
-        break;
-      }
-      const startDelayMs = Math.max(0, Math.min(startPause, deadline - clock.monotonic()));
-      await this.waitToReconnect(error, this.isStarting ? startDelayMs : this.nextReconnectDelayMs());
-    }
-    if (this.plan.load && end.reason === "stopped")
+      reportStart(outcome);
+    });
+    if (load && end.reason === "stopped")
       end = { reason: "failed", error: coreErrors.LOAD_DISCARDED({ reason: "the route was stopped" }) };
+
     await this.backlog.close();
     await disposeSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });
     this.finish(end, reportStart);
-    // A startup failure is reported to the caller of `start` instead.
+
+    // A failure at startup is not logged, because the caller of `start` gets it.
     if (end.reason === "failed" && !this.isStarting) this.logFailure(end.error);
   }
 
-  /** Returns early at a stop, because the top-level code of a module may never finish. */
+  /** Connects, and reconnects after each connection error, until something else ends the route. */
+  private async connectUntilEnd(reportStart: (outcome: StartOutcome) => void): Promise<ConnectionEnd> {
+    const { clock } = this.bridge;
+    const { startupTimeoutMs, reconnectIntervalMs } = this.plan.options;
+    const startupDeadline = clock.monotonic() + startupTimeoutMs;
+    const startupPauseMs = Math.max(START_BACKOFF_MS.min, Math.min(reconnectIntervalMs, START_BACKOFF_MS.max));
+    const openTimeout = new OpenTimeout(startupTimeoutMs);
+
+    while (!this.stopping.signal.aborted) {
+      const startupMs = startupDeadline - clock.monotonic();
+      const hasStartupFailed = this.isStarting && startupMs <= 0 && this.lastError !== undefined;
+      if (hasStartupFailed && this.unreachable === "fail") return { reason: "failed", error: this.lastError };
+      if (hasStartupFailed) reportStart("connecting");
+
+      const end = await this.connectOnce(this.isStarting ? startupMs : openTimeout.ms, reportStart);
+      if (end.reason !== "connection") return end;
+      openTimeout.failed(end.error);
+      if (this.stopping.signal.aborted) break;
+
+      const drainFailure = this.drainFailure(end.error);
+      if (drainFailure !== undefined) return { reason: "failed", error: drainFailure };
+
+      const startupDelayMs = Math.max(0, Math.min(startupPauseMs, startupDeadline - clock.monotonic()));
+      await this.waitToReconnect(end.error, this.isStarting ? startupDelayMs : this.nextReconnectDelayMs());
+    }
+    return { reason: "stopped" };
+  }
+
+  /** Loads the handler. It returns early at a stop, because the top-level code of a module may never finish. */
   private async loadHandler(): Promise<void> {
     const { signal } = this.stopping;
     try {
@@ -412,16 +393,16 @@ export class RouteRun {
   }
 
   /**
-   * A source that is not durable, such as a core NATS subject, misses the messages that are sent while it is disconnected.
-   * Its first attempt after a stable connection is therefore immediate, because another node may be available.
+   * Returns the backoff, or 0 for the first attempt after a stable connection to a source that is not durable. Such a source,
+   * like a core NATS subject, misses the messages that are sent while it is disconnected, and another node may be available.
    */
   private nextReconnectDelayMs(): number {
     const { input, options } = this.plan;
     const uptimeMs = this.connectedAt === undefined ? 0 : this.bridge.clock.monotonic() - this.connectedAt;
     const wasStable = uptimeMs >= Math.max(MIN_STABLE_CONNECTION_MS, options.reconnectIntervalMs);
 
-    // The attempts of a drain are limited, and an immediate one would use up one of them.
-    if (wasStable && input.input!.redelivery !== "durable" && !this.policy.givesUp) return 0;
+    // A drain always waits, because its attempts are limited and an immediate one would use up one of them.
+    if (wasStable && input.input.redelivery !== "durable" && !this.policy.givesUp) return 0;
     return this.backoff.next();
   }
 
@@ -450,55 +431,86 @@ export class RouteRun {
     );
   }
 
-  /** One connection: opens both ends, pumps, closes both. */
-  private async connectOnce(openMs: number, opened: (state: "running" | "standby") => void): Promise<ConnectionEnd> {
+  /** Runs one connection: opens both endpoints, moves messages and closes both. Never rejects. */
+  private async connectOnce(openMs: number, reportStart: (outcome: StartOutcome) => void): Promise<ConnectionEnd> {
     const connection = new Connection({ ...this.settings, handler: this.handler });
     this.connection = connection;
     this.connectedAt = undefined;
+
     let cancelProbation: (() => void) | undefined;
     let end: ConnectionEnd;
     try {
       await connection.open(openMs, this.lastError, (reason) => {
-        this.bridge.log.info(`route ${this.name} is on standby: ${reason}`);
-        this.lastError = undefined;
-        this.settings.health.connected();
-        if (!this.stopping.signal.aborted) this.current = "standby";
-        this.settings.lag.clearWaiting();
-        opened("standby");
+        this.enterStandby(reason);
+        reportStart("standby");
       });
-      if (this.current === "standby") this.bridge.log.info(`route ${this.name} has taken over`);
-      this.wasConnected = true;
-      this.connectedAt = this.bridge.clock.monotonic();
-      this.policy = connection.policy;
-      this.settings.health.connected();
-      this.lastError = undefined;
-      if (!this.stopping.signal.aborted) this.current = "running";
-      this.settings.lag.setReading(!this.isPaused);
-      // An idle source makes no progress, so there the end of the probation is the only sign of a recovery.
-      if (this.retryLog.isFailing)
-        cancelProbation = this.bridge.clock.timer(this.settings.health.probationMs, () => this.logRecovery());
-      opened("running");
+      this.enterRunning(connection.policy);
+      cancelProbation = this.startProbation();
+      reportStart("running");
       end = await connection.run();
     } catch (error) {
-      end = this.stopping.signal.aborted ? { reason: "stopped" } : connectionEndOf(error);
-      // This configuration has worked before, so the environment changed (a dropped table, a rotated password).
-      if (end.reason === "failed" && this.wasConnected && !this.policy.givesUp) end = { ...end, reason: "connection" };
+      end = this.endAfterFailedOpen(error);
     }
     cancelProbation?.();
     this.settings.lag.disconnected();
-    const retries = end.reason === "connection" && !(this.policy.givesUp && this.drainFailure(end.error));
-    await connection.close(() => retries && !this.stopping.signal.aborted);
+
+    const mayReconnect = end.reason === "connection" && !this.drainFailure(end.error);
+    await connection.close(() => mayReconnect && !this.stopping.signal.aborted);
     this.connection = undefined;
     return end;
   }
 
-  /** Returns the error that fails a drain after a connection error, or `undefined` to reconnect. */
+  private enterStandby(reason: string): void {
+    this.bridge.log.info(`route ${this.name} is on standby: ${reason}`);
+    if (!this.stopping.signal.aborted) this.current = "standby";
+
+    this.lastError = undefined;
+    this.settings.health.connected();
+    this.settings.lag.clearWaiting();
+  }
+
+  private enterRunning(policy: DeliveryPolicy): void {
+    if (this.current === "standby") this.bridge.log.info(`route ${this.name} has taken over`);
+    if (!this.stopping.signal.aborted) this.current = "running";
+
+    this.policy = policy;
+    this.wasConnected = true;
+    this.connectedAt = this.bridge.clock.monotonic();
+    this.lastError = undefined;
+    this.settings.health.connected();
+    this.settings.lag.setReading(!this.isPaused);
+  }
+
+  /**
+   * Logs the recovery once a new connection has lasted long enough. On an idle source, which makes no progress, there is no
+   * other sign of it.
+   * @returns A function that cancels the timer, if the route was failing.
+   */
+  private startProbation(): (() => void) | undefined {
+    if (!this.retryLog.isFailing) return undefined;
+    return this.bridge.clock.timer(this.settings.health.probationMs, () => this.logRecovery());
+  }
+
+  private endAfterFailedOpen(error: unknown): ConnectionEnd {
+    if (this.stopping.signal.aborted) return { reason: "stopped" };
+    const end = connectionEndOf(error);
+
+    // A continuous route that has connected before retries even a configuration error. The configuration has
+    // worked, so it is the environment that has changed, as with a dropped table or a rotated password.
+    const retriesAnyError = this.wasConnected && !this.policy.givesUp;
+    return end.reason === "failed" && retriesAnyError ? { ...end, reason: "connection" } : end;
+  }
+
+  /** Returns the error that fails a drain after a connection error, or `undefined` if the route reconnects. */
   private drainFailure(error: unknown): unknown {
+    if (!this.policy.givesUp) return undefined;
+
     // Wait for an unavailable server until the startup timeout. Waiting would not correct a wrong
     // password or a misspelled name, and repeated logins can lock an account.
     const isUnavailable = UNAVAILABLE_CODES.has(codeOf(error)) || outageOf(error) === "unreachable";
     if (this.isStarting && isUnavailable) return undefined;
 
+    // Reconnect only a drain that has already worked, and only a few times.
     if (this.delivered() === 0 && this.accounting.get("deadLettered") === 0) return error;
     if (this.reconnects < MAX_DRAIN_RECONNECTS) return undefined;
     return coreErrors.DRAIN_GAVE_UP({ route: this.name, reconnects: this.reconnects }, { cause: error });
@@ -507,15 +519,18 @@ export class RouteRun {
   /** Records the result and settles a pending `start`. */
   private finish(end: ConnectionEnd, reportStart: (outcome: StartOutcome) => void): void {
     if (this.hasEnded) return;
+
     const error = "error" in end ? end.error : undefined;
     const outcome = end.reason === "failed" || end.reason === "stopped" ? end.reason : "completed";
     this.current = outcome;
     this.lastError = outcome === "failed" ? error : undefined;
     this.cancelGrace?.();
     this.handler?.cancelTimeouts();
+
     const { accounting, drops } = this.status();
     const abandoned = this.abandoned > 0 && { abandoned: this.abandoned };
     this.resolveDone({ outcome, ...(error === undefined ? {} : { error }), ...abandoned, accounting, drops });
+
     if (outcome === "failed") reportStart({ error });
     else reportStart(outcome === "completed" ? "running" : { error: coreErrors.STOPPED({ route: this.name }) });
   }

@@ -15,7 +15,7 @@ import {
 } from "./decide.ts";
 
 const UNHEALTHY_FAILURES = 3;
-/** Each message can fail with its own error, so a new cause alone must not be enough for another warning. */
+/** The least time between two warnings, even for a new cause, because each message can fail with its own error. */
 const MIN_WARNING_INTERVAL_MS = 5000;
 
 /** A failing message, with what its latest failure means for the other messages of its batch. */
@@ -64,9 +64,13 @@ export interface AttemptsSettings {
 }
 
 /**
- * Keeps the history of each failing message for `decide`, and reports those messages to the route's log and health. A message is
- * `held` from its first retry until it is settled. Nothing is remembered of one that went back to its source, so a redelivery
- * starts with a new history. Streaks outlive connections.
+ * Keeps the history of each failing message for `decide`, and reports those messages to the route's log and health.
+ *
+ * A message is tracked → held → settled or abandoned. It is *held* from its first retry on.
+ *
+ * Invariants:
+ * - Nothing is remembered of a message that went back to its source, so a redelivery starts with a new history.
+ * - Streaks outlive connections, so a reconnect does not hide a broken target.
  */
 export class Attempts implements Retries {
   /** The number of retries so far. */
@@ -215,7 +219,7 @@ export class Attempts implements Retries {
     this.retries += 1;
 
     retryLog.retrying(() => {
-      // The route and a `retry` step can both hold the same message.
+      // Count distinct records, because the route and a `retry` step can both hold the same message.
       const { size } = new Set(Array.from(this.held, (message) => message.record));
       const others = size > 1 ? ` (${size} messages are failing)` : "";
       const times = failures === 1 ? "" : ` ${failures} times`;

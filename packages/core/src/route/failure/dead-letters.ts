@@ -104,7 +104,7 @@ export class DeadLetterWriter implements DeadLetters {
       const letters = failures.map((failure) => toLetter(failure, origin));
       const outcomes = await this.publish(writesRecords ? letters.map(toLetterRecord) : letters, signal);
 
-      // An endpoint such as MongoDB skips an id that it has stored, but a message can fail twice. A record has its own id.
+      // Write a skipped letter again as a record, which has its own id. MongoDB skips an id that it has, but a message can fail twice.
       const skipped = letters.filter((_, index) => outcomes?.[index]?.type === "deduplicated");
       if (skipped.length === 0 || this.options.allowsDiscarding) return outcomes;
       const ofRecords = (await this.publish(skipped.map(toLetterRecord), signal))?.values();

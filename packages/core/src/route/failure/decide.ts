@@ -6,7 +6,7 @@
 // | outage    | not counted    | keep waiting; a drain fails after a time limit       |
 //
 // 1. A queue gets a message back with a nack. A log or an ordered route retries it in place. Other sources would lose it.
-// 2. A message answers only for itself, so `BatchRun` halves a group that has failed together.
+// 2. A message answers only for itself, so `TaskList` halves a group that has failed together.
 // 3. After three dead letters or nacks in a row, the target is broken, and only one a minute is let go: dead-lettered or nacked.
 
 import { backoffDelay } from "../../contract/backoff.ts";
@@ -18,7 +18,7 @@ import { codeOf, findMqbError, isExhausted, kindOf, type MqbError, requestedDela
 
 /** Ten attempts take about ten seconds. */
 const BACKOFF = { initialMs: 20, maxMs: 10_000 };
-/** Each shared failure halves its group, so there are few of them, and a long delay would only slow that search. */
+/** The backoff after shared failures doubles at most this often. Each halves its group, so a long delay would only slow that search. */
 const MAX_SHARED_BACKOFF = 4;
 export const MAX_REQUESTED_DELAY_MS = 15 * 60_000;
 /** A drain ends after this many failures in one outage. It waits longer for a throttled sink, to outlast a rate limit per minute. */
@@ -173,7 +173,7 @@ function onErrorOf(policy: FailurePolicy, { onError, isUnexpectedChange }: Failu
 }
 
 function errorReply(policy: FailurePolicy, failure: Failure): Verdict {
-  // A reconnect would not repair a connection that belongs to the handler, and would fail the other requests.
+  // Reconnect only for the output. It would not repair a connection that belongs to the handler, and would fail the other requests.
   const route = failure.needsReconnect && failure.step === "output" ? "reconnect" : "continue";
   return { message: "return", route, sendsErrorReply: true, isTolerated: onErrorOf(policy, failure) === "tolerate" };
 }

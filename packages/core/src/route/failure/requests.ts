@@ -20,7 +20,7 @@ import type { Message } from "../../message/message.ts";
 import { getOrCreate } from "../../util/get-or-create.ts";
 import { applicationStack } from "./dead-letters.ts";
 
-/** Callers decide how often requests fail, so each error code gets this many log entries per interval. */
+/** Each error code gets this many log entries per interval, because callers decide how often requests fail. */
 const LOG_LIMIT = { entries: 10, intervalMs: 10_000 };
 /** Timeout for the error replies that are sent while the source closes. */
 const CLOSE_TIMEOUT_MS = 1000;
@@ -40,8 +40,8 @@ interface OpenDelivery {
 
 /** Whether a failure on the route can lead to an error reply. */
 export function sendsErrorReplies({ input, output }: RoutePlan): boolean {
-  const { replies, listener } = input.input!;
-  return replies && (listener || output.output!.replies);
+  const { replies, listener } = input.input;
+  return replies && (listener || output.output.replies);
 }
 
 /**
@@ -60,10 +60,10 @@ export class RouteRequests implements Requests {
   private readonly logged = new Map<string | undefined, { count: number; since: number }>();
 
   constructor(plan: RoutePlan, bridge: Reporting) {
-    const { replies, readOnly = false } = plan.output.output!;
+    const { replies, readOnly = false } = plan.output.output;
     this.responds = plan.responds || (replies && readOnly);
     this.plan = plan;
-    this.input = plan.input.input!;
+    this.input = plan.input.input;
     this.bridge = bridge;
   }
 
@@ -133,15 +133,15 @@ export class RouteRequests implements Requests {
     return layer;
   }
 
-  /** A listener returns some errors whatever its output is, except transient ones after which it keeps the message itself. */
+  /** Whether a listener returns this error whatever its output is. It does not return a transient one if it keeps the message itself. */
   private returnsToCaller(error: unknown): boolean {
     const { listener, redelivery } = this.input;
     return listener && isForRequester(error) && (redelivery === "durable" || classify(error) === "invalid");
   }
 
   /**
-   * Senders choose ids and middlewares change them, so several received messages may be meant. All of them must be requests,
-   * because mistaking another message for one would lose it.
+   * Whether the message with this id is a request. Senders choose ids and middlewares change them, so several received messages
+   * may be meant. All of them must then be requests, because mistaking another message for one would lose it.
    */
   private isRequest(id: string): boolean {
     if (this.input.listener) return this.open.size > 0;
@@ -188,7 +188,7 @@ export class RouteRequests implements Requests {
   ): Disposition {
     if (disposition.type === "ack") return disposition;
     if (disposition.type === "reply") {
-      // Such a source has removed all `mqb.*` metadata from the request.
+      // An untrusted source needs no check, because it has removed all `mqb.*` metadata from the request.
       const isFiltered = "untrusted" in source && source.untrusted === true;
       const message = isFiltered || !entry.isRequest(index) ? disposition.message : withoutMarker(disposition.message);
       return message === disposition.message ? disposition : reply(message);
@@ -203,7 +203,7 @@ export class RouteRequests implements Requests {
     return { type: "reply", message: encodeErrorReply(errorReplyFor(error)), failure };
   }
 
-  /** The source loses its uncommitted messages when it closes, so their senders would wait until they time out. */
+  /** Sends error replies for the uncommitted requests. The source loses them when it closes, and their senders would wait until they time out. */
   private async answerAbandoned(capabilities: InputCapabilities): Promise<void> {
     const commits = Array.from(this.open, async (entry) => {
       const dispositions = Array.from(
@@ -226,7 +226,7 @@ function indexRequests({ delivery: { batch }, isRequest }: OpenDelivery): Map<st
   return requestsById;
 }
 
-/** A reply often inherits the metadata of its request, with which a requester could disguise it as an error. */
+/** Removes the error marker from a reply. It often inherits the metadata of its request, with which a requester could disguise it as an error. */
 function withoutMarker(original: Message): Message {
   let message = original;
   for (const key of original.metadata.keys()) {

@@ -336,7 +336,7 @@ export class BatchRun {
     if (!this.mayWrite || (isNewWork && this.assignment.interrupted.signal.aborted)) return [];
 
     const now = clock.monotonic();
-    const mayReorder = plan.order.scope !== "all" && pacer.writesEachMessage && !plan.output.output!.ordered;
+    const mayReorder = plan.order.scope !== "all" && pacer.writesEachMessage && !plan.output.output.ordered;
     const yielding = mayReorder ? yieldingToSkipped(unfinished) : undefined;
 
     return selectSends(unfinished, {

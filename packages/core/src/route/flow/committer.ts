@@ -53,7 +53,7 @@ export class Committer {
     this.context = context;
   }
 
-  /** Counts and acknowledges finished messages while others of their delivery are slow or being retried. Never rejects for the source. */
+  /** Counts and acknowledges finished messages while others of their delivery are slow or being retried. */
   async settlePart(receipt: Receipt, indices: readonly number[], outcomes: readonly FinalOutcome[]): Promise<void> {
     const { accounting, gate, health, inFlight, phase } = this.context;
     // With deferred acks, the messages are not durable yet.

@@ -3,11 +3,11 @@ import type { Verdict } from "../../contract/failures.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import type { Success } from "../failure/interpret.ts";
 import type { Ending } from "../state/phase.ts";
-import type { Accounting } from "../status/accounting.ts";
+import { type Accounting, type Settlement, SETTLEMENT_OF } from "../status/accounting.ts";
 
 /** The effect of a batch's outcomes on the source and the route. */
 export interface BatchResult {
-  /** `undefined` = everything acked. */
+  /** One per message, or `undefined` if all are acked. */
   readonly dispositions: readonly Disposition[] | undefined;
   /** Messages that the source will redeliver. Excludes those whose error a listener returns to the caller. */
   readonly nacked: number;
@@ -32,16 +32,11 @@ export interface FinalFailure {
 
 export type FinalOutcome = Success | FinalFailure;
 
-/** The counter for each successful outcome. */
-export const SETTLEMENTS = {
-  accepted: "delivered",
-  replied: "replied",
-  filtered: "filtered",
-  deduplicated: "deduplicated",
-  dead_lettered: "deadLettered",
-} as const;
-
-/** Converts outcomes to dispositions and updates the accounting, except for `accepted`. It carries out verdicts, and makes none. */
+/**
+ * Converts the outcomes of a batch to dispositions, and counts the messages. The `accepted` ones are left to the caller, because
+ * they may not be durable yet. A failed message gets what its verdict says.
+ * @throws A `TypeError` for an outcome of an unknown type.
+ */
 export function settleOutcomes(
   batch: MessageBatch,
   outcomes: readonly FinalOutcome[],
@@ -76,7 +71,7 @@ export function settleOutcomes(
     if (outcome.type === "filtered" && outcome.error !== undefined)
       return accounting.reject(1, batch.id(index), outcome.error, { onError: "drop" });
 
-    const settlement = SETTLEMENTS[outcome.type];
+    const settlement = SETTLEMENT_OF[outcome.type];
     if (!settlement) throw new TypeError(`an outcome of an unknown type: ${String(outcome.type)}`);
     counts[settlement] += 1;
 
@@ -85,21 +80,26 @@ export function settleOutcomes(
     return outcome.type === "replied" ? reply(outcome.message) : ACK;
   }
 
-  for (let i = 0; i < batch.length; i++) {
-    const outcome = outcomes[i]!;
-    // Branch-free: after a filter, the two outcomes alternate unpredictably.
+  for (let index = 0; index < batch.length; index++) {
+    const outcome = outcomes[index]!;
+
+    // Count the two common outcomes without a branch between them. After a filter they alternate unpredictably.
     const accepted = Number(outcome === ACCEPTED);
     const filtered = Number(outcome === FILTERED);
     counts.delivered += accepted;
     counts.filtered += filtered;
     if (accepted + filtered > 0) continue;
-    const disposition = settle(i, outcome);
-    if (disposition !== ACK) (dispositions ??= new Array<Disposition>(batch.length).fill(ACK))[i] = disposition;
+
+    const disposition = settle(index, outcome);
+    if (disposition === ACK) continue;
+    dispositions ??= new Array<Disposition>(batch.length).fill(ACK);
+    dispositions[index] = disposition;
   }
+
   if (toLog) accounting.drops?.logNack(counts.nacked, batch.id(toLog.index), toLog.error);
   const { delivered: accepted, ...others } = counts;
-  for (const settlement of Object.keys(others) as (keyof typeof others)[])
-    accounting.settle(settlement, others[settlement]);
+  for (const [settlement, count] of Object.entries(others)) accounting.settle(settlement as Settlement, count);
+
   const delivered = accepted + counts.replied;
   return { dispositions, nacked: counts.nacked, delivered, accepted, error: firstError };
 }

@@ -296,7 +296,7 @@ export class TaskList {
   private suspectsSink({ failure }: Task): boolean {
     const { plan, pacer } = this.context;
     if (pacer.writesEachMessage) return false;
-    return plan.input.input!.changes || failure?.isOutage === true || (failure?.attempts ?? 0) < BLOCKING_ATTEMPTS;
+    return plan.input.input.changes || failure?.isOutage === true || (failure?.attempts ?? 0) < BLOCKING_ATTEMPTS;
   }
 
   /**

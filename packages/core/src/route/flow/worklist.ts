@@ -7,16 +7,17 @@ import type { FinalOutcome } from "./dispositions.ts";
 /**
  * One message on its way through the handler and the output.
  *
- * new → handling → ready → finished. Without a handler it starts as `ready`. After a transient failure it is `new` or `ready`
- * again, with a `dueAt`. It leaves that cycle through `letter`, in which it waits to be dead-lettered, or through `nack`, in
- * which it waits for the delay of its verdict. On an ordered route, a message that the sink has accepted behind a failed one is
- * `written` until that one is settled.
+ * new → handling → ready → finished. Without a handler it starts as `ready`.
+ * - After a failure that is retried, it is `new` or `ready` again, with a `dueAt`.
+ * - `letter`: it waits to be dead-lettered.
+ * - `nack`: it waits for the delay of its verdict, and then goes back to the source.
+ * - `written`: on an ordered route, the sink has accepted it behind a failed message. Its ack waits until that one is settled.
  *
  * If the handler returns several messages, the task is `split`. Each result is then a task of its own that starts as `ready`,
  * so that it is retried or dead-lettered without the others. The split task is finished together with its last part.
  */
 export class Task {
-  /** In the received batch. */
+  /** Its index in the received batch. */
   readonly index: number;
   /** `undefined` if the message is independent of all others. */
   readonly key: string | undefined;
@@ -76,7 +77,7 @@ export class Task {
   }
 }
 
-/** A rejected part gets its message acked, so a part that still has to be sent outranks it. */
+/** Outcomes from best to worst. A part that must be sent again outranks a rejected one, which would get its message acked. */
 const PRECEDENCE = [
   "filtered",
   "deduplicated",
@@ -110,16 +111,18 @@ export interface Selection {
   isDue(task: Task): boolean;
 }
 
-/** Chooses the messages for the handler from the unfinished ones. */
+/** Chooses the messages for the handler from the unfinished ones. A message that cannot start holds back the rest of its key. */
 export function selectCalls(tasks: readonly Task[], { scope, limit, isDue }: Selection): Task[] {
   const selected: Task[] = [];
   const blockedKeys = new Set<string | undefined>();
 
   for (const task of tasks) {
     if (selected.length >= Math.min(limit, selected[0]?.maxGroup ?? limit) || task.blocksOutput) break;
+    // On an ordered route, a retry runs without its successors, which would overtake it if it failed again.
     if (scope === "all" && selected[0]?.failure && !task.failure) break;
     if (task.key !== undefined && blockedKeys.has(task.key)) continue;
 
+    // A result that waits to be written does not keep the next message of its key from the handler.
     const isAwaitingWrite = task.state === "ready" && !task.failure;
     if (isAwaitingWrite) continue;
 
@@ -154,7 +157,7 @@ export function selectSends(tasks: readonly Task[], selection: SendSelection): T
       continue;
     }
 
-    // A sink may write the rest of a batch after a failure, so a retry is sent without its successors.
+    // Send a retry without its successors, because a sink may write the rest of a batch after a failure.
     if (scope !== "none" && selected.at(-1)?.failure && !task.failure) break;
     limit = Math.min(limit, task.maxGroup);
     if (selected.length >= limit) break;
@@ -175,9 +178,10 @@ export function pauseForOutage(tasks: readonly Task[], skipped: readonly Task[])
 }
 
 /**
- * A few records that always get HTTP 504 look like an outage, and would keep the sink from ever trying those behind them. So
- * they wait until the skipped messages have had their turn. The oldest one stays, because its failures set the backoff.
- * @returns The messages that must wait.
+ * Returns the messages that must wait until those that the sink has skipped have been tried.
+ *
+ * A few records that always get HTTP 504 look like an outage, and would otherwise keep the sink from ever trying those behind
+ * them. The oldest one does not wait, because its failures set the backoff.
  */
 export function yieldingToSkipped(tasks: readonly Task[]): ReadonlySet<Task> {
   if (!tasks.some(({ missedTurn }) => missedTurn)) return new Set();

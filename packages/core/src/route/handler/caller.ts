@@ -86,9 +86,9 @@ export async function openHandler(
     timeoutMs,
     slotReleased,
     route: plan.name,
-    originKeys: plan.input.input!.originKeys,
+    originKeys: plan.input.input.originKeys,
     positions: plan.positions,
-    replyOnly: plan.output.output!.replyOnly,
+    replyOnly: plan.output.output.replyOnly,
     clock: bridge.clock,
     log: bridge.log.module?.("handler") ?? bridge.log,
   });
@@ -103,7 +103,7 @@ function loadModule(module: HandlerModule, bridge: BridgeScope): Promise<Handler
   return loadHandler(module, baseDir);
 }
 
-/** A handler's error keeps its own kind and code, so only its identity tells where it came from. */
+/** The errors with which calls have ended. They keep their own kind and code, so only their identity tells where they came from. */
 const handlerErrors = new WeakSet<object>();
 
 /** Whether a handler call has ended with this error or one of its causes. */
@@ -116,6 +116,10 @@ export function cameFromHandler(error: unknown): boolean {
  *
  * Each `run` has workers, and a worker keeps its slot until the run has no message left to start. Earlier runs are therefore
  * finished first, which lets a cumulative position advance.
+ *
+ * Invariants:
+ * - At most `concurrency` calls run at a time, not counting those that have timed out.
+ * - The calls of one key never overlap, even across a reconnect, unless the earlier one has timed out.
  */
 export class HandlerCaller {
   private readonly options: HandlerCallerOptions;
@@ -177,7 +181,7 @@ export class HandlerCaller {
     return running;
   }
 
-  /** A synchronous handler needs no promise per message. */
+  /** Calls the handler with one message after another. It awaits only a result that is a promise, which keeps a synchronous handler fast. */
   private async callEach(worker: Worker, indices: Iterable<number>, handler: Handler): Promise<void> {
     const { calls, blocked, abandoned } = worker;
 
@@ -202,6 +206,7 @@ export class HandlerCaller {
     }
   }
 
+  /** Calls a batch handler, and halves the batch after an error that one message may have caused. */
   private async callWithBatch(worker: Worker, handler: BatchHandler): Promise<void> {
     const { calls, blocked, abandoned } = worker;
     for (const index of abandoned.size > 0 ? calls.indices : []) await abandoned.get(calls.keys?.[index]);
@@ -217,7 +222,7 @@ export class HandlerCaller {
         const mayBeOneMessage = kindOf(error, "permanent") === "permanent";
         if (mayBeOneMessage) return { error };
 
-        // Halving at once would take one timeout per message during an outage, so the route does it between its retries.
+        // Leave the halving after a timeout to the route's retries. Here it would take one timeout per message during an outage.
         const suspects = codeOf(error) === coreErrors.HANDLER_TIMEOUT.code ? indices.length : 1;
         for (const index of indices) fail(calls, index, error, blocked, suspects);
       }
@@ -252,7 +257,7 @@ export class HandlerCaller {
 
     const failedKeys: BlockedKeys = new Set();
     for (const [at, index] of indices.entries()) {
-      // It must take effect after the failed message of its key, so it is passed to the handler again.
+      // Discard the result and call again later, because it must take effect after the failed message of its key.
       if (isBlocked(calls, index, failedKeys)) {
         calls.onSkipped(index);
         continue;
@@ -265,7 +270,7 @@ export class HandlerCaller {
     for (const key of failedKeys) blocked.add(key);
   }
 
-  /** The wrappers are outside the timeout, so that they see it as the error of the call. */
+  /** Runs one call. The wrappers are outside the timeout, so that they see it as the error of the call. */
   private invoke(
     worker: Worker,
     indices: readonly number[],
@@ -280,7 +285,7 @@ export class HandlerCaller {
     return worker.returned;
   }
 
-  /** A call that times out frees its slot and its key, although it may still be running. Its late result or error is discarded. */
+  /** Rejects when a call times out. That frees its slot and its key although it may still be running, and discards its late result. */
   private withTimeout(call: HandlerCall, returned: unknown): unknown {
     const { timeoutMs } = this.options;
     if (timeoutMs === undefined || !isThenable(returned)) return returned;
@@ -297,7 +302,7 @@ export class HandlerCaller {
     });
   }
 
-  /** The error of an invalid entry belongs to its message, because the call has taken effect for the others. */
+  /** Converts one entry of a batch handler's result. An invalid one fails only its message, because the call has taken effect for the others. */
   private toBatchResult(returned: unknown, original: Message): readonly Message[] | Error {
     try {
       return isError(returned) ? returned : toResults(returned, original, this.options);
@@ -355,7 +360,7 @@ function start(calls: HandlerCalls, index: number, blocked: BlockedKeys): boolea
 function fail(calls: HandlerCalls, index: number, error: unknown, blocked: BlockedKeys, suspects = 1): void {
   if (isError(error)) handlerErrors.add(error);
 
-  // `new Message({ … })` is a bug in the handler like any other TypeError, and no reason to drop the message.
+  // Retry after `new Message({ … })` as after any other TypeError. It is a bug in the handler, and no reason to drop the message.
   const isBug = codeOf(error) === coreErrors.NOT_BYTES.code;
   const isUnsettled = calls.onError(index, isBug ? new TypeError(describeError(error)) : error, suspects);
   if (isUnsettled) block(calls, index, blocked);

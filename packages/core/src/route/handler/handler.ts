@@ -33,7 +33,7 @@ export function toResults(returned: unknown, original: Message, options: ResultO
 
   const results = Array.from(returned, (entry) => inherit(toMessage(entry, "the handler"), original, options));
 
-  // A request has one reply, so here an empty array can only be a query that found nothing.
+  // Reply with an empty array as JSON. A request has one reply, so this can only be a query that found nothing.
   if (replyOnly && results.length === 0) return [original.with({ payload: "[]" })];
   if (replyOnly && results.length > 1) throw coreErrors.SEVERAL_REPLIES({ route, count: results.length });
   return results.length > 1 ? toParts(results, original, options) : results;
@@ -43,7 +43,7 @@ function inherit(returned: Message, original: Message, { originKeys }: ResultOpt
   const result = inheritOrigin(returned, original, originKeys);
   const traceparent = original.metadata.get("traceparent");
 
-  // A result that was derived with `Message.with` lacks the trace context deliberately.
+  // Copy the trace context to a new message. One that was derived with `Message.with` lacks it only deliberately.
   if (traceparent === undefined || result.metadata.has("traceparent") || result.id === original.id) return result;
   return result.with({ metadata: { traceparent, tracestate: original.metadata.get("tracestate") } });
 }

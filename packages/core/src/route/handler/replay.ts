@@ -38,7 +38,7 @@ export function throughHandler(
     const origins = Uint32Array.from(resultsOf.flatMap((results, index) => results.map(() => index)));
     if (origins.length === 0) return outcomes;
 
-    // A buffering sink must not wait for more messages.
+    // Flush while sending, so that a buffering sink does not wait for more messages.
     const results = inheritPositions(batchOf(resultsOf.flat()), letters, origins);
     const [sent] = await Promise.all([output.send(results, signal), output.flush?.()]);
     for (const [at, outcome] of sent?.entries() ?? []) {

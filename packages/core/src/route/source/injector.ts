@@ -4,8 +4,7 @@ import type { Consumer, Delivery } from "../../contract/endpoint.ts";
 import { NO_POSITIONS } from "../../contract/position.ts";
 import { batchOf, type MessageBatch } from "../../message/batch.ts";
 import type { Message } from "../../message/message.ts";
-import { SETTLEMENTS } from "../flow/dispositions.ts";
-import type { Accounting, AccountingSnapshot, Settlement } from "../status/accounting.ts";
+import { type Accounting, type AccountingSnapshot, type Settlement, SETTLEMENT_OF } from "../status/accounting.ts";
 
 /** The result of an injected message. */
 export type Injection = Disposition & {
@@ -13,7 +12,7 @@ export type Injection = Disposition & {
   readonly settlement?: Settlement | undefined;
 };
 
-const ACKED: readonly Settlement[] = [...Object.values(SETTLEMENTS), "rejected", "dropped"];
+const ACKED: readonly Settlement[] = [...Object.values(SETTLEMENT_OF), "rejected", "dropped"];
 
 interface Injected {
   readonly message: Message;
@@ -26,7 +25,13 @@ interface Injected {
   settle(disposition: Disposition): void;
 }
 
-/** Inserts messages between a route's source and its input middlewares, for one connection. */
+/**
+ * Inserts messages between a route's source and its input middlewares, for one connection.
+ *
+ * A message is queued → received → settled. Queuing one interrupts the source's `receive`, and it then forms a batch of its own.
+ *
+ * Invariant: every message is settled, at the latest by `close`.
+ */
 export class Injector {
   private readonly queue: Injected[] = [];
   private readonly unsettled = new Set<Injected>();
@@ -67,7 +72,7 @@ export class Injector {
       for (let index = 0; injected.before && index < batch.length; index++) {
         if (batch.id(index) !== injected.message.id) continue;
         const type = outcomes?.[index]?.type ?? "accepted";
-        if (type !== "failed" && (type !== "accepted" || !injected.outcome)) injected.outcome = SETTLEMENTS[type];
+        if (type !== "failed" && (type !== "accepted" || !injected.outcome)) injected.outcome = SETTLEMENT_OF[type];
       }
     }
   }
@@ -87,7 +92,7 @@ export class Injector {
 
   private async receive(source: Consumer, max: number, signal: AbortSignal): Promise<Delivery> {
     if (this.latest) {
-      // Later messages change the counters from here on.
+      // Check now whether a middleware has removed the previous message, before later ones change the counters.
       const counter = this.onlyIncrease(this.latest);
       if (counter === "filtered" || counter === "deduplicated") this.latest.removal = counter;
       this.latest = undefined;

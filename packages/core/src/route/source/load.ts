@@ -34,7 +34,7 @@ export class RouteLoad implements LoadLink {
       batch: delivery.batch,
       unsafeRecycle: () => delivery.unsafeRecycle?.(),
       commit: async (dispositions) => {
-        // A source that rewinds would repeat messages that the load already has.
+        // Do not pass a nack on. A source that rewinds would repeat messages that the load already has.
         const nack = dispositions?.find((disposition) => disposition.type === "nack");
         if (nack) this.nack ??= { error: nack.error };
         if (this.nack) throw this.nack.error ?? coreErrors.STOPPED({ route: this.plan.name });
@@ -57,7 +57,10 @@ export class RouteLoad implements LoadLink {
     return end;
   }
 
-  /** An empty file or response is more often a failed export than an empty data set. A table without rows is not. */
+  /**
+   * Returns an error if an empty input would replace the target. An empty file or response is more often a failed export than
+   * an empty data set. A table without rows is accepted.
+   */
   private async emptyInputFailure(): Promise<Error | undefined> {
     if (!this.plan.load!.replaces || this.accounting.snapshot().received > 0) return undefined;
     const tables = (await this.source?.describe?.().catch(() => undefined)) ?? [];

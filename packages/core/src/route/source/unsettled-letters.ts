@@ -42,7 +42,7 @@ export function withUnsettledLetters(source: Consumer, deadLetters: DeadLetters,
 
     if (letters.length > 0) {
       const outcomes = await deadLetters.write("input", letters, scope.signal);
-      // Middlewares may have split or merged these messages, so their number can differ from that in flight.
+      // Count all messages in flight, not the dead letters, because middlewares may have split or merged them.
       const { accounting } = scope;
       if (outcomes.every(({ type }) => type !== "failed"))
         accounting.settle("deadLettered", accounting.get("inFlight"));
@@ -55,7 +55,7 @@ export function withUnsettledLetters(source: Consumer, deadLetters: DeadLetters,
   return layer;
 }
 
-/** A nack without an error returns a message that was not attempted. */
+/** Whether no verdict has reached a message. A nack without an error returns one that was not attempted. */
 function isUnsettled(disposition: Disposition | undefined): boolean {
   return disposition === undefined || (disposition.type === "nack" && disposition.error === undefined);
 }

@@ -7,7 +7,7 @@ import type { MqbError } from "../../errors/mqb-error.ts";
 
 /** Grace period for `receive` to settle after its signal aborts. */
 export const RECEIVE_GRACE_MS = 1000;
-/** A stalled process runs due timers before it reads its sockets. Waiting in steps makes a stall count as only one. */
+/** The idle time is waited in this many steps. A stalled process runs due timers before it reads its sockets, and so loses only one. */
 const IDLE_STEPS = 4;
 
 /**
@@ -100,7 +100,8 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope, wa
     try {
       const delivery = await orAborted(consumer.receive(max, interrupt.signal), abandon.signal);
       if (delivery.batch.length > 0) return track(delivery);
-      // A polling source returns empty batches instead of blocking until the timer fires.
+
+      // Check the idle time here too, because a polling source returns empty batches instead of blocking until the timer fires.
       const idleMs = idleSince === undefined ? 0 : clock.monotonic() - idleSince;
       if (signal.aborted || (!interrupt.signal.aborted && idleMs < drainIdleMs)) return delivery;
       timedOut = true;

@@ -1,9 +1,9 @@
 import type { Clock } from "../../contract/clock.ts";
 import type { DeferredAcks } from "../../contract/deferred-acks.ts";
 
-/** A listener's callers wait for their responses: for a pause in the requests, and at most for `maxMs`. */
+/** A listener demands its acks after a pause in the requests, and after `maxMs` at the latest, because its callers are waiting. */
 const LISTENER = { idleMs: 20, maxMs: 1000 };
-/** A drain must end even if its source waits for acks without saying so. */
+/** A drain demands its acks after this idle time, so that it ends even if its source waits for them without saying so. */
 const DRAIN_IDLE_MS = 5000;
 
 /** Why the messages that a sink had accepted were not stored. */
@@ -12,9 +12,13 @@ export interface StoreFailure {
 }
 
 /**
- * The `DeferredAcks` of one connection. `pending` has the promises of the sinks that have not settled. The first rejection
- * sets `failure`, which is final: no batch that is sent afterward is acknowledged either. A demand covers the batches that
- * were received before it, so it waits for `sendsBeforeDemand` of them.
+ * Holds back the acks of one connection until the sinks have stored the messages. It implements `DeferredAcks`.
+ *
+ * open ⇄ holding → failed
+ * - `holding`: `pending` has a promise of a sink that has not settled. Batches wait for all of those.
+ * - `failed`: a promise has rejected. This is final, so no batch that is sent afterward is acknowledged either.
+ *
+ * Invariant: a demand covers the batches that were received before it, so the sinks are told only after those were sent.
  */
 export class AckGate implements DeferredAcks {
   private readonly clock: Clock;
@@ -23,7 +27,9 @@ export class AckGate implements DeferredAcks {
   private readonly listeners = new Set<() => void>();
   /** Settles with the promises that are in `pending` now. Batches share it until another promise is added. */
   private barrier: Promise<StoreFailure | undefined> | undefined;
+  /** The batches between `enter` and `hold`. */
   private sending = 0;
+  /** How many of them a pending demand still waits for. */
   private sendsBeforeDemand = 0;
   private failure: StoreFailure | undefined;
   private cancelIdle: (() => void) | undefined;
@@ -93,7 +99,7 @@ export class AckGate implements DeferredAcks {
     if (maxMs !== undefined) this.cancelMax ??= this.clock.timer(maxMs, () => this.demand());
   }
 
-  /** A slow send, such as one that uploads a file, does not mean that the source is idle. */
+  /** Demands the acks after `ms` without a batch. The timer restarts during a slow send, which does not mean that the source is idle. */
   private awaitIdle(ms: number): void {
     this.cancelIdle = this.clock.timer(ms, () => (this.sending > 0 ? this.awaitIdle(ms) : this.demand()));
   }

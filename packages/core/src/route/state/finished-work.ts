@@ -15,7 +15,11 @@ export type EarlierWork = readonly (Work | undefined)[];
 
 /**
  * Remembers the work on messages that go back to the source, as at a reconnect or a rebalance, so that it is not repeated if
- * this route receives them again. Each entry is used once. A miss only repeats work, so a message must match in every respect.
+ * this route receives them again. An entry is added, and then either taken once or expired.
+ *
+ * Invariants:
+ * - A message must match in its location, metadata and payload. A miss only repeats work, but a wrong match would lose a message.
+ * - The entries need at most `maxBytes`. Further work is not remembered.
  */
 export class FinishedWork {
   private readonly clock: Clock;

@@ -12,10 +12,11 @@ interface Peek {
 }
 
 /**
- * Implements `TableContext.peekInput`. While a peek is pending, the pump reads although the sink is busy.
+ * Lets a sink see batches before they are sent. While a peek is pending, the reader reads although the sink is busy.
  *
- * The additional batches are *queued*: each starts only when the pump would otherwise have read it. The sink therefore sees the
- * same sends with and without a peek, and no batch overtakes one that has failed.
+ * A batch that was read ahead is queued → admitted → removed. It is admitted when the reader would otherwise have read it.
+ *
+ * Invariant: the sink sees the same sends with and without a peek, so no batch overtakes one that has failed.
  */
 export class Lookahead {
   /** Set by the first peek. Until then, no batch needs to be queued. */
@@ -60,7 +61,7 @@ export class Lookahead {
     });
   }
 
-  /** Call it if nothing more can be read for now. */
+  /** Resolves the pending peeks with the batches so far. Call it if nothing more can be read for now. */
   finishPeeks(): void {
     for (const { finish } of this.peeks) finish();
   }

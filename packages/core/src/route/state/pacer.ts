@@ -10,9 +10,9 @@ import type { Assignments } from "./assignment.ts";
 export const SLICE_MS = 1000;
 /** A slice is at most this many times as large as the largest one that was measured. */
 const GROWTH = 8;
-/** A concurrent step idles while a batch waits for its slowest message, so it gets several messages per worker. */
+/** The least messages per worker in a slice and in a read. With fewer, the workers would idle while the slowest message ends. */
 const ROUNDS = { slice: 2, read: 4 };
-/** The same wait takes at most about a quarter of the time: a slice is this much longer, up to a limit. */
+/** A slice lasts `factor` times as long as the wait for its slowest message, so that waiting takes a small share of the time. */
 const TAIL = { factor: 3, maxSliceMs: 10_000, decay: 0.8 };
 /** The size of the first read of a route that starts slowly. Each full read doubles it. */
 const FIRST_READ = 4;
@@ -29,6 +29,8 @@ interface RegisteredStep {
  * The first slow step of a route gets whole batches and ends each slice by itself, so a fast route is unaffected. A later step
  * cannot do that, because the work of the earlier ones would be repeated or wait unpublished. A route that has one starts with
  * small slices, and sizes them by recent timing.
+ *
+ * Its state is the registered steps and their latest timing. Invariant: with `keepsBatches`, no read or batch is ever divided.
  */
 export class Pacer {
   /** The total time of the slow output steps, in milliseconds. */
@@ -39,9 +41,9 @@ export class Pacer {
   private readonly clock: Clock;
   private readonly hasHandler: boolean;
   private readonly keepsBatches: boolean;
-  /** A stop may have to finish whole batches, so even the first ones must fit into the grace period. */
+  /** A stop may have to finish whole batches. Reads then start small, so that even the first ones fit into the grace period. */
   private readonly finishesAtStop: boolean;
-  /** The output components above which nothing is harmed by receiving a message twice. */
+  /** The paths of the output components that may skip the rest of a batch, because no outer one is harmed by a second send. */
   private readonly interruptible: ReadonlySet<string>;
   /** Innermost first, which is the order in which they open. */
   private readonly steps: RegisteredStep[] = [];
@@ -61,7 +63,7 @@ export class Pacer {
     this.interruptible = interruptiblePaths(plan.output);
   }
 
-  /** A sink writes each message separately, so the failure of one says nothing about the next. */
+  /** Whether a sink writes each message separately. The failure of one then says nothing about the next. */
   get writesEachMessage(): boolean {
     return this.steps.some(({ isSink }) => isSink);
   }
@@ -91,8 +93,9 @@ export class Pacer {
     return this.steps.some((step) => step.path === path);
   }
 
+  /** Implements `OpenContext.slowStep`. */
   register(step: RegisteredStep, concurrency: number): SlowStep {
-    // An endpoint with a templated destination opens one sink per destination.
+    // Register a path once, although an endpoint with a templated destination opens one sink per destination.
     if (!this.hasStep(step.path)) this.steps.push(step);
     this.concurrency = Math.max(this.concurrency, concurrency);
     return { begin: () => this.beginSlice(step, concurrency > 1 ? concurrency * ROUNDS.slice : 1) };
@@ -104,7 +107,7 @@ export class Pacer {
     this.msPerMessage[step] = ms / count;
     this.largestSlice = Math.max(this.largestSlice, count);
 
-    // A short measurement is mostly overhead, so it can only raise the size.
+    // Let a short measurement only raise the size, because it is mostly overhead.
     const size = this.messagesPerSlice;
     this.measuredSize = ms >= SLICE_MS / 2 ? size : Math.max(this.measuredSize, size);
   }
@@ -124,6 +127,7 @@ export class Pacer {
     return (this.hasHandler ? halted : interrupted).signal;
   }
 
+  /** Whether a step ends each slice by itself. Only the first slow step can, which is the last one to register. */
   private endsSlices({ path }: RegisteredStep): boolean {
     return !this.keepsBatches && path === this.steps.at(-1)?.path && this.interruptible.has(path);
   }
@@ -156,7 +160,7 @@ export class Pacer {
 
 /** Whether messages finish far out of order, although they can only be acknowledged in order. */
 function leavesGaps({ input, delivery, options }: RoutePlan): boolean {
-  return delivery.acksCumulatively && !input.input!.listener && options.concurrency > 1;
+  return delivery.acksCumulatively && !input.input.listener && options.concurrency > 1;
 }
 
 function interruptiblePaths(output: ResolvedEndpoint): Set<string> {

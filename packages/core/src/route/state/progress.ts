@@ -6,6 +6,10 @@ const NACK_BACKOFF = { initialMs: 10, maxMs: 1000 };
 /**
  * Tracks whether commits advance the source. The number of delivered messages is no evidence of that: a cumulative
  * position stays at the first nack, so everything after it can be delivered repeatedly without any progress.
+ *
+ * It is *advancing* while `attemptsWithoutProgress` is 0, and *stalled* otherwise, which makes the reader back off.
+ *
+ * Invariant: on a cumulative source, a batch that was requested before the latest nack never counts as progress.
  */
 export class ProgressTracker {
   /** Consecutive nacked batches that did not advance the source. */
@@ -39,6 +43,7 @@ export class ProgressTracker {
     const advances = this.cumulative
       ? sequence >= this.firstAfterNack && (nacked === 0 || dispositions[0]?.type !== "nack")
       : nacked === 0 || nacked < dispositions.length;
+
     if (advances) {
       this.attemptsWithoutProgress = 0;
       this.lastError = undefined;
@@ -59,8 +64,10 @@ export class ProgressTracker {
   confirmEnd(rereads: number): boolean {
     const rereadRequested = rereads !== this.rereadsAtEnd;
     const confirmed = !this.nackedSinceEnd && !rereadRequested;
-    // Back off, because a middleware may nack the same messages every time.
+
+    // Back off before reading again, because a middleware may nack the same messages every time.
     if (rereadRequested) this.attemptsWithoutProgress ||= 1;
+
     this.nackedSinceEnd = false;
     this.rereadsAtEnd = rereads;
     return confirmed;

@@ -19,21 +19,19 @@ export interface WatchdogSettings {
 /** Reports the batches that have spent a minute in the handler or the sink without finishing a message. It aborts nothing. */
 export class Watchdog {
   private readonly settings: WatchdogSettings;
-  private overdue = 0;
+  private overdueBatches = 0;
 
   constructor(settings: WatchdogSettings) {
     this.settings = settings;
   }
 
-  /** Why the route is unhealthy. Set while a batch is overdue. */
-  get problem(): string | undefined {
-    return this.overdue > 0 ? PROBLEMS[this.step] : undefined;
-  }
+  /** Set while a batch is overdue: the step for which it waits, and why the route is unhealthy. */
+  get overdue(): { readonly step: "handler" | "output"; readonly problem: string } | undefined {
+    if (this.overdueBatches === 0) return undefined;
 
-  /** The step for which an overdue batch waits. */
-  get step(): "handler" | "output" {
     const { plan, inFlight } = this.settings;
-    return plan.handler && inFlight.sends === 0 ? "handler" : "output";
+    const step = plan.handler && inFlight.sends === 0 ? "handler" : "output";
+    return { step, problem: PROBLEMS[step] };
   }
 
   /** Counts a batch as overdue unless the returned function is called in time. That function is idempotent. */
@@ -43,13 +41,13 @@ export class Watchdog {
 
     const cancel = timers.start(OVERDUE_MS, () => {
       isOverdue = true;
-      this.overdue += 1;
-      if (this.overdue === 1) log.warn(`route ${plan.name}: ${PROBLEMS[this.step]}`);
+      this.overdueBatches += 1;
+      if (this.overdueBatches === 1) log.warn(`route ${plan.name}: ${this.overdue?.problem}`);
     });
 
     return () => {
       cancel();
-      if (isOverdue) this.overdue -= 1;
+      if (isOverdue) this.overdueBatches -= 1;
       isOverdue = false;
     };
   }

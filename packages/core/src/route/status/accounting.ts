@@ -3,6 +3,7 @@ import type { FailurePolicy, Requests, Verdict } from "../../contract/failures.t
 import type { Logger } from "../../contract/log.ts";
 import { classify } from "../../errors/classify.ts";
 import { codeOf, describeError } from "../../errors/mqb-error.ts";
+import type { MessageBatch } from "../../message/batch.ts";
 import { getOrCreate } from "../../util/get-or-create.ts";
 import { decide, type Failure, failureOf, stopError } from "../failure/decide.ts";
 
@@ -21,6 +22,15 @@ const MESSAGE_OVERHEAD_BYTES = 256;
 
 /** The final state of a received message. */
 export type Settlement = (typeof SETTLEMENTS)[number];
+
+/** The counter for each successful outcome. */
+export const SETTLEMENT_OF = {
+  accepted: "delivered",
+  replied: "replied",
+  filtered: "filtered",
+  deduplicated: "deduplicated",
+  dead_lettered: "deadLettered",
+} as const;
 
 type Counts = Record<Settlement | "received" | "inFlight", number>;
 
@@ -43,14 +53,8 @@ export interface SourceActivity {
 }
 
 /** The approximate memory that a source needs for a batch until its commit. */
-export function retainedBytes({
-  byteLength,
-  length,
-}: {
-  readonly byteLength: number;
-  readonly length: number;
-}): number {
-  return byteLength + length * MESSAGE_OVERHEAD_BYTES;
+export function retainedBytes(batch: Pick<MessageBatch, "byteLength" | "length">): number {
+  return batch.byteLength + batch.length * MESSAGE_OVERHEAD_BYTES;
 }
 
 /** The options of {@link Accounting.reject}. */
@@ -83,8 +87,12 @@ const STANDALONE_POLICY: FailurePolicy = {
 };
 
 /**
- * A route's message counters. `received` always equals `inFlight` plus the sum of all settlements. `inFlight` is
- * counted rather than derived, so that a lost message is detectable.
+ * The message counters of a route, or of one of its connections.
+ *
+ * open → closing → closed. Once it is closed, updates are ignored.
+ *
+ * Invariant: `received` equals `inFlight` plus the sum of all settlements. `inFlight` is counted rather than derived, so that a
+ * lost message is detectable.
  */
 export class Accounting {
   private readonly counts = Object.fromEntries(

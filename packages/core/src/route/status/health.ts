@@ -20,7 +20,16 @@ interface Failure {
   since: number;
 }
 
-/** Decides whether a connected route is healthy. It outlives connections, because a successful reopen proves little. */
+/**
+ * Decides whether a connected route is healthy. It outlives connections, because a successful reopen proves little.
+ *
+ * A route is unhealthy while one of three independent problems lasts:
+ * - a *connection failure*, until a commit makes progress or the next connection has passed its probation;
+ * - a *delivery failure*, until a batch passes through the whole route;
+ * - a run of dropped messages, until one is delivered or dead-lettered.
+ *
+ * Invariant: each of them also expires, so a route without traffic does not stay unhealthy.
+ */
 export class HealthMonitor {
   readonly failures: FailureLog;
   private isConnected = false;
@@ -69,7 +78,7 @@ export class HealthMonitor {
 
   /** An open connection failed. Cleared by progress, or when the next connection stays open long enough. */
   connectionFailed(error: unknown): void {
-    // The sink's errors have passed through `deliveryFailed`.
+    // Blame the input, unless `deliveryFailed` has already recorded this error.
     if (error !== this.deliveryFailure?.error) this.record(error, { step: "input" });
     this.isConnected = false;
     const count = (this.connectionFailure?.count ?? 0) + 1;
@@ -88,7 +97,8 @@ export class HealthMonitor {
   }
 
   /**
-   * A problem that no event announces, such as the status of an endpoint, dates from the first call that has it.
+   * Returns the current failure and the recent errors. A problem that no event has announced, such as the status of an
+   * endpoint, is recorded now.
    * @param error Why the route is unhealthy, if it is.
    */
   report(error: unknown, step: FailureLocation["step"]): Pick<RouteStatus, "failure" | "recentErrors"> {
@@ -112,7 +122,7 @@ export class HealthMonitor {
   batchSettled(): void {
     const { accounting, totals } = this;
     const written = accounting.get("delivered") + accounting.get("replied") + accounting.get("deadLettered");
-    // A caller has learned of a failed request, and must not be able to make the route unhealthy.
+    // Exclude failed requests. Their callers were told, and must not be able to make the route unhealthy.
     const lost = accounting.get("dropped") + accounting.get("rejected") - accounting.failedRequests;
     this.consecutiveDrops = written > totals.written ? 0 : this.consecutiveDrops + lost - totals.lost;
     if (lost > totals.lost) this.lastDropAt = this.clock.monotonic();
@@ -150,13 +160,13 @@ class FailureLog {
     return { ...location, since, ...(isWaiting && { nextRetryAt }) };
   }
 
-  /** An error that several layers report counts once, at the first location. */
+  /** Records an error. If several layers report the same one, it counts once, at the first location. */
   record(cause: unknown, location: FailureLocation): void {
     if (this.since !== undefined && cause === this.lastError) return;
     const now = this.clock.now();
     const since = (this.since ??= now);
     const text = describeError(cause);
-    // Truncation could leave a part of a secret, which redaction would not recognize.
+    // Replace a long text. Truncating it could leave a part of a secret, which redaction would not recognize.
     const error = text.length > MAX_ERROR_LENGTH ? `an error of ${text.length} characters; see the log` : text;
     const same = this.recent.find((entry) => entry.error === error && entry.lastAt >= since);
     const entry = { ...location, error, firstAt: same?.firstAt ?? now, lastAt: now, count: (same?.count ?? 0) + 1 };

@@ -56,7 +56,7 @@ export class LagTracker {
   }
 
   received(sourceTimeMs: number | undefined): TrackedBatch {
-    // The source's clock may be ahead.
+    // Allow no negative age, although the source's clock may be ahead.
     const ageMs = sourceTimeMs === undefined ? 0 : Math.max(0, this.clock.now() - sourceTimeMs);
     const batch = { since: this.clock.monotonic() - ageMs, hasSourceTime: sourceTimeMs !== undefined };
     this.inFlight.add(batch);
@@ -87,7 +87,7 @@ export class LagTracker {
   /** Applies the result of a probe. An empty one may miss messages that the route has received, such as rows of a snapshot. */
   measured({ messages, bytes }: SourceBacklog): void {
     const size = messages ?? bytes;
-    // While the route reads, a backlog may belong to the partitions of other replicas.
+    // Count a backlog only while the route is not reading. Otherwise it may belong to the partitions of other replicas.
     if (size && this.readingSince === undefined) this.wait(this.clock.monotonic(), false);
     else if (size === 0 && !this.waiting?.wasReceived) this.clearWaiting();
   }
@@ -123,7 +123,13 @@ interface Settings {
   readonly sessions: Map<string, Session>;
 }
 
-/** Owns the backlog probe of a route's input, independently of the route's connection. It measures only on request. */
+/**
+ * Owns the backlog probe of a route's input, independently of the route's connection. It measures only on request.
+ *
+ * closed ⇄ open. The first request opens the probe, and a failure or `IDLE_MS` without a request closes it.
+ *
+ * Invariant: at most one measurement runs at a time, and concurrent requests share it.
+ */
 export class BacklogPoller {
   /** The latest result, unless that measurement failed. */
   latest: SourceBacklog | undefined;
@@ -162,7 +168,7 @@ export class BacklogPoller {
     const { plan, bridge, sessions } = this.settings;
     const { clock, log } = bridge;
     const startedAt = clock.monotonic();
-    // The time to connect says nothing about the cost of a measurement.
+    // Use the minimum pause after opening the probe, because the time to connect says nothing about the cost of a measurement.
     const factor = this.open ? PAUSE_FACTOR : 0;
     this.cancelIdle?.();
     const deadline = new AbortScope(this.ended.signal).abortAfter(clock, DEADLINE_MS);

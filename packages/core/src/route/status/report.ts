@@ -1,7 +1,129 @@
-import type { RouteStatus } from "./status.ts";
+import type { RoutePlan } from "../../config/check-route.ts";
+import { describeGuarantee } from "../../config/guarantee.ts";
+import type { SourceBacklog } from "../../contract/backlog.ts";
+import type { EndpointStatus } from "../../contract/endpoint.ts";
+import { codeOf, describeError } from "../../errors/mqb-error.ts";
+import type { Attempts } from "../failure/attempts.ts";
+import type { Accounting, Drops } from "./accounting.ts";
+import type { HealthMonitor } from "./health.ts";
+import type { LagTracker } from "./lag.ts";
+import {
+  type FailureLocation,
+  HEALTHY_STATES,
+  roleOf,
+  type RouteLag,
+  type RouteState,
+  type RouteStatus,
+} from "./status.ts";
+
+/** What an open connection adds to the status. */
+export interface ConnectionReport extends Pick<RouteStatus, "inFlight"> {
+  readonly input: EndpointStatus | undefined;
+  readonly output: EndpointStatus | undefined;
+  /** Set while a batch is overdue. */
+  readonly overdue: { readonly step: "handler" | "output"; readonly problem: string } | undefined;
+  /** The cause of the latest nack, until a batch is fully acked. */
+  readonly nackError: unknown;
+}
+
+/** The parts of a route from which its status is built. */
+export interface StatusSources {
+  readonly plan: RoutePlan;
+  readonly state: RouteState;
+  readonly paused: boolean;
+  readonly hasEnded: boolean;
+  readonly startedAt: number | undefined;
+  readonly reconnects: number;
+  /** Why the route has failed, or is connecting again. */
+  readonly lastError: unknown;
+  readonly connection: ConnectionReport | undefined;
+  /** The latest result of the backlog probe. */
+  readonly backlog: SourceBacklog | undefined;
+  readonly accounting: Accounting;
+  readonly drops: Drops;
+  readonly attempts: Pick<Attempts, "problem" | "retries">;
+  readonly health: HealthMonitor;
+  readonly lag: LagTracker;
+}
+
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
+
+/** Builds the status of a route. Members without a value are omitted. */
+export function buildStatus(route: StatusSources, redact: (text: string) => string): RouteStatus {
+  const { plan, connection, lag } = route;
+  const status: Mutable<RouteStatus> = {
+    name: plan.name,
+    state: route.state,
+    role: roleOf(route),
+    ...healthOf(route),
+    guarantee: plan.guarantee.level,
+    guaranteeReason: describeGuarantee(plan.guarantee),
+    accounting: route.accounting.snapshot(),
+    drops: route.drops.list(),
+    reconnects: route.reconnects,
+    retries: route.attempts.retries,
+    inFlight: connection?.inFlight ?? { batches: 0, bytes: 0 },
+  };
+
+  if (plan.input.hints.scaling === "standby") status.isExclusive = true;
+  if (!route.hasEnded) status.lag = lagOf(route);
+  if (lag.latency.count > 0) status.latency = lag.latency;
+  if (route.startedAt !== undefined) status.startedAt = route.startedAt;
+  if (connection?.input) status.input = connection.input;
+  if (connection?.output) status.output = connection.output;
+
+  return redactStatus(status, redact);
+}
+
+type HealthReport = Pick<RouteStatus, "healthy" | "error" | "errorCode" | "failure" | "recentErrors">;
+
+/** Reports the most important error. A healthy route still shows the cause of its latest nack or drop. */
+function healthOf(route: StatusSources): HealthReport {
+  const { connection, health, lastError } = route;
+  const retried = route.attempts.problem;
+  const problem = route.hasEnded ? undefined : (retried?.error ?? overdueProblem(connection) ?? health.problem);
+  const unhealthyEndpoint = [connection?.input, connection?.output].find((endpoint) => endpoint?.healthy === false);
+
+  const hasProblem = problem !== undefined || unhealthyEndpoint !== undefined;
+  const error = lastError ?? problem ?? connection?.nackError ?? unhealthyEndpoint?.error ?? route.drops.lastCause;
+  const failure = hasProblem || lastError !== undefined ? error : undefined;
+
+  const report: Mutable<HealthReport> = {
+    healthy: HEALTHY_STATES.includes(route.state) && !hasProblem,
+    ...health.report(failure, retried?.step ?? unhealthyStep(connection)),
+  };
+  const errorCode = codeOf(error);
+  if (error !== undefined) report.error = describeError(error);
+  if (errorCode !== undefined) report.errorCode = errorCode;
+  return report;
+}
+
+/** Describes an overdue batch, and adds the sink's own error, which may explain why its send is pending. */
+function overdueProblem(connection: ConnectionReport | undefined): string | undefined {
+  if (!connection?.overdue) return undefined;
+
+  const { overdue, output } = connection;
+  return output?.healthy === false && output.error ? `${overdue.problem}: ${output.error}` : overdue.problem;
+}
+
+/** Returns the step that is stuck or reports itself as unhealthy. */
+function unhealthyStep(connection: ConnectionReport | undefined): FailureLocation["step"] {
+  if (connection?.overdue) return connection.overdue.step;
+  if (connection?.output?.healthy === false) return "output";
+  return connection?.input?.healthy === false ? "input" : undefined;
+}
+
+/** The backlog is that of the probe. If the source has none, it is what the open consumer reports. */
+function lagOf({ state, backlog, connection, lag }: StatusSources): RouteLag {
+  if (state === "standby") return { oldestAgeMs: 0 };
+
+  const pending = connection?.input?.pending;
+  const known = backlog ?? (pending === undefined ? {} : { messages: pending });
+  return { ...known, oldestAgeMs: lag.oldestAgeMs };
+}
 
 /** Masks every error text of a status, which applications serve from their health endpoints. */
-export function redactStatus(status: RouteStatus, redact: (text: string) => string): RouteStatus {
+function redactStatus(status: RouteStatus, redact: (text: string) => string): RouteStatus {
   const redactError = <Part extends { readonly error?: string | undefined }>(part: Part): Part =>
     typeof part.error === "string" ? { ...part, error: redact(part.error) } : part;
 
