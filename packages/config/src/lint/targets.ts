@@ -42,7 +42,7 @@ function isSame(a: EndpointComponent, b: EndpointComponent): boolean {
 
 /** Warns if an output sends replies (`x-mqb-replies`) but the input does not support them. */
 export function unsupportedReply({ endpoints, plan }: LintContext): Problem[] {
-  if (plan.input.input!.replies) return [];
+  if (plan.input.input.replies) return [];
   return endpoints
     .filter((endpoint) => annotationOf<boolean>(endpoint, "replies") === true)
     .map((endpoint) => {

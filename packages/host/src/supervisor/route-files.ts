@@ -51,7 +51,7 @@ export class RouteFiles {
     // The handler is omitted, because a change to a file must not make a running process load code.
     for (const route of [config, expansion?.config].filter(isMap)) {
       for (const key of ["output", "to", "steps", "dead_letter"]) visit(route[key], "", false);
-      for (const key of ["input", "from"]) visit(route[key], "", plan.input.input!.listener);
+      for (const key of ["input", "from"]) visit(route[key], "", plan.input.input.listener);
     }
   }
 

@@ -296,7 +296,7 @@ export class Supervisor {
   probe(path: Parameters<typeof probe>[0]): ReturnType<typeof probe> {
     const { routes, hasStarted } = this.current;
     const all = this.activeRoutes();
-    const listeners = all.filter(({ plan }) => plan.input.input!.listener).map(({ name }) => name);
+    const listeners = all.filter(({ plan }) => plan.input.input.listener).map(({ name }) => name);
     const phase = hasStarted ? "running" : "starting";
     const statuses = all.map((route) => route.status());
     return probe(path, statuses, { phase: routes.stopping ? "stopping" : phase, listeners });

@@ -3,20 +3,15 @@ import type { Verdict } from "../../contract/failures.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import type { Success } from "../failure/interpret.ts";
 import type { Ending } from "../state/phase.ts";
+import type { CommitResult } from "../state/progress.ts";
 import { type Accounting, type Settlement, SETTLEMENT_OF } from "../status/accounting.ts";
 
 /** The effect of a batch's outcomes on the source and the route. */
-export interface BatchResult {
-  /** One per message, or `undefined` if all are acked. */
-  readonly dispositions: readonly Disposition[] | undefined;
-  /** Messages that the source will redeliver. Excludes those whose error a listener returns to the caller. */
-  readonly nacked: number;
+export interface BatchResult extends CommitResult {
   /** Messages that reached the sink. */
   readonly delivered: number;
   /** Those of them without a reply. The caller settles them as `delivered`, once they are durable. */
   readonly accepted: number;
-  /** The first error that messages are nacked for. */
-  readonly error?: unknown;
   /** A send has failed, and may still be reading the batch if it timed out. */
   readonly hadFailures?: boolean;
   /** Set when the route has to reconnect, fail or end because of it. */

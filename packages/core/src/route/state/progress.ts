@@ -1,7 +1,17 @@
 import { backoffDelay } from "../../contract/backoff.ts";
-import type { BatchResult } from "../flow/dispositions.ts";
+import type { Disposition } from "../../contract/disposition.ts";
 
 const NACK_BACKOFF = { initialMs: 10, maxMs: 1000 };
+
+/** What a commit tells the source. */
+export interface CommitResult {
+  /** One per message, or `undefined` if all are acked. */
+  readonly dispositions: readonly Disposition[] | undefined;
+  /** Messages that the source will redeliver. Excludes those whose error a listener returns to the caller. */
+  readonly nacked: number;
+  /** The first error that messages are nacked for. */
+  readonly error?: unknown;
+}
 
 /**
  * Tracks whether commits advance the source. The number of delivered messages is no evidence of that: a cumulative
@@ -38,7 +48,7 @@ export class ProgressTracker {
   }
 
   /** Records the result of a batch (`undefined`: all acked) and returns whether it advances the source. */
-  record(sequence: number, nextSequence: number, result: BatchResult | undefined): boolean {
+  record(sequence: number, nextSequence: number, result: CommitResult | undefined): boolean {
     const { nacked = 0, dispositions = [], error } = result ?? {};
     const advances = this.cumulative
       ? sequence >= this.firstAfterNack && (nacked === 0 || dispositions[0]?.type !== "nack")

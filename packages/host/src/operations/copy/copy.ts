@@ -83,7 +83,7 @@ function hasSeveralSteps({ source, target, filter, fields }: CopyInput): boolean
 /** The ways forward, and how the next run keeps the rows of this one. */
 function remediesFor({ error, accounting }: RouteResult, { plan, needsAppend }: PreparedCopy): string[] {
   const remedies = [hintOf(error)].filter((hint) => hint !== undefined);
-  if (needsAppend && accounting.delivered > 0 && plan.input.input!.advances)
+  if (needsAppend && accounting.delivered > 0 && plan.input.input.advances)
     remedies.push("run the next copy with --append, because the source does not repeat the rows that were written");
   return remedies;
 }
@@ -125,7 +125,7 @@ async function runCopy(
   if (onProgress) scheduleProgress();
   const ended = new AbortController();
   // A listener reports the error to the sender, and one sender must not end it.
-  if (!prepared.draining && !prepared.plan.input.input!.listener && !route_defaults)
+  if (!prepared.draining && !prepared.plan.input.input.listener && !route_defaults)
     void stopAtDrop(route, context, ended.signal);
   try {
     let result = await runToEnd(route, prepared.overwrites, context);

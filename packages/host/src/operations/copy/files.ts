@@ -53,8 +53,7 @@ export function checkFiles(
       },
       { hint: "first delete the earlier files, and _mqb/ if their folder has it, or write to a new folder" },
     );
-  if (to !== undefined && target.bare && flag === undefined && !plan.input.input!.advances)
-    rejectEarlierExport(to, cwd);
+  if (to !== undefined && target.bare && flag === undefined && !plan.input.input.advances) rejectEarlierExport(to, cwd);
   if (flag === "overwrite" && plan.output.definition.commands?.withOverwrite) return undefined;
   const { requiresPositions, defersAcks } = plan.output.output ?? {};
   const isFolder = requiresPositions !== undefined || (defersAcks === true && flag === "overwrite");

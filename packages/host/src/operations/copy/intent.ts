@@ -115,7 +115,7 @@ export function noticesOf(
     notices.push({ text: `this copy ${effect}${alternative}` });
   }
   notices.push(...ofEndpoints.map((text) => ({ text })));
-  const { listener, isPipe } = plan.input.input!;
+  const { listener, isPipe } = plan.input.input;
   if (source && !plan.options.exitOnEmpty && options.drain === undefined && !listener && !isPipe)
     notices.push({ text: `this copy runs until you stop it; --drain ends at ${source.ends}`, isHint: true });
   return notices;

@@ -69,7 +69,7 @@ async function runCase(
     input: testCase.input.map(messageOf),
     settled(disposition) {
       if (disposition?.type === "nack") failures.push(`a message was nacked: ${describeError(disposition.error)}`);
-      if (disposition?.type === "reply" && plan.input.input!.replies)
+      if (disposition?.type === "reply" && plan.input.input.replies)
         written.output.push({ sink: "reply", message: disposition.message.detach() });
     },
     write(batch, path) {
