@@ -13,7 +13,10 @@ export function createBackoff(intervalMs: number): Backoff {
 const REOPEN_MS = 5000;
 const MAX_OPEN_MS = 600_000;
 
-/** The timeout for opening a route after its startup. It doubles each time that it expires, so that a slow endpoint opens eventually. */
+/**
+ * The timeout for opening a route after its startup. It doubles each time that it expires, so that a slow endpoint
+ * opens eventually.
+ */
 export class OpenTimeout {
   private readonly initialMs: number;
   private expiries = 0;

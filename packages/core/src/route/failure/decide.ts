@@ -18,10 +18,16 @@ import { codeOf, findMqbError, isExhausted, kindOf, type MqbError, requestedDela
 
 /** Ten attempts take about ten seconds. */
 const BACKOFF = { initialMs: 20, maxMs: 10_000 };
-/** The backoff after shared failures doubles at most this often. Each halves its group, so a long delay would only slow that search. */
+/**
+ * The backoff after shared failures doubles at most this often. Each halves its group, so a long delay would only slow
+ * that search.
+ */
 const MAX_SHARED_BACKOFF = 4;
 export const MAX_REQUESTED_DELAY_MS = 15 * 60_000;
-/** A drain ends after this many failures in one outage. It waits longer for a throttled sink, to outlast a rate limit per minute. */
+/**
+ * A drain ends after this many failures in one outage. It waits longer for a throttled sink, to outlast a rate limit
+ * per minute.
+ */
 const DRAIN_OUTAGE = { failures: 10, throttledMs: 75_000 };
 /** So many dead letters or nacks in a row suggest that the target is broken. From then on, one is allowed per interval. */
 export const BROKEN_TARGET = { inARow: 3, intervalMs: 60_000 };

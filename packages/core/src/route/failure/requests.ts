@@ -133,7 +133,10 @@ export class RouteRequests implements Requests {
     return layer;
   }
 
-  /** Whether a listener returns this error whatever its output is. It does not return a transient one if it keeps the message itself. */
+  /**
+   * Whether a listener returns this error whatever its output is. It does not return a transient one if it keeps the
+   * message itself.
+   */
   private returnsToCaller(error: unknown): boolean {
     const { listener, redelivery } = this.input;
     return listener && isForRequester(error) && (redelivery === "durable" || classify(error) === "invalid");
@@ -203,7 +206,10 @@ export class RouteRequests implements Requests {
     return { type: "reply", message: encodeErrorReply(errorReplyFor(error)), failure };
   }
 
-  /** Sends error replies for the uncommitted requests. The source loses them when it closes, and their senders would wait until they time out. */
+  /**
+   * Sends error replies for the uncommitted requests. The source loses them when it closes, and their senders would
+   * wait until they time out.
+   */
   private async answerAbandoned(capabilities: InputCapabilities): Promise<void> {
     const commits = Array.from(this.open, async (entry) => {
       const dispositions = Array.from(
@@ -226,7 +232,10 @@ function indexRequests({ delivery: { batch }, isRequest }: OpenDelivery): Map<st
   return requestsById;
 }
 
-/** Removes the error marker from a reply. It often inherits the metadata of its request, with which a requester could disguise it as an error. */
+/**
+ * Removes the error marker from a reply. It often inherits the metadata of its request, with which a requester could
+ * disguise it as an error.
+ */
 function withoutMarker(original: Message): Message {
   let message = original;
   for (const key of original.metadata.keys()) {

@@ -148,7 +148,10 @@ export class Committer {
     if (advances && !isOnlyFailure) this.reportProgress(length > 0, result);
   }
 
-  /** Returns whether the result advances the source. A source that keeps getting nacks makes the route unhealthy, and fails a drain. */
+  /**
+   * Returns whether the result advances the source. A source that keeps getting nacks makes the route unhealthy, and
+   * fails a drain.
+   */
   private recordResult(sequence: number, result: BatchResult | undefined): boolean {
     const { health, inFlight, phase, plan, policy, progress } = this.context;
     const advances = progress.record(sequence, inFlight.nextSequence, result);

@@ -5,7 +5,10 @@ import type { MessageBatch } from "../../message/batch.ts";
 import { interpretSend, isSuccess, type SendOutcome } from "../failure/interpret.ts";
 import type { FlowContext } from "./context.ts";
 
-/** The route's only access to its open publisher while batches flow. It sends, flushes, and tells the pacer how long a send took. */
+/**
+ * The route's only access to its open publisher while batches flow. It sends, flushes, and tells the pacer how long a
+ * send took.
+ */
 export class Output {
   private readonly publisher: Publisher;
   private readonly context: FlowContext;

@@ -113,7 +113,10 @@ export class Reader {
     return { delivery, sequence, bytes: batch.unsafeHeldBytes ?? batch.byteLength, sourceBytes, tracked };
   }
 
-  /** Waits until a batch makes room. It first releases a sink that is itself waiting for more messages, which would be a deadlock. */
+  /**
+   * Waits until a batch makes room. It first releases a sink that is itself waiting for more messages, which would be a
+   * deadlock.
+   */
   private waitForCapacity(allowed: number): Promise<void> {
     const { inFlight } = this.context;
 

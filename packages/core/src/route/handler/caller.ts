@@ -103,7 +103,10 @@ function loadModule(module: HandlerModule, bridge: BridgeScope): Promise<Handler
   return loadHandler(module, baseDir);
 }
 
-/** The errors with which calls have ended. They keep their own kind and code, so only their identity tells where they came from. */
+/**
+ * The errors with which calls have ended. They keep their own kind and code, so only their identity tells where they
+ * came from.
+ */
 const handlerErrors = new WeakSet<object>();
 
 /** Whether a handler call has ended with this error or one of its causes. */
@@ -181,7 +184,10 @@ export class HandlerCaller {
     return running;
   }
 
-  /** Calls the handler with one message after another. It awaits only a result that is a promise, which keeps a synchronous handler fast. */
+  /**
+   * Calls the handler with one message after another. It awaits only a result that is a promise, which keeps a
+   * synchronous handler fast.
+   */
   private async callEach(worker: Worker, indices: Iterable<number>, handler: Handler): Promise<void> {
     const { calls, blocked, abandoned } = worker;
 
@@ -285,7 +291,10 @@ export class HandlerCaller {
     return worker.returned;
   }
 
-  /** Rejects when a call times out. That frees its slot and its key although it may still be running, and discards its late result. */
+  /**
+   * Rejects when a call times out. That frees its slot and its key although it may still be running, and discards its
+   * late result.
+   */
   private withTimeout(call: HandlerCall, returned: unknown): unknown {
     const { timeoutMs } = this.options;
     if (timeoutMs === undefined || !isThenable(returned)) return returned;
@@ -302,7 +311,10 @@ export class HandlerCaller {
     });
   }
 
-  /** Converts one entry of a batch handler's result. An invalid one fails only its message, because the call has taken effect for the others. */
+  /**
+   * Converts one entry of a batch handler's result. An invalid one fails only its message, because the call has taken
+   * effect for the others.
+   */
   private toBatchResult(returned: unknown, original: Message): readonly Message[] | Error {
     try {
       return isError(returned) ? returned : toResults(returned, original, this.options);

@@ -7,7 +7,10 @@ import type { MqbError } from "../../errors/mqb-error.ts";
 
 /** Grace period for `receive` to settle after its signal aborts. */
 export const RECEIVE_GRACE_MS = 1000;
-/** The idle time is waited in this many steps. A stalled process runs due timers before it reads its sockets, and so loses only one. */
+/**
+ * The idle time is waited in this many steps. A stalled process runs due timers before it reads its sockets, and so
+ * loses only one.
+ */
 const IDLE_STEPS = 4;
 
 /**

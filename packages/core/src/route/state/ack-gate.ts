@@ -1,7 +1,10 @@
 import type { Clock } from "../../contract/clock.ts";
 import type { DeferredAcks } from "../../contract/deferred-acks.ts";
 
-/** A listener demands its acks after a pause in the requests, and after `maxMs` at the latest, because its callers are waiting. */
+/**
+ * A listener demands its acks after a pause in the requests, and after `maxMs` at the latest, because its callers are
+ * waiting.
+ */
 const LISTENER = { idleMs: 20, maxMs: 1000 };
 /** A drain demands its acks after this idle time, so that it ends even if its source waits for them without saying so. */
 const DRAIN_IDLE_MS = 5000;
@@ -99,7 +102,10 @@ export class AckGate implements DeferredAcks {
     if (maxMs !== undefined) this.cancelMax ??= this.clock.timer(maxMs, () => this.demand());
   }
 
-  /** Demands the acks after `ms` without a batch. The timer restarts during a slow send, which does not mean that the source is idle. */
+  /**
+   * Demands the acks after `ms` without a batch. The timer restarts during a slow send, which does not mean that the
+   * source is idle.
+   */
   private awaitIdle(ms: number): void {
     this.cancelIdle = this.clock.timer(ms, () => (this.sending > 0 ? this.awaitIdle(ms) : this.demand()));
   }

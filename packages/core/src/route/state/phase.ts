@@ -113,7 +113,10 @@ export class Phase {
     this.end({ reason: END_REASONS[route], error });
   }
 
-  /** Like `failSink`, for messages that the sink had accepted and then could not store. It turns any orderly end into a failure. */
+  /**
+   * Like `failSink`, for messages that the sink had accepted and then could not store. It turns any orderly end into a
+   * failure.
+   */
   failStorage(ending: Ending): void {
     const { end } = this.state;
     if (end && !isFailure(end) && !this.isDone) this.replaceEnd(ending.error);
