@@ -16,7 +16,8 @@
  */
 
 export type * from "./contract/failures.ts";
-export type { FieldChecks } from "./contract/unstable-context.ts";
+export type { FieldChecks } from "./contract/field-checks.ts";
+export type {} from "./contract/unstable-context.ts";
 export type {} from "./contract/unstable-members.ts";
 
 export { fieldsFrom, type SlabFields, slabBatch } from "./message/batch.ts";

@@ -85,6 +85,7 @@ export {
   isUnfinished,
   parseErrorReply,
   poisonRecycled,
+  type Retries,
   type Route,
   type RouteResult,
   type RouteState,

@@ -41,7 +41,7 @@ export class Capture {
       clock: systemClock,
       plugins,
       session,
-      drain: (options.draining ?? false) ? {} : undefined,
+      drain: options.draining ? {} : undefined,
       positions: options.positions ?? false,
     });
     return new Capture(await definition.input!.open(config, context), log, session);

@@ -16,7 +16,7 @@ it.each([
   [{}, false],
 ])("a sink with %j writes batches sequentially: %s", (options, ordered) => {
   const { capabilities } = (sqlx as EndpointDefinition).output!;
-  expect(capabilities({ url: "sqlite::memory:", table: "t", ...options }, {} as never)).toMatchObject({
+  expect(capabilities({ url: "sqlite::memory:", table: "t", ...options }, { tables: {} } as never)).toMatchObject({
     ordered,
   });
 });
@@ -28,5 +28,5 @@ it.each([
 ])("whether the route keeps an order for %s", (statement, reason) => {
   const { capabilities } = (sqlx as EndpointDefinition).output!;
   const config = { url: "sqlite::memory:", table: "t", insert_query: statement };
-  expect(capabilities(config, {} as never).keepsOrder).toBe(reason);
+  expect(capabilities(config, { tables: {} } as never).keepsOrder).toBe(reason);
 });

@@ -25,6 +25,7 @@ import {
   METRICS,
   MetricsRegistry,
   outageOf,
+  type Retries,
   requestedDelay,
 } from "@mqb/sdk/unstable";
 import * as z from "zod";
@@ -109,8 +110,8 @@ export function retryPublisher(
   });
 }
 
-type RetryContext = Pick<OpenContext, "clock" | "keepsOrder" | "retries">;
-type FailingMessage = ReturnType<NonNullable<OpenContext["retries"]>["track"]>;
+type RetryContext = Pick<OpenContext, "clock" | "keepsOrder"> & { readonly retries?: Retries | undefined };
+type FailingMessage = ReturnType<Retries["track"]>;
 
 interface RetrySetup extends RetryContext {
   readonly inner: Publisher;

@@ -7,7 +7,7 @@ import { AbortScope } from "../contract/abort.ts";
 import type { BacklogProbe, SourceBacklog } from "../contract/backlog.ts";
 import { type Clock, systemClock } from "../contract/clock.ts";
 import type { RouteArgument } from "../contract/config-types.ts";
-import type { OpenContext, Side } from "../contract/context.ts";
+import type { Side } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
 import { assertOutcomes, toDispositions } from "../contract/disposition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
@@ -16,6 +16,7 @@ import { type Logger, routeLogger, stderrLogger } from "../contract/log.ts";
 import { maskSecrets } from "../errors/mask-secrets.ts";
 import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
+import type { MessageBatch } from "../message/batch.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { openHandler } from "../route/handler/caller.ts";
 import { throughHandler } from "../route/handler/replay.ts";
@@ -100,7 +101,11 @@ export interface Bridge {
    */
   openPublisher(
     config: unknown,
-    options?: Pick<OpenContext, "storesDeadLetters" | "beforeSend"> & { readonly signal?: AbortSignal },
+    options?: {
+      readonly storesDeadLetters?: boolean | undefined;
+      readonly beforeSend?: Map<string, (batch: MessageBatch) => MessageBatch> | undefined;
+      readonly signal?: AbortSignal;
+    },
   ): Promise<Publisher & { readonly replies?: boolean }>;
   /**
    * @param options With `draining`, `receive` rejects with `endOfInput()` when the source is empty. `signal` aborts opening.

@@ -1,12 +1,16 @@
 import type { AckContext, OpenContext, TableContext } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
-import type { BatchHandler, Handler, HandlerModule } from "../contract/handler.ts";
+import type { DeadLetters, Retries } from "../contract/failures.ts";
+import type { FieldChecks } from "../contract/field-checks.ts";
+import type { BatchHandler, Handler, HandlerModule, HandlerWrapper } from "../contract/handler.ts";
 import type { StoreContext } from "../contract/plugin.ts";
 import type { Session } from "../contract/session.ts";
+import type { MessageBatch } from "../message/batch.ts";
 import type { Registry } from "../plugin/registry.ts";
 import type { RouteRequests } from "../route/failure/requests.ts";
 import type { AckGate } from "../route/state/ack-gate.ts";
 import type { Pacer } from "../route/state/pacer.ts";
+import type { Accounting } from "../route/status/accounting.ts";
 import type { GuardedKeys } from "./provenance.ts";
 import type { Reentry } from "./reentry.ts";
 import type { SharedResources } from "./shared.ts";
@@ -39,15 +43,17 @@ export interface OpenScope
     | "storesDeadLetters"
     | "positions"
     | "messageLimit"
-    | "accounting"
-    | "retries"
-    | "deadLetters"
-    | "failsToRoute"
-    | "handlerWrappers"
-    | "beforeSend"
-    | "allowFaultInjection"
-    | "fieldChecks"
   > {
+  // The unstable members of the context. They cannot be picked, because applications see this type without them.
+  readonly accounting: Accounting;
+  readonly retries?: Retries | undefined;
+  readonly deadLetters?: DeadLetters | undefined;
+  readonly failsToRoute?: boolean | undefined;
+  readonly handlerWrappers: Map<string, HandlerWrapper>;
+  readonly beforeSend?: Map<string, (batch: MessageBatch) => MessageBatch> | undefined;
+  readonly allowFaultInjection: boolean;
+  readonly fieldChecks?: FieldChecks | undefined;
+
   readonly bridge: BridgeScope;
   readonly acks: AckContext & { readonly deferredAcks?: AckGate | undefined };
   readonly tables: Omit<TableContext, "describeInput"> & {

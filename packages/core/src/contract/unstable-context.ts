@@ -1,22 +1,10 @@
 // The members that `@mqb/core/unstable` adds to the contexts. They expose the runtime's bookkeeping to mqb's own plugins.
+// No stable module may import this one, because its members would then be visible to every plugin.
 
 import type { Accounting } from "../route/status/accounting.ts";
 import type { DeadLetters, Retries } from "./failures.ts";
+import type { FieldChecks } from "./field-checks.ts";
 import type { HandlerWrapper } from "./handler.ts";
-
-/** Checks for the fields that components name. The route fails with the first error. See `FieldWatch` in the SDK. */
-export interface FieldChecks {
-  /**
-   * Set if a field that the input's description lacks fails the route. The route calls these checks before it reads, when
-   * `describeInput` is available.
-   */
-  readonly atStart?: Set<() => Promise<Error | undefined>> | undefined;
-  /**
-   * Set if a field that no message has fails the route. The route calls the `checks` at its end, before it commits a load. With
-   * `onlyTypos`, an earlier run may have seen the field, so its absence alone is no error.
-   */
-  readonly atEnd?: { readonly checks: Set<() => Error | undefined>; readonly onlyTypos: boolean } | undefined;
-}
 
 declare module "../plugin.ts" {
   interface OpenContext {

@@ -210,7 +210,7 @@ export class ConnectorLab implements AsyncDisposable {
       scope: this.scope,
       plugins: [plugin, ...plugins],
       baseDir: tmpdir(),
-      drain: (options.draining ?? false) ? {} : undefined,
+      drain: options.draining ? {} : undefined,
       positions: options.positions ?? false,
       session,
     });

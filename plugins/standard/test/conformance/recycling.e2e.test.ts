@@ -45,8 +45,8 @@ it("a filter recycles emptied batches and all parts of refilled ones", async () 
         matched: Uint32Array.from({ length: length === 4 ? matches : length }, (_, i) => i),
       }),
     };
-    const expressions = () => ({ predicate: () => predicate }) as never;
-    const context = { ...fakeContext({ below: { redelivery: "durable" } }), expressions };
+    const service = () => ({ predicate: () => predicate }) as never;
+    const context = { ...fakeContext({ below: { redelivery: "durable" } }), service };
     const settings = { expression: "x", on_error: "fail" };
     const consumer = await standard.middlewares!["filter"]!.input!(source, settings, context);
     const delivery = await consumer.receive(4, NEVER);

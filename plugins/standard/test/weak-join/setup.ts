@@ -20,7 +20,7 @@ interface Options {
 
 /** A weak_join by `g` of two messages, around a scripted source whose messages are counted as received. */
 export async function setUp(config: object = {}, options: Options = {}) {
-  const context = fakeContext(options);
+  const context = fakeContext({ ...options, drain: options.draining ? {} : undefined });
   const source = new ScriptedConsumer();
   const settings = weakJoinSchema.parse({ group_by: "g", expected_count: 2, timeout_ms: 300, ...config });
   const counting = {
