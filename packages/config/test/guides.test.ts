@@ -54,7 +54,8 @@ function configurationOf(block: string): string | undefined {
   return `routes:\n  example:\n${route.replace(/^/gm, "    ")}`;
 }
 
-const examples = files.flatMap(examplesIn);
+// The connector guide's `acme` is not among the installed plugins.
+const examples = files.flatMap(examplesIn).filter(({ yaml }) => !yaml.includes("acme://"));
 const VARIABLE = /\$\{(?:env:)?([A-Z][A-Z0-9_]*)\}/g;
 
 /** The variables that hold an address, with or without the suffix `_URL`. */

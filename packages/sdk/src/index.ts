@@ -136,7 +136,7 @@ export {
   PACKED_METADATA,
   unpackMetadata,
 } from "./headers.ts";
-export { outgoingMetadata } from "./metadata.ts";
+export { outgoingMetadata, savedMetadata } from "./metadata.ts";
 export { acceptMetadata, checkTrust, trustMetadataField } from "./trust.ts";
 
 // Templates: options whose value depends on the message.

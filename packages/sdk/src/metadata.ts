@@ -16,7 +16,10 @@ export function outgoingMetadata(metadata: Metadata): [name: string, value: stri
   return entries;
 }
 
-/** Like `outgoingMetadata`, for a sink that declares `savesMetadata`. */
+/**
+ * Like `outgoingMetadata`, for a sink that declares `savesMetadata`. It renames a key such as `mqb.kafka.topic` if a sender chose
+ * its value, so that restoring the message cannot select a destination.
+ */
 export function savedMetadata(metadata: Metadata): [name: string, value: string][] {
   return outgoingMetadata(metadata).map(([name, value]) => [savedKey(metadata, name), value]);
 }

@@ -122,7 +122,7 @@ export { type CellMisfit, cellTypesOf, describeMisfit, warnOfMisfit } from "./in
 export { prevailingType } from "./inference/stored-type.ts";
 export { joinBatches } from "./join-batches.ts";
 export { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
-export { savedMetadata, withMetadata } from "./metadata.ts";
+export { withMetadata } from "./metadata.ts";
 export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
 export { Coverage } from "./position/coverage.ts";
 export { copyPositionName, routeFolder } from "./position/names.ts";

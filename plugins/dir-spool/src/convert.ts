@@ -1,6 +1,5 @@
 import { isJsonObject, JsonNumber, type JsonValue, parseJson, writeJson } from "@mqb/json";
-import { idFromText, type MessageId, type Metadata, SOURCE_PREFIX } from "@mqb/sdk";
-import { savedMetadata } from "@mqb/sdk/unstable";
+import { idFromText, type MessageId, type Metadata, SOURCE_PREFIX, savedMetadata } from "@mqb/sdk";
 
 export interface Sidecar {
   readonly id?: MessageId | undefined;

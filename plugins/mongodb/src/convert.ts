@@ -1,8 +1,16 @@
 import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
 import { type JsonValue, parseJson } from "@mqb/json";
-import { acceptMetadata, asBuffer, freshId, idFromBytes, idToBytes, Message, type MessageId } from "@mqb/sdk";
-import { savedMetadata } from "@mqb/sdk/unstable";
+import {
+  acceptMetadata,
+  asBuffer,
+  freshId,
+  idFromBytes,
+  idToBytes,
+  Message,
+  type MessageId,
+  savedMetadata,
+} from "@mqb/sdk";
 import { BSON, BSONType } from "mongodb";
 import type { Format, Unwrap } from "./config.ts";
 import { ConversionError, type Fields, toBson } from "./to-bson.ts";

@@ -11,9 +11,9 @@ import {
   errors,
   isTemplate,
   type Plugin,
+  savedMetadata,
 } from "@mqb/sdk";
 import type { ProbeResult } from "@mqb/sdk/commands";
-import { savedMetadata } from "@mqb/sdk/unstable";
 import { type Config, type SledConfig, schema } from "./config.ts";
 import {
   checkFormat,

@@ -14,7 +14,7 @@ import type { RandomPanicConfig } from "./random-panic.ts";
 import type { ReaderConfig } from "./reader.ts";
 import type { RefConfig } from "./ref.ts";
 import type { RequestConfig } from "./request.ts";
-import type { RetryConfig } from "./retry.ts";
+import type { RetryConfig } from "./retry-config.ts";
 import type { SequenceConfig } from "./sequence/definition.ts";
 import type { StaticConfig } from "./static.ts";
 import type { StreamBufferConfig } from "./stream-buffer.ts";

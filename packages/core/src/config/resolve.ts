@@ -160,7 +160,11 @@ function resolveMiddleware(parsed: Parsed, nested: NestedContext, report: Proble
   if (!definition[side]) {
     const other = side === "input" ? "output" : "input";
     const message = `"${name}" is a middleware for the ${other} only; it is configured on an ${side}`;
-    return report.error("MQB_CONFIG_WRONG_SIDE", message, `move it to the ${other}'s "middlewares"`);
+
+    // Suggest the middleware that reverses it, if the two are named like `pack` and `unpack`.
+    const reverse = name.startsWith("un") ? name.slice(2) : `un${name}`;
+    const instead = scope.registry.middleware(reverse)?.definition[side] ? `; an ${side} takes "${reverse}"` : "";
+    return report.error("MQB_CONFIG_WRONG_SIDE", message, `move it to the ${other}'s "middlewares"${instead}`);
   }
   const checked = checkConfig(found, parsed.config, nested, report);
   if (!checked) return undefined;

@@ -190,8 +190,8 @@ export interface OutputCapabilities extends AdvancedOutputCapabilities, OutputCa
    * `false`.
    *
    * A restored key such as `mqb.kafka.topic` can select a destination. The route therefore marks it, as with
-   * `guardedKeys`, if it arrives from a broker of another system, where a sender chose it. The sink must not save a
-   * marked value under that key.
+   * `guardedKeys`, if it arrives from a broker of another system, where a sender chose it. The sink must take the
+   * entries from the SDK's `savedMetadata`, which renames the marked keys.
    */
   readonly savesMetadata?: boolean;
   /**

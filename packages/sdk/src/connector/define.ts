@@ -3,12 +3,12 @@ import {
   type CheckContext,
   defineEndpoint,
   type EndpointDefinition,
-  type EndpointHints,
   type EndpointSide,
   type OpenContext,
   orAborted,
   type PluginDefinition,
 } from "@mqb/core/plugin";
+import type { SdkEndpointHints } from "../capabilities.ts";
 import type { EndpointCommands } from "../commands/definition.ts";
 import type { ProbeContext, ProbeResult } from "../commands/probe.ts";
 import type { Checkpoint, CheckpointContext } from "../commands/checkpoint.ts";
@@ -44,7 +44,7 @@ export interface ConnectorOptions<Config, Client>
     validate(name: string, template: string): string | undefined;
   };
   /** Names the system and the destination in traces. See `EndpointHints.messaging`. */
-  readonly messaging?: (config: Config, context: CheckContext) => EndpointHints["messaging"];
+  readonly messaging?: (config: Config, context: CheckContext) => SdkEndpointHints["messaging"];
   /** Hooks for commands such as `mqb copy` and `mqb doctor`. A route needs none of them. */
   readonly commands?: ConnectorCommands<Config, Client>;
 }

@@ -3,7 +3,7 @@ import { METRICS, MetricsRegistry } from "@mqb/sdk/unstable";
 import { CollectingPublisher, FakeScope, fakeContext, messageBatch, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { retrySchema } from "../../src/retry.ts";
+import { retrySchema } from "../../src/retry-config.ts";
 import { busy, connectionLost, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 

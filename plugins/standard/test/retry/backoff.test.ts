@@ -1,7 +1,8 @@
 import { failed, MqbError } from "@mqb/core/plugin";
 import { FakeClock, messageBatch, turns, within } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";
-import { retryPublisher, retrySchema } from "../../src/retry.ts";
+import { retryPublisher } from "../../src/retry.ts";
+import { retrySchema } from "../../src/retry-config.ts";
 import { busy } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";

@@ -1,7 +1,7 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { retrySchema } from "../../src/retry.ts";
+import { retrySchema } from "../../src/retry-config.ts";
 
 const bridge = createBridge({ registry: createRegistry([standard]) });
 const check = (retry: unknown, side: "input" | "output" = "output") =>

@@ -1,5 +1,6 @@
 import { CollectingPublisher, FakeClock } from "@mqb/testkit";
-import { retryPublisher, retrySchema } from "../../src/retry.ts";
+import { retryPublisher } from "../../src/retry.ts";
+import { retrySchema } from "../../src/retry-config.ts";
 
 /** A retry around a collecting sink. */
 export function setUp(config: object = {}) {

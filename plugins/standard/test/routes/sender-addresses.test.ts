@@ -1,6 +1,5 @@
 import { API_VERSION, createBridge, createRegistry, definePlugin } from "@mqb/core";
-import { batchOf, Message } from "@mqb/sdk";
-import { savedMetadata } from "@mqb/sdk/unstable";
+import { batchOf, Message, savedMetadata } from "@mqb/sdk";
 import { ANY_CONFIG, CollectingPublisher, fakePlugin, ScriptedConsumer, TempDir } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import standard from "../../src/index.ts";

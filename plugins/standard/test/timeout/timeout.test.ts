@@ -1,7 +1,8 @@
 import { ACCEPTED, failed, kindOf, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
 import { CollectingPublisher, fakeContext, isPending, messageBatch, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { retryPublisher, retrySchema } from "../../src/retry.ts";
+import { retryPublisher } from "../../src/retry.ts";
+import { retrySchema } from "../../src/retry-config.ts";
 import { timeoutPublisher } from "../../src/timeout.ts";
 import { busy, connectionLost, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
