@@ -15,10 +15,11 @@
  * @module
  */
 
+import "./contract/unstable-context.ts";
+import "./contract/unstable-members.ts";
+
 export type * from "./contract/failures.ts";
 export type { FieldChecks } from "./contract/field-checks.ts";
-export type {} from "./contract/unstable-context.ts";
-export type {} from "./contract/unstable-members.ts";
 
 export { fieldsFrom, type SlabFields, slabBatch } from "./message/batch.ts";
 export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";

@@ -1,9 +1,11 @@
 /**
  * Optimizations and helpers that mqb's own plugins share. This entry may change in any release.
  *
- * Importing it adds the `unsafe*` members to the contract types.
+ * Importing it adds the unstable members, such as `unsafeRecycle` and `OpenContext.accounting`, to the contract types.
  * @module
  */
+
+import "./source/unstable-members.ts";
 
 // Templates, expressions and the fields of a payload.
 // The parts of `defineConnector`.
@@ -134,7 +136,6 @@ export { joinPosition, splitPosition } from "./source/checkpointer.ts";
 export { settleBuffered } from "./source/settle-buffered.ts";
 export { idleBackoff } from "./source/poll.ts";
 export { stageConsumer } from "./stage/input.ts";
-export type {} from "./source/unstable-members.ts";
 export type {} from "./stage/unsafe-members.ts";
 export { cursorTable, fitIdentifier } from "./store-names.ts";
 export { rethrowFormatError } from "./stored-format.ts";

@@ -104,7 +104,8 @@ export interface OpenContext {
   readonly drain?: Drain | undefined;
   /**
    * Returns why the route is closing its endpoints. Call it in `close`, when a message is nacked, or when a value of `session`
-   * is disposed. It is `undefined` while the route opens or runs, even if it closes this endpoint alone, and outside a route.
+   * is disposed. It is `undefined` until the route is told to stop or stops reading, even if the route closes this endpoint
+   * alone. Outside a route, it is always `undefined`.
    */
   closing(): Closing | undefined;
   /**
@@ -182,8 +183,9 @@ export interface Closing {
    * - `reconnect`: the route will open the endpoint again. `close` can leave a subscription in `session` instead of requeuing
    *   its messages. The route may still be stopped first, which disposes the session.
    * - `end`: the route has read its whole input and flushed its output.
-   * - `stop`: the route was told to stop before that.
-   * - `other`: the route has failed or reached its message limit.
+   * - `stop`: the route was told to stop before that. It may still be opening, or reading what the source has buffered.
+   * - `other`: the route has failed or reached its message limit. Before `close`, as in the last `flush`, it also means that
+   *   the route has not chosen yet.
    */
   readonly reason: "reconnect" | "end" | "stop" | "other";
   /**

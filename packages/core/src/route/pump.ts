@@ -30,7 +30,7 @@ const STOPPED: ConnectionEnd = { reason: "stopped" };
  * Its states are those of `Phase`. The caller closes the endpoints after `run` has resolved.
  *
  * Invariants:
- * - No stage references an earlier one. They share only the `FlowContext`.
+ * - No stage references an earlier one. They share only the `FlowContext`, and reach the pump only through `Phase`.
  * - After a failure or an `abort`, `run` resolves within a grace period, even if an endpoint ignores its signal.
  */
 export class Pump {
@@ -140,12 +140,12 @@ export class Pump {
   /** Includes a batch in the route's lag while an input middleware keeps it, for example to wait for its store. */
   private trackInputMiddlewares(): void {
     const { accounting, lag, phase } = this.context;
-    let held: TrackedBatch | undefined;
+    let tracked: TrackedBatch | undefined;
 
-    accounting.source.onHeld = (isHeld) => {
+    accounting.source.onInMiddlewares = (isInside) => {
       if (phase.isDone) return;
-      if (held) lag.settled(held, 0, 0);
-      held = isHeld ? lag.received(accounting.source.timeMs) : undefined;
+      if (tracked) lag.settled(tracked, 0, 0);
+      tracked = isInside ? lag.received(accounting.source.timeMs) : undefined;
     };
   }
 

@@ -404,7 +404,8 @@ export class BatchRun {
     const blocksLater = plan.order.scope === "all" || unfinished.some(({ blocksOutput }) => blocksOutput);
     const parks = turn.pending !== undefined || !blocksLater;
 
-    // Give up the turn, so that later batches can write. An idle batch that has its turn is waiting for a failed message.
+    // If it is this batch's turn, it has sent all that it can, and only waits for a retry or a key. Pass the turn on, so
+    // that one failing message does not block later batches. The queue of each key still keeps that key in order.
     if (parks && !turn.pending) turn.leave();
     if (parks) inFlight.park(unfinished.length);
     inFlight.notify();

@@ -62,9 +62,9 @@ export class Committer {
     const partial = this.partials.get(receipt) ?? new PartialResult(receipt.delivery.batch, accounting);
     this.partials.set(receipt, partial);
     accounting.settle("delivered", partial.addEarly(indices, outcomes).accepted);
-    inFlight.messages -= indices.length;
+    inFlight.settleEarly(indices.length);
 
-    await this.commitPart(receipt.delivery, [...partial.dispositions]);
+    await this.reportEarly(receipt.delivery, [...partial.dispositions]);
     if (!phase.isEnding) health.progressed(true);
   }
 
@@ -72,7 +72,7 @@ export class Committer {
    * Converts the final outcomes of a batch to dispositions, and counts the messages that `settlePart` has not counted.
    * @param receipt Absent if `batch` is only a part of its delivery.
    */
-  settle(batch: MessageBatch, outcomes: readonly FinalOutcome[], receipt: Receipt | undefined): BatchResult {
+  toResult(batch: MessageBatch, outcomes: readonly FinalOutcome[], receipt: Receipt | undefined): BatchResult {
     const partial = receipt && this.partials.get(receipt);
     return partial?.complete(outcomes) ?? settleOutcomes(batch, outcomes, this.context.accounting);
   }
@@ -94,7 +94,7 @@ export class Committer {
     void this.commitWhenReady(pending, stored);
   }
 
-  /** Never rejects. */
+  /** Waits until the delivery is durable and next in order, and commits it unless that has become unsafe. Never rejects. */
   private async commitWhenReady(pending: PendingCommit, stored: Promise<StoreFailure | undefined> | undefined) {
     const { health, inFlight, phase, policy } = this.context;
     const isStored = !stored || (await this.untilStored(pending, stored));
@@ -108,7 +108,7 @@ export class Committer {
 
     if (!isStored) this.hasCommitFailed = true;
     try {
-      if (isStored && this.mayCommit) await this.commitAndTrack(pending);
+      if (isStored && this.mayCommit) await this.commitNow(pending);
     } catch (error) {
       this.failCommit(error);
     }
@@ -129,7 +129,8 @@ export class Committer {
     return !phase.isDone && !(dependsOnEarlier && this.hasCommitFailed);
   }
 
-  private async commitAndTrack({ delivery, sequence, length, result, tracked }: PendingCommit): Promise<void> {
+  /** Calls `Delivery.commit`, and updates the progress, lag and health of the route. */
+  private async commitNow({ delivery, sequence, length, result, tracked }: PendingCommit): Promise<void> {
     const { accounting, lag, policy, progress } = this.context;
     const acksBefore = accounting.source.acks;
     const dispositions = result?.dispositions;
@@ -198,10 +199,11 @@ export class Committer {
     const skipsWait = plan.responds || inFlight.parked.batches > 0;
     const gotTurn = skipsWait ? false : await within(clock, SLICE_MS, queued);
 
-    if (!gotTurn) await this.commitPart(delivery, result?.dispositions ?? new Array<Disposition>(length).fill(ACK));
+    if (!gotTurn) await this.reportEarly(delivery, result?.dispositions ?? new Array<Disposition>(length).fill(ACK));
   }
 
-  private async commitPart(delivery: PendingCommit["delivery"], dispositions: readonly (Disposition | undefined)[]) {
+  /** Passes finished messages to `Delivery.commitPart`, if the source has it. Never rejects. */
+  private async reportEarly(delivery: PendingCommit["delivery"], dispositions: readonly (Disposition | undefined)[]) {
     try {
       if (!this.context.phase.isDone && !this.hasCommitFailed) await delivery.commitPart?.(dispositions);
     } catch (error) {
@@ -227,9 +229,8 @@ export class Committer {
     if (detachedCommit) pending.delivery = { commit: detachedCommit };
 
     const bytes = HELD_BATCH_BYTES + (detachedCommit ? 0 : retained);
-    inFlight.bytes += bytes - pending.bytes;
+    inFlight.beginHolding(bytes - pending.bytes);
     pending.bytes = bytes;
-    inFlight.held += 1;
 
     // Ask the sink to store its messages now if a stop, a redelivery or a requester is waiting for this commit.
     const hasReplies = result !== undefined && result.delivered > result.accepted;
@@ -240,7 +241,7 @@ export class Committer {
   private async untilStored(pending: PendingCommit, stored: Promise<StoreFailure | undefined>): Promise<boolean> {
     const { inFlight, phase } = this.context;
     const failure = await stored;
-    inFlight.held -= 1;
+    inFlight.endHolding();
 
     if (!failure) {
       this.countDelivered(pending);

@@ -95,12 +95,12 @@ export class Dispatcher {
       if (!outcomes) return undefined;
 
       const { ending, hadFailures } = run;
-      return { ...committer.settle(batch, outcomes, receipt), ending, hadFailures };
+      return { ...committer.toResult(batch, outcomes, receipt), ending, hadFailures };
     } catch (error) {
       // The sink has returned malformed outcomes, so nothing is known about the messages. Nack them and reopen it.
       const failure: FinalFailure = { type: "failed", error, verdict: { message: "nack", route: "reconnect" } };
       const outcomes = new Array<FinalFailure>(batch.length).fill(failure);
-      return { ...committer.settle(batch, outcomes, receipt), ending: { route: "reconnect", error } };
+      return { ...committer.toResult(batch, outcomes, receipt), ending: { route: "reconnect", error } };
     }
   }
 

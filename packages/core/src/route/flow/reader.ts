@@ -106,7 +106,7 @@ export class Reader {
     const { source } = accounting;
     const { batch } = delivery;
 
-    source.onHeld?.(false);
+    source.onInMiddlewares?.(false);
     const tracked = batch.length > 0 ? lag.received(source.timeMs ?? batch.sourceTimeMs) : undefined;
     source.timeMs = undefined;
 

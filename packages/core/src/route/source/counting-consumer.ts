@@ -9,7 +9,7 @@ export function countingConsumer(inner: Consumer, accounting: Accounting): Consu
     if (batch.length > 0) source.reads += 1;
     source.bytes += retainedBytes(batch);
     source.timeMs ??= batch.sourceTimeMs;
-    if (batch.length > 0) source.onHeld?.(true);
+    if (batch.length > 0) source.onInMiddlewares?.(true);
     accounting.receive(batch.length);
     return {
       batch,
@@ -24,7 +24,7 @@ export function countingConsumer(inner: Consumer, accounting: Accounting): Consu
     };
   };
   const receive: Consumer["receive"] = (max, signal) => {
-    source.onHeld?.(false);
+    source.onInMiddlewares?.(false);
     return inner.receive(max, signal).then(count);
   };
   return { receive, close: () => inner.close(), ...(inner.status && { status: () => inner.status!() }) };

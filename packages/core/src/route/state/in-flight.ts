@@ -40,7 +40,7 @@ export interface InFlightSettings {
  * - `committing`: waiting for its place in the order of commits, or for the source.
  *
  * Invariants:
- * - `batches` = `publishing` + `held` + committing.
+ * - Each batch removes exactly the messages and bytes that it has added, so all counters return to 0.
  * - Turns and message numbers are assigned in the order of receipt.
  */
 export class InFlight {
@@ -50,9 +50,9 @@ export class InFlight {
   bytes = 0;
   publishing = 0;
   held = 0;
-  /** The calls of `Publisher.send` that have not settled. */
+  /** The calls of `Publisher.send` that have not settled. `Output` counts them. */
   sends = 0;
-  /** The sequence number of the next read. */
+  /** The sequence number of the next read. `Reader` advances it. */
   nextSequence = 0;
   readonly parked = { batches: 0, messages: 0 };
   readonly slots: Semaphore;
@@ -128,6 +128,21 @@ export class InFlight {
     this.lookahead.remove(batch);
     this.admitQueued();
     this.notify();
+  }
+
+  /** Stops counting messages that are settled while the rest of their batch is not. */
+  settleEarly(messages: number): void {
+    this.messages -= messages;
+  }
+
+  /** @param extraBytes How much more memory the batch accounts for from now on. Negative if its payloads were released. */
+  beginHolding(extraBytes: number): void {
+    this.held += 1;
+    this.bytes += extraBytes;
+  }
+
+  endHolding(): void {
+    this.held -= 1;
   }
 
   /** Assigns consecutive sequence numbers to `count` messages, and returns the first. */

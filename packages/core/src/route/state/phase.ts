@@ -42,7 +42,8 @@ const END_REASONS = { reconnect: "connection", fail: "failed", end: "end" } as c
  * - `done`: late results are ignored.
  *
  * Invariants:
- * - The first end wins, except that an orderly end never hides a failure that `failSink` or `failStorage` describes.
+ * - The first end wins, with two exceptions. A verdict that fails the route replaces the reason `end`, and a failure to store
+ *   accepted messages replaces any orderly end.
  * - `done` is reached with batches in flight only through `finish`.
  */
 export class Phase {
@@ -86,7 +87,8 @@ export class Phase {
   }
 
   /**
-   * Ends the connection: nothing more is read, no new work starts, and the batches in flight settle.
+   * Ends the connection: nothing more is read, no new work starts, and the batches in flight settle. The pump's stop sequence
+   * runs before the first call returns, so the pending `receive` is aborted by then.
    * @param finishMs See `Assignments.stop`.
    */
   end(end: ConnectionEnd, finishMs?: number): void {

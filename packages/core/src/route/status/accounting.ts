@@ -49,7 +49,7 @@ export interface SourceActivity {
   /** The `sourceTimeMs` of the first batch since the route's previous delivery. */
   timeMs?: number | undefined;
   /** Called with `true` when a non-empty batch enters the input middlewares, and with `false` when they request the next one. */
-  onHeld?: (isHeld: boolean) => void;
+  onInMiddlewares?: (isInside: boolean) => void;
 }
 
 /** The approximate memory that a source needs for a batch until its commit. */
