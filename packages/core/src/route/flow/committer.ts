@@ -120,8 +120,8 @@ export class Committer {
   }
 
   /**
-   * After a failed commit, only a source that acks single messages of an unordered route gets further ones. A later position
-   * would cover the failed batch too, and on an ordered route its redelivery would replace the newer messages.
+   * A failed commit blocks the later ones if the source commits positions, or the route is ordered. A later position would
+   * ack the failed batch too. On an ordered route, the redelivered batch would overwrite newer messages that stay acked.
    */
   private get mayCommit(): boolean {
     const { phase, plan, policy } = this.context;

@@ -6,7 +6,7 @@ import { Semaphore, Sequencer, type Wakeup } from "../../util/async.ts";
 import type { TrackedBatch } from "../status/lag.ts";
 import { Lookahead } from "./lookahead.ts";
 
-/** While batches are parked, reading pauses at this many messages in them, or at this many unacknowledged messages. */
+/** While any batch is parked, reading pauses at `waiting` parked messages, or at `unsettled` messages in flight. */
 const PARKED_WINDOW = { waiting: 1000, unsettled: 100_000 };
 
 /** A delivery, and what the reader knows about it. It passes from stage to stage. */
@@ -116,7 +116,7 @@ export class InFlight {
     this.notify();
   }
 
-  /** Returns the batch's place in the order of writes. If the route has no such order, it is every batch's turn at once. */
+  /** Returns the batch's place in the order of writes. If writes are not ordered, the batch need not wait. */
   beginPublishing(batch: MessageBatch): Turn {
     this.publishing += 1;
     this.lookahead.add(batch);
@@ -151,7 +151,7 @@ export class InFlight {
     return this.nextMessage - count;
   }
 
-  /** Resolves when a batch that may have been read ahead would have been read without the peek. */
+  /** Resolves when `concurrency` has room for the batch. Only a batch that was read ahead for a peek has to wait. */
   admitted(): Promise<void> {
     const admitted = this.lookahead.enqueue();
     this.admitQueued();
