@@ -37,6 +37,7 @@ describe("a changed configuration", () => {
     await running([], async ({ child, stderr }) => {
       await arrives("same.txt", "one");
       await fileContains(join(folder.path, "old.txt"), "one");
+      await fileContains(join(folder.path, "goes.txt"), "one");
       folder.write("config.yml", configuration(follow("same"), follow("moves", "new"), follow("comes")));
       child.kill("SIGHUP");
       await stderr(/configuration reloaded added=1 changed=1 removed=1 unchanged=1/);
