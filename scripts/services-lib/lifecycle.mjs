@@ -37,7 +37,8 @@ export const commands = {
 export async function getState(server, context) {
   const record = readRecord(context.paths.record(server.name));
   const runtime = createRuntime(server, context.paths, context.env);
-  if (record === undefined) return isInstalled(server, runtime) ? "down" : "missing";
+  if (record === undefined && !isInstalled(server, runtime)) return "missing";
+  if (record === undefined) return server.start ? "down" : "up";
   if (!record.processes.every(isAlive)) return "dead";
   if (record.processes.some(isStopped)) return "paused";
   return server.ready(runtime).then(
@@ -64,7 +65,7 @@ async function up(server, context) {
     const runtime = createRuntime(server, paths, env);
     createDataDirectory(runtime);
     await server
-      .start(runtime)
+      .start?.(runtime)
       .catch(({ message }) => fail(message === EXITED ? EXITED : `could not start: ${message}`));
   }
   const limit = waitMilliseconds(server, env);

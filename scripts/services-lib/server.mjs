@@ -28,8 +28,9 @@ export const EXITED = "exited during startup";
  * @property {(runtime: Runtime) => boolean} [isInstalled]  not needed for conda packages
  * @property {(runtime: Runtime) => Promise<void>} [install]  additional installation steps; runs after the packages
  *   on every `install`, so it must be idempotent
- * @property {(runtime: Runtime) => Promise<void>} start  prepares the data folder if it is empty and spawns; called only when
- *   the server is stopped. Must clean up after an earlier SIGKILL.
+ * @property {(runtime: Runtime) => Promise<void>} [start]  prepares the data folder if it is empty and spawns; called only when
+ *   the server is stopped. Must clean up after an earlier SIGKILL. Absent for a program that tests run themselves,
+ *   which is up once it is installed.
  * @property {(runtime: Runtime) => Promise<void>} ready  one protocol-level probe; rejects while the server is
  *   not ready. Called repeatedly.
  * @property {(runtime: Runtime) => Record<string, string>} env  the MQB_TEST_… variables that locate the server

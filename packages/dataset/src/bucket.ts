@@ -14,8 +14,6 @@ export interface ObjectInfo {
    * gives the start of a multipart upload.
    */
   readonly modifiedMs: number;
-  /** When a local file was created, in milliseconds since 1970. 0 if its file system does not record that. */
-  readonly createdMs?: number;
 }
 
 export interface BucketOptions {

@@ -19,11 +19,6 @@ export const datasetErrors = defineErrors("MQB_DATASET", {
     message: (p) => `no files were found for ${p.path}`,
     hint: "check the path; names that start with _ or . are skipped, and only ** matches subfolders in a pattern",
   }),
-  ROTATED: errorRow<{ path: string; reason: string }>({
-    kind: "connection",
-    message: (p) => `cannot continue in the rotated files of ${p.path}: ${p.reason}`,
-    hint: "if this persists, make that file readable and uncompressed, or read it with mqb copy and move it to another folder",
-  }),
   UNKNOWN_EXTENSION: errorRow<{ path: string; extension: string; supported: readonly string[] }>({
     kind: "config",
     message: (p) =>

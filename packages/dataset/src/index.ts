@@ -14,8 +14,9 @@ export {
 export { datasetErrors } from "./errors.ts";
 export { requireFolderFormat } from "./folder-format.ts";
 export { FILE_OPTION_HINTS, withFormatParams } from "./format-params.ts";
-export { localKey, openLocal } from "./local-bucket.ts";
+export { isStagingName, localKey, openLocal } from "./local-bucket.ts";
 export { Losses } from "./losses.ts";
+export { DatasetColumns } from "./read/columns.ts";
 export {
   checkHead,
   checkHeader,
@@ -25,9 +26,17 @@ export {
   reportOversize,
 } from "./read/diagnostics.ts";
 export { download } from "./read/download.ts";
-export { describeCsv, FileDecoder } from "./read/file-decoder.ts";
+export { describeCsv, FileDecoder, hasEnvelopes } from "./read/file-decoder.ts";
 export { findRecords, type Leaf, leavesOf } from "./read/find-records.ts";
-export { type DataFile, type Dataset, isPattern, listFiles } from "./read/listing.ts";
+export {
+  type DataFile,
+  type Dataset,
+  folderFilter,
+  isPattern,
+  listFiles,
+  type PathFilter,
+  patternFilter,
+} from "./read/listing.ts";
 export {
   csvOfUri,
   type FormatOptions,
@@ -44,18 +53,8 @@ export {
 export { createStamp, withOrigin } from "./read/origin.ts";
 export { unreadBytes } from "./read/pass.ts";
 export { DatasetReader } from "./read/reader.ts";
-export {
-  assertNotReversed,
-  compareRotatedNames,
-  isShredded,
-  isStartOf,
-  type Landmark,
-  landmarkOf,
-  listRotated,
-  type RotatedFile,
-  readRotated,
-} from "./read/rotated-file.ts";
 export { StreamedFile, type StreamedRecords } from "./read/streamed-file.ts";
+export { unpack } from "./read/unpack.ts";
 export { checkRecordsAt, recordsOfCopy } from "./read/unwrap.ts";
 export { ignoring, statusOf } from "./status.ts";
 export { formatTraits } from "./traits.ts";

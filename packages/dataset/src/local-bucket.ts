@@ -15,7 +15,6 @@ import {
 } from "./bucket.ts";
 import { ignoring, statusOf } from "./status.ts";
 
-/** Files that this sink or a `file` sink is still writing. */
 const STAGING = /\.[^.]*#\d+$|^\.stage-/;
 const STAGING_PREFIX = ".stage-";
 /** The age at which the staging file of a single `write` is abandoned. */
@@ -68,6 +67,11 @@ export function openLocal(options: BucketOptions): Bucket {
   };
 }
 
+/** Whether a file name is that of a file that this sink or a `file` sink is still writing. */
+export function isStagingName(name: string): boolean {
+  return STAGING.test(name);
+}
+
 /** Returns the key of a path, without a trailing slash. */
 export function localKey(baseDir: string, path: string): string {
   return resolve(baseDir, path)
@@ -75,19 +79,13 @@ export function localKey(baseDir: string, path: string): string {
     .replace(/^\/+|\/+$/g, "");
 }
 
-export function pathOf(key: string): string {
+function pathOf(key: string): string {
   return process.platform === "win32" ? key : `/${key}`;
 }
 
 /** `mv` and `cp -p` preserve the modification time, so the time of the last change tells when a file arrived. */
-function infoOf(key: string, { size, ino, mtimeNs, ctimeMs, birthtimeMs }: BigIntStats): ObjectInfo {
-  return {
-    key,
-    size: Number(size),
-    version: `${ino}-${mtimeNs}-${size}`,
-    modifiedMs: Number(ctimeMs),
-    createdMs: Math.max(0, Number(birthtimeMs)),
-  };
+function infoOf(key: string, { size, ino, mtimeNs, ctimeMs }: BigIntStats): ObjectInfo {
+  return { key, size: Number(size), version: `${ino}-${mtimeNs}-${size}`, modifiedMs: Number(ctimeMs) };
 }
 
 /**
@@ -110,7 +108,7 @@ async function* list(
     if (target?.isDirectory()) keys.push(`${key}/`);
     // A broken link stands for a file that would be missing from the result.
     else if (!target && accepts(key)) throw new Error(`the link ${pathOf(key)} is broken`);
-    else if (!STAGING.test(entry.name)) keys.push(key);
+    else if (!isStagingName(entry.name)) keys.push(key);
   }
   const isAfter = (key: string): boolean => compareKeys(key, after) > 0 || (key.endsWith("/") && after.startsWith(key));
   for (const key of keys.filter((one) => isAfter(one) && accepts(one)).sort(compareKeys)) {

@@ -3,6 +3,7 @@ import type { DecoderOptions, RecordDecoder } from "./decode/decoder.ts";
 import { EnvelopeDecoder } from "./decode/envelopes.ts";
 import { JsonArrayDecoder } from "./decode/json-array.ts";
 import { RawDecoder } from "./decode/lines.ts";
+import { MultilineDecoder } from "./decode/multiline.ts";
 import type { OnLoss, RecordEncoder } from "./encode/encoder.ts";
 import { EnvelopeEncoder } from "./encode/envelope.ts";
 import { JsonArrayEncoder } from "./encode/json-array.ts";
@@ -13,7 +14,7 @@ import type { RecordFormat } from "./format.ts";
 export function createDecoder(options: DecoderOptions): RecordDecoder {
   switch (options.format) {
     case "raw":
-      return new RawDecoder(options);
+      return options.recordStart ? new MultilineDecoder(options, options.recordStart) : new RawDecoder(options);
     case "csv":
       return new CsvDecoder(options);
     case "json_array":

@@ -2,7 +2,7 @@ import { checkInferTypes, checkPartitions, checkRecordsAt, rollingFields } from 
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
 import { type CheckContext, type Diagnostic, isTemplate, type Side } from "@mqb/sdk";
 import { checkDestination, literalsOf } from "@mqb/sdk/unstable";
-import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, folderModeOf, modeOf } from "./config.ts";
+import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, folderModeOf, modeOf, namesFileSet } from "./config.ts";
 
 type Problem = Pick<Diagnostic, "level" | "code">;
 type AddDiagnostic = (problem: Problem, field: string, message: string, hint?: string) => void;
@@ -39,6 +39,7 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   diagnostics.push(...checkInferTypes(config, context.side));
   if (config.format === "json_array") checkJsonArray(config, context.side, add);
   if (context.side === "input") diagnostics.push(...checkRecordsAt(config));
+  if (context.side === "input") checkRecordStart(config, add);
   if (config.infer_format && context.side === "input") checkInferred(config, add);
   const isFolder = context.side === "output" && folderModeOf(config) !== undefined;
   if (isFolder) diagnostics.push(...checkPartitions(config));
@@ -54,7 +55,7 @@ function checkWindows(config: FileConfig, add: AddDiagnostic): void {
 
   if (/^\/dev\/(?!std(?:in|out)$)/.test(config.path))
     add(INVALID, "path", `Windows has no ${config.path}`, "use - for standard input or output, or the null endpoint");
-  if (deletes(config))
+  if (deletes(config) && !namesFileSet(config))
     add(
       INVALID,
       "delete",
@@ -74,6 +75,7 @@ const SINGLE_SIDE_FIELDS: readonly { field: keyof FileConfig; side: Side; unset?
   { field: "source_metadata", side: "input", unset: false },
   { field: "hive_partitioning", side: "input" },
   { field: "records_at", side: "input" },
+  { field: "record_start", side: "input" },
   { field: "infer_format", side: "input", unset: false },
   { field: "max_message_bytes", side: "input", unset: DEFAULT_MAX_MESSAGE },
   { field: "on_oversize", side: "input", unset: "fail" },
@@ -113,10 +115,30 @@ function checkTemplatedSink(config: FileConfig, add: AddDiagnostic): void {
 function lineOptions(config: FileConfig): Record<string, boolean> {
   return {
     mode: modeOf(config) !== "consume",
-    delete: config.delete === true,
+    delete: removesRecords(config),
     delimiter: config.delimiter != null,
     on_oversize: config.on_oversize === "skip",
   };
+}
+
+/** Whether `delete` applies to the records of one file rather than to whole files. */
+function removesRecords(config: FileConfig): boolean {
+  return config.delete === true && !namesFileSet(config);
+}
+
+function checkRecordStart(config: FileConfig, add: AddDiagnostic): void {
+  const { record_start: pattern, format, infer_format: infersFormat, records_at: recordsAt } = config;
+  if (pattern == null) return;
+
+  if (!infersFormat && format !== "raw" && format !== "payload")
+    add(INVALID, "record_start", `file.record_start is not supported with format: ${format}`, "set format: raw");
+  if (recordsAt && recordsAt !== "auto")
+    add(INVALID, "record_start", "file.record_start cannot be combined with records_at", "remove one of them");
+  try {
+    new RegExp(pattern);
+  } catch (error) {
+    add(INVALID, "record_start", `file.record_start is invalid: ${(error as Error).message}`);
+  }
 }
 
 function checkJsonArray(config: FileConfig, side: Side, add: AddDiagnostic): void {
@@ -164,7 +186,7 @@ function checkSource(config: FileConfig, add: AddDiagnostic): void {
     add(INVALID, "group_id", "file.mode: group_subscribe needs file.group_id");
   if (config.group_id != null && /[/\\\0]/.test(config.group_id))
     add(INVALID, "group_id", "file.group_id becomes part of a file name and must not hold / or \\");
-  if (config.records_at && (mode !== "consume" || deletes(config)))
+  if (config.records_at && (mode !== "consume" || (deletes(config) && removesRecords(config))))
     add(INVALID, "records_at", "file.records_at requires mode: consume without delete");
   if (config.checkpoint_store != null && config.group_id == null)
     add(INVALID, "checkpoint_store", "file.checkpoint_store needs file.group_id");
@@ -187,6 +209,7 @@ function checkWithoutMode(config: FileConfig, add: AddDiagnostic): void {
   for (const field of ["delete", "group_id", "read_from_tail"] as const) {
     if (config[field] == null || config[field] === false) continue;
     if (field === "group_id" && config.checkpoint_store != null) continue;
+    if (field === "delete" && namesFileSet(config)) continue;
     // `checkPacked` reports it, regardless of the mode.
     if (field === "delete" && (config.compression !== "none" || config.encryption != null)) continue;
     add(NO_EFFECT, field, `file.${field} has no effect without an explicit file.mode`, modeHint(field));
@@ -211,7 +234,7 @@ function checkPacked(
 ): void {
   const mode = modeOf(config);
   if (mode !== "consume") add(INVALID, field, `file.${field} works with mode: consume only, not with mode: ${mode}`);
-  if (config.delete === true)
+  if (removesRecords(config))
     add(
       INVALID,
       field,
@@ -220,7 +243,9 @@ function checkPacked(
 }
 
 function modeHint(field: string): string {
-  return field === "delete" ? "add mode: consume" : "add mode: group_subscribe";
+  return field === "delete"
+    ? "add mode: consume, or end the path of a folder with a slash"
+    : "add mode: group_subscribe";
 }
 
 function checkSink(config: FileConfig, add: AddDiagnostic): void {

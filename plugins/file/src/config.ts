@@ -27,6 +27,12 @@ import * as z from "zod";
 /** Maximum size of a CSV header. */
 export const MAX_HEADER_BYTES = 1024 * 1024;
 
+/** After this time without a change, a followed file is no longer taken to be in the middle of a write. */
+export const QUIET_MS = 10_000;
+
+/** After this time without more input, a record that could have further lines is complete. */
+export const HELD_RECORD_MS = 2000;
+
 export const DEFAULT_MAX_MESSAGE = 64 * 1024 * 1024;
 
 export const fileConfig = z
@@ -49,7 +55,7 @@ export const fileConfig = z
     delete: z.boolean().nullish().meta({
       "x-mqb-side": "input",
       description:
-        "Source, with an explicit `mode: consume` or `subscribe`: remove acknowledged records from the file. Writers must reopen the file for each write.",
+        "Source: in a folder or pattern, delete each file once it is acknowledged to its end and has not changed for ten seconds. For a single file with an explicit `mode: consume` or `subscribe`, remove acknowledged records from it; writers must reopen that file for each write.",
       default: false,
     }),
     group_id: z.string().min(1).nullish().meta({
@@ -88,6 +94,16 @@ export const fileConfig = z
     infer_format: readFields.infer_format,
     hive_partitioning: readFields.hive_partitioning,
     records_at: readFields.records_at,
+    record_start: z
+      .string()
+      .min(1)
+      .nullish()
+      .meta({
+        "x-mqb-side": "input",
+        description:
+          "Source, for raw text: a JavaScript regular expression that matches the first line of each record, so that other lines, such as a stack trace, join the record before them. A record also ends at `max_message_bytes`, at the end of a finished file and after two seconds without input.",
+        examples: ["^\\d{4}-\\d\\d-\\d\\d"],
+      }),
     single_line_json: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       description: "Sink with `format: raw`: remove the line breaks from JSON payloads, so that each is one line.",
@@ -162,9 +178,20 @@ export function modeOf(config: FileConfig): SourceMode {
   return config.mode ?? "consume";
 }
 
-/** Whether acked records are removed from the file. As in mq-bridge, this requires an explicit `mode`. */
+/** Whether the options alone show that `path` is a folder or a pattern. A bare path without an extension has `infer_format`. */
+export function namesFileSet({
+  path,
+  infer_format: infersFormat,
+}: {
+  path?: unknown;
+  infer_format?: unknown;
+}): boolean {
+  return /\*|\/$/.test(String(path)) || infersFormat === true;
+}
+
+/** Whether acked records or files are removed. As in mq-bridge, a single file requires an explicit `mode`. */
 export function deletes(config: FileConfig): boolean {
-  return config.mode !== undefined && config.delete === true;
+  return config.delete === true && (config.mode !== undefined || namesFileSet(config));
 }
 
 /** How the sink writes into a directory, or `undefined` if `path` is one file. */

@@ -2,7 +2,7 @@ import { formatTraits, recordsOfCopy, requireFolderFormat, withBackslashNull } f
 import { isJsonLinesPath, partExtension } from "@mqb/formats";
 import { isTemplate, type Side } from "@mqb/sdk";
 import type { CopyDefinition, CopyRequest, EndpointTraits, RawConfig } from "@mqb/sdk/commands";
-import type { FileConfig } from "./config.ts";
+import { type FileConfig, namesFileSet } from "./config.ts";
 import { TABLE_TOKEN } from "./sink/empty-files.ts";
 import { isStdin } from "./source/stream-input.ts";
 
@@ -33,7 +33,8 @@ export const copy: CopyDefinition = {
     if (isStdin(String(path)))
       return { config, starts: "the first record", ends: "the end of input", effect: false, isStored: true };
 
-    const isReadOnce = String(path).includes("*") && config["checkpoint_store"] == null;
+    const deleted = namesFileSet(config) ? "files" : "records";
+    const isReadOnce = String(path).includes("*") && config["checkpoint_store"] == null && deletes !== true;
     return {
       config,
       starts: mode === "subscribe" ? "the end of the file" : "the first record",
@@ -42,7 +43,7 @@ export const copy: CopyDefinition = {
       endsByDefault: (uri.bare === true && mode === undefined) || isReadOnce,
       isStored: true,
       honorsLast: mode === "subscribe" ? false : "scan",
-      effect: deletes ? "deletes the records that it reads" : "stores its position next to the file",
+      effect: deletes ? `deletes the ${deleted} that it reads` : "stores its position next to the file",
       deletes: deletes === true,
     };
   },

@@ -31,16 +31,10 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `${p.path} cannot be read: ${p.reason}`,
     hint: (p) => hintFor(p.reason, "check the path;"),
   }),
-  ROTATED: errorRow<PathFailure>({
-    kind: "connection",
-    message: (p) => `cannot continue in the rotated files of ${p.path}: ${p.reason}`,
-    hint: "make that file readable and uncompressed, or read it with mqb copy and move it to another folder",
-  }),
-  UNREAD_GONE: errorRow<{ path: string; offset: number }>({
+  NOT_REMOVED: errorRow<PathFailure>({
     kind: "config",
-    message: (p) =>
-      `${p.path} was rotated or rewritten, and no file in its folder has the undelivered records after byte ${p.offset}`,
-    hint: "move the rotated files back into that folder; or stop the route and run mqb checkpoint reset, which skips all rotated files and reads the current one from its start",
+    message: (p) => `${p.path} was delivered, but cannot be deleted: ${p.reason}`,
+    hint: "give this user write permission for its folder",
   }),
   NOT_WRITABLE: errorRow<PathFailure>({
     kind: "config",
@@ -71,6 +65,11 @@ export const fileErrors = defineErrors("MQB_FILE", {
     hint: "with a trailing slash, a rolling option or name_by: source_position, path is a directory",
   }),
 });
+
+/** @param cause A system error. */
+export function notReadable(path: string, cause: unknown): Error {
+  return fileErrors.NOT_READABLE({ path, reason: reasonOf(cause) }, { cause });
+}
 
 export function isDirectoryError(path: string): Error {
   return fileErrors.WRONG_TYPE(
@@ -103,6 +102,11 @@ export function reasonOf(error: unknown): string {
   const { message, syscall, path } = error as { message?: unknown; syscall?: unknown; path?: unknown };
   if (typeof message !== "string") return String(error);
   return typeof path === "string" ? message.replace(`, ${String(syscall)} '${path}'`, "") : message;
+}
+
+/** Whether a system error says that a path leads to no file. */
+export function isMissing(error: unknown): boolean {
+  return ["ENOENT", "ENOTDIR", "ELOOP"].includes(systemCodeOf(error) ?? "");
 }
 
 export function systemCodeOf(error: unknown): string | undefined {

@@ -87,8 +87,17 @@ export function fstat(fd: number): Promise<fs.BigIntStats> {
 
 /** Undefined when there is no such file. */
 export function statIfExists(path: string): Promise<fs.BigIntStats | undefined> {
+  return lookUp(fs.stat, path);
+}
+
+/** Like `statIfExists`, but describes a link instead of its target. */
+export function lstatIfExists(path: string): Promise<fs.BigIntStats | undefined> {
+  return lookUp(fs.lstat, path);
+}
+
+function lookUp(stat: typeof fs.lstat, path: string): Promise<fs.BigIntStats | undefined> {
   return new Promise((resolve, reject) => {
-    fs.stat(path, { bigint: true }, (error, stats) => {
+    stat(path, { bigint: true }, (error, stats) => {
       if (!error) resolve(stats);
       else if (error.code === "ENOENT" || error.code === "ENOTDIR") resolve(undefined);
       else reject(error);

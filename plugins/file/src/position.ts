@@ -1,4 +1,5 @@
 import { isRoutePosition, type RawConfig } from "@mqb/sdk/commands";
+import { namesFileSet } from "./config.ts";
 import { fileErrors } from "./errors.ts";
 import { isStdin } from "./source/stream-input.ts";
 
@@ -7,7 +8,14 @@ export function resume(written: RawConfig, id: string | undefined, store?: strin
   if (id === undefined) return written;
   if (!isRoutePosition(id)) throw fileErrors.RESUME_UNSUPPORTED({});
 
-  if (written["delete"] === true || isStdin(String(written["path"]))) return written;
+  if (isStdin(String(written["path"]))) return written;
+  if (written["delete"] === true) {
+    if (!namesFileSet(written)) return written;
+
+    // A drop folder needs a position too, for the files that are not deleted yet.
+    const { mode, ...withoutMode } = written;
+    return { group_id: id, checkpoint_store: store, ...(mode === "consume" ? withoutMode : written) };
+  }
   if (written["group_id"] != null)
     return written["checkpoint_store"] == null ? { mode: "group_subscribe", ...written } : written;
 

@@ -49,7 +49,8 @@ async function probeListing(config: FileConfig, { baseDir }: ProbeContext): Prom
   try {
     const files = await listSource(config, { baseDir, drain: {} });
     if (!files) return undefined;
-    if (files.length === 0) return [failedCheck("exists", `no files were found for ${config.path}`, "check the path")];
+    if (files.length === 0 && !deletes(config))
+      return [failedCheck("exists", `no files were found for ${config.path}`, "check the path")];
     const results = [passedCheck("exists", `${config.path} has ${files.length} file(s)`)];
     for (const { name } of files) {
       const result = await probePermission("readable", resolve(baseDir, name), constants.R_OK);

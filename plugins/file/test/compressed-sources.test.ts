@@ -2,6 +2,7 @@ import { rename } from "node:fs/promises";
 import { gzipSync } from "node:zlib";
 import { openCompressor } from "@mqb/codecs";
 import { NACK } from "@mqb/core/plugin";
+import { eventually } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { lines, texts, Workspace } from "./support.ts";
 
@@ -74,9 +75,12 @@ describe.each(codecs)("a file in %s", (compression) => {
     await workspace.dir.write("in", await member(compression, "new\n"));
     let last: string | undefined;
     while (last !== "new") last = (await source.take()).at(-1);
-    expect(context.log.entries.some(({ message }) => message.includes("was replaced before it was complete"))).toBe(
-      true,
-    );
+
+    const waiting = source.receive();
+    await eventually(() => context.log.at("warn").length > 0, "the warning");
+    expect(context.log.at("warn")).toEqual([expect.stringMatching(/^in\b.*skipping it$/)]);
+    await source.close();
+    await waiting;
   });
 
   it("of another codec is rejected permanently", async () => {

@@ -24,6 +24,11 @@ export class FsFaults implements Disposable {
     );
   }
 
+  /** `unlink` of `node:fs/promises` rejects. */
+  unlink(code: string): this {
+    return this.replace(fsPromises, "unlink", () => Promise.reject(systemError(code)));
+  }
+
   /** `read` fails. */
   read(code: string): this {
     return this.replace(fs, "read", (...args: unknown[]) => (args.at(-1) as Callback)(systemError(code)));

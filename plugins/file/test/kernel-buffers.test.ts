@@ -1,15 +1,14 @@
 import type {} from "@mqb/core/unstable";
-import { decoderOptions, Losses } from "@mqb/dataset";
+import { decoderOptions, openDecoder } from "@mqb/dataset";
 import { isKernelBuffer } from "@mqb/formats";
-import { emptyAtEnd, fakeContext } from "@mqb/testkit";
+import { fakeContext } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { fileConfig, recordSettings } from "../src/config.ts";
-import { FileConsumer } from "../src/source/consumer.ts";
+import { ChunkDecoder } from "../src/source/chunk-decoder.ts";
 import type { ByteInput, Chunk } from "../src/source/input.ts";
 import { FsFaults } from "./fs-faults.ts";
 import { freeKernelBuffers, lines, type Source, Workspace } from "./support.ts";
 
-const NEVER = new AbortController().signal;
 /** About 9 MB. */
 const CONTENT = lines(0, 200_000).repeat(4);
 
@@ -36,30 +35,24 @@ async function readToEnd(source: Source): Promise<void> {
 
 const nextTick = () => new Promise((resolve) => setImmediate(resolve));
 
-it.each([0, 1, 2, 3])("recycles a chunk once if it arrives %i ticks before the close", async (ticks) => {
-  const chunks: ((chunk: Chunk | "end") => void)[] = [];
-  const recycled: Buffer[] = [];
-  const input: ByteInput = {
-    next: () => new Promise((resolve) => chunks.push(resolve)),
-    recycle: (bytes) => void recycled.push(bytes),
-    close: async () => chunks.at(-1)!("end"),
-  };
-  const consumer = new FileConsumer(options(input), { input, regular: undefined, offset: 0, header: undefined });
+it("recycles the current and the prefetched chunk once, when no batch references them", async () => {
   const [first, second] = [Buffer.from("a\n"), Buffer.from("b\n")];
-  chunks[0]!({ bytes: first, start: 0, end: 2 });
-  const delivery = await consumer.receive(10, NEVER).catch(emptyAtEnd);
-  await delivery.commit();
-  delivery.unsafeRecycle!();
-  const receiving = consumer.receive(10, NEVER).catch(emptyAtEnd);
-  await nextTick();
-  chunks[1]!({ bytes: second, start: 0, end: 2 });
-  for (let n = 0; n < ticks; n++) await Promise.resolve();
-  await consumer.close();
-  const last = await receiving;
-  if (last.batch.length > 0) last.unsafeRecycle!();
-  delivery.unsafeRecycle!();
-  expect(recycled.filter((bytes) => bytes === first)).toHaveLength(1);
-  expect(recycled.filter((bytes) => bytes === second)).toHaveLength(1);
+  const chunks = [first, second].map((bytes): Chunk => ({ bytes, start: 0, end: 2 }));
+  const recycled: Buffer[] = [];
+  const input: ByteInput = { next: async () => chunks.shift() ?? "end", recycle: (bytes) => void recycled.push(bytes) };
+  const context = fakeContext();
+  const config = fileConfig.parse({ path: "in", format: "raw" });
+  const options = decoderOptions(config, recordSettings(config, context), context);
+  const decoder = new ChunkDecoder(input, openDecoder({ ...options, offset: 0 }));
+
+  await decoder.fill();
+  const decoded = decoder.take(10, undefined)!;
+  await decoder.close();
+  expect(recycled).toEqual([second]);
+
+  decoded.release!();
+  decoded.release!();
+  expect(recycled).toEqual([second, first]);
 });
 
 it("recycles prefetched chunks when closed mid-file", async () => {
@@ -128,24 +121,3 @@ it("recycles a split batch when all parts are released", async () => {
   await source.close();
   expect(freeKernelBuffers()).toBe(free);
 });
-
-function options(input: ByteInput): ConstructorParameters<typeof FileConsumer>[0] {
-  const context = fakeContext();
-  const config = fileConfig.parse({ path: "in", format: "raw" });
-  return {
-    path: "in",
-    draining: true,
-    log: context.log,
-    decoder: decoderOptions(config, recordSettings(config, context), context),
-    clock: context.clock,
-    accounting: context.accounting,
-    losses: new Losses("in", context),
-    records: 0,
-    stamp: undefined,
-    open: async () => undefined,
-    waitForFile: async () => {},
-    reopen: async () => input,
-    acked: async () => {},
-    closed: async () => {},
-  };
-}

@@ -99,7 +99,7 @@ describe("a directory or pattern", () => {
   it("is rejected without matches, or with an option for a single file", async () => {
     await using workspace = await workspaceWith({ a: "1\n" });
     await expect(workspace.source({ path: "in/*.csv" })).rejects.toMatchObject({ code: "MQB_DATASET_NO_FILES" });
-    await expect(workspace.source({ path: "in", mode: "consume", delete: true })).rejects.toThrow(/delete requires/);
+    await expect(workspace.source({ path: "in", mode: "subscribe" })).rejects.toThrow(/requires a single file/);
   });
 });
 

@@ -4,6 +4,7 @@ import type { Consumer, Delivery, Message, MessageBatch, OpenContext, Outcome, P
 import { batchOf } from "@mqb/core/plugin";
 import { CHUNK_HEADROOM, releaseKernelBuffer, takeKernelBuffer } from "@mqb/formats";
 import {
+  disposeSession,
   emptyAtEnd,
   type FakeClock,
   type FakeContext,
@@ -21,6 +22,7 @@ const NEVER = new AbortController().signal;
 export class Workspace implements AsyncDisposable {
   readonly dir: TempDir;
   private readonly opened: { close(): Promise<void> }[] = [];
+  private readonly sessions = new Set<OpenContext["session"]>();
 
   private constructor(dir: TempDir) {
     this.dir = dir;
@@ -35,6 +37,7 @@ export class Workspace implements AsyncDisposable {
   }
 
   async source(config: FileOptions, context: OpenContext = this.context({ drain: {} })): Promise<Source> {
+    this.sessions.add(context.session);
     const consumer = await file.input!.open(fileConfig.parse(config), context);
     this.opened.push(consumer);
     return new Source(consumer, context);
@@ -55,6 +58,7 @@ export class Workspace implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const endpoint of this.opened) await endpoint.close();
+    for (const session of this.sessions) await disposeSession(session);
     await this.dir.remove();
   }
 }

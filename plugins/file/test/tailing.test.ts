@@ -1,32 +1,32 @@
-import { readdirSync, readlinkSync, writeFileSync } from "node:fs";
-import { rename, truncate, unlink, utimes, writeFile } from "node:fs/promises";
+import { writeFileSync } from "node:fs";
+import { truncate, utimes, writeFile } from "node:fs/promises";
 import { NACK } from "@mqb/core/plugin";
 import { eventually, isPending } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { lines, Workspace } from "./support.ts";
 
-const raw = { path: "in.txt", format: "raw" } as const;
+const raw = { path: "in.log", format: "raw" } as const;
 
 describe("a source that follows its file", () => {
   it("delivers only complete appended records", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", "a\nb");
+    await workspace.dir.write("in.log", "a\nb");
     const source = await workspace.source(raw, workspace.context());
     expect(await source.take()).toEqual(["a"]);
-    await workspace.append("in.txt", "b\nc\n");
+    await workspace.append("in.log", "b\nc\n");
     expect(await source.take()).toEqual(["bb", "c"]);
   });
 
   it("warns about a last record that remains without a delimiter", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", "a\nb");
+    await workspace.dir.write("in.log", "a\nb");
     const context = workspace.context();
     const source = await workspace.source(raw, context);
     expect(await source.take()).toEqual(["a"]);
     const receiving = source.take();
     await eventually(() => context.log.at("warn").length > 0, "the warning");
     expect(source.consumer.status!().details).toMatchObject({ unterminatedBytes: 1 });
-    await workspace.append("in.txt", "\n");
+    await workspace.append("in.log", "\n");
     expect(await receiving).toEqual(["b"]);
     expect(context.log.at("warn")).toEqual([
       expect.stringContaining("the last 1 bytes, from byte 2, are not delivered"),
@@ -36,29 +36,29 @@ describe("a source that follows its file", () => {
   it("reassembles a character split across two writes", async () => {
     await using workspace = await Workspace.create();
     const bytes = Buffer.from("ä\n");
-    await workspace.dir.write("in.txt", bytes.subarray(0, 1));
+    await workspace.dir.write("in.log", bytes.subarray(0, 1));
     const source = await workspace.source(raw, workspace.context());
     const receiving = source.take();
-    await workspace.append("in.txt", bytes.subarray(1));
+    await workspace.append("in.log", bytes.subarray(1));
     expect(await receiving).toEqual(["ä"]);
   });
 
   it("loses nothing when a receive is aborted", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", "part");
+    await workspace.dir.write("in.log", "part");
     const source = await workspace.source(raw, workspace.context());
     const stop = new AbortController();
     const receiving = source.consumer.receive(10, stop.signal);
     expect(await isPending(receiving)).toBe(true);
     stop.abort();
     expect((await receiving).batch.length).toBe(0);
-    await workspace.append("in.txt", "ly\n");
+    await workspace.append("in.log", "ly\n");
     expect(await source.take()).toEqual(["partly"]);
   });
 
   it("redelivers nacked records while waiting", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", "a\n");
+    await workspace.dir.write("in.log", "a\n");
     const source = await workspace.source(raw, workspace.context());
     const delivery = await source.receive();
     const waiting = source.consumer.receive(10, new AbortController().signal);
@@ -69,7 +69,7 @@ describe("a source that follows its file", () => {
 
   it("ends a pending receive on close", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", "");
+    await workspace.dir.write("in.log", "");
     const source = await workspace.source(raw, workspace.context());
     const receiving = source.consumer.receive(10, new AbortController().signal);
     await source.close();
@@ -83,7 +83,7 @@ describe("a source that follows its file", () => {
     const source = await workspace.source(raw, context);
     const receiving = source.receive();
     await context.clock.waiting();
-    await workspace.dir.write("in.txt", "a\n");
+    await workspace.dir.write("in.log", "a\n");
     const delivery = await receiving;
     expect(delivery.batch.at(0).text()).toBe("a");
     expect(context.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
@@ -91,22 +91,22 @@ describe("a source that follows its file", () => {
 
   it("reads a truncated file again from its start, with one warning", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", lines(0, 1000));
+    await workspace.dir.write("in.log", lines(0, 1000));
     const context = workspace.context();
     const source = await workspace.source(raw, context);
     expect(await source.take(2000)).toHaveLength(1000);
-    await truncate(workspace.dir.file("in.txt"));
-    await workspace.append("in.txt", lines(1000, 1050));
+    await truncate(workspace.dir.file("in.log"));
+    await workspace.append("in.log", lines(1000, 1050));
     expect(await source.take(2000)).toHaveLength(50);
     expect(context.log.entries.filter(({ message }) => message.includes("truncated"))).toHaveLength(1);
   });
 
   it("detects a truncation even if the file has grown again", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", lines(0, 10));
+    await workspace.dir.write("in.log", lines(0, 10));
     const source = await workspace.source(raw, workspace.context());
     expect(await source.take()).toHaveLength(10);
-    await writeFile(workspace.dir.file("in.txt"), `other contents\n${lines(0, 100)}`);
+    await writeFile(workspace.dir.file("in.log"), `other contents\n${lines(0, 100)}`);
     expect(await source.take(1000)).toHaveLength(101);
   });
 
@@ -116,26 +116,26 @@ describe("a source that follows its file", () => {
   ])("rereads a file rewritten with the same length, contents %s", async (_, head) => {
     await using workspace = await Workspace.create();
     const context = workspace.context();
-    await workspace.dir.write("in.txt", `${head}v 0\n`);
+    await workspace.dir.write("in.log", `${head}v 0\n`);
     const source = await workspace.source(raw, context);
     const last = async (): Promise<string | undefined> => (await source.take()).at(-1);
     expect(await last()).toBe("v 0");
     for (const v of [1, 2, 3]) {
       const next = last();
       expect(await isPending(next)).toBe(true);
-      await workspace.dir.write("in.txt", `${head}v ${v}\n`);
+      await workspace.dir.write("in.log", `${head}v ${v}\n`);
       expect(await next).toBe(`v ${v}`);
     }
-    expect(context.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
+    expect(context.log.at("warn")).toHaveLength(3);
   });
 
   it("detects a rewrite with the same head and length that happens before its first check", async () => {
     await using workspace = await Workspace.create();
     const head = `${"x".repeat(2000)}\n`;
-    await workspace.dir.write("in.txt", `${head}v 0\n`);
+    await workspace.dir.write("in.log", `${head}v 0\n`);
     const source = await workspace.source(raw, workspace.context());
     expect((await source.take()).at(-1)).toBe("v 0");
-    writeFileSync(workspace.dir.file("in.txt"), `${head}v 1\n`, { flag: "r+" });
+    writeFileSync(workspace.dir.file("in.log"), `${head}v 1\n`, { flag: "r+" });
     expect((await source.take()).at(-1)).toBe("v 1");
   });
 
@@ -147,7 +147,7 @@ describe("a source that follows its file", () => {
   ])("rereads a longer file that differs $where, when $state", async ({ rest, state }) => {
     await using workspace = await Workspace.create();
     const config = { ...raw, mode: "group_subscribe", group_id: "g" } as const;
-    const path = await workspace.dir.write("in.txt", `${lines(0, 300)}open\n${rest}`);
+    const path = await workspace.dir.write("in.log", `${lines(0, 300)}open\n${rest}`);
     const context = workspace.context();
     let source = await workspace.source(config, context);
     expect(await source.take(1000)).toContain("open");
@@ -163,10 +163,10 @@ describe("a source that follows its file", () => {
   it("finds a change in the middle of a large file at a later check", async () => {
     await using workspace = await Workspace.create();
     const padding = `${"x".repeat(100_000)}\n`;
-    const path = await workspace.dir.write("in.txt", `${padding}v 0\n${padding}`);
+    const path = await workspace.dir.write("in.log", `${padding}v 0\n${padding}`);
     const source = await workspace.source(raw, workspace.context());
     await source.take();
-    await workspace.append("in.txt", "a\n");
+    await workspace.append("in.log", "a\n");
     expect(await source.take()).toEqual(["a"]);
 
     writeFileSync(path, `${padding}v 1\n${padding}a\n`, { flag: "r+" });
@@ -179,10 +179,10 @@ describe("a source that follows its file", () => {
     await using workspace = await Workspace.create();
     const content = (word: string): string =>
       Array.from({ length: 40_000 }, (_, n) => `${word} ${n} ${"-".repeat(90)}\n`).join("");
-    await workspace.dir.write("in.txt", content("old"));
+    await workspace.dir.write("in.log", content("old"));
     const source = await workspace.source(raw, workspace.context());
     expect(await source.take(10)).toHaveLength(10);
-    await writeFile(workspace.dir.file("in.txt"), content("new"), { flag: "r+" });
+    await writeFile(workspace.dir.file("in.log"), content("new"), { flag: "r+" });
     const seen = new Set<string>();
     while (seen.size < 40_000)
       for (const record of await source.take(5000)) if (record.startsWith("new")) seen.add(record.split(" ")[1]!);
@@ -191,39 +191,15 @@ describe("a source that follows its file", () => {
 
   it("does not reread a file that was only touched", async () => {
     await using workspace = await Workspace.create();
-    const path = await workspace.dir.write("in.txt", "a\n");
+    const path = await workspace.dir.write("in.log", "a\n");
     const source = await workspace.source(raw, workspace.context());
     expect(await source.take()).toEqual(["a"]);
     await utimes(path, 1, 1);
     const next = source.take();
     expect(await isPending(next)).toBe(true);
-    await workspace.append("in.txt", "b\n");
+    await workspace.append("in.log", "b\n");
     expect(await next).toEqual(["b"]);
   });
-
-  // Each rotation may or may not fall into the same tick of the file system's clock as the previous one.
-  const times = ["1234", "1123", "1223", "1233", "1112", "1122", "1222", "1111"];
-  it.runIf(process.platform === "linux").each(times)(
-    "reads every rotated file, even without a pending receive (times %s)",
-    async (seconds) => {
-      await using workspace = await Workspace.create();
-      const path = await workspace.dir.write("in.txt", "0\n");
-      const context = workspace.context();
-      const source = await workspace.source(raw, context);
-      const delivery = await source.receive();
-      for (let n = 1; n < 5; n++) {
-        const time = Number(seconds[n - 1]);
-        await utimes(path, time, time);
-        await rename(path, `${path}.${n}`);
-        await workspace.dir.write("in.txt", `${n}\n`);
-        await eventually(async () => isOpen(path) || (await context.clock.advance(100)), "the new file is held");
-      }
-      await delivery.commit();
-      for (let n = 1; n < 5; n++) expect(await source.take()).toEqual([String(n)]);
-      await source.close();
-      for (let n = 1; n < 5; n++) expect(isOpen(`${path}.${n}`)).toBe(false);
-    },
-  );
 
   it.runIf(process.platform === "linux")("ends at the end of a file that has contents and no size", async () => {
     await using workspace = await Workspace.create();
@@ -234,38 +210,15 @@ describe("a source that follows its file", () => {
     expect(context.log.entries.filter(({ level }) => level === "warn")).toEqual([]);
   });
 
-  it("reads a renamed file to its end and then the new one from its start", async () => {
-    await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", lines(0, 10));
-    const source = await workspace.source(raw, workspace.context());
-    expect(await source.take()).toHaveLength(10);
-    await rename(workspace.dir.file("in.txt"), workspace.dir.file("in.txt.1"));
-    await workspace.append("in.txt.1", "late\nlast without end");
-    await workspace.dir.write("in.txt", "new\n");
-    expect(await source.take()).toEqual(["late"]);
-    expect(await source.take()).toEqual(["last without end"]);
-    expect(await source.take()).toEqual(["new"]);
-  });
-
-  it("follows a deleted and recreated file", async () => {
-    await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", "old\n");
-    const source = await workspace.source(raw, workspace.context());
-    expect(await source.take()).toEqual(["old"]);
-    await unlink(workspace.dir.file("in.txt"));
-    await workspace.dir.write("in.txt", "new\n");
-    expect(await source.take()).toEqual(["new"]);
-  });
-
   it("continues record numbers across truncation and replacement", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", "a\nb\n");
+    await workspace.dir.write("in.log", "a\nb\n");
     const source = await workspace.source({ ...raw, source_metadata: true }, workspace.context());
     const record = async () =>
       [...(await source.receive()).batch].map((message) => message.metadata.get("mqb.src.file_record"));
     expect(await record()).toEqual(["0", "1"]);
-    await truncate(workspace.dir.file("in.txt"));
-    await workspace.append("in.txt", "c\n");
+    await truncate(workspace.dir.file("in.log"));
+    await workspace.append("in.log", "c\n");
     expect(await record()).toEqual(["2"]);
   });
 });
@@ -273,18 +226,18 @@ describe("a source that follows its file", () => {
 describe("a subscription", () => {
   it("delivers only new, complete records", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", "old\nbegun");
+    await workspace.dir.write("in.log", "old\nbegun");
     const source = await workspace.source({ ...raw, mode: "subscribe" }, workspace.context());
-    await workspace.append("in.txt", " before\nnew\n");
+    await workspace.append("in.log", " before\nnew\n");
     expect(await source.take()).toEqual(["begun before", "new"]);
   });
 
   it("redelivers unacked records before the first ack of a run", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("in.txt", "old\n");
+    await workspace.dir.write("in.log", "old\n");
     const context = workspace.context();
     const before = await workspace.source({ ...raw, mode: "subscribe" }, context);
-    await workspace.append("in.txt", "new\n");
+    await workspace.append("in.log", "new\n");
     expect((await before.receive()).batch.length).toBe(1);
     await before.close();
     const after = await workspace.source({ ...raw, mode: "subscribe" }, context);
@@ -297,7 +250,7 @@ describe("a subscription", () => {
     const source = await workspace.source({ ...raw, mode: "subscribe" }, context);
     const receiving = source.receive();
     await context.clock.waiting();
-    await workspace.dir.write("in.txt", "a\n");
+    await workspace.dir.write("in.log", "a\n");
     expect((await receiving).batch.length).toBe(1);
   });
 
@@ -309,14 +262,3 @@ describe("a subscription", () => {
     expect(await source.take()).toEqual(['{"id":"2","name":"new"}']);
   });
 });
-
-/** Whether this process has opened the file that is currently at the path. */
-function isOpen(path: string): boolean {
-  return readdirSync("/proc/self/fd").some((fd) => {
-    try {
-      return readlinkSync(`/proc/self/fd/${fd}`) === path;
-    } catch {
-      return false;
-    }
-  });
-}

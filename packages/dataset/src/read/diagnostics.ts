@@ -30,18 +30,14 @@ export interface FileDecoderOptions extends Omit<DecoderOptions, "offset" | "hea
   readonly unwrap: Unwrap | undefined;
 }
 
-/**
- * Creates the decoder of a file or stream.
- * @param done The records that an earlier connection delivered. Wrapped records have no offset to resume at.
- */
-export function openDecoder(options: FileDecoderOptions & DecoderOptions, done = 0): RecordDecoder {
-  const { unwrap, offset } = options;
-  return unwrap && offset === 0 ? new UnwrappingDecoder(options, unwrap, done) : createDecoder(options);
+/** Creates the decoder of a file or stream. Wrapped records can only be decoded from offset 0. */
+export function openDecoder(options: FileDecoderOptions & DecoderOptions): RecordDecoder {
+  return options.unwrap ? new UnwrappingDecoder(options, options.unwrap) : createDecoder(options);
 }
 
 /** Creates the decoder options, including warnings for malformed records. */
 export function decoderOptions(
-  config: Pick<ReadOptions, "max_message_bytes" | "on_oversize" | "records_at" | "infer_format"> & {
+  config: Pick<ReadOptions, "max_message_bytes" | "on_oversize" | "records_at" | "record_start" | "infer_format"> & {
     readonly path: string;
   },
   settings: RecordSettings,
@@ -79,6 +75,7 @@ export function decoderOptions(
       log.warn(`${path}: unquoted cells with \\N are read as null; if they are text, add '?csv.null=' to the source`);
     },
     delimiter: settings.delimiter,
+    recordStart: config.record_start == null ? undefined : new RegExp(config.record_start),
     csv: settings.csv,
     source: path,
     maxMessageBytes: config.max_message_bytes,

@@ -20,9 +20,8 @@ import type { Bucket } from "../bucket.ts";
 import { datasetErrors } from "../errors.ts";
 import { checkHead, checkHeader, decoderOptions, openDecoder, reportOversize } from "./diagnostics.ts";
 import { download } from "./download.ts";
-import type { GrowingFile } from "./growing-file.ts";
 import type { DataFile } from "./listing.ts";
-import { optionsOfFile, type ReadOptions, type RecordSettings, settingsOf } from "./options.ts";
+import { optionsOfFile, type ReadOptions, settingsOf } from "./options.ts";
 import { createStamp, withOrigin } from "./origin.ts";
 import { unpack } from "./unpack.ts";
 
@@ -63,6 +62,20 @@ export function describeCsv(header: readonly string[] = [], csv?: ReadOptions["c
   return { columns, fields, primaryKey: [], untyped: true };
 }
 
+/**
+ * Whether a file that starts with `head` is to be read as `format: normal`. An output without a format writes envelopes to
+ * `.jsonl` files, so an input without a format reads those back.
+ * @throws A `config` error for envelopes in another file, where they may be payloads.
+ */
+export function hasEnvelopes(options: Pick<ReadOptions, "infer_format">, name: string, head: Buffer): boolean {
+  if (!options.infer_format || !isJsonLinesPath(name)) return false;
+  if (!ENVELOPE.test(head.toString("latin1", 0, ENVELOPE_BYTES))) return false;
+  if (OUTPUT_NAME.test(posix.basename(name))) return true;
+
+  const hint = "add ?format=normal to read the messages in them, or ?format=raw to read each line as a payload";
+  throw errors.INVALID_CONFIG({ target: name, reason: "it contains message envelopes" }, { hint });
+}
+
 /** Decodes and describes the files of a bucket. */
 export class FileDecoder {
   /** The share of the current file that `decode` has read, from 0 to 1. */
@@ -91,27 +104,6 @@ export class FileDecoder {
     return codec ? { ...options, compression: codec } : options;
   }
 
-  /** Returns `undefined` unless the file consists of lines, so that decoding can start at any of them. */
-  lineSettings(file: DataFile): RecordSettings | undefined {
-    const options = this.optionsOf(file);
-    if (options.format === "parquet" || options.format === "json_array") return undefined;
-
-    const settings = settingsOf(options, this.cipher);
-    const { unwrap } = decoderOptions({ ...options, path: file.name }, settings, this.context);
-    return settings.isPacked || unwrap ? undefined : settings;
-  }
-
-  /** Whether the file is compressed or encrypted as a whole. */
-  isPacked(file: Pick<DataFile, "name" | "folder">): boolean {
-    const { format, compression } = this.optionsOf(file);
-    return format !== "parquet" && (compression !== "none" || this.cipher !== undefined);
-  }
-
-  /** Whether the file starts with the signature of its codec, which encryption would hide. */
-  startsCompressed(file: DataFile): boolean {
-    return this.isPacked(file) && this.cipher === undefined;
-  }
-
   /** Reads the schema or header, and adds the partition columns that the file lacks. Other formats have only those. */
   async describe(
     file: DataFile,
@@ -131,7 +123,7 @@ export class FileDecoder {
     const unknown = { columns: [], primaryKey: [], partial: true };
     if (partitions.length === 0 || isEnvelope(formatOf(options.format))) return unknown;
     for await (const head of this.content(file, settingsOf(options, this.cipher).packing, PEEK_BYTES, signal)) {
-      if (this.hasEnvelopes(file, head)) break;
+      if (hasEnvelopes(this.options, file.name, head)) break;
       // Records that have the field themselves keep it, with a type of their own.
       return { ...unknown, columns: partitions.filter(({ name }) => !head.includes(JSON.stringify(name))) };
     }
@@ -159,16 +151,10 @@ export class FileDecoder {
    * Yields the records of a file after the first `skip`, in batches of at most `max()`.
    * @throws A `permanent` error that names the file if it is corrupt.
    */
-  async *decode(
-    file: DataFile,
-    skip: number,
-    max: () => number,
-    signal: AbortSignal,
-    growing?: GrowingFile,
-  ): AsyncGenerator<Records> {
+  async *decode(file: DataFile, skip: number, max: () => number, signal: AbortSignal): AsyncGenerator<Records> {
     const options = this.optionsOf(file);
     this.fraction = 0;
-    if (options.format !== "parquet") return yield* this.decodeStream(file, options, skip, max, signal, growing);
+    if (options.format !== "parquet") return yield* this.decodeStream(file, options, skip, max, signal);
     const reader = await this.openParquet(file, RANGE_BYTES, signal);
     for (let first = skip; first < reader.rowCount; ) {
       const batch = withOrigin((await reader.read(first, max()))!, file.name, first, this.positions);
@@ -184,13 +170,12 @@ export class FileDecoder {
     skip: number,
     max: () => number,
     signal: AbortSignal,
-    growing: GrowingFile | undefined,
   ): AsyncGenerator<Records> {
     const { name: path } = file;
     const stamp = createStamp({ path, positions: this.positions, epoch: undefined, offsets: false });
-    let decoder: (RecordDecoder & { readonly header?: CsvStreamHeader | undefined }) | undefined;
+    let decoder: RecordDecoder | undefined;
     let options = configured;
-    let count = growing?.start.first ?? 0;
+    let count = 0;
     const take = (): Records | undefined => {
       for (;;) {
         const first = count;
@@ -201,7 +186,6 @@ export class FileDecoder {
         if (!decoded) return undefined;
         const { batch, oversize, release } = decoded;
         count += oversize ? 1 : batch.length;
-        growing?.advance(count, decoded.offset);
         if (first < skip) continue;
         if (oversize) this.reportOnce(file, oversize);
         if (batch.length === 0) continue;
@@ -210,54 +194,24 @@ export class FileDecoder {
       }
     };
     const { packing } = settingsOf(options, this.cipher);
-    const start = growing?.start.offset ?? 0;
-    for await (const chunk of this.content(
-      file,
-      packing,
-      RANGE_BYTES,
-      signal,
-      (part) => (this.fraction = part),
-      start,
-    )) {
-      await growing?.assertUnchanged();
+    for await (const chunk of this.content(file, packing, RANGE_BYTES, signal, (part) => (this.fraction = part))) {
       if (!decoder) {
-        const head =
-          start === 0 ? chunk : await download(this.bucket, file, 0, Math.min(ENVELOPE_BYTES, start), signal);
-        if (this.hasEnvelopes(file, head)) options = { ...options, format: "normal" };
+        if (hasEnvelopes(this.options, path, chunk)) options = { ...options, format: "normal" };
         const settings = settingsOf(options, this.cipher);
-        const header = start > 0 && options.format === "csv" && (await this.readHeader(file, options, signal));
-        decoder = openDecoder({
-          ...decoderOptions({ ...options, path }, settings, this.context),
-          offset: start,
-          ...(header && { header }),
-        });
+        decoder = openDecoder({ ...decoderOptions({ ...options, path }, settings, this.context), offset: 0 });
       }
       decoder.feed(chunk);
       for (let records = take(); records; records = take()) yield records;
     }
 
-    const hasEnded = !growing || (await growing.acceptsLastLine(decoder?.pending ?? 0));
-    if (hasEnded) decoder?.end();
+    decoder?.end();
     for (let records = take(); records; records = take()) yield records;
-    growing?.finish(count);
   }
 
   private reportOnce({ name, version }: DataFile, oversize: NonNullable<DecodedBatch["oversize"]>): void {
     const id = `${oversize.offset} ${version} ${name}`;
     if (!this.reported.has(id)) reportOversize(name, oversize, this.context);
     this.reported.add(id);
-  }
-
-  /**
-   * An output without a format writes envelopes to `.jsonl` files, so an input without a format reads those back.
-   * @throws A `config` error for envelopes in another file, where they may be payloads.
-   */
-  private hasEnvelopes({ name }: DataFile, head: Buffer): boolean {
-    if (!this.options.infer_format || !isJsonLinesPath(name)) return false;
-    if (!ENVELOPE.test(head.toString("latin1", 0, ENVELOPE_BYTES))) return false;
-    if (OUTPUT_NAME.test(posix.basename(name))) return true;
-    const hint = "add ?format=normal to read the messages in them, or ?format=raw to read each line as a payload";
-    throw errors.INVALID_CONFIG({ target: name, reason: "it contains message envelopes" }, { hint });
   }
 
   /** A file of up to `wholeBytes` is fetched in one request. */
@@ -296,7 +250,6 @@ export class FileDecoder {
     rangeBytes: number,
     signal: AbortSignal | undefined,
     onProgress?: (fraction: number) => void,
-    from = 0,
   ): AsyncGenerator<Buffer> {
     const limit = this.checkSize(file);
     const isPacked = packing.compression !== undefined || packing.cipher !== undefined;
@@ -308,7 +261,7 @@ export class FileDecoder {
     };
     const ranges = async function* (): AsyncGenerator<Buffer> {
       let ahead: Promise<Buffer> | undefined;
-      for (let start = from; start < file.size; start += rangeBytes) {
+      for (let start = 0; start < file.size; start += rangeBytes) {
         const range = await (ahead ?? request(start));
         const end = start + range.length;
         ahead = end < file.size && rangeBytes === RANGE_BYTES ? request(end) : undefined;

@@ -1,9 +1,8 @@
 import { posix } from "node:path";
 import { errors } from "@mqb/sdk";
-import { type Bucket, compareKeys } from "../bucket.ts";
+import { type Bucket, compareKeys, type ObjectInfo } from "../bucket.ts";
 import { localKey } from "../local-bucket.ts";
 import { ignoring } from "../status.ts";
-import type { FollowedObject } from "./bookmark.ts";
 
 /** A file, a folder or a pattern in a bucket. */
 export interface Dataset {
@@ -19,15 +18,11 @@ export interface Dataset {
 }
 
 /** A file of a data set. */
-export interface DataFile extends FollowedObject {
+export interface DataFile extends ObjectInfo {
   /** The path or URL for messages and metadata. */
   readonly name: string;
   /** The folders of its path, starting with the configured ones. Empty for a file that was named exactly. */
   readonly folder: string;
-  /** The file was rotated, and `name` is its former path. */
-  readonly isRotated?: boolean;
-  /** The log is being copied and may be truncated next, so it is left to a later pass. */
-  readonly isBeingCopied?: boolean;
   /** Yields the bytes of a file that cannot be read in ranges. Its `size` is unknown. Not for Parquet. */
   readonly stream?: () => AsyncIterable<Buffer>;
 }
@@ -65,16 +60,11 @@ export async function listFiles(dataset: Dataset, signal?: AbortSignal): Promise
   const single = named && { files: [{ ...named, name: root + path, folder: "" }], listed: 1 };
   // An empty object can be the marker of a folder.
   if (single && (named.size > 0 || isLocal(dataset))) return single;
-  const all = withoutTables(await compileFilter([]), root + path);
-  const listing = listBelow(dataset, path, all, signal);
+  const listing = listBelow(dataset, await folderFilter(path, root), signal);
   const folder = isPattern(path) ? await listing.catch(ignoring("ENOENT", "ENOTDIR", 403)) : await listing;
   if (folder && folder.listed > 0) return folder;
   if (single || !isPattern(path)) return single ?? folder!;
-  const segments = (path.endsWith("/") ? `${path}**` : path).split("/");
-  const first = segments.findIndex(isPattern);
-  const base = segments.slice(0, first).map((segment) => `${segment}/`);
-  const filter = await compileFilter(segments.slice(first));
-  const matches = listBelow(dataset, base.join(""), filter, signal);
+  const matches = listBelow(dataset, await patternFilter(path), signal);
   return (await matches.catch(ignoring("ENOENT", "ENOTDIR"))) ?? { files: [], listed: 0 };
 }
 
@@ -86,16 +76,24 @@ function keyOf({ baseDir }: Dataset, path: string): string {
   return baseDir === undefined ? path.replace(/\/+$/, "") : localKey(baseDir, path);
 }
 
-/** Selects paths relative to the listed folder. */
-interface Filter {
-  /** The constant start of all matches. */
+/** Selects the paths below a folder. */
+export interface PathFilter {
+  /** The constant folders at the start of the configured path. */
+  readonly folder: string;
+  /** The constant start of all matches, relative to `folder`. */
   readonly prefix: string;
-  /** For a path that ends with `/`: whether that folder can contain a match. */
+  /** Whether a path relative to `folder` matches or, if it ends with `/`, can contain a match. */
   accepts(path: string): boolean;
 }
 
-function withoutTables({ prefix, accepts }: Filter, target: string): Filter {
+/**
+ * Selects the visible files of a folder and its subfolders. `accepts` throws a `config` error at the log of a table.
+ * @param root Precedes the folder in that error.
+ */
+export async function folderFilter(folder: string, root = ""): Promise<PathFilter> {
+  const { prefix, accepts } = await compileSegments([]);
   return {
+    folder,
     prefix,
     accepts(path) {
       const log = TABLE_LOG.exec(path);
@@ -103,12 +101,21 @@ function withoutTables({ prefix, accepts }: Filter, target: string): Filter {
       const reason = `it has a table with the transaction log ${log[1]}, whose files can include deleted and replaced rows`;
       const hint =
         "export the table with Spark or DuckDB first, or add **/*.parquet to the path to read all of its files";
-      throw errors.INVALID_CONFIG({ target, reason }, { hint });
+      throw errors.INVALID_CONFIG({ target: root + folder, reason }, { hint });
     },
   };
 }
 
-async function listBelow(dataset: Dataset, folder: string, filter: Filter, signal?: AbortSignal): Promise<Listing> {
+/** Selects the matches of a glob pattern. */
+export async function patternFilter(pattern: string): Promise<PathFilter> {
+  const segments = (pattern.endsWith("/") ? `${pattern}**` : pattern).split("/");
+  const first = segments.findIndex(isPattern);
+  const constant = segments.slice(0, first).map((segment) => `${segment}/`);
+  return { folder: constant.join(""), ...(await compileSegments(segments.slice(first))) };
+}
+
+async function listBelow(dataset: Dataset, filter: PathFilter, signal?: AbortSignal): Promise<Listing> {
+  const { folder } = filter;
   const key = keyOf(dataset, folder);
   const directory = key === "" ? "" : `${key}/`;
   // An output folder that contains the whole input does not hide it.
@@ -137,7 +144,7 @@ function isHidden(name: string, isFolder: boolean): boolean {
 }
 
 /** @param segments Those of a pattern from its first wildcard on. Without any, every visible file matches. */
-async function compileFilter(segments: readonly string[]): Promise<Filter> {
+async function compileSegments(segments: readonly string[]): Promise<Omit<PathFilter, "folder">> {
   const isVisible = (path: string, named: readonly ((name: string) => boolean)[] = []): boolean =>
     path.split("/").every((name, at, all) => !isHidden(name, at < all.length - 1) || named.some((is) => is(name)));
   if (segments.length === 0) return { prefix: "", accepts: isVisible };

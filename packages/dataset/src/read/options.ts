@@ -67,6 +67,7 @@ export interface FormatOptions {
 export interface ReadOptions extends FormatOptions, z.output<z.ZodObject<typeof readFields>> {
   readonly encryption?: z.output<typeof encryptionConfig> | null | undefined;
   readonly max_message_bytes: number;
+  readonly record_start?: string | null | undefined;
   readonly max_object_bytes?: number | null | undefined;
   readonly on_decode_error?: "fail" | "skip";
 }

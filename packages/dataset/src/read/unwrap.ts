@@ -22,7 +22,6 @@ const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT, COMMA, LINE_FEED] = B
 const SAMPLE_ITEMS = 16;
 const MAX_DEPTH = 16;
 const MAX_WRAPPER_BYTES = 1024 ** 3;
-const SKIP_RECORDS = 4096;
 const HEAD_BYTES = 1024;
 /** An array of objects or an indented object, which a pipe may carry instead of lines. */
 const NOT_LINES = /^(?:\[\s*\{|\{\r?\n)/;
@@ -65,9 +64,9 @@ export function checkRecordsAt({ records_at: at, format, infer_format: infers }:
  * Replaces each JSON object of a stream with the items of one of its arrays.
  *
  * With a pointer, every object is unwrapped. With `auto`, the state is `searching` at first. A value that may be a
- * wrapper is `held` until the stream ends or another value shows that they are records; then, as for an array, the state
- * is `records`, and the inner decoder's batches pass unchanged. Items report offset 0, so a reconnect decodes the stream
- * again and skips `done` of them.
+ * wrapper is `held` until `end` or `flush`, or until another value shows that they are records; then, as for an array, the state
+ * is `records`, and the inner decoder's batches pass unchanged. Items report offset 0, so a caller that resumes
+ * decodes the stream again and skips them by count.
  */
 export class UnwrappingDecoder implements RecordDecoder {
   private readonly options: DecoderOptions;
@@ -84,12 +83,11 @@ export class UnwrappingDecoder implements RecordDecoder {
   /** The input is JSON Lines so far, in which a single line means what each of several would. */
   private isLine = false;
   private ended = false;
-  private done: number;
+  private isFlushing = false;
 
-  constructor(options: DecoderOptions, unwrap: Unwrap, done: number) {
+  constructor(options: DecoderOptions, unwrap: Unwrap) {
     this.options = options;
     this.unwrap = unwrap;
-    this.done = done;
     this.values = createDecoder(options);
   }
 
@@ -105,7 +103,17 @@ export class UnwrappingDecoder implements RecordDecoder {
     return this.values.pending;
   }
 
+  get holdsRecord(): boolean {
+    return this.held !== undefined || this.values.holdsRecord === true;
+  }
+
+  flush(): void {
+    this.isFlushing = true;
+    this.values.flush?.();
+  }
+
   feed(bytes: Buffer, start = 0, end = bytes.length): void {
+    this.isFlushing = false;
     if (!this.hasStarted) this.start(bytes.toString("utf8", start, Math.min(end, start + HEAD_BYTES)).trimStart());
     if (end > start) this.isLine = !this.isDocument && bytes[end - 1] === LINE_FEED;
     this.values.feed(bytes, start, end);
@@ -120,10 +128,9 @@ export class UnwrappingDecoder implements RecordDecoder {
     if (this.isText) throw datasetErrors.NOT_JSON({ path: this.options.source });
     for (;;) {
       if (this.state === "records") return this.taken.shift() ?? this.values.take(max, stamp);
-      const items = this.items?.take(this.done > 0 ? Math.min(this.done, SKIP_RECORDS) : max, stamp);
-      if (items && this.done === 0) return { batch: items.batch, offset: 0, offsetAfter: () => 0 };
-      if (items) this.done -= items.batch.length;
-      else if (!this.advance(stamp)) return undefined;
+      const items = this.items?.take(max, stamp);
+      if (items) return { batch: items.batch, offset: 0, offsetAfter: () => 0 };
+      if (!this.advance(stamp)) return undefined;
     }
   }
 
@@ -148,7 +155,7 @@ export class UnwrappingDecoder implements RecordDecoder {
     const shifted: Stamp | undefined = stamp && ((index, offset, into) => stamp(index + (held ? 1 : 0), offset, into));
     const decoded = this.values.take(1, shifted);
     if (!decoded) {
-      if (!held || !this.ended) return false;
+      if (!held || !(this.ended || this.isFlushing)) return false;
       this.held = undefined;
       if (this.isLine && !held.document.found.isCertain) this.keep(held.decoded);
       else this.openOnly(held.document);

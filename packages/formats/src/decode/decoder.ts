@@ -36,12 +36,20 @@ export interface RecordDecoder {
   readonly offset: number;
   /** The number of buffered bytes of an incomplete record. */
   readonly pending: number;
+  /** For `csv`: the columns and the separator, once the header was read. */
+  readonly header?: CsvStreamHeader | undefined;
+  /** Whether a record is withheld only because later input may still change it. Default: `false`. */
+  readonly holdsRecord?: boolean;
+  /** Lets `take` return the withheld record without ending the input. */
+  flush?(): void;
 }
 
 export interface DecoderOptions {
   readonly format: RecordFormat;
   readonly delimiter: Uint8Array;
   readonly csv: CsvSettings;
+  /** For `raw`: matches the first line of a record. Other lines continue the record before them. */
+  readonly recordStart?: RegExp | undefined;
   /** Names the stream in errors. */
   readonly source: string;
   /** The offset of the first chunk. A byte-order mark and a CSV header are expected only at offset 0. */

@@ -8,21 +8,21 @@ import type { DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decod
 export const RAW_METADATA: Metadata = new Map([[ORIGINAL_FORMAT, "raw"]]);
 const EMPTY_BATCH = batchOf([]);
 
-/** Splits records at a delimiter. Skips empty records, and drops a CR before an LF delimiter. */
+/** Splits records at a delimiter. Skips empty records by default, and drops a CR before an LF delimiter. */
 export abstract class LineDecoder implements RecordDecoder {
   readonly keepsChunks = true;
   private readonly splitter: RecordSplitter;
   private readonly source: string;
   private started: boolean;
 
-  constructor(options: DecoderOptions) {
+  constructor(options: DecoderOptions, skipEmpty = true) {
     const lines = options.delimiter.length === 1 && options.delimiter[0] === 10;
     this.source = options.source;
     this.started = options.offset > 0;
     this.splitter = new RecordSplitter({
       delimiter: options.delimiter,
       dropCr: lines,
-      skipEmpty: true,
+      skipEmpty,
       dropBom: true,
       maxRecordBytes: options.maxMessageBytes,
       onOversize: options.onOversize === "skip" ? "report" : "throw",

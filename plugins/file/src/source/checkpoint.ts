@@ -4,6 +4,7 @@ import { type Checkpoint, type CheckpointContext, errors } from "@mqb/sdk";
 import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { replaceFile } from "@mqb/state";
 import { type FileConfig, modeOf } from "../config.ts";
+import { currentFile } from "./follow/position.ts";
 import { OffsetFile } from "./offset-file.ts";
 import { checkpointInStore } from "./stored-offset.ts";
 
@@ -20,9 +21,10 @@ export function groupCheckpoint(config: FileConfig, context: CheckpointContext):
   return {
     source: `file:${config.path}:${config.group_id}`,
     async read() {
-      const stored = await new OffsetFile(position).load();
+      const stored = await new OffsetFile(position).read();
       if (!stored) return undefined;
-      return { value: `int:${stored.offset}`, updatedAt: Math.floor((await stat(position)).mtimeMs) };
+      const offset = "files" in stored ? (currentFile(stored)?.offset ?? 0) : stored.offset;
+      return { value: `int:${offset}`, updatedAt: Math.floor((await stat(position)).mtimeMs) };
     },
     async write(value) {
       const [, digits] = /^(?:int:)?(\d{1,20})$/.exec(value) ?? [];
@@ -32,7 +34,7 @@ export function groupCheckpoint(config: FileConfig, context: CheckpointContext):
         throw invalidPosition(config, value, `the file has ${size} bytes`);
       }
       assertWritable?.(position);
-      // Without the identity file, the offset applies to the current file.
+      // Without the list of files, the offset applies to the current file.
       await rm(`${position}.id`, { force: true });
       await replaceFile(position, BigInt(digits).toString().padStart(DIGITS, "0"), PRIVATE_MODES.file);
     },

@@ -4,15 +4,16 @@ import { reasonOf } from "../errors.ts";
 import { fstat, statIfExists } from "../fs-calls.ts";
 import type { PathLock } from "../paths.ts";
 import { type FileRange, FileSwap, IDLE_MS } from "./file-swap.ts";
-import type { Generation, RegularInput } from "./regular-input.ts";
+import type { FollowedFile } from "./follow/followed-file.ts";
+import type { Scanner } from "./follow/scanner.ts";
 
 /** A consumer that removes its acked records from the front of a file. */
 export interface CompactingReader {
-  readonly input: RegularInput;
-  /** The end of the acked records, and its generation. */
-  acked: { readonly generation: Generation; readonly offset: number };
-  /** The prefix of the file that this reader must not remove. */
-  before: { readonly generation: Generation; readonly length: number };
+  readonly scanner: Scanner;
+  /** The entry of the file that is at the path, or was there last. */
+  file: FollowedFile;
+  /** The length of the prefix of that file that this reader must not remove. */
+  retained: number;
   /** Returns the size of the CSV header, which is retained. If it is unknown, nothing can be removed. */
   headerLength(fd: number): Promise<number | undefined>;
 }
@@ -66,7 +67,7 @@ export class FileCompactor {
       await this.compactLocked(true);
       if (last) await this.finishAll();
     });
-    reader.input.finishCompaction = undefined;
+    reader.file.finishCompaction = undefined;
     this.readers.delete(reader);
   }
 
@@ -100,10 +101,11 @@ export class FileCompactor {
 
   /** Runs `work` while all readers are paused. */
   private async whileAllPaused(work: () => Promise<void>): Promise<void> {
-    const inputs = Array.from(this.readers, ({ input }) => input);
+    const readers = [...this.readers];
     const from = async (index: number): Promise<void> => {
-      const input = inputs[index];
-      await (input ? input.whilePaused(() => from(index + 1)) : work());
+      const reader = readers[index];
+      if (!reader) return await work();
+      await reader.scanner.lock(() => reader.file.input.whilePaused(() => from(index + 1)));
     };
     await from(0);
   }
@@ -111,15 +113,15 @@ export class FileCompactor {
   private async compact(force: boolean): Promise<void> {
     const readers = [...this.readers];
     const first = readers[0];
-    if (!first) return;
-    const fd = first.input.descriptor;
+    const fd = first?.file.input.fd;
+    if (!first || fd === undefined) return;
     const stats = await fstat(fd);
     // An unlinked or renamed file is only read to its end.
     if ((await statIfExists(this.path))?.ino !== stats.ino) return;
-    if (readers.some(({ input }) => input.ino !== first.input.ino)) return;
+    if (readers.some(({ file }) => file.inode !== stats.ino || !file.isOpen)) return;
     const header = await first.headerLength(fd);
     if (header === undefined) return;
-    const from = Math.max(header, Math.min(...readers.map(lengthBefore)));
+    const from = Math.max(header, Math.min(...readers.map(({ retained }) => retained)));
     const to = Math.min(...readers.map(ackedPosition));
     const remaining = Number(stats.size) - to;
     if (to <= from || remaining < 0 || (!force && remaining > to - from)) return;
@@ -143,8 +145,7 @@ export class FileCompactor {
     this.lock.version += 1;
     this.swap = { files, from, to };
     this.recheck.reset();
-    for (const { input } of this.readers)
-      if (input.ino === String(files.ino)) input.finishCompaction = () => this.finishEarly();
+    for (const { file } of this.readersOfOldFile(files)) file.finishCompaction = () => this.finishEarly();
   }
 
   /** Switches readers to the new file once the old one is fully read and idle. */
@@ -154,7 +155,7 @@ export class FileCompactor {
     const size = await files.poll();
     if (!assumeIdle && files.idleMs < IDLE_MS) return;
     const oldReaders = this.readersOfOldFile(files);
-    if (oldReaders.some(({ input }) => input.position < size)) return;
+    if (oldReaders.some(({ file }) => file.input.position < size)) return;
     await this.switchReaders(oldReaders, size, oldReaders.length > 0 && size > files.recoveredTo);
   }
 
@@ -184,17 +185,16 @@ export class FileCompactor {
     }
     this.retired.push(files);
     for (const reader of readers) {
-      const length = lengthBefore(reader);
-      await reader.input.moveTo(files.newDescriptors.pop()!, shift);
-      const { generation } = reader.input;
-      reader.before = { generation, length: length <= from ? length : Math.max(from, length - (to - from)) };
-      reader.input.finishCompaction = this.swap && (() => this.finishEarly());
-      reader.input.wake();
+      const { file, retained } = reader;
+      await file.moveToCompacted(files.newDescriptors.pop()!, shift);
+      reader.retained = retained <= from ? retained : Math.max(from, retained - (to - from));
+      file.finishCompaction = this.swap && (() => this.finishEarly());
+      reader.scanner.signal();
     }
   }
 
   private readersOfOldFile(files: FileSwap): CompactingReader[] {
-    return [...this.readers].filter(({ input }) => input.ino === String(files.ino));
+    return [...this.readers].filter(({ file }) => file.inode === files.ino && file.isOpen);
   }
 
   /** Shortens the wait for a draining reader that has reached the end of the old file. */
@@ -268,13 +268,8 @@ export class FileCompactor {
   }
 }
 
-function lengthBefore({ input, before }: CompactingReader): number {
-  return before.generation === input.generation ? before.length : 0;
-}
-
-/** Nothing is acked yet in a new generation. */
-function ackedPosition({ input, acked }: CompactingReader): number {
-  return acked.generation === input.generation ? acked.offset - acked.generation.shift : 0;
+function ackedPosition({ file }: CompactingReader): number {
+  return file.acked.offset - file.shift;
 }
 
 async function sizes(all: readonly FileSwap[]): Promise<string> {

@@ -34,13 +34,9 @@ export class DecompressedInput implements ByteInput {
     return (await this.pull()) ?? "end";
   }
 
-  async close(): Promise<void> {
-    this.releaseBuffers();
-    await this.inner.close();
-  }
-
-  releaseBuffers(): void {
+  async release(): Promise<void> {
     this.decompressor.close();
+    await this.prefetched?.catch(() => {});
   }
 
   private async pull(): Promise<Chunk | undefined> {

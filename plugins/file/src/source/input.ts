@@ -16,10 +16,8 @@ export interface ByteInput {
   finish?(): Promise<Chunk | "end">;
   /** Recycles the buffer of a chunk that is no longer referenced. */
   recycle?(bytes: Buffer): void;
-  /** Releases all resources except the file, which another input continues to read. */
-  releaseBuffers?(): void;
-  /** Idempotent. */
-  close(): Promise<void>;
+  /** Releases buffers, and waits for a pending read. The file or stream stays open. */
+  release?(): Promise<void>;
 }
 
 /** Maximum size of one read. */

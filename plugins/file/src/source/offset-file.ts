@@ -3,51 +3,34 @@ import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type Logger, StoredFormat } from "@mqb/sdk";
 import { PRIVATE_MODES, storeErrors } from "@mqb/sdk/unstable";
-import { GroupCommit, replaceFile } from "@mqb/state";
+import { replaceFile } from "@mqb/state";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, sync, write } from "../fs-calls.ts";
-import type { FileIdentity, Predecessor } from "./identity.ts";
+import {
+  currentFile,
+  type Position,
+  type PositionStore,
+  parsePosition,
+  type StoredPosition,
+} from "./follow/position.ts";
 
 /** Covers both files. It is stored in the second, because mq-bridge reads the first. */
 const FORMAT = new StoredFormat(1);
 
-export interface StoredPosition {
-  readonly offset: number;
-  /** The file that the offset refers to; undefined if another program stored the offset. */
-  readonly identity: FileIdentity | undefined;
-  /** The bytes before the offset are known to have changed. */
-  readonly isRewritten?: boolean;
-}
-
-export interface PendingPosition {
-  readonly offset: number;
-  /** Undefined if the file does not exist yet. */
-  readonly file: { readonly identity: FileIdentity; readonly predecessors?: readonly Predecessor[] } | undefined;
-}
-
-export function storedIdentity({ identity, predecessors }: NonNullable<PendingPosition["file"]>): FileIdentity {
-  return predecessors?.length ? { ...identity, predecessors } : identity;
-}
-
 /**
- * The position of a group. `<path>.<group>.offset` contains 20 decimal digits, overwritten with one write, as in
- * mq-bridge. `<path>.<group>.offset.id` identifies the file that the offset refers to.
+ * The position of a group. `<path>.<group>.offset` has the offset in the current file as 20 decimal digits, overwritten with
+ * one write, as in mq-bridge. `<path>.<group>.offset.id` lists the files. Replacing that takes longer, so it is not written
+ * while only the current offset advances, and the digits take precedence.
  */
-export class OffsetFile {
+export class OffsetFile implements PositionStore {
   private readonly path: string;
   private readonly idPath: string;
   private readonly log: Logger | undefined;
 
   private fd: number | undefined;
-  /** The serialized identity on disk. */
-  private stored: string | undefined;
-  /** The file of the last stored position. */
-  private file: PendingPosition["file"];
-  private readonly positions = new GroupCommit<PendingPosition>((positions) =>
-    this.write(positions.at(-1)!).catch((cause: unknown) => {
-      throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause) }, { cause });
-    }),
-  );
+  /** The list on disk, and the latest one if that differs only in the progress of the current file. */
+  private written: Position | undefined;
+  private unwritten: Position | undefined;
 
   constructor(path: string, log?: Logger) {
     this.log = log;
@@ -59,7 +42,7 @@ export class OffsetFile {
    * Checks, without writing, that positions can be stored; otherwise every reconnect would redeliver the whole file.
    * Rejects with a `config` error.
    */
-  async checkUsable(): Promise<void> {
+  private async checkUsable(): Promise<void> {
     for (const path of [this.path, this.idPath]) {
       try {
         if ((await stat(path)).isDirectory()) throw new Error("it is a directory");
@@ -75,54 +58,76 @@ export class OffsetFile {
     }
   }
 
-  /** Returns the stored position, or undefined if it is missing. Rejects with one of `storeErrors`. */
   async load(): Promise<StoredPosition | undefined> {
+    await this.checkUsable();
+    return await this.read();
+  }
+
+  /** Returns the stored position, or undefined if it is missing. Rejects with one of `storeErrors`. */
+  async read(): Promise<StoredPosition | undefined> {
     const text = await readIfExists(this.path);
-    this.stored = await readIfExists(this.idPath);
-    if (this.stored !== undefined) FORMAT.parse(`the position file ${this.idPath}`, this.stored, ["ino", "head"]);
+    const position = await this.readList();
 
     if (text === undefined) return undefined;
-    // mq-bridge leaves an empty file until its first ack, and writes no identity.
-    if (text === "" && this.stored === undefined) {
+    // mq-bridge leaves an empty file until its first ack, and writes no list.
+    if (text === "" && !position) {
       this.log?.warn(`${this.path} is empty, so the group starts without a position`);
       return undefined;
     }
     // Fewer than 20 digits with leading zeros are the rest of a truncated file.
     if (!/^(?:\d{20}|0|[1-9]\d{0,18})$/.test(text.trim()))
       throw storeErrors.HEADER_LOST({ store: `the position file ${this.path}` });
-    return { offset: Number(text), identity: parseIdentity(this.stored) };
+
+    const offset = Number(text);
+    const current = position && currentFile(position);
+    if (!current) return position && offset === 0 ? position : { offset };
+    if (current.offset !== offset)
+      Object.assign(current, { offset, records: undefined, version: undefined, lastRecordAt: undefined });
+    return position;
   }
 
-  /** Stores a position. Calls during a write are coalesced into the next one. Rejects with a coded error. */
-  store(offset: number, file: PendingPosition["file"]): Promise<void> {
-    return this.positions.add({ offset, file });
+  async save(position: Position): Promise<void> {
+    try {
+      const isOtherFile = this.written && currentFile(this.written)?.inode !== currentFile(position)?.inode;
+      const hasOtherList = !this.written || outlineOf(this.written) !== outlineOf(position);
+      // A crash between these steps leaves offset 0, so either file is read from its start.
+      if (isOtherFile || (currentFile(position)?.offset ?? 0) === 0) await this.writeOffset(0);
+      if (hasOtherList) await this.writeList(position);
+      else this.unwritten = position;
+      await this.writeOffset(currentFile(position)?.offset ?? 0);
+    } catch (cause) {
+      throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause) }, { cause });
+    }
   }
 
-  /** Syncs and closes the file. */
+  /** Syncs and closes the files. */
   async close(): Promise<void> {
-    await this.positions.idle();
     if (this.fd === undefined) return;
     const fd = this.fd;
     this.fd = undefined;
     try {
       await sync(fd);
+      if (this.unwritten) await this.writeList(this.unwritten);
     } finally {
       await close(fd);
     }
   }
 
-  private async write({ offset, file }: PendingPosition): Promise<void> {
-    if (!file) return this.writeOffset(offset);
+  private async readList(): Promise<Position | undefined> {
+    const store = `the position file ${this.idPath}`;
+    const text = await readIfExists(this.idPath);
+    if (text === undefined) return undefined;
 
-    const identity = FORMAT.stringify(storedIdentity(file));
-    if (identity !== this.stored) {
-      // A crash between these steps leaves offset 0, so either file is read from its start.
-      if (file !== this.file) await this.writeOffset(0);
-      await replaceFile(this.idPath, identity, PRIVATE_MODES.file);
-      this.stored = identity;
-    }
-    this.file = file;
-    await this.writeOffset(offset);
+    FORMAT.parse(store, text);
+    this.written = parsePosition(text);
+    if (!this.written) throw storeErrors.HEADER_LOST({ store });
+    return structuredClone(this.written);
+  }
+
+  private async writeList(position: Position): Promise<void> {
+    await replaceFile(this.idPath, FORMAT.stringify(position), PRIVATE_MODES.file);
+    this.written = position;
+    this.unwritten = undefined;
   }
 
   private async writeOffset(offset: number): Promise<void> {
@@ -152,15 +157,9 @@ function unusable(path: string, cause: unknown): Error {
   return fileErrors.NOT_WRITABLE({ path, reason: reasonOf(cause) }, { cause, hint });
 }
 
-export function parseIdentity(text: string | undefined): FileIdentity | undefined {
-  if (text === undefined) return undefined;
-  try {
-    const value = JSON.parse(text) as Partial<FileIdentity> | null;
-    const head = value?.head;
-    const usable =
-      typeof value?.ino === "string" && typeof head?.length === "number" && typeof head.sha256 === "string";
-    return usable ? (value as FileIdentity) : undefined;
-  } catch {
-    return undefined;
-  }
+/** Serializes a position without the progress of its current file, except for the checksum of that file's first bytes. */
+function outlineOf(position: Position): string {
+  const current = currentFile(position);
+  const others = position.files.filter((file) => file !== current);
+  return JSON.stringify([others, current?.inode, current?.checksum.head, current?.lastRecordAt]);
 }

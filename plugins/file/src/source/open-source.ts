@@ -1,23 +1,24 @@
 import { stat } from "node:fs/promises";
-import { resolve, sep } from "node:path";
-import { type DataFile, DatasetReader, describeCsv, FileDecoder, localKey, optionsOfFile } from "@mqb/dataset";
-import { type CsvStreamHeader, formatExtension } from "@mqb/formats";
+import { resolve } from "node:path";
+import { requireCodec } from "@mqb/codecs";
+import { type DataFile, DatasetReader, optionsOfFile } from "@mqb/dataset";
+import { formatExtension } from "@mqb/formats";
 import { type Consumer, cursorSource, type OpenContext, sessionKey } from "@mqb/sdk";
-import type { TableDescription } from "@mqb/sdk/tables";
-import { acquireClient, literalsOf } from "@mqb/sdk/unstable";
-import { deletes, type FileConfig, modeOf, pathOf, recordSettings } from "../config.ts";
-import { fileErrors, reasonOf } from "../errors.ts";
+import { acquireClient } from "@mqb/sdk/unstable";
+import { deletes, type FileConfig, modeOf, pathOf } from "../config.ts";
+import { fileErrors, notReadable } from "../errors.ts";
+import { statIfExists } from "../fs-calls.ts";
 import { openParquetConsumer } from "../parquet/source.ts";
 import { OUTPUT_PATHS } from "../paths.ts";
-import { datasetOf, listSource } from "./file-list.ts";
-import { openConsumer } from "./open.ts";
-import { checkpointInStore } from "./stored-offset.ts";
+import { datasetOf, kindOf, listSource, outputMatcher, selectionOf } from "./file-list.ts";
+import { openFollower } from "./open.ts";
+import { openStream } from "./open-stream.ts";
 import { isStdin } from "./stream-input.ts";
 
 /** A reconnect continues in the same listing. */
 export const FILES = sessionKey<readonly DataFile[]>("listed files");
 
-const folderSource = cursorSource<FileConfig, readonly DataFile[]>({
+const listedFiles = cursorSource<FileConfig, readonly DataFile[]>({
   capabilities: () => ({}),
   open(context, position) {
     const { config, baseDir, client: files } = context;
@@ -25,88 +26,72 @@ const folderSource = cursorSource<FileConfig, readonly DataFile[]>({
   },
 });
 
-/** A file that is moved into a folder keeps its modification time, so no file is too old to be new. */
-const EVERY_NEW_FILE = { windowMs: Number.MAX_SAFE_INTEGER, intervalMs: 1000, followsAppends: true };
+/** Opens a file, a stream, a directory or a glob pattern. */
+export async function openSource(written: FileConfig, context: OpenContext): Promise<Consumer> {
+  const config = context.readOnly ? { ...written, delete: false } : written;
+  if (deletes(config)) context.assertWritable?.(pathOf(config, context));
+  if ((await kindOf(config, context)) === "file") return await openFile(config, context);
 
-const followedFiles = cursorSource<FileConfig, void>({
-  capabilities: () => ({}),
-  checkpoint: checkpointInStore,
-  open(context, position) {
-    const { config, baseDir } = context;
-    const outputs = outputPatterns(config, context);
-    const omits = ({ name }: DataFile): boolean => outputs.some((output) => output.test(resolve(baseDir, name)));
-    return DatasetReader.open(datasetOf(config, baseDir), config, { ...EVERY_NEW_FILE, omits }, context, position);
-  },
-});
+  const { path, mode } = config;
+  if (modeOf(config) !== "consume")
+    throw fileErrors.WRONG_TYPE({
+      path,
+      found: "a directory or a pattern",
+      reason: `mode: ${mode} requires a single file`,
+    });
 
-/** Whether the position is a list of files, because the source has several or cannot continue at a byte offset. */
-async function followsWholeFiles(written: FileConfig, context: OpenContext): Promise<boolean> {
-  if (written.checkpoint_store == null || written.mode !== undefined) return false;
-  if (written.path.endsWith("/") || (await listSource(written, context))) return true;
+  // Without a position, only deleting the files shows which ones are new.
+  if (config.checkpoint_store == null && !deletes(written)) return await openListing(config, context);
 
-  const config = optionsOfFile(written, written.path);
-  const isDocument = config.format === "parquet" || config.format === "json_array" || Boolean(config.records_at);
-  return isDocument || recordSettings(config, context).isPacked;
+  if (!config.infer_format && config.format !== "parquet") await requireCodec(config.compression);
+  return await openFollower(config, await selectionOf(config, context), context);
 }
 
-/** Opens a file, a stream, a directory or a glob pattern. */
-export async function openSource(config: FileConfig, context: OpenContext): Promise<Consumer> {
-  if (await followsWholeFiles(config, context)) {
-    const definition = { name: "file", target: () => config.path, client: { connect: async () => {}, close() {} } };
-    return await followedFiles.open(config, context, () => acquireClient(definition, config, context));
+async function openFile(written: FileConfig, context: OpenContext): Promise<Consumer> {
+  const path = pathOf(written, context);
+  // A misspelled directory is reported as missing, not as a file of unknown format.
+  if (written.infer_format && formatExtension(written.path) === "")
+    await stat(path).catch((cause: unknown) => {
+      throw notReadable(written.path, cause);
+    });
+
+  const config = { ...optionsOfFile(written, written.path), infer_format: false, delete: deletes(written) };
+  if (config.delete && written.mode === undefined)
+    throw fileErrors.WRONG_TYPE(
+      { path: config.path, found: "a single file", reason: "delete requires a folder or a pattern" },
+      { hint: "to remove records from the file instead, set format and mode: consume" },
+    );
+
+  if (config.format === "parquet" && config.checkpoint_store == null) return await openParquetConsumer(config, context);
+  if (config.format !== "parquet") await requireCodec(config.compression);
+
+  // Also applies to a redirected file, which is read from its current position.
+  if (isStdin(path)) return await openStream(config, path, context);
+  const stats = await statIfExists(path).catch(() => undefined);
+  if (stats && !stats.isFile()) {
+    if (context.readOnly)
+      throw fileErrors.NOT_READABLE({ path: config.path, reason: "a dry run would consume the pipe" });
+    return await openStream(config, path, context);
   }
 
-  const files = context.session.get(FILES) ?? (await filesOf(config, context));
-  if (!files) return await openFile(config, context);
+  if (modeOf(config) === "group_subscribe" && config.checkpoint_store == null && !context.readOnly)
+    context.assertWritable?.(`${path}.${config.group_id}.offset`);
+  return await openFollower(config, await selectionOf(config, context), context);
+}
+
+/** Reads the files that a folder or pattern has now, once. */
+async function openListing(config: FileConfig, context: OpenContext): Promise<Consumer> {
+  const files = context.session.get(FILES) ?? (await inputFiles(config, context));
   context.session.set(FILES, files);
+
   const client = { connect: async () => files, close: () => {} };
-  return await folderSource.open(config, context, () =>
+  return await listedFiles.open(config, context, () =>
     acquireClient({ name: "file", target: () => config.path, client }, config, context),
   );
 }
 
-async function openFile(written: FileConfig, context: OpenContext): Promise<Consumer> {
-  // A misspelled directory is reported as missing, not as a file of unknown format.
-  if (written.infer_format && formatExtension(written.path) === "")
-    await stat(pathOf(written, context)).catch((cause: unknown) => {
-      throw fileErrors.NOT_READABLE({ path: written.path, reason: reasonOf(cause) }, { cause });
-    });
-  const config = optionsOfFile(written, written.path);
-  if (config.format === "parquet") return await openParquetConsumer(config, context);
-  const consumer: Consumer & { header?(): CsvStreamHeader | undefined } = await openConsumer(config, context);
-  const describe = async (): Promise<TableDescription[]> => {
-    if (config.format !== "csv") return [];
-    const header = consumer.header?.();
-    return [(header ? undefined : await readHeader(config, context)) ?? describeCsv(header?.columns, config.csv)];
-  };
-  return Object.assign(consumer, { describe });
-}
-
-/** Returns `undefined` for a stream, and for a file that cannot be read, which the consumer reports or waits for. */
-async function readHeader(config: FileConfig, context: OpenContext): Promise<TableDescription | undefined> {
-  if (isStdin(pathOf(config, context))) return undefined;
-  const { bucket } = datasetOf(config, context.baseDir);
-  try {
-    const file = await bucket.stat(localKey(context.baseDir, config.path));
-    return (
-      file && (await new FileDecoder(bucket, config, context).describe({ ...file, name: config.path, folder: "" }, []))
-    );
-  } catch {
-    return undefined;
-  }
-}
-
-async function filesOf(config: FileConfig, context: OpenContext): Promise<DataFile[] | undefined> {
-  const files = await listSource(config, context);
-  if (!files) return undefined;
+async function inputFiles(config: FileConfig, context: OpenContext): Promise<DataFile[]> {
   const { path } = config;
-  if (modeOf(config) !== "consume" || deletes(config)) {
-    const field = deletes(config) ? "delete" : `mode: ${config.mode}`;
-    throw fileErrors.WRONG_TYPE(
-      { path, found: "a directory or a pattern", reason: `${field} requires a single file` },
-      { hint: "use the dir_spool endpoint to process and remove files as they arrive" },
-    );
-  }
   if (!context.drain && path.includes("*")) {
     throw fileErrors.WRONG_TYPE(
       { path, found: "a pattern", reason: "following one requires a stored position" },
@@ -116,22 +101,12 @@ async function filesOf(config: FileConfig, context: OpenContext): Promise<DataFi
     );
   }
 
-  const outputs = outputPatterns(config, context);
-  const inputs = files.filter(({ name }) => !outputs.some((output) => output.test(resolve(context.baseDir, name))));
+  const files = (await listSource(config, context)) ?? [];
+  const isOutput = outputMatcher(config, context);
+  const inputs = files.filter(({ name }) => !isOutput(resolve(context.baseDir, name)));
   const others = files.filter(({ name }) => !OUTPUT_PATHS.of(context).has(resolve(context.baseDir, name)));
   if (others.length > inputs.length)
     context.log.warn(`${path}: skipping ${others.length - inputs.length} file(s) that belong to the target`);
   if (!context.drain) context.log.warn(`${path}: reading ${inputs.length} file(s) once; new files are not followed`);
   return inputs;
-}
-
-/** An output directory that contains the whole input does not hide it. */
-function outputPatterns(config: FileConfig, context: OpenContext): RegExp[] {
-  return [...OUTPUT_PATHS.of(context)].map(outputPattern).filter((output) => !output.test(pathOf(config, context)));
-}
-
-/** Matches the paths that an output writes, and those below them. */
-function outputPattern(output: string): RegExp {
-  const literals = literalsOf(output).map((literal) => literal.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
-  return new RegExp(`^${literals.join(`[^\\${sep}]*`)}(?:$|\\${sep})`);
 }

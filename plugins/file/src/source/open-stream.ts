@@ -1,12 +1,26 @@
-import { checkHead, createStamp, decoderOptions, Losses } from "@mqb/dataset";
-import { openUnpacker, SNIFF_BYTES } from "@mqb/formats";
-import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
-import { deletes, type FileConfig, modeOf, recordSettings } from "../config.ts";
+import {
+  checkHead,
+  checkHeader,
+  createStamp,
+  decoderOptions,
+  describeCsv,
+  Losses,
+  openDecoder,
+  reportOversize,
+  withOrigin,
+} from "@mqb/dataset";
+import { type DecodedBatch, openUnpacker, type RecordDecoder, SNIFF_BYTES } from "@mqb/formats";
+import { type Consumer, type EndpointStatus, type OpenContext, sessionKey } from "@mqb/sdk";
+import type { TableDescription } from "@mqb/sdk/tables";
+import { within } from "@mqb/sdk/unstable";
+import { deletes, type FileConfig, HELD_RECORD_MS, modeOf, recordSettings } from "../config.ts";
 import { notRegularError } from "../errors.ts";
-import { FileConsumer } from "./consumer.ts";
+import { ChunkDecoder } from "./chunk-decoder.ts";
+import { FileConsumer, type RecordSource } from "./consumer.ts";
 import { DecompressedInput } from "./decompressed-input.ts";
 import { epochOf } from "./epoch.ts";
 import type { ByteInput, Chunk } from "./input.ts";
+import type { Records } from "./record-queue.ts";
 import { StreamInput } from "./stream-input.ts";
 
 /** Stream state that survives reconnects, because a stream cannot be reread. */
@@ -30,53 +44,104 @@ export async function openStream(config: FileConfig, path: string, context: Open
     existing.consumer.resume();
     return existing.consumer;
   }
+
   const input = new StreamInput(path, context.clock);
   await input.resume();
-  const consumer = await createConsumer(config, input, context);
+  const consumer = new FileConsumer(await StreamRecords.open(input, config, context), context);
   const dispose = async (): Promise<void> => input.dispose();
   context.session.set(STREAM, { input, consumer, [Symbol.asyncDispose]: dispose });
   return consumer;
 }
 
-async function createConsumer(config: FileConfig, stream: StreamInput, context: OpenContext): Promise<FileConsumer> {
-  const settings = recordSettings(config, context);
-  const unpacker = await openUnpacker(settings.packing, config.path);
-  const bytes = unpacker ? new DecompressedInput(stream, unpacker, 0) : new SniffedInput(stream, config.path);
-  // Closing only pauses the stream; decoding continues after a reconnect.
-  const input: ByteInput = {
-    next: () => bytes.next(),
-    finish: async () => ("finish" in bytes ? bytes.finish() : "end"),
-    close: () => stream.close(),
-  };
-  return new FileConsumer(
-    {
-      path: config.path,
-      draining: context.drain !== undefined,
-      log: context.log,
-      clock: context.clock,
-      accounting: context.accounting,
-      losses: new Losses(config.path, context),
-      decoder: decoderOptions(config, settings, context),
-      records: 0,
-      onStreamEnd: () => context.session.get(DEFERRED_ACKS)?.demand(),
-      stamp: createStamp({
-        path: config.path,
-        positions: config.source_metadata === true || context.positions,
-        epoch: epochOf(context),
-        offsets: false,
-      }),
-      open: async () => undefined,
-      waitForFile: async () => {},
-      reopen: async () => input,
-      acked: async () => {},
-      closed: async () => {},
-    },
-    { input, regular: undefined, offset: 0, header: undefined },
-  );
+/** The records of a stream. Closing only pauses the stream, and decoding continues after a reconnect. */
+class StreamRecords implements RecordSource {
+  readonly isResumable = true;
+  private readonly stream: StreamInput;
+  private readonly decoder: RecordDecoder;
+  private readonly chunks: ChunkDecoder;
+  private readonly config: FileConfig;
+  private readonly context: OpenContext;
+  private readonly stamp: ReturnType<typeof createStamp>;
+  /** The number of records so far. */
+  private count = 0;
+
+  static async open(stream: StreamInput, config: FileConfig, context: OpenContext): Promise<StreamRecords> {
+    const settings = recordSettings(config, context);
+    const unpacker = await openUnpacker(settings.packing, config.path);
+    const bytes = unpacker ? new DecompressedInput(stream, unpacker, 0) : new SniffedInput(stream, config.path);
+    const decoder = openDecoder({ ...decoderOptions(config, settings, context), offset: 0 });
+    return new StreamRecords(stream, bytes, decoder, config, context);
+  }
+
+  private constructor(
+    stream: StreamInput,
+    bytes: ByteInput,
+    decoder: RecordDecoder,
+    config: FileConfig,
+    context: OpenContext,
+  ) {
+    this.stream = stream;
+    this.decoder = decoder;
+    this.chunks = new ChunkDecoder(bytes, decoder);
+    this.config = config;
+    this.context = context;
+    const positions = config.source_metadata === true || context.positions;
+    this.stamp = createStamp({ path: config.path, positions, epoch: epochOf(context), offsets: false });
+    void this.chunks.readAhead();
+  }
+
+  async next(max: number): Promise<Records | undefined> {
+    const { chunks, decoder, stamp } = this;
+    for (;;) {
+      const first = this.count;
+      const decoded = chunks.take(max, stamp && ((index, offset, into) => stamp(first + index, offset, into)));
+      if (decoded) return this.toRecords(decoded);
+      if (chunks.hasEnded) return undefined;
+
+      if (await this.pausesWithinRecord()) decoder.flush?.();
+      else if (!(await chunks.fill())) await chunks.end();
+    }
+  }
+
+  onUnsettledEnd(): void {
+    this.context.session.get(DEFERRED_ACKS)?.demand();
+  }
+
+  async describe(): Promise<TableDescription[]> {
+    const { format, csv } = this.config;
+    return format === "csv" ? [describeCsv(this.decoder.header?.columns, csv)] : [];
+  }
+
+  status(): EndpointStatus {
+    const { path } = this.config;
+    const details = { ...new Losses(path, this.context).counts, offset: this.decoder.offset };
+    return { healthy: true, target: path, details };
+  }
+
+  close(): Promise<void> {
+    return this.stream.close();
+  }
+
+  /** With `record_start`, waits for the next chunk, and returns whether the last record has ended by that timeout. */
+  private async pausesWithinRecord(): Promise<boolean> {
+    if (this.config.record_start == null || !this.decoder.holdsRecord) return false;
+    return !(await within(this.context.clock, HELD_RECORD_MS, this.chunks.readAhead()));
+  }
+
+  private toRecords({ batch, oversize, release }: DecodedBatch): Records {
+    const { path } = this.config;
+    const first = this.count;
+    this.count += oversize ? 1 : batch.length;
+    if (oversize) reportOversize(path, oversize, this.context);
+    if (batch.length === 0) return { batch };
+
+    if (first === 0) checkHeader(path, this.decoder.header?.columns ?? [], this.context.log);
+    return { batch: withOrigin(batch, path === "/dev/stdin" ? "standard input" : path, first, false), release };
+  }
 }
 
 /** Checks the first bytes of a stream that is configured as uncompressed and unencrypted. */
-class SniffedInput implements Pick<ByteInput, "next"> {
+class SniffedInput implements ByteInput {
   private readonly inner: ByteInput;
   private readonly path: string;
   private isChecked = false;

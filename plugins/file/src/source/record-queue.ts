@@ -1,35 +1,26 @@
-import type { DecodedBatch } from "@mqb/formats";
 import { AckTracker, type Delivery, finishedPrefix, firstNack, type MessageBatch, type Span } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
-import type { LateBatch } from "./late-writes.ts";
-import type { Generation } from "./regular-input.ts";
 
-/** The end of the contiguous acknowledged prefix of a source. */
-export interface Acked {
-  /** The file that the offset refers to; undefined for a stream. */
-  readonly generation: Generation | undefined;
-  /** Offset in the decoded stream after the last acked record. */
-  readonly offset: number;
-  /** Number of records up to the offset, in this run. */
-  readonly records: number;
-}
-
-/** Where late records came from, and the offset in the current file at which they were inserted. */
-export interface LateOrigin {
-  readonly advance: LateBatch["advance"];
-  readonly currentOffset: number;
+/** Consecutive records of a file or a stream. */
+export interface Records {
+  /** Empty for a record that was skipped. */
+  readonly batch: MessageBatch;
+  /** Recycles the batch's memory. */
+  readonly release?: (() => void) | undefined;
+  /**
+   * Called when these records and all earlier ones are acked. It must not reference the batch.
+   * Absent if the records cannot be read again after a reconnect, as those of a stream.
+   */
+  readonly onAcked?: (() => void) | undefined;
+  /** Like `onAcked`, for the first `count` records. */
+  readonly onPartAcked?: ((count: number) => void) | undefined;
 }
 
 interface Entry {
-  /** If set, the entry's offsets are those of the predecessor. */
-  readonly late: LateOrigin | undefined;
   /** Cleared when the whole entry is detached. */
-  decoded: DecodedBatch | undefined;
-  /** The offset after its last record. */
-  readonly offset: number;
-  readonly generation: Generation | undefined;
-  /** Index of the first record after the entry. */
-  readonly records: number;
+  records: Records | undefined;
+  readonly length: number;
+  readonly onAcked: Records["onAcked"];
   /** Number of records whose deliveries have not been recycled. */
   retained: number;
   /** Releases the batch's memory. Cleared if an earlier delivery may still reference it. */
@@ -37,21 +28,21 @@ interface Entry {
 }
 
 export interface QueueHandlers {
-  /** Called when the acked position advances. The commit resolves when this does. */
-  onAdvance(acked: Acked): Promise<void>;
+  /** Called after the acked prefix has grown. The commit resolves when this does. */
+  onAdvance(): Promise<void>;
   /** Called after each commit. */
   onSettled(): void;
 }
 
 /**
- * Holds decoded batches until they are acked, because a pipe or a replaced file cannot be read again. It maps the
- * tracker's spans to file offsets, and releases a batch's memory when all of its deliveries are recycled.
+ * Holds decoded batches until they are acked, so that a nack never moves the input back. It reports the acked prefix to the
+ * batches, and releases a batch's memory when all of its deliveries are recycled.
  */
 export class RecordQueue {
   private readonly tracker = new AckTracker<Entry>("requeue");
   private readonly handlers: QueueHandlers;
-  /** The ends of the late entries that the acked prefix has not passed, in order. */
-  private readonly lateEntries: { late: LateOrigin; offset: number; records: number }[] = [];
+  /** The entries that the acked prefix has not passed, in order. */
+  private readonly unacked: Entry[] = [];
 
   constructor(handlers: QueueHandlers) {
     this.handlers = handlers;
@@ -67,26 +58,13 @@ export class RecordQueue {
     return this.tracker.hasQueued;
   }
 
-  /** Enqueues a decoded batch. `records` is the total record count at its end. */
-  add(decoded: DecodedBatch, generation: Generation | undefined, records: number, late?: LateOrigin): void {
-    const {
-      offset,
-      batch: { length },
-    } = decoded;
-    if (late) this.lateEntries.push({ late, offset, records });
-    this.tracker.enqueue(
-      { decoded, offset, generation, records, late, retained: length, release: decoded.release },
-      length,
-    );
-  }
-
-  /** Advances past a skipped record, whose batch is empty. */
-  skip(decoded: DecodedBatch, generation: Generation | undefined, records: number, late?: LateOrigin): Promise<void> {
-    const { offset } = decoded;
-    if (late) this.lateEntries.push({ late, offset, records });
-    return this.advanceTo(
-      this.tracker.skip({ decoded, offset, generation, records, late, retained: 0, release: undefined }),
-    );
+  /** Enqueues records. An empty batch counts as acked, so the result can wait for the position to be stored. */
+  async add(records: Records): Promise<void> {
+    const { length } = records.batch;
+    const entry = { records, length, onAcked: records.onAcked, retained: length, release: records.release };
+    this.unacked.push(entry);
+    if (length > 0) this.tracker.enqueue(entry, length);
+    else await this.advanceTo(this.tracker.skip(entry));
   }
 
   /** Delivers up to `max` of the oldest queued records. */
@@ -118,11 +96,10 @@ export class RecordQueue {
     this.tracker.requeueInFlight();
   }
 
-  /** A regular file is read again after a reconnect, and a stream is not. */
   private detach(span: Span<Entry>): (() => Promise<void>) | undefined {
     const { item, ackedTo, to } = span;
-    if (!item.generation || to - ackedTo < item.decoded!.batch.length) return undefined;
-    item.decoded = item.release = undefined;
+    if (!item.onAcked || to - ackedTo < item.length) return undefined;
+    item.records = item.release = undefined;
     return () => this.commit(span, undefined);
   }
 
@@ -136,26 +113,21 @@ export class RecordQueue {
     }
   }
 
-  private async advanceTo(acked: Span<Entry> | undefined): Promise<void> {
-    if (!acked) return;
-    const { decoded, generation, records, late } = acked.item;
-    const unacked = decoded ? decoded.batch.length - acked.to : 0;
-    const offset = unacked === 0 ? acked.item.offset : decoded!.offsetAfter(acked.to - 1);
-    this.advancePredecessors(acked.item, offset);
-    await this.handlers.onAdvance({ generation, offset: late?.currentOffset ?? offset, records: records - unacked });
-  }
+  /** The tracker reports only the last span of the acked prefix, but the entries before it may come from other files. */
+  private async advanceTo(last: Span<Entry> | undefined): Promise<void> {
+    if (!last) return;
 
-  /** The tracker reports only the last entry of the acked prefix, but earlier ones may come from other files. */
-  private advancePredecessors(last: Entry, offset: number): void {
-    const passed = this.lateEntries.filter(({ records }) => records < last.records);
-    this.lateEntries.splice(0, passed.length);
-    for (const entry of passed) entry.late.advance(entry.offset);
-    last.late?.advance(offset);
+    const { item, to } = last;
+    const isWhole = to === item.length;
+    const passed = this.unacked.splice(0, this.unacked.indexOf(item) + (isWhole ? 1 : 0));
+    for (const { onAcked } of passed) onAcked?.();
+    if (!isWhole) item.records?.onPartAcked?.(to);
+    await this.handlers.onAdvance();
   }
 }
 
 function batchIn({ item, from, to }: Span<Entry>): MessageBatch {
-  const { batch } = item.decoded!;
+  const { batch } = item.records!;
   if (to - from === batch.length) return batch;
   return batch.select(Uint32Array.from({ length: to - from }, (_, index) => from + index));
 }

@@ -8,12 +8,16 @@ import {
   storedCheckpoint,
 } from "@mqb/sdk";
 import { checkpointErrors } from "@mqb/sdk/unstable";
-import { GroupCommit } from "@mqb/state";
 import { type FileConfig, pathOf } from "../config.ts";
-import { type PendingPosition, parseIdentity, type StoredPosition, storedIdentity } from "./offset-file.ts";
-import { EMPTY_PREFIX, extendChecksum, type PrefixChecksum } from "./prefix-checksum.ts";
+import {
+  currentFile,
+  type Position,
+  type PositionStore,
+  parsePosition,
+  type StoredPosition,
+} from "./follow/position.ts";
 
-/** The position in `checkpoint_store`: a byte offset, or the files that were read completely. */
+/** The position in `checkpoint_store`. Its value is the number of acknowledged bytes, and its detail lists the files. */
 export function checkpointInStore(config: FileConfig, context: CheckpointContext): Checkpoint | undefined {
   const { group_id: id, checkpoint_store: store } = config;
   if (id == null || store == null) return undefined;
@@ -23,72 +27,59 @@ export function checkpointInStore(config: FileConfig, context: CheckpointContext
   return storedCheckpoint({ key: checkpointKey(path, id), source: `file:${path}`, open }, () => context.clock.now());
 }
 
-/** @throws A `config` error if the checkpoint holds something other than an offset. */
-export async function readOffset(checkpoint: Checkpoint): Promise<StoredPosition | undefined> {
-  const stored = await checkpoint.read();
-  if (!stored) return undefined;
-
-  const digits = /^(?:int:)?(\d+)$/.exec(stored.value)?.[1];
-  if (digits === undefined)
-    throw checkpointErrors.INVALID({ id: checkpoint.source, reason: "expected a number of bytes, such as int:0" });
-  return { offset: Number(digits), identity: parseIdentity(stored.detail) };
-}
-
 /** Takes the place of an `OffsetFile` if the source has a `checkpoint_store`. */
-export class StoredOffset {
+export class StoredOffset implements PositionStore {
   private readonly checkpoint: Checkpoint;
   private readonly config: FileConfig;
+  private readonly isFileSet: boolean;
   private readonly context: OpenContext;
-  private acquiring: Promise<void> | undefined;
-  /** The checksum of the file whose offset was stored last. */
-  private last: { readonly file?: PendingPosition["file"]; readonly prefix: PrefixChecksum } = { prefix: EMPTY_PREFIX };
-  private readonly positions = new GroupCommit<PendingPosition>((positions) => this.write(positions.at(-1)!));
 
-  constructor(checkpoint: Checkpoint, config: FileConfig, context: OpenContext) {
+  constructor(checkpoint: Checkpoint, config: FileConfig, isFileSet: boolean, context: OpenContext) {
     this.checkpoint = checkpoint;
     this.config = config;
+    this.isFileSet = isFileSet;
     this.context = context;
   }
 
-  /** Takes the lease. If it is lost, the next `store` fails and the route reconnects. */
-  async checkUsable(): Promise<void> {
-    this.acquiring ??= this.checkpoint.acquire?.({ ...this.context, onLost() {} });
-    await this.acquiring;
-  }
-
+  /** If the lease is lost later, the next `save` fails and the route reconnects. */
   async load(): Promise<StoredPosition | undefined> {
-    const { path, group_id: id, read_from_tail: startsAtEnd } = this.config;
-    const stored = await readOffset(this.checkpoint);
-    if (stored && (await this.isRewritten(stored))) return { ...stored, isRewritten: true };
+    await this.checkpoint.acquire?.({ ...this.context, onLost() {} });
+    const stored = await this.checkpoint.read();
+    const position = stored && this.parse(stored.value, stored.detail);
 
+    const { path, group_id: id, read_from_tail: startsAtEnd } = this.config;
+    const resumes = this.isFileSet ? "at the stored position" : `after byte ${offsetOf(stored?.value)} of ${path}`;
     const first = `the ${startsAtEnd ? "end" : "beginning"} of ${path}`;
-    logStart(this.context, `checkpoint "${id}"`, stored && `after byte ${stored.offset} of ${path}`, first);
-    return stored;
+    logStart(this.context, `checkpoint "${id}"`, position && resumes, first);
+    return position;
   }
 
-  store(offset: number, file: PendingPosition["file"]): Promise<void> {
-    return this.positions.add({ offset, file });
+  async save(position: Position): Promise<void> {
+    const files = this.isFileSet ? position.files : [currentFile(position)];
+    const bytes = files.reduce((sum, file) => sum + (file?.offset ?? 0), 0);
+    await this.checkpoint.write(`int:${bytes}`, JSON.stringify(position));
   }
 
   async close(): Promise<void> {
-    await this.positions.idle();
     await this.checkpoint.close?.();
   }
 
-  private async isRewritten({ identity }: StoredPosition): Promise<boolean> {
-    if (!identity?.prefix) return false;
+  private parse(value: string, detail: string | undefined): StoredPosition {
+    const invalid = (reason: string): Error => checkpointErrors.INVALID({ id: this.checkpoint.source, reason });
+    if (detail !== undefined) {
+      const position = parsePosition(detail);
+      if (!position) throw invalid("its list of files is damaged");
+      return position;
+    }
 
-    const { prefix, ino } = identity;
-    const current = await extendChecksum(EMPTY_PREFIX, prefix.length, pathOf(this.config, this.context), ino);
-    return current !== undefined && current.crc32 !== prefix.crc32;
+    const offset = offsetOf(value);
+    if (offset === undefined) throw invalid("expected a number of bytes, such as int:0");
+    if (offset > 0 && this.isFileSet) throw invalid("a folder or pattern can only be set to its beginning, int:0");
+    return { offset };
   }
+}
 
-  private async write({ offset, file }: PendingPosition): Promise<void> {
-    if (!file) return this.checkpoint.write(`int:${offset}`);
-
-    const known = file === this.last.file ? this.last.prefix : EMPTY_PREFIX;
-    const prefix = (await extendChecksum(known, offset, pathOf(this.config, this.context), file.identity.ino)) ?? known;
-    this.last = { file, prefix };
-    await this.checkpoint.write(`int:${offset}`, JSON.stringify({ ...storedIdentity(file), prefix }));
-  }
+function offsetOf(value = ""): number | undefined {
+  const digits = /^(?:int:)?(\d+)$/.exec(value)?.[1];
+  return digits === undefined ? undefined : Number(digits);
 }

@@ -1,0 +1,117 @@
+import { basename, dirname } from "node:path";
+import { codecOfPath } from "@mqb/formats";
+import { close, readAt } from "../../fs-calls.ts";
+import { type FollowedFile, openFile } from "./followed-file.ts";
+import type { FileFormat, FileFormats } from "./formats.ts";
+import { type FoundFile, filesIn, type Match } from "./listing.ts";
+import type { Progress } from "./position.ts";
+import { HEAD_BYTES, hasHead } from "./prefix-checksum.ts";
+import { countMatches, readHead } from "./read-bytes.ts";
+import { isNamedAfter, originalPaths, trustedOwners, unfinishedArchives } from "./rotations.ts";
+
+/** An entry that can continue in another file. */
+export interface Copy {
+  readonly file: FollowedFile;
+  readonly format: FileFormat;
+  /** How much of the entry's delivered part the other file has. */
+  readonly progress: Progress;
+}
+
+/** Returns the matches, and the other complete files in the folders of the entries, newest first. */
+export async function copyCandidates(files: readonly FollowedFile[], matches: readonly Match[]): Promise<FoundFile[]> {
+  const candidates = new Map<string, FoundFile>(matches.toReversed().map((match) => [match.path, match]));
+
+  for (const folder of new Set(files.map(({ path }) => dirname(path)))) {
+    // The folder is read again, because the copy may be younger than the listing.
+    const neighbors = await filesIn(folder);
+    const isUnfinished = unfinishedArchives(neighbors.map(({ path }) => path));
+    const isTrusted = await trustedOwners(folder, [...files, ...matches]);
+
+    for (const found of neighbors) {
+      const name = candidates.get(found.path)?.name;
+      if (isUnfinished(found.path)) candidates.delete(found.path);
+      else if (name !== undefined || isTrusted(found)) candidates.set(found.path, { ...found, name });
+    }
+  }
+  return [...candidates.values()].sort((a, b) => Number(b.stats.mtimeNs - a.stats.mtimeNs));
+}
+
+/** Returns the first of the entries whose delivered bytes `found` starts with, after decompression. */
+export async function findCopy(
+  found: FoundFile,
+  entries: readonly FollowedFile[],
+  formats: FileFormats,
+): Promise<Copy | undefined> {
+  const possible = entries.filter((file) => mayMoveTo(file, found));
+  if (possible.length === 0) return undefined;
+
+  const opened = await openFile(found.path).catch(() => undefined);
+  if (!opened) return undefined;
+
+  try {
+    if (opened.stats.ino !== found.stats.ino) return undefined;
+
+    const heads = new Map<FileFormat, Buffer>();
+    for (const file of possible) {
+      const format = formats.of(file.name, found.path);
+      const bytes = { fd: opened.fd, packing: format.settings.packing };
+      const head = heads.get(format) ?? (await readHead(bytes, HEAD_BYTES));
+      heads.set(format, head);
+
+      const fits = ({ offset }: Progress): boolean => format.settings.isPacked || offset <= opened.stats.size;
+      const marks = (mayBeShorter(file, found) ? file.marks : [file.delivered]).filter(
+        (mark) => mark.checksum.length > 0 && fits(mark),
+      );
+      const checksums = marks.map(({ checksum }) => checksum);
+      if (!checksums[0] || !hasHead(checksums[0], head)) continue;
+
+      const progress = marks[(await countMatches(bytes, checksums)) - 1];
+      if (progress) return { file, format, progress };
+    }
+    return undefined;
+  } finally {
+    await close(opened.fd);
+  }
+}
+
+/** Whether a new file starts like a related one and is not longer, as a copy that is still being written. It must be open. */
+export async function mayBeUnfinishedCopy(file: FollowedFile, entries: readonly FollowedFile[]): Promise<boolean> {
+  // A new log is no copy of its own rotations, although it may start with the same header.
+  const isOwnRotation = (other: FollowedFile): boolean => other.isRotated && !file.isRotated;
+  const originals = entries.filter(
+    (other) => other !== file && other.isOpen && !isOwnRotation(other) && isNamedAfter(file.path, other),
+  );
+  if (originals.length === 0 || file.size === 0) return false;
+
+  const head = await readHead(file.bytes, HEAD_BYTES);
+  for (const original of originals) {
+    if (!head.equals(await readHead(original.bytes, head.length))) continue;
+    if (file.format.settings.isPacked || original.format.settings.isPacked) return true;
+
+    // Two busy logs can share a long header, but not their ends.
+    const endOf = ({ input }: FollowedFile) => readAt(input.fd!, file.size - head.length, head.length);
+    if ((await endOf(file)).equals(await endOf(original))) return true;
+  }
+  return false;
+}
+
+function mayMoveTo(file: FollowedFile, found: FoundFile): boolean {
+  if (file.wasRewritten && file.isSameFile(found.stats)) return false;
+  if (found.name === file.name) return true;
+
+  // A pattern can include logrotate's `olddir`.
+  const isElsewhere = dirname(found.path) !== dirname(file.path);
+  if (isElsewhere) return originalPaths(found.path).some((original) => basename(original) === basename(file.name));
+
+  // An unrelated plain file with the same bytes is probably the output of a route, which would then read its own records.
+  return found.name !== undefined || codecOfPath(found.path) !== undefined || isNamedAfter(found.path, file);
+}
+
+/**
+ * Lines that are written between a rotation's copy and the removal of the original may have been delivered, although the copy
+ * lacks them. Such a copy is continued after the last batch that it has.
+ */
+function mayBeShorter(file: FollowedFile, { path }: FoundFile): boolean {
+  const isRotation = file.wasRewritten || codecOfPath(path) !== undefined;
+  return isRotation && path !== file.path && isNamedAfter(path, file);
+}

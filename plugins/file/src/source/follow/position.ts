@@ -1,0 +1,64 @@
+import { tryParseJson } from "@mqb/sdk";
+import * as z from "zod";
+import { EMPTY_PREFIX } from "./prefix-checksum.ts";
+
+const count = z.int().min(0);
+
+const progressSchema = z.object({
+  /** The end of the records in the decompressed contents. 0 for a document, which is continued by `records`. */
+  offset: count,
+  /** The number of records. Absent if reading began in the middle of the file. */
+  records: count.optional(),
+  /** Covers the contents up to `offset`, or those of a document as far as they were read. */
+  checksum: z.object({ length: count, crc32: count, head: count }),
+  /** Set if the last record had no delimiter: the offset at which it starts. */
+  lastRecordAt: count.optional(),
+});
+
+const fileSchema = progressSchema.extend({
+  /** The path under which the file was listed, as messages and metadata give it. */
+  name: z.string(),
+  /** Where it is now, with links resolved. */
+  path: z.string(),
+  inode: z.string(),
+  /** Its size and modification time, if it was acknowledged to its end. While they stay the same, it is not compared. */
+  version: z.string().optional(),
+  isRotated: z.literal(true).optional(),
+  hasGrown: z.literal(true).optional(),
+});
+
+const positionSchema = z.object({
+  /** The time of the first start, in Unix milliseconds. Older rotations are not read. */
+  since: count,
+  files: z.array(fileSchema),
+});
+
+/** How far a file was delivered or acknowledged. */
+export type Progress = Readonly<z.output<typeof progressSchema>>;
+export type FilePosition = z.output<typeof fileSchema>;
+/** The acknowledged progress of all known files, oldest first. */
+export type Position = z.output<typeof positionSchema>;
+
+export const NOT_STARTED: Progress = { offset: 0, records: 0, checksum: EMPTY_PREFIX };
+
+/** What a store holds. mq-bridge and `mqb checkpoint set` store only an offset in the file at the path. */
+export type StoredPosition = Position | { readonly offset: number };
+
+/** Keeps a position between runs. All methods reject with coded errors. */
+export interface PositionStore {
+  /** Takes the lease, if there is one, and returns the stored position. */
+  load(): Promise<StoredPosition | undefined>;
+  /** Calls never overlap. */
+  save(position: Position): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Returns `undefined` if the text is not a position. */
+export function parsePosition(text: string): Position | undefined {
+  return positionSchema.safeParse(tryParseJson(text)).data;
+}
+
+/** For a source with one path: the entry of the file that has this path, or had it last. */
+export function currentFile({ files }: Position): FilePosition | undefined {
+  return files.findLast(({ isRotated }) => !isRotated);
+}
