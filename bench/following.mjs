@@ -3,10 +3,9 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CLI } from "./paths.mjs";
+import { CLI, scratchFolder } from "./paths.mjs";
 
 const SECONDS = 60;
 const MIB = 1024 ** 2;
@@ -27,7 +26,7 @@ console.log(`1,000 idle files: ${((100 * cpuSeconds) / SECONDS).toFixed(1)} % of
 
 /** Delivers `files`, then calls `tick` twice a second, and returns what the route has used in that time. */
 async function follow(from, files, tick) {
-  const cwd = fs.mkdtempSync(join(tmpdir(), "mqb-bench-"));
+  const cwd = scratchFolder();
   const [folder, output] = [join(cwd, "logs"), join(cwd, "out.txt")];
   fs.mkdirSync(folder);
   for (const [name, contents] of Object.entries(files)) fs.writeFileSync(join(folder, name), contents);
@@ -37,7 +36,7 @@ async function follow(from, files, tick) {
     const written = fs.readdirSync(folder).reduce((sum, name) => sum + sizeOf(join(folder, name)), 0);
     while (sizeOf(output) < written) await sleep(100);
   };
-  const route = spawn(CLI, ["run"], { cwd, stdio: "ignore" });
+  const route = spawn(process.execPath, [CLI, "run"], { cwd, stdio: "ignore" });
   try {
     await caughtUp();
     await sleep(3000);
@@ -53,7 +52,6 @@ async function follow(from, files, tick) {
   } finally {
     route.kill();
     await once(route, "exit");
-    fs.rmSync(cwd, { recursive: true });
   }
 }
 

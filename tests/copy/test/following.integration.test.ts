@@ -89,6 +89,7 @@ it("moves CSV files from a drop folder to PostgreSQL, and keeps those that have 
   await eventually(async () => (await ids()) === "1,2,3", "the first rows");
 
   await proxy.refuse();
+  proxy.disconnect();
   upload("c.csv", "4,d\n");
   await eventually(() => names().length === 1, "the deletion of the delivered files");
   await delay(2000);
