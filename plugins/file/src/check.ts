@@ -39,7 +39,6 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   diagnostics.push(...checkInferTypes(config, context.side));
   if (config.format === "json_array") checkJsonArray(config, context.side, add);
   if (context.side === "input") diagnostics.push(...checkRecordsAt(config));
-  if (context.side === "input") checkRecordStart(config, add);
   if (config.infer_format && context.side === "input") checkInferred(config, add);
   const isFolder = context.side === "output" && folderModeOf(config) !== undefined;
   if (isFolder) diagnostics.push(...checkPartitions(config));
@@ -171,6 +170,7 @@ function checkParquet(config: FileConfig, add: AddDiagnostic): void {
     group_id: config.group_id != null && config.checkpoint_store == null,
     read_from_tail: config.read_from_tail === true,
     max_message_bytes: config.max_message_bytes !== DEFAULT_MAX_MESSAGE,
+    record_start: config.record_start != null,
     encryption: config.encryption != null,
     fsync: config.fsync === "periodic",
     fsync_interval_ms: config.fsync_interval_ms != null,
@@ -182,6 +182,7 @@ function checkParquet(config: FileConfig, add: AddDiagnostic): void {
 
 function checkSource(config: FileConfig, add: AddDiagnostic): void {
   const mode = modeOf(config);
+  checkRecordStart(config, add);
   if (mode === "group_subscribe" && config.group_id == null)
     add(INVALID, "group_id", "file.mode: group_subscribe needs file.group_id");
   if (config.group_id != null && /[/\\\0]/.test(config.group_id))

@@ -16,6 +16,8 @@ function diagnose(side: Side, config: Record<string, unknown>): string[] {
 
 describe("a configuration", () => {
   it.each<[string, Side, Record<string, unknown>, string, ...string[]]>([
+    ["an invalid record_start", "input", { path: "d", format: "raw", record_start: "(" }, "error", "record_start"],
+    ["record_start with CSV", "input", { path: "d", format: "csv", record_start: "^a" }, "error", "format: raw"],
     [
       "encryption metadata",
       "output",

@@ -90,6 +90,25 @@ describe("drains with a position", () => {
     expect(await (await open()).drain()).toEqual(expected);
   });
 
+  it("leave what is appended to a file of a folder during its turn to the next one", async () => {
+    await using workspace = await Workspace.create();
+    const path = await workspace.dir.write("a.txt", "a\nb");
+    const { openStore } = workspace.context();
+    const config = { path: "*.txt", format: "raw", group_id: "g", checkpoint_store: "memory:positions" } as const;
+    const context = workspace.context({ drain: {}, openStore });
+    const first = await workspace.source(config, context);
+    expect(await first.take()).toEqual(["a"]);
+
+    fs.appendFileSync(path, "c\n");
+    fs.utimesSync(path, 1, 1);
+    expect(await first.drain()).toEqual([]);
+    await context.clock.advance(1000);
+    await first.close();
+
+    const second = await workspace.source(config, workspace.context({ drain: {}, openStore }));
+    expect(await second.drain()).toEqual(["bc"]);
+  });
+
   it("warn about a known file that is gone", async () => {
     const route = await folder();
     route.append("in/a.log", "a\n");
@@ -295,6 +314,19 @@ describe.each(["in/app.log", "in/app*.log"])("the neighbors of %s", (path) => {
     fs.writeFileSync(route.path("in/app.log"), lines(12, 14));
     await route.wait(10);
     expect(route.delivered).toEqual(linesOf(lines(0, 14)));
+  });
+
+  it("include a copy that is compressed before the truncation is noticed", async () => {
+    const route = await start();
+    fs.copyFileSync(route.path("in/app.log"), route.path("in/app.log.1"));
+    touchLater(route.path("in/app.log.1"));
+    await route.wait(1);
+
+    fs.writeFileSync(route.path("in/app.log"), lines(10, 12));
+    route.append("in/app.log.1.gz", gzipSync(lines(0, 10)));
+    fs.rmSync(route.path("in/app.log.1"));
+    await route.wait(10);
+    expect(route.delivered).toEqual(linesOf(lines(0, 12)));
   });
 
   it("include the compressed form of an old rotation, which is not read while it is being written", async () => {

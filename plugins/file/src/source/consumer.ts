@@ -18,7 +18,7 @@ export interface RecordSource {
   /** Waits for up to `max` records. Returns `undefined` at the end of the input. Calls never overlap. */
   next(max: number): Promise<Records | undefined>;
   /** Called after the acked prefix has grown. The commit resolves when this does. */
-  onAcked?(): Promise<void>;
+  onAcked?(unackedBatches: number): Promise<void>;
   /** Called when the input of a continuous route has ended, but some of its records are not settled. */
   onUnsettledEnd?(): void;
   describe(): Promise<TableDescription[]>;
@@ -50,8 +50,8 @@ export class FileConsumer implements Consumer {
     this.isDraining = drain !== undefined;
     this.changed = new Notifier(clock);
     this.queue = new RecordQueue({
-      onAdvance: async () => {
-        if (!this.isClosed) await source.onAcked?.();
+      onAdvance: async (unackedBatches) => {
+        if (!this.isClosed) await source.onAcked?.(unackedBatches);
       },
       onSettled: () => this.changed.notify(),
     });

@@ -5,7 +5,7 @@ import { type DataFile, DatasetReader, optionsOfFile } from "@mqb/dataset";
 import { formatExtension } from "@mqb/formats";
 import { type Consumer, cursorSource, type OpenContext, sessionKey } from "@mqb/sdk";
 import { acquireClient } from "@mqb/sdk/unstable";
-import { deletes, type FileConfig, modeOf, pathOf } from "../config.ts";
+import { deletes, type FileConfig, modeOf, namesFileSet, pathOf } from "../config.ts";
 import { fileErrors, notReadable } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";
 import { openParquetConsumer } from "../parquet/source.ts";
@@ -55,8 +55,9 @@ async function openFile(written: FileConfig, context: OpenContext): Promise<Cons
       throw notReadable(written.path, cause);
     });
 
-  const config = { ...optionsOfFile(written, written.path), infer_format: false, delete: deletes(written) };
-  if (config.delete && written.mode === undefined)
+  const config = optionsOfFile(written, written.path);
+  // The configuration was validated for deleting files, which allows formats that cannot be compacted.
+  if (deletes(config) && namesFileSet(config))
     throw fileErrors.WRONG_TYPE(
       { path: config.path, found: "a single file", reason: "delete requires a folder or a pattern" },
       { hint: "to remove records from the file instead, set format and mode: consume" },

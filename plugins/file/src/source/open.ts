@@ -24,6 +24,9 @@ import { Scanner } from "./follow/scanner.ts";
 import { OffsetFile } from "./offset-file.ts";
 import { checkpointInStore, StoredOffset } from "./stored-offset.ts";
 
+/** While more acks follow, the position of a table with more files is only saved at each scan. */
+const LARGE_TABLE_FILES = 100;
+
 /** Source state that survives reconnects. */
 interface SourceState extends RunState {
   /** The position when the last table was closed. */
@@ -55,6 +58,7 @@ class FileSource implements FollowerHooks {
   private readonly isCompacting: boolean;
   private scanner: Scanner | undefined;
   private scannedRevision = -1;
+  private hasUnsavedAcks = false;
   private dropFolder: DropFolder | undefined;
   private compactor: Shared<FileCompactor> | undefined;
   private compactingReader: CompactingReader | undefined;
@@ -113,9 +117,11 @@ class FileSource implements FollowerHooks {
     if (dropFolder) await scanner?.lock(() => dropFolder.deleteFinished());
     await this.compactor?.value.advanced();
 
-    // Small files would be limited by the speed of the store, although the next commit replaces the position at once.
-    if (hasBacklog) this.savePositionSoon();
-    else await this.savePosition();
+    // A durable write can take longer than a batch, and the next commit replaces the position at once.
+    const isLarge = (scanner?.table.files.length ?? 0) > LARGE_TABLE_FILES;
+    this.hasUnsavedAcks = hasBacklog && isLarge;
+    if (!hasBacklog) await this.savePosition();
+    else if (!isLarge) this.savePositionInBackground();
   }
 
   async onDrained(): Promise<void> {
@@ -181,6 +187,8 @@ class FileSource implements FollowerHooks {
     const previous = context.session.get(SCANNER);
     if (previous) {
       this.scanner = previous;
+      // A failure that lasts is thrown by this scan.
+      previous.takeFailure();
       await previous.lock(() => previous.scan());
       return previous;
     }
@@ -277,19 +285,20 @@ class FileSource implements FollowerHooks {
     await this.dropFolder?.deleteFinished();
 
     const revision = this.scanner?.table.revision ?? -1;
-    if (revision === this.scannedRevision) return;
+    if (revision === this.scannedRevision && !this.hasUnsavedAcks) return;
     this.scannedRevision = revision;
+    this.hasUnsavedAcks = false;
     if (this.isCompacting) await this.joinCompactor();
-    this.savePositionSoon();
+    this.savePositionInBackground();
+  }
+
+  /** A failure reaches the route at its next read. */
+  private savePositionInBackground(): void {
+    this.savePosition().catch((error: unknown) => this.scanner?.fail(error));
   }
 
   private async savePosition(): Promise<void> {
     if (this.store && !this.context.readOnly) await this.saves.add();
-  }
-
-  /** A failure reaches the route at its next read. */
-  private savePositionSoon(): void {
-    this.savePosition().catch((error: unknown) => this.scanner?.fail(error));
   }
 
   private async writePosition(): Promise<void> {

@@ -29,7 +29,7 @@ interface Entry {
 
 export interface QueueHandlers {
   /** Called after the acked prefix has grown. The commit resolves when this does. */
-  onAdvance(): Promise<void>;
+  onAdvance(unackedBatches: number): Promise<void>;
   /** Called after each commit. */
   onSettled(): void;
 }
@@ -122,7 +122,7 @@ export class RecordQueue {
     const passed = this.unacked.splice(0, this.unacked.indexOf(item) + (isWhole ? 1 : 0));
     for (const { onAcked } of passed) onAcked?.();
     if (!isWhole) item.records?.onPartAcked?.(to);
-    await this.handlers.onAdvance();
+    await this.handlers.onAdvance(this.unacked.length);
   }
 }
 

@@ -7,7 +7,7 @@ import { type FoundFile, filesIn, type Match } from "./listing.ts";
 import type { Progress } from "./position.ts";
 import { HEAD_BYTES, hasHead } from "./prefix-checksum.ts";
 import { countMatches, readHead } from "./read-bytes.ts";
-import { isNamedAfter, originalPaths, trustedOwners, unfinishedArchives } from "./rotations.ts";
+import { isNamedAfter, originalPaths, trustedOwners, unfinishedArchives, withoutCodec } from "./rotations.ts";
 
 /** An entry that can continue in another file. */
 export interface Copy {
@@ -17,9 +17,10 @@ export interface Copy {
   readonly progress: Progress;
 }
 
-/** Returns the matches, and the other complete files in the folders of the entries, newest first. */
+/** Returns the matches, and the other files in the folders of the entries, newest first. */
 export async function copyCandidates(files: readonly FollowedFile[], matches: readonly Match[]): Promise<FoundFile[]> {
   const candidates = new Map<string, FoundFile>(matches.toReversed().map((match) => [match.path, match]));
+  const unfinished: FoundFile[] = [];
 
   for (const folder of new Set(files.map(({ path }) => dirname(path)))) {
     // The folder is read again, because the copy may be younger than the listing.
@@ -29,11 +30,17 @@ export async function copyCandidates(files: readonly FollowedFile[], matches: re
 
     for (const found of neighbors) {
       const name = candidates.get(found.path)?.name;
-      if (isUnfinished(found.path)) candidates.delete(found.path);
-      else if (name !== undefined || isTrusted(found)) candidates.set(found.path, { ...found, name });
+      if (name === undefined && !isTrusted(found)) continue;
+
+      candidates.delete(found.path);
+      if (isUnfinished(found.path)) unfinished.push({ ...found, name });
+      else candidates.set(found.path, { ...found, name });
     }
   }
-  return [...candidates.values()].sort((a, b) => Number(b.stats.mtimeNs - a.stats.mtimeNs));
+
+  // An archive is complete by the time that its original turns out to be gone.
+  const newestFirst = [...candidates.values()].sort((a, b) => Number(b.stats.mtimeNs - a.stats.mtimeNs));
+  return [...newestFirst, ...unfinished];
 }
 
 /** Returns the first of the entries whose delivered bytes `found` starts with, after decompression. */
@@ -42,8 +49,8 @@ export async function findCopy(
   entries: readonly FollowedFile[],
   formats: FileFormats,
 ): Promise<Copy | undefined> {
-  const possible = entries.filter((file) => mayMoveTo(file, found));
-  if (possible.length === 0) return undefined;
+  const movable = entries.filter((file) => mayMoveTo(file, found));
+  if (movable.length === 0) return undefined;
 
   const opened = await openFile(found.path).catch(() => undefined);
   if (!opened) return undefined;
@@ -52,16 +59,15 @@ export async function findCopy(
     if (opened.stats.ino !== found.stats.ino) return undefined;
 
     const heads = new Map<FileFormat, Buffer>();
-    for (const file of possible) {
+    for (const file of movable) {
       const format = formats.of(file.name, found.path);
       const bytes = { fd: opened.fd, packing: format.settings.packing };
       const head = heads.get(format) ?? (await readHead(bytes, HEAD_BYTES));
       heads.set(format, head);
 
       const fits = ({ offset }: Progress): boolean => format.settings.isPacked || offset <= opened.stats.size;
-      const marks = (mayBeShorter(file, found) ? file.marks : [file.delivered]).filter(
-        (mark) => mark.checksum.length > 0 && fits(mark),
-      );
+      const possible = mayBeShorter(file, found) ? file.marks.map(({ progress }) => progress) : [file.delivered];
+      const marks = possible.filter((mark) => mark.checksum.length > 0 && fits(mark));
       const checksums = marks.map(({ checksum }) => checksum);
       if (!checksums[0] || !hasHead(checksums[0], head)) continue;
 
@@ -72,6 +78,15 @@ export async function findCopy(
   } finally {
     await close(opened.fd);
   }
+}
+
+/**
+ * Whether an entry was created for the copy that `found` is the compressed form of. `copytruncate` with `compress` deletes that
+ * copy at once, and reading it through its descriptor would repeat the log.
+ */
+export async function isOriginalOf(file: FollowedFile, found: FoundFile, { progress }: Copy): Promise<boolean> {
+  if (file.presence !== "gone" || file.hasDelivered || !file.isOpen) return false;
+  return file.path === withoutCodec(found.path) && hasHead(progress.checksum, await readHead(file.bytes, HEAD_BYTES));
 }
 
 /** Whether a new file starts like a related one and is not longer, as a copy that is still being written. It must be open. */

@@ -77,9 +77,14 @@ export class Descriptors {
 
   /** Closes the file that was modified longest ago among those that `mayClose` accepts. */
   private async closeOne(mayClose: (file: FollowedFile) => boolean): Promise<boolean> {
-    const file = newestFirst([...this.opened].filter((open) => open.presence === "present" && mayClose(open))).at(-1);
-    await file?.close();
-    return file !== undefined;
+    let oldest: FollowedFile | undefined;
+    for (const file of this.opened) {
+      const isOlder = !oldest || file.stats!.mtimeNs < oldest.stats!.mtimeNs;
+      if (isOlder && file.presence === "present" && mayClose(file)) oldest = file;
+    }
+
+    await oldest?.close();
+    return oldest !== undefined;
   }
 }
 

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { compareKeys } from "@mqb/dataset";
 import type { Clock, Logger, MqbError } from "@mqb/sdk";
-import { copyCandidates, findCopy, mayBeUnfinishedCopy } from "./copies.ts";
+import { copyCandidates, findCopy, isOriginalOf, mayBeUnfinishedCopy } from "./copies.ts";
 import { Descriptors, IDLE_MS } from "./descriptors.ts";
 import { FollowedFile } from "./followed-file.ts";
 import type { FileFormat, FileFormats } from "./formats.ts";
@@ -287,8 +287,11 @@ export class FileTable {
     const copy = followsRotations && (await findCopy(found, vanished, formats));
     if (!copy) return false;
 
-    const replaced = this.present.find((file) => file.isSameFile(found.stats));
-    if (replaced) await this.forget(replaced);
+    for (const file of this.files) {
+      const isReplaced =
+        file.presence === "present" ? file.isSameFile(found.stats) : await isOriginalOf(file, found, copy);
+      if (isReplaced) await this.forget(file);
+    }
     await copy.file.moveTo(found, copy.format, copy.progress);
     this.revision += 1;
     return true;

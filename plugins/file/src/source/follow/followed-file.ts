@@ -15,7 +15,8 @@ import { RegularInput } from "./regular-input.ts";
 const MTIME_GRANULARITY_MS = 2000;
 /** A file that is copied into a folder grows for a moment too. */
 const ARRIVAL_MS = 1000;
-/** The number of delivered batches at which a shorter copy can be continued. */
+/** A copy that lacks the last lines can be continued after one of the batches of this time, or after the one before them. */
+const MARKS_MS = 30_000;
 const MAX_MARKS = 1000;
 
 /**
@@ -63,7 +64,7 @@ export class FollowedFile {
   delivered: Progress;
   acked: Progress;
   /** The progress after each recent batch, ending with `delivered`. */
-  marks: Progress[];
+  marks: { readonly progress: Progress; readonly at: number }[];
   /** Bytes that the compactor has removed from the front: file position = offset - shift. */
   shift = 0;
   /** Set while the compactor has replaced the file and is about to switch this entry. A drain calls it instead of waiting. */
@@ -93,7 +94,7 @@ export class FollowedFile {
     this.isRotated = isRotated;
     this.hasGrown = hasGrown;
     this.delivered = this.acked = progress;
-    this.marks = [progress];
+    this.marks = [{ progress, at: 0 }];
     this.state = version === undefined ? "unread" : "read";
     this.comparedVersion = version;
     this.clock = clock;
@@ -266,8 +267,10 @@ export class FollowedFile {
   deliver(progress: Progress): void {
     this.delivered = progress;
     this.usedAt = this.clock.monotonic();
-    this.marks.push(progress);
-    if (this.marks.length > 2 * MAX_MARKS) this.marks = this.marks.slice(-MAX_MARKS);
+
+    const { marks, usedAt: now } = this;
+    marks.push({ progress, at: now });
+    while (marks.length > MAX_MARKS || marks[1]!.at < now - MARKS_MS) marks.shift();
   }
 
   acknowledge(progress: Progress): void {
@@ -279,7 +282,7 @@ export class FollowedFile {
   reset(progress: Progress): void {
     if (this.acked === this.delivered || this.acked.offset > progress.offset) this.acked = progress;
     this.delivered = progress;
-    this.marks = [progress];
+    this.marks = [{ progress, at: 0 }];
     this.state = "unread";
   }
 

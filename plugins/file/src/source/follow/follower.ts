@@ -11,15 +11,17 @@ import type { RecordSource } from "../consumer.ts";
 import { epochOf } from "../epoch.ts";
 import type { Records } from "../record-queue.ts";
 import { ChunkPool, type KernelBuffers } from "./chunk-pool.ts";
-import { type FileReader, type FileRecords, TextReader } from "./file-reader.ts";
+import type { FileReader, FileRecords } from "./file-reader.ts";
 import { type FileTable, logSkip } from "./file-table.ts";
 import { type FollowedFile, openFile, versionOf } from "./followed-file.ts";
 import { ParquetFileReader } from "./parquet-reader.ts";
 import type { Progress } from "./position.ts";
 import type { Scanner } from "./scanner.ts";
+import { TextReader } from "./text-reader.ts";
 
 /** A decoder holds a few MiB, so only the most recently read files keep theirs. */
 const MAX_READERS = 8;
+const BACKLOG_BATCHES = 8;
 
 /** What the connections of one run share. */
 export interface RunState {
@@ -32,7 +34,7 @@ export interface RunState {
 
 /** What the source's mode does with acknowledged records. */
 export interface FollowerHooks {
-  /** @param hasBacklog Whether other files are waiting for their turn. */
+  /** @param hasBacklog Whether more acks are about to follow, from other files or from batches in flight. */
   onAcked(hasBacklog: boolean): Promise<void>;
   /** Called before a drain ends, while the table is locked. */
   onDrained(): Promise<void>;
@@ -131,8 +133,8 @@ export class Follower implements RecordSource {
     return undefined;
   }
 
-  onAcked(): Promise<void> {
-    return this.hooks.onAcked(this.round.length > 0);
+  onAcked(unackedBatches: number): Promise<void> {
+    return this.hooks.onAcked(this.round.length > 0 || unackedBatches >= BACKLOG_BATCHES);
   }
 
   describe(): Promise<TableDescription[]> {
@@ -169,7 +171,8 @@ export class Follower implements RecordSource {
 
   private async step(max: number): Promise<Records | Pause> {
     if (this.isClosed) return "again";
-    this.scanner.throwFailure();
+    const failure = this.scanner.takeFailure();
+    if (failure) throw failure;
 
     const { turn } = this;
     if (!turn) return await this.beginTurn();
@@ -212,9 +215,11 @@ export class Follower implements RecordSource {
 
   private nextDue(): FollowedFile | undefined {
     const { files, revision } = this.table;
-    if (this.roundRevision !== revision || this.round.length === 0) {
-      if (this.roundRevision !== revision) this.noteColumns();
-      this.round = files.filter((file) => !this.visited.has(file) && this.isDue(file)).reverse();
+    if (this.roundRevision !== revision) this.noteColumns();
+    if (this.roundRevision !== revision || this.visited.size === 0) {
+      // A rotation gets another turn, so that its last lines precede those of the log that has replaced it.
+      const isWaiting = (file: FollowedFile): boolean => file.isRotated || !this.visited.has(file);
+      this.round = files.filter((file) => isWaiting(file) && this.isDue(file)).reverse();
       this.roundRevision = revision;
     }
     return this.round.pop();
@@ -320,9 +325,8 @@ export class Follower implements RecordSource {
       return file.finishCompaction;
     }
 
-    // A drain follows a single file until it has caught up, but reads each of several only once, so that it ends.
     await file.observeDescriptor();
-    const hasChanged = versionOf(file.stats!) !== turn.version && !(this.readsOnce && this.isFileSet);
+    const hasChanged = versionOf(file.stats!) !== turn.version;
     const isOpenEnded = reader.holdsRecord || reader.needsEnd;
 
     if (!hasChanged && !reader.hasEnded) {
@@ -338,7 +342,8 @@ export class Follower implements RecordSource {
     else file.state = reader.holdsRecord ? "held" : "withheld";
 
     file.withheldBytes = reader.pendingBytes;
-    if (this.readsOnce && file.state === "read") this.drained.add(file);
+    // A drain follows a single file until it has caught up, but gives each of several only one turn, so that it ends.
+    if (this.readsOnce && (file.state === "read" || this.isFileSet)) this.drained.add(file);
     if (!reader.isReusable || this.drained.has(file)) await file.closeReader();
     this.turn = undefined;
     return "again";

@@ -153,6 +153,6 @@ function plainName(path: string): string {
   return basename(withoutCodec(path));
 }
 
-function withoutCodec(path: string): string {
+export function withoutCodec(path: string): string {
   return codecOfPath(path) === undefined ? path : path.slice(0, path.lastIndexOf("."));
 }

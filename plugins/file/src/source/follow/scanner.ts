@@ -71,17 +71,17 @@ export class Scanner implements AsyncDisposable {
     }
   }
 
-  /** Remembers a failure of background work for `throwFailure`. */
+  /** Remembers a failure of background work for `takeFailure`. */
   fail(error: unknown): void {
     this.failure ??= error;
     this.signal();
   }
 
-  /** Throws the first failure since the last call. */
-  throwFailure(): void {
+  /** Returns the first failure since the last call, if any. */
+  takeFailure(): unknown {
     const { failure } = this;
     this.failure = undefined;
-    if (failure) throw failure;
+    return failure;
   }
 
   signal(): void {
