@@ -316,6 +316,21 @@ describe.each(["in/app.log", "in/app*.log"])("the neighbors of %s", (path) => {
     expect(route.delivered).toEqual(linesOf(lines(0, 14)));
   });
 
+  it("include a copy that comes to its turn before the truncation is noticed", async () => {
+    const route = await start();
+    fs.copyFileSync(route.path("in/app.log"), route.path("in/app.log.1"));
+    touchLater(route.path("in/app.log.1"));
+    await route.wait(1);
+
+    // A write through another name causes no watch event for the log.
+    fs.linkSync(route.path("in/app.log"), route.path("other/app.log"));
+    fs.writeFileSync(route.path("other/app.log"), lines(10, 12));
+    touchLater(route.path("in/app.log.1"));
+    await route.wait(0);
+    await route.wait(10);
+    expect(route.delivered).toEqual(linesOf(lines(0, 12)));
+  });
+
   it("include a copy that is compressed before the truncation is noticed", async () => {
     const route = await start();
     fs.copyFileSync(route.path("in/app.log"), route.path("in/app.log.1"));

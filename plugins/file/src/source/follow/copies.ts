@@ -89,13 +89,8 @@ export async function isOriginalOf(file: FollowedFile, found: FoundFile, { progr
   return file.path === withoutCodec(found.path) && hasHead(progress.checksum, await readHead(file.bytes, HEAD_BYTES));
 }
 
-/** Whether a new file starts like a related one and is not longer, as a copy that is still being written. It must be open. */
-export async function mayBeUnfinishedCopy(file: FollowedFile, entries: readonly FollowedFile[]): Promise<boolean> {
-  // A new log is no copy of its own rotations, although it may start with the same header.
-  const isOwnRotation = (other: FollowedFile): boolean => other.isRotated && !file.isRotated;
-  const originals = entries.filter(
-    (other) => other !== file && other.isOpen && !isOwnRotation(other) && isNamedAfter(file.path, other),
-  );
+/** Whether a file starts like one of `originals` and is not longer, as a copy that is still being written. All must be open. */
+export async function mayBeUnfinishedCopy(file: FollowedFile, originals: readonly FollowedFile[]): Promise<boolean> {
   if (originals.length === 0 || file.size === 0) return false;
 
   const head = await readHead(file.bytes, HEAD_BYTES);

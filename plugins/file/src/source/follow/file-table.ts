@@ -124,7 +124,20 @@ export class FileTable {
   /** Whether a prepared file must wait, because it may become the copy that another entry moves to. */
   async awaitsCopy(file: FollowedFile): Promise<boolean> {
     if (!this.options.followsRotations || file.hasDelivered || file.quietMs >= COPY_QUIET_MS) return false;
-    return await mayBeUnfinishedCopy(file, this.files);
+
+    // A new log is no copy of its own rotations, although it may start with the same header.
+    const mayBeOriginal = (other: FollowedFile): boolean => file.isRotated || !other.isRotated;
+    const originals = this.files.filter(
+      (other) => other !== file && other.isOpen && mayBeOriginal(other) && isNamedAfter(file.path, other),
+    );
+    if (await mayBeUnfinishedCopy(file, originals)) return true;
+
+    // The original may have been truncated since the last update.
+    for (const original of originals) {
+      await original.observeDescriptor();
+      if (!(await original.hasDeliveredBytes(this.options.checksumLimit))) return true;
+    }
+    return false;
   }
 
   /** Makes the next reads continue after the acknowledged records. */
@@ -326,7 +339,8 @@ export class FileTable {
     const recent = rotations.filter(({ found }) => found.stats.mtimeMs > this.since);
     if (recent.length === 0) return;
 
-    const claimed = indexOf(this.present);
+    // A file that was being renamed during the listing is gone for the moment, but still open.
+    const claimed = indexOf(this.files.filter(({ presence }) => presence !== "lost"));
     for (const { log, found } of recent) {
       const format = this.formatOf(log, found);
       if (!claimed.has(found) && !(format instanceof Error)) this.add(log, found, format, true);

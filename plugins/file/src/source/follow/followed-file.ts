@@ -192,7 +192,7 @@ export class FollowedFile {
     if (path !== this.path) this.isRotated = name !== this.name;
     this.path = path;
     this.presence = "present";
-    this.isSearched = false;
+    this.isSearched = this.wasRewritten = false;
     // A writer completes its last line when it reopens its log.
     if (this.stats) this.restartQuietTime();
   }
