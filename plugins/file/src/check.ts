@@ -2,7 +2,7 @@ import { checkInferTypes, checkPartitions, checkRecordsAt, rollingFields } from 
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
 import { type CheckContext, type Diagnostic, isTemplate, type Side } from "@mqb/sdk";
 import { checkDestination, literalsOf } from "@mqb/sdk/unstable";
-import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, folderModeOf, modeOf, namesFileSet } from "./config.ts";
+import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, folderModeOf, modeOf, mayNameFileSet } from "./config.ts";
 
 type Problem = Pick<Diagnostic, "level" | "code">;
 type AddDiagnostic = (problem: Problem, field: string, message: string, hint?: string) => void;
@@ -54,7 +54,7 @@ function checkWindows(config: FileConfig, add: AddDiagnostic): void {
 
   if (/^\/dev\/(?!std(?:in|out)$)/.test(config.path))
     add(INVALID, "path", `Windows has no ${config.path}`, "use - for standard input or output, or the null endpoint");
-  if (deletes(config) && !namesFileSet(config))
+  if (deletes(config) && !mayNameFileSet(config))
     add(
       INVALID,
       "delete",
@@ -122,7 +122,7 @@ function lineOptions(config: FileConfig): Record<string, boolean> {
 
 /** Whether `delete` applies to the records of one file rather than to whole files. */
 function removesRecords(config: FileConfig): boolean {
-  return config.delete === true && !namesFileSet(config);
+  return config.delete === true && !mayNameFileSet(config);
 }
 
 function checkRecordStart(config: FileConfig, add: AddDiagnostic): void {
@@ -210,7 +210,7 @@ function checkWithoutMode(config: FileConfig, add: AddDiagnostic): void {
   for (const field of ["delete", "group_id", "read_from_tail"] as const) {
     if (config[field] == null || config[field] === false) continue;
     if (field === "group_id" && config.checkpoint_store != null) continue;
-    if (field === "delete" && namesFileSet(config)) continue;
+    if (field === "delete" && mayNameFileSet(config)) continue;
     // `checkPacked` reports it, regardless of the mode.
     if (field === "delete" && (config.compression !== "none" || config.encryption != null)) continue;
     add(NO_EFFECT, field, `file.${field} has no effect without an explicit file.mode`, modeHint(field));

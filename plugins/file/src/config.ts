@@ -44,7 +44,7 @@ export const fileConfig = z
         "x-mqb-file": true,
         "x-mqb-template": "required",
         description:
-          "The file, relative to the working directory. A source also accepts a directory (with its subdirectories) or a glob pattern, whose files it reads in name order: once, or in a short route as they appear. A sink accepts a template. With a trailing slash, a rolling option or `name_by: source_position`, the directory that receives the files.",
+          "The file, relative to the working directory. A source also accepts a directory (with its subdirectories) or a glob pattern, whose files it reads in name order and then follows; a directory is read once unless it has a position or `delete`. A sink accepts a template. With a trailing slash, a rolling option or `name_by: source_position`, the directory that receives the files.",
         examples: ["/data/orders.jsonl"],
       }),
     mode: z.enum(["consume", "subscribe", "group_subscribe"]).optional().meta({
@@ -178,8 +178,8 @@ export function modeOf(config: FileConfig): SourceMode {
   return config.mode ?? "consume";
 }
 
-/** Whether the options alone show that `path` is a folder or a pattern. A bare path without an extension has `infer_format`. */
-export function namesFileSet({
+/** Whether the options suggest a folder or a pattern. A bare path without an extension, such as `inbox`, has `infer_format`. */
+export function mayNameFileSet({
   path,
   infer_format: infersFormat,
 }: {
@@ -191,7 +191,7 @@ export function namesFileSet({
 
 /** Whether acked records or files are removed. As in mq-bridge, a single file requires an explicit `mode`. */
 export function deletes(config: FileConfig): boolean {
-  return config.delete === true && (config.mode !== undefined || namesFileSet(config));
+  return config.delete === true && (config.mode !== undefined || mayNameFileSet(config));
 }
 
 /** How the sink writes into a directory, or `undefined` if `path` is one file. */

@@ -2,7 +2,7 @@ import { formatTraits, recordsOfCopy, requireFolderFormat, withBackslashNull } f
 import { isJsonLinesPath, partExtension } from "@mqb/formats";
 import { isTemplate, type Side } from "@mqb/sdk";
 import type { CopyDefinition, CopyRequest, EndpointTraits, RawConfig } from "@mqb/sdk/commands";
-import { type FileConfig, namesFileSet } from "./config.ts";
+import { type FileConfig, mayNameFileSet } from "./config.ts";
 import { TABLE_TOKEN } from "./sink/empty-files.ts";
 import { isStdin } from "./source/stream-input.ts";
 
@@ -33,7 +33,7 @@ export const copy: CopyDefinition = {
     if (isStdin(String(path)))
       return { config, starts: "the first record", ends: "the end of input", effect: false, isStored: true };
 
-    const deleted = namesFileSet(config) ? "files" : "records";
+    const deleted = mayNameFileSet(config) ? "files" : "records";
     const isReadOnce = String(path).includes("*") && config["checkpoint_store"] == null && deletes !== true;
     return {
       config,

@@ -1,5 +1,5 @@
 import { isRoutePosition, type RawConfig } from "@mqb/sdk/commands";
-import { namesFileSet } from "./config.ts";
+import { mayNameFileSet } from "./config.ts";
 import { fileErrors } from "./errors.ts";
 import { isStdin } from "./source/stream-input.ts";
 
@@ -10,7 +10,7 @@ export function resume(written: RawConfig, id: string | undefined, store?: strin
 
   if (isStdin(String(written["path"]))) return written;
   if (written["delete"] === true) {
-    if (!namesFileSet(written)) return written;
+    if (!mayNameFileSet(written)) return written;
 
     // A drop folder needs a position too, for the files that are not deleted yet.
     const { mode, ...withoutMode } = written;

@@ -2,6 +2,8 @@ import * as fs from "node:fs";
 import { gzipSync } from "node:zlib";
 import { ACK, Message, NACK } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
+import { ChunkPool } from "../src/source/follow/chunk-pool.ts";
+import { RegularInput } from "../src/source/follow/regular-input.ts";
 import { FollowingRoute } from "./following-route.ts";
 import { lines, texts, Workspace } from "./support.ts";
 
@@ -344,6 +346,22 @@ describe.each(["in/app.log", "in/app*.log"])("the neighbors of %s", (path) => {
     expect(route.delivered).toEqual(linesOf(lines(0, 12)));
   });
 
+  it("include the archive of a log that expires during an outage, which is not read again", async () => {
+    const route = await start();
+    await route.disconnect();
+    route.append("in/app.log", lines(10, 12));
+    route.append("in/app.log.1.gz", gzipSync(lines(0, 12)));
+    touchLater(route.path("in/app.log.1.gz"));
+    fs.rmSync(route.path("in/app.log"));
+    await route.wait(2);
+    fs.rmSync(route.path("in/app.log.1.gz"));
+    await route.wait(2);
+
+    await route.start();
+    await route.wait(10);
+    expect(route.delivered).toEqual(linesOf(lines(0, 12)));
+  });
+
   it("include the compressed form of an old rotation, which is not read while it is being written", async () => {
     const route = await start();
     route.append("in/app.log.1", "old\n");
@@ -365,6 +383,36 @@ describe.each(["in/app.log", "in/app*.log"])("the neighbors of %s", (path) => {
     await route.wait(10);
     expect(route.delivered).toEqual(linesOf(lines(0, 10)));
   });
+});
+
+it.each([
+  ["another log with the same banner", "shop-debug.log", "starting\nsecret\n", touchLater, []],
+  ["another log with the same first batch", "shop.log.2", "starting\nother contents\n", touchLater, ["one\n"]],
+  ["an old rotation", "shop.log.1", "starting\nold\n", (path: string) => fs.utimesSync(path, 1, 1), ["one more\n"]],
+])("does not continue a truncated log in %s", async (_case, neighbor, contents, touch, appends) => {
+  const route = await FollowingRoute.create({ path: "shop.log", format: "raw" });
+  route.append("shop.log", "starting\n");
+  await route.start();
+  for (const text of appends) route.append("shop.log", text);
+  await route.wait(1);
+
+  route.append(neighbor, contents);
+  touch(route.path(neighbor));
+  fs.writeFileSync(route.path("shop.log"), "new\n");
+  await route.wait(10);
+  expect(route.warnings).toEqual([expect.stringContaining("shop.log was truncated")]);
+  expect(route.delivered).not.toContain("secret");
+  expect(route.delivered).not.toContain("old");
+});
+
+it("does not read beyond the size that an empty file had when its turn began", async () => {
+  await using workspace = await Workspace.create();
+  const input = new RegularInput();
+  input.fd = fs.openSync(await workspace.dir.write("copy", "written since\n"), "r");
+
+  const chunks = await input.readFrom(0, new ChunkPool({ left: 0 }));
+  expect(await chunks.next()).toBe("end");
+  await input.close();
 });
 
 it("does not take the rotations of another numbered log for its own", async () => {

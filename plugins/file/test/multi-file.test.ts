@@ -88,12 +88,12 @@ describe("a directory or pattern", () => {
     await expect(source.receive()).rejects.toMatchObject({ code: "MQB_FINISHED" });
   });
 
-  it("is rejected as a pattern that a continuous route cannot follow", async () => {
+  it("is followed as a pattern of a continuous route, also without a position", async () => {
     await using workspace = await workspaceWith({ "a.log": "1\n" });
-    await expect(workspace.source({ path: "in/*.log" }, workspace.context())).rejects.toMatchObject({
-      kind: "config",
-      hint: expect.stringMatching(/checkpoint_store.*exit_on_empty/),
-    });
+    const source = await workspace.source({ path: "in/*.log", format: "raw" }, workspace.context());
+    expect(await source.take()).toEqual(["1"]);
+    await workspace.append("in/b.log", "2\n");
+    expect(await source.take()).toEqual(["2"]);
   });
 
   it("is rejected without matches, or with an option for a single file", async () => {

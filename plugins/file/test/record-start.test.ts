@@ -52,6 +52,13 @@ it("holds a record for two quiet seconds, and repeats its lines after a restart"
   expect(route.delivered.slice(3)).toEqual(["4 d"]);
 });
 
+it("keeps a record whole whose last line has no line break", async () => {
+  const route = await FollowingRoute.create({ path: "in/", format: "raw", record_start, delete: true });
+  route.append("in/a.log", "1 a\n\tat one\n\tat two");
+  await route.drain();
+  expect(route.delivered).toEqual(["1 a\n\tat one\n\tat two"]);
+});
+
 it("keeps a record whole that a copy continues", async () => {
   const route = await FollowingRoute.create({ path: "a.log", format: "raw", record_start });
   route.append("a.log", "1 a\n2 b\n");

@@ -44,8 +44,9 @@ export class MultilineDecoder implements RecordDecoder {
     return this.lines.pending;
   }
 
+  /** An incomplete line may belong to the record, so that is not ready for a flush. */
   get holdsRecord(): boolean {
-    return this.held.length > 0;
+    return this.held.length > 0 && this.pending === 0;
   }
 
   feed(bytes: Buffer, start?: number, end?: number): void {
@@ -108,14 +109,14 @@ export class MultilineDecoder implements RecordDecoder {
     const joinedLength = held.length + delimiters * delimiter.length + line.length;
     if (joinedLength > maxMessageBytes || this.recordStart.test(line.toString())) this.completeRecord();
 
-    if (this.holdsRecord) for (let count = 0; count < delimiters; count++) held.put(delimiter);
+    if (held.length > 0) for (let count = 0; count < delimiters; count++) held.put(delimiter);
     held.put(line);
     this.heldOffset = offsetAfter;
     this.emptyLines = 0;
   }
 
   private completeRecord(): void {
-    if (!this.holdsRecord) return;
+    if (this.held.length === 0) return;
 
     this.complete.push({ bytes: Buffer.from(this.held.written()), offset: this.heldOffset });
     this.held.length = 0;

@@ -1,14 +1,14 @@
 import { optionsOfFile, unreadBytes } from "@mqb/dataset";
 import type { OpenContext } from "@mqb/sdk";
 import { type BacklogProbe, backlogProbe } from "@mqb/sdk/unstable";
-import { deletes, type FileConfig, modeOf, pathOf } from "../config.ts";
+import { type FileConfig, modeOf, pathOf } from "../config.ts";
 import { kindOf, listSource, selectionOf } from "./file-list.ts";
 import { versionOf } from "./follow/followed-file.ts";
 import type { FoundFile } from "./follow/listing.ts";
 import type { FilePosition, StoredPosition } from "./follow/position.ts";
 import { OffsetFile } from "./offset-file.ts";
 import { SCANNER, STATE } from "./open.ts";
-import { FILES } from "./open-source.ts";
+import { FILES, isReadOnce } from "./open-source.ts";
 import { isStdin } from "./stream-input.ts";
 
 /** Measures the bytes after the acknowledged offsets of the files that match. */
@@ -20,8 +20,9 @@ export function openBacklog(config: FileConfig, context: OpenContext): BacklogPr
       target: ({ path }) => path,
       client: { connect: async () => {}, close() {} },
       async backlog(probing) {
-        const isFollowed = config.checkpoint_store != null || deletes(config);
-        const listed = isFollowed ? undefined : (context.session.get(FILES) ?? (await listSource(config, context)));
+        const kind = await kindOf(config, context);
+        const isListed = kind !== "file" && isReadOnce(config, kind, context);
+        const listed = isListed && (context.session.get(FILES) ?? (await listSource(config, context)));
         const bytes = listed ? unreadBytes(listed, await probing.position()) : await bytesLeft(config, context);
         return bytes === undefined ? undefined : { bytes };
       },

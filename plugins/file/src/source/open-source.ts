@@ -5,7 +5,7 @@ import { type DataFile, DatasetReader, optionsOfFile } from "@mqb/dataset";
 import { formatExtension } from "@mqb/formats";
 import { type Consumer, cursorSource, type OpenContext, sessionKey } from "@mqb/sdk";
 import { acquireClient } from "@mqb/sdk/unstable";
-import { deletes, type FileConfig, modeOf, namesFileSet, pathOf } from "../config.ts";
+import { deletes, type FileConfig, modeOf, mayNameFileSet, pathOf } from "../config.ts";
 import { fileErrors, notReadable } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";
 import { openParquetConsumer } from "../parquet/source.ts";
@@ -30,21 +30,23 @@ const listedFiles = cursorSource<FileConfig, readonly DataFile[]>({
 export async function openSource(written: FileConfig, context: OpenContext): Promise<Consumer> {
   const config = context.readOnly ? { ...written, delete: false } : written;
   if (deletes(config)) context.assertWritable?.(pathOf(config, context));
-  if ((await kindOf(config, context)) === "file") return await openFile(config, context);
+  const kind = await kindOf(config, context);
+  if (kind === "file") return await openFile(config, context);
 
-  const { path, mode } = config;
-  if (modeOf(config) !== "consume")
-    throw fileErrors.WRONG_TYPE({
-      path,
-      found: "a directory or a pattern",
-      reason: `mode: ${mode} requires a single file`,
-    });
-
-  // Without a position, only deleting the files shows which ones are new.
-  if (config.checkpoint_store == null && !deletes(written)) return await openListing(config, context);
+  if (modeOf(config) !== "consume") {
+    const option = config.read_from_tail ? "read_from_tail" : `mode: ${config.mode}`;
+    const reason = `${option} requires a single file`;
+    throw fileErrors.WRONG_TYPE({ path: config.path, found: "a directory or a pattern", reason });
+  }
+  if (isReadOnce(written, kind, context)) return await openListing(config, context);
 
   if (!config.infer_format && config.format !== "parquet") await requireCodec(config.compression);
   return await openFollower(config, await selectionOf(config, context), context);
+}
+
+/** Without a position or `delete`, only the pattern of a continuous route is followed. */
+export function isReadOnce(config: FileConfig, kind: "folder" | "pattern", { drain }: OpenContext): boolean {
+  return config.checkpoint_store == null && !deletes(config) && (kind === "folder" || drain !== undefined);
 }
 
 async function openFile(written: FileConfig, context: OpenContext): Promise<Consumer> {
@@ -57,7 +59,7 @@ async function openFile(written: FileConfig, context: OpenContext): Promise<Cons
 
   const config = optionsOfFile(written, written.path);
   // The configuration was validated for deleting files, which allows formats that cannot be compacted.
-  if (deletes(config) && namesFileSet(config))
+  if (deletes(config) && mayNameFileSet(config))
     throw fileErrors.WRONG_TYPE(
       { path: config.path, found: "a single file", reason: "delete requires a folder or a pattern" },
       { hint: "to remove records from the file instead, set format and mode: consume" },
@@ -93,15 +95,6 @@ async function openListing(config: FileConfig, context: OpenContext): Promise<Co
 
 async function inputFiles(config: FileConfig, context: OpenContext): Promise<DataFile[]> {
   const { path } = config;
-  if (!context.drain && path.includes("*")) {
-    throw fileErrors.WRONG_TYPE(
-      { path, found: "a pattern", reason: "following one requires a stored position" },
-      {
-        hint: "to follow it, write a route with from and to, or set group_id and checkpoint_store without mode; to read it once, set exit_on_empty: true or use --drain",
-      },
-    );
-  }
-
   const files = (await listSource(config, context)) ?? [];
   const isOutput = outputMatcher(config, context);
   const inputs = files.filter(({ name }) => !isOutput(resolve(context.baseDir, name)));

@@ -174,10 +174,7 @@ class FileSource implements FollowerHooks {
   /** Continues the table of the previous connection, unless another process or a command has changed the stored position. */
   private async openScanner(stored: StoredPosition | undefined): Promise<Scanner> {
     const { context, state } = this;
-    const isUnchanged = isDeepStrictEqual(
-      JSON.parse(JSON.stringify(stored ?? null)),
-      JSON.parse(state.stored ?? "null"),
-    );
+    const isUnchanged = isDeepStrictEqual(stored, state.stored && JSON.parse(state.stored));
     if (!isUnchanged) {
       await this.disposeScanner();
       state.position = undefined;

@@ -1,13 +1,13 @@
-import { basename, dirname } from "node:path";
+import { dirname } from "node:path";
 import { codecOfPath } from "@mqb/formats";
 import { close, readAt } from "../../fs-calls.ts";
 import { type FollowedFile, openFile } from "./followed-file.ts";
 import type { FileFormat, FileFormats } from "./formats.ts";
 import { type FoundFile, filesIn, type Match } from "./listing.ts";
 import type { Progress } from "./position.ts";
-import { HEAD_BYTES, hasHead } from "./prefix-checksum.ts";
-import { countMatches, readHead } from "./read-bytes.ts";
-import { isNamedAfter, originalPaths, trustedOwners, unfinishedArchives, withoutCodec } from "./rotations.ts";
+import { HEAD_BYTES, hasHead, MAX_PREFIX_BYTES } from "./prefix-checksum.ts";
+import { checksumOf, countMatches, readHead } from "./read-bytes.ts";
+import { isNamedAfter, isRotationOf, trustedOwners, unfinishedArchives } from "./rotations.ts";
 
 /** An entry that can continue in another file. */
 export interface Copy {
@@ -43,11 +43,15 @@ export async function copyCandidates(files: readonly FollowedFile[], matches: re
   return [...newestFirst, ...unfinished];
 }
 
-/** Returns the first of the entries whose delivered bytes `found` starts with, after decompression. */
+/**
+ * Returns the first of the entries whose delivered bytes `found` starts with, after decompression.
+ * @param isRecent Whether `found` was modified since the first start.
+ */
 export async function findCopy(
   found: FoundFile,
   entries: readonly FollowedFile[],
   formats: FileFormats,
+  isRecent: boolean,
 ): Promise<Copy | undefined> {
   const movable = entries.filter((file) => mayMoveTo(file, found));
   if (movable.length === 0) return undefined;
@@ -66,7 +70,8 @@ export async function findCopy(
       heads.set(format, head);
 
       const fits = ({ offset }: Progress): boolean => format.settings.isPacked || offset <= opened.stats.size;
-      const possible = mayBeShorter(file, found) ? file.marks.map(({ progress }) => progress) : [file.delivered];
+      const possible =
+        isRecent && mayBeShorter(file, found) ? file.marks.map(({ progress }) => progress) : [file.delivered];
       const marks = possible.filter((mark) => mark.checksum.length > 0 && fits(mark));
       const checksums = marks.map(({ checksum }) => checksum);
       if (!checksums[0] || !hasHead(checksums[0], head)) continue;
@@ -80,13 +85,14 @@ export async function findCopy(
   }
 }
 
-/**
- * Whether an entry was created for the copy that `found` is the compressed form of. `copytruncate` with `compress` deletes that
- * copy at once, and reading it through its descriptor would repeat the log.
- */
-export async function isOriginalOf(file: FollowedFile, found: FoundFile, { progress }: Copy): Promise<boolean> {
-  if (file.presence !== "gone" || file.hasDelivered || !file.isOpen) return false;
-  return file.path === withoutCodec(found.path) && hasHead(progress.checksum, await readHead(file.bytes, HEAD_BYTES));
+/** Whether one of `others` has all the bytes of a file. All must be open. */
+export async function isContainedIn(file: FollowedFile, others: readonly FollowedFile[]): Promise<boolean> {
+  const head = await readHead(file.bytes, HEAD_BYTES);
+  for (const other of others) {
+    if (!head.equals(await readHead(other.bytes, head.length))) continue;
+    if ((await countMatches(other.bytes, [await checksumOf(file.bytes, MAX_PREFIX_BYTES)])) === 1) return true;
+  }
+  return false;
 }
 
 /** Whether a file starts like one of `originals` and is not longer, as a copy that is still being written. All must be open. */
@@ -111,15 +117,15 @@ function mayMoveTo(file: FollowedFile, found: FoundFile): boolean {
 
   // A pattern can include logrotate's `olddir`.
   const isElsewhere = dirname(found.path) !== dirname(file.path);
-  if (isElsewhere) return originalPaths(found.path).some((original) => basename(original) === basename(file.name));
+  if (isElsewhere) return isRotationOf(found.path, file.name);
 
-  // An unrelated plain file with the same bytes is probably the output of a route, which would then read its own records.
+  // An unrelated plain file with the same bytes is another log with the same banner, or the output of a route.
   return found.name !== undefined || codecOfPath(found.path) !== undefined || isNamedAfter(found.path, file);
 }
 
 /**
  * Lines that are written between a rotation's copy and the removal of the original may have been delivered, although the copy
- * lacks them. Such a copy is continued after the last batch that it has.
+ * lacks them. Such a copy must have every batch up to its end, and is continued after the last of them.
  */
 function mayBeShorter(file: FollowedFile, { path }: FoundFile): boolean {
   const isRotation = file.wasRewritten || codecOfPath(path) !== undefined;

@@ -48,8 +48,7 @@ export class DropFolder {
 
     // A comparison that was postponed could still find a change in the middle.
     if (file.needsComparison) {
-      const isIntact =
-        (await table.prepare(file)) && (await file.hasDeliveredBytes(table.options.checksumLimit, false));
+      const isIntact = (await table.prepare(file)) && (await file.revalidate(table.options.checksumLimit, false));
       if (!isIntact) return;
     }
 

@@ -1,13 +1,13 @@
 import { dirname } from "node:path";
 import { compareKeys } from "@mqb/dataset";
 import type { Clock, Logger, MqbError } from "@mqb/sdk";
-import { copyCandidates, findCopy, isOriginalOf, mayBeUnfinishedCopy } from "./copies.ts";
+import { copyCandidates, findCopy, isContainedIn, mayBeUnfinishedCopy } from "./copies.ts";
 import { Descriptors, IDLE_MS } from "./descriptors.ts";
 import { FollowedFile } from "./followed-file.ts";
 import type { FileFormat, FileFormats } from "./formats.ts";
 import { type FoundFile, filesIn, findFile, InodeIndex, type Listing, type Match, type Selection } from "./listing.ts";
 import type { Position } from "./position.ts";
-import { isNamedAfter, Rotations } from "./rotations.ts";
+import { isNamedAfter, Rotations, sharesStem } from "./rotations.ts";
 
 /** How long the entry of a deleted or lost file stays, for late writes and for a copy that appears. */
 const LINGER_MS = 10_000;
@@ -106,15 +106,17 @@ export class FileTable {
   }
 
   /**
-   * Opens a file and confirms that it can be continued. Call it before reading.
-   * @returns False if the file has moved or changed, or turns out to be the copy of another entry. Then call `update`.
+   * Opens a file and confirms that it can be continued. Call it before reading. A new file that turns out to be the copy
+   * of another entry is removed from the table.
+   * @returns False if the file has moved, has changed or was removed. Then call `update`.
    */
   async prepare(file: FollowedFile): Promise<boolean> {
     if (!(await this.descriptors.openToRead(file))) return false;
 
     await file.observeDescriptor();
-    if (!(await file.hasDeliveredBytes(this.options.checksumLimit))) return false;
-    if (file.hasDelivered || file.presence !== "present") return true;
+    if (!(await file.revalidate(this.options.checksumLimit))) return false;
+    if (file.hasDelivered) return true;
+    if (file.presence === "gone") return !(await this.forgetIfCopy(file));
 
     // A copy can appear after the search for it. Reading it from its start would repeat records.
     const name = file.isRotated ? undefined : file.name;
@@ -128,14 +130,14 @@ export class FileTable {
     // A new log is no copy of its own rotations, although it may start with the same header.
     const mayBeOriginal = (other: FollowedFile): boolean => file.isRotated || !other.isRotated;
     const originals = this.files.filter(
-      (other) => other !== file && other.isOpen && mayBeOriginal(other) && isNamedAfter(file.path, other),
+      (other) => other !== file && other.isOpen && mayBeOriginal(other) && sharesStem(file.path, other),
     );
     if (await mayBeUnfinishedCopy(file, originals)) return true;
 
     // The original may have been truncated since the last update.
     for (const original of originals) {
       await original.observeDescriptor();
-      if (!(await original.hasDeliveredBytes(this.options.checksumLimit))) return true;
+      if (!(await original.revalidate(this.options.checksumLimit))) return true;
     }
     return false;
   }
@@ -195,7 +197,7 @@ export class FileTable {
       const hasBytesToCompare = file.hasDelivered || file.delivered.checksum.length > 0;
       if (found && !(hasBytesToCompare && file.needsComparison)) continue;
 
-      if (!(await this.hasDeliveredBytes(file))) {
+      if (!(await this.revalidate(file))) {
         // Under another name, the inode was reused, and never was this entry's file.
         Object.assign(file, { path, isRotated });
         await file.markLost(found?.path === path);
@@ -267,9 +269,9 @@ export class FileTable {
   }
 
   /** A present file that cannot be opened now is compared before it is read. */
-  private async hasDeliveredBytes(file: FollowedFile): Promise<boolean> {
+  private async revalidate(file: FollowedFile): Promise<boolean> {
     if (file.presence === "present" && !(await this.descriptors.openIfPossible(file))) return true;
-    return file.isOpen && (await file.hasDeliveredBytes(this.options.checksumLimit));
+    return file.isOpen && (await file.revalidate(this.options.checksumLimit));
   }
 
   /** Rule 3. */
@@ -283,30 +285,40 @@ export class FileTable {
       (found) => !claimed.has(found) && !this.options.selection.isOutput(found.path),
     );
 
-    // Trying each entry's own path first keeps a restored folder from comparing all files with each other.
+    // The own path comes first, so that a restored folder does not compare all files with each other. A related name is
+    // next, because the archive of another log can start with the same banner.
     const byPath = new Map(movable.map((file) => [file.path, [file]]));
-    const remaining: FoundFile[] = [];
-    for (const found of candidates) {
-      const isTaken = await this.moveOneTo(found, byPath.get(found.path) ?? []);
-      if (!isTaken) remaining.push(found);
-    }
-    for (const found of remaining) await this.moveOneTo(found, movable);
+    const passes: ((found: FoundFile) => readonly FollowedFile[])[] = [
+      ({ path }) => byPath.get(path) ?? [],
+      ({ path }) => movable.filter((file) => file.presence !== "present" && isNamedAfter(path, file)),
+      () => movable,
+    ];
+
+    const unclaimed = new Set(candidates);
+    for (const entriesFor of passes)
+      for (const found of unclaimed) if (await this.moveOneTo(found, entriesFor(found))) unclaimed.delete(found);
   }
 
   /** Moves the first vanished entry whose bytes `found` has. It replaces an entry that has not delivered from that file. */
   private async moveOneTo(found: FoundFile, entries: readonly FollowedFile[]): Promise<boolean> {
     const { formats, followsRotations } = this.options;
     const vanished = entries.filter((file) => file.presence !== "present" && file.hasDelivered);
-    const copy = followsRotations && (await findCopy(found, vanished, formats));
+    const copy = followsRotations && (await findCopy(found, vanished, formats, this.isRecent(found)));
     if (!copy) return false;
 
-    for (const file of this.files) {
-      const isReplaced =
-        file.presence === "present" ? file.isSameFile(found.stats) : await isOriginalOf(file, found, copy);
-      if (isReplaced) await this.forget(file);
-    }
+    const replaced = this.present.find((file) => file.isSameFile(found.stats));
+    if (replaced) await this.forget(replaced);
     await copy.file.moveTo(found, copy.format, copy.progress);
     this.revision += 1;
+    return true;
+  }
+
+  /** Forgets a rotation that was deleted before its turn, if it was a copy: another entry delivers all of its bytes. */
+  private async forgetIfCopy(file: FollowedFile): Promise<boolean> {
+    const related = this.files.filter((other) => other !== file && other.isOpen && sharesStem(file.path, other));
+    if (!file.isRotated || !(await isContainedIn(file, related))) return false;
+
+    await this.forget(file);
     return true;
   }
 
@@ -336,7 +348,7 @@ export class FileTable {
     if (!followsRotations || !this.hasStarted) return;
 
     const rotations = await new Rotations(this.files, listing.matches).findUnknown(selection, listing);
-    const recent = rotations.filter(({ found }) => found.stats.mtimeMs > this.since);
+    const recent = rotations.filter(({ found }) => this.isRecent(found));
     if (recent.length === 0) return;
 
     // A file that was being renamed during the listing is gone for the moment, but still open.
@@ -345,6 +357,10 @@ export class FileTable {
       const format = this.formatOf(log, found);
       if (!claimed.has(found) && !(format instanceof Error)) this.add(log, found, format, true);
     }
+  }
+
+  private isRecent({ stats }: FoundFile): boolean {
+    return stats.mtimeMs > this.since;
   }
 
   private add(name: string, found: FoundFile, format: FileFormat, isRotated: boolean): void {
@@ -394,7 +410,9 @@ export class FileTable {
         other.name === file.name && other.isRotated && !other.hasDelivered && !file.hasDelivered;
       if (hasExpired || file.state === "skipped" || this.present.some(isReadAsRotation)) continue;
 
-      this.options.log.warn(`${file.label} is gone or was replaced, and no file in its folder continues it; ${notice}`);
+      const isReplaced = this.present.some(({ path }) => path === file.path);
+      const event = isReplaced ? "was replaced by a file that is read from its start" : "is gone";
+      this.options.log.warn(`${file.label} ${event}; ${notice}`);
     }
   }
 

@@ -227,12 +227,13 @@ export class FollowedFile {
   }
 
   /**
-   * Whether the open file still has the delivered bytes. Their end is compared each time, and all of them as often as
-   * `comparisonIntervalMs` allows, so a change in the middle of a large file may be noticed by a later call.
+   * Returns whether the open file still has the delivered bytes, and closes the reader if the bytes after them have changed.
+   * Their end is compared each time, and all of them as often as `comparisonIntervalMs` allows, so a change in the middle of a
+   * large file may be noticed by a later call.
    * @param checksumLimit The number of bytes that a checksum covers at most.
    * @param isThrottled With false, all bytes are compared now.
    */
-  async hasDeliveredBytes(checksumLimit: number, isThrottled = true): Promise<boolean> {
+  async revalidate(checksumLimit: number, isThrottled = true): Promise<boolean> {
     if (!this.needsComparison) return true;
 
     const { offset, checksum } = this.delivered;

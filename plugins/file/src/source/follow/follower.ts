@@ -79,6 +79,7 @@ export class Follower implements RecordSource {
   private hasReadInRound = false;
   private turn: Turn | undefined;
   private readonly drained = new WeakSet<FollowedFile>();
+  private readonly skipped = new WeakSet<FollowedFile>();
   private readonly described = new WeakSet<FollowedFile>();
   /** The files that have a reader, most recently read last. */
   private readonly withReaders = new Set<FollowedFile>();
@@ -305,8 +306,8 @@ export class Follower implements RecordSource {
 
   /** Leaves a file out until it changes. The warning is given once. */
   private async skip(file: FollowedFile, error: Error): Promise<void> {
-    if (this.reported.get(file) !== "skipped") logSkip(this.context.log, error);
-    this.reported.set(file, "skipped");
+    if (!this.skipped.has(file)) logSkip(this.context.log, error);
+    this.skipped.add(file);
     file.state = "skipped";
     await file.closeReader();
   }

@@ -37,7 +37,7 @@ export async function checksumOf(file: StoredBytes, length: number): Promise<Pre
 }
 
 /**
- * Returns how many of the leading `checksums` the file has.
+ * Returns how many of the `checksums` the file has before it ends, or 0 if it contradicts one.
  * @param checksums Those of one file, by ascending length.
  */
 export async function countMatches(file: StoredBytes, checksums: readonly PrefixChecksum[]): Promise<number> {
@@ -48,7 +48,7 @@ export async function countMatches(file: StoredBytes, checksums: readonly Prefix
     for (const expected of checksums.slice(count)) {
       actual = extended(actual, chunk, offset, expected.length);
       if (actual.length < expected.length) break;
-      if (actual.crc32 !== expected.crc32) return count;
+      if (actual.crc32 !== expected.crc32) return 0;
       count += 1;
     }
     offset += chunk.length;

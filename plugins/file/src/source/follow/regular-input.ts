@@ -16,12 +16,13 @@ export class RegularInput {
   fd: number | undefined;
   /** The position of the next read. */
   position = 0;
-  /** Reads end at this position. With 0, they end where the file does: files of `/proc` have contents but no size. */
+  /** Reads end at this position, unless the file is sizeless. */
   limit = 0;
   /** Set when a read has found other bytes before `position`. */
   isRewritten = false;
   /** The last bytes before `position` as they were read. Undefined if they are not known. */
   private tail: Buffer | undefined;
+  /** Whether the file has contents although its size is 0, as in `/proc`. */
   private isSizeless = false;
   private readonly mutex = new Mutex();
 
@@ -85,7 +86,11 @@ export class RegularInput {
   /** Reads after the headroom and returns the byte count, or 0 if the file was rewritten. */
   private async readInto(fd: number, bytes: Buffer, length: number): Promise<number> {
     const count = await read(fd, bytes, CHUNK_HEADROOM, length, this.position);
-    if (count > 0 && this.limit === 0 && this.position === 0) this.isSizeless = (await fstat(fd)).size === 0n;
+    if (this.limit > 0) this.isSizeless = false;
+    else if (count > 0 && this.position === 0) this.isSizeless = (await fstat(fd)).size === 0n;
+
+    // An empty file has grown since its limit was set.
+    if (this.limit === 0 && !this.isSizeless) return 0;
 
     // Compared after the read, because the file may be rewritten at any time before it.
     this.isRewritten ||= !(await this.compareTail(this.tail!));

@@ -88,9 +88,24 @@ export class Rotations {
   }
 }
 
-/** Whether `path` is named after a log, as `app.log.1`, `app.1.log` and `app-20260131.log.gz` are after `app.log`. */
+/** Whether `path` is named after a log, as `app.log.old`, `app.1.log` and `app-20260131.log.gz` are, but not `app-debug.log`. */
 export function isNamedAfter(path: string, log: Pick<FollowedFile, "name" | "path">): boolean {
+  const name = basename(path);
+  return [log.name, log.path].some((own) => {
+    const stem = stemOf(own);
+    const isNumbered = name.startsWith(stem) && /^[._-]\d/.test(name.slice(stem.length));
+    return isNumbered || name === basename(own) || name.startsWith(`${plainName(own)}.`) || isRotationOf(name, own);
+  });
+}
+
+/** Whether the name of `path` starts like that of a log without its extension. */
+export function sharesStem(path: string, log: Pick<FollowedFile, "name" | "path">): boolean {
   return [log.name, log.path].some((own) => basename(path).startsWith(stemOf(own)));
+}
+
+/** Whether `path` is a numbered or dated rotation of a file with the name of `log`, in any folder. */
+export function isRotationOf(path: string, log: string): boolean {
+  return originalPaths(basename(path)).includes(basename(log));
 }
 
 /** Returns a test for the compressed files among `paths` whose originals still exist, because those are incomplete. */
@@ -115,7 +130,7 @@ export async function trustedOwners(
 }
 
 /** The paths of which `path` is a numbered or dated rotation. `app.1.2.gz` can be one of `app` or of `app.1`. */
-export function originalPaths(path: string): string[] {
+function originalPaths(path: string): string[] {
   const name = plainName(path);
   const folder = path.slice(0, path.length - basename(path).length);
   const suffixes = [...name.matchAll(/[.-]\d/g)].filter(({ index }) => ROTATION_SUFFIX.test(name.slice(index)));
@@ -153,6 +168,6 @@ function plainName(path: string): string {
   return basename(withoutCodec(path));
 }
 
-export function withoutCodec(path: string): string {
+function withoutCodec(path: string): string {
   return codecOfPath(path) === undefined ? path : path.slice(0, path.lastIndexOf("."));
 }
