@@ -119,7 +119,7 @@ describe("drains with a position", () => {
     fs.rmSync(route.path("in/a.log"));
     await route.drain();
     await route.drain();
-    expect(route.warnings).toEqual([expect.stringMatching(/^in\/a\.log is gone.*after its first 1 record/)]);
+    expect(route.warnings).toEqual([expect.stringMatching(/^in\/a\.log is gone.*the first 1 record/)]);
   });
 
   it.each(["link.txt", "b.part"])("fail at %s, which a continuous route skips", async (name) => {

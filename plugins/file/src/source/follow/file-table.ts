@@ -399,20 +399,16 @@ export class FileTable {
 
   private reportLosses(lost: readonly FollowedFile[]): void {
     for (const file of lost) {
-      const notice = `anything that was written after its first ${file.deliveredAmount} is not delivered`;
-      if (file.wasRewritten) {
-        this.options.log.warn(`${file.label} was truncated or rewritten, and is read again from its start; ${notice}`);
-        continue;
-      }
-
       const hasExpired = file.isRotated && file.isComplete;
       const isReadAsRotation = (other: FollowedFile): boolean =>
         other.name === file.name && other.isRotated && !other.hasDelivered && !file.hasDelivered;
       if (hasExpired || file.state === "skipped" || this.present.some(isReadAsRotation)) continue;
 
-      const isReplaced = this.present.some(({ path }) => path === file.path);
-      const event = isReplaced ? "was replaced by a file that is read from its start" : "is gone";
-      this.options.log.warn(`${file.label} ${event}; ${notice}`);
+      let event = "is gone";
+      if (file.wasRewritten) event = "was truncated or rewritten, and is read again from its start";
+      else if (this.present.some(({ path }) => path === file.path)) event = "was replaced, and is read from its start";
+      const loss = `anything that followed the first ${file.deliveredAmount} of its earlier contents is not delivered`;
+      this.options.log.warn(`${file.label} ${event}; ${loss}`);
     }
   }
 
