@@ -26,8 +26,8 @@ describe("a copy that stores a position", () => {
       }
       folder.write("in.jsonl", ROWS.replace('[200]\n{"id":3}', '{"id":2}\n{"id":3}'));
       expect((await copy("out.csv", "--append")).code).toBe(0);
-      // A file whose beginning has changed counts as a new file.
-      expect(read("out.csv")).toBe("id\n1\n1\n2\n3\n");
+      // The acknowledged bytes are unchanged, so the copy continues after them.
+      expect(read("out.csv")).toBe("id\n1\n2\n3\n");
     },
   );
 
