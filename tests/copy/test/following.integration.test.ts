@@ -86,13 +86,14 @@ it("moves CSV files from a drop folder to PostgreSQL, and keeps those that have 
   const running = await run(shell);
   upload("a.csv", "1,a\n2,b\n");
   upload("b.csv", "3,c\n");
-  await eventually(async () => (await ids()) === "1,2,3", "the first rows");
+  await eventually(() => names().length === 0, "the deletion of the delivered files");
+  expect(await ids()).toBe("1,2,3");
 
   await proxy.refuse();
   proxy.disconnect();
   upload("c.csv", "4,d\n");
-  await eventually(() => names().length === 1, "the deletion of the delivered files");
-  await delay(2000);
+  // Longer than a delivered file stays.
+  await delay(13_000);
   expect(names()).toEqual(["c.csv"]);
 
   await proxy.accept();
