@@ -21,7 +21,6 @@ export {
   checkHead,
   checkHeader,
   decoderOptions,
-  type FileDecoderOptions,
   openDecoder,
   reportOversize,
 } from "./read/diagnostics.ts";

@@ -51,7 +51,7 @@ export class Folder implements System {
     return { ...entries, [IDENTITIES]: JSON.stringify(identities) };
   }
 
-  /** An upgrade keeps the inode and the birth time of a file. A restore cannot, so it puts the new ones into positions. */
+  /** An upgrade keeps the inode of a file. A restore cannot, so it puts the new one into positions. */
   async restore({ [IDENTITIES]: identities = "{}", ...files }: Entries): Promise<void> {
     await this.close();
     mkdirSync(this.path, { mode: 0o700 });
@@ -74,7 +74,7 @@ export class Folder implements System {
   }
 
   private identify(name: string): Identity {
-    const { ino, birthtimeNs, birthtimeMs, mtimeMs } = statSync(join(this.path, name), { bigint: true });
-    return { numbers: [ino, birthtimeNs, birthtimeMs].map(String), modified: Number(mtimeMs) / 1000 };
+    const { ino, mtimeMs } = statSync(join(this.path, name), { bigint: true });
+    return { numbers: [String(ino)], modified: Number(mtimeMs) / 1000 };
   }
 }

@@ -44,7 +44,7 @@ export class MultilineDecoder implements RecordDecoder {
     return this.lines.pending;
   }
 
-  /** An incomplete line may belong to the record, so that is not ready for a flush. */
+  /** False while a line is incomplete, because that line may belong to the held record. */
   get holdsRecord(): boolean {
     return this.held.length > 0 && this.pending === 0;
   }

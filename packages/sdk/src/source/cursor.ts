@@ -181,8 +181,7 @@ function logPosition(
   const holder = `checkpoint "${id ?? group ?? checkpoint.source}"`;
   if (position === undefined) {
     const beginning = column == null ? "the beginning" : "the first row";
-    const skipsNothing = splitPosition(reader.initialPosition ?? "").value === "";
-    logStart(context, holder, undefined, skipsNothing ? beginning : "the configured start");
+    logStart(context, holder, undefined, reader.initialPosition === undefined ? beginning : "the configured start");
     return;
   }
 

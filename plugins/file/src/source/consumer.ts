@@ -29,7 +29,7 @@ export interface RecordSource {
 /**
  * Delivers the records of a `RecordSource`, one batch ahead: `source` → `queue` → the route.
  *
- * It is idle, `reading`, or has `ended`. `failure` is final, and is thrown after the records that precede it.
+ * It is idle, `isReading` or `hasEnded`. `failure` is final, and is thrown after the records that precede it.
  * `isClosed` is final too, except that `resume` reopens a stream.
  */
 export class FileConsumer implements Consumer {

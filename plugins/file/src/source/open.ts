@@ -103,7 +103,7 @@ class FileSource implements FollowerHooks {
         await follower.start();
         scanner.onScan = () => this.onScan();
       });
-      // Even before the first ack: a log may be rotated meanwhile, and with `read_from_tail` a restart would skip records.
+      // Store the position before the first ack. Otherwise a restart could miss a rotation, or skip records with `read_from_tail`.
       await this.savePosition();
       return new FileConsumer(follower, context);
     } catch (error) {
@@ -117,7 +117,7 @@ class FileSource implements FollowerHooks {
     if (dropFolder) await scanner?.lock(() => dropFolder.deleteFinished());
     await this.compactor?.value.advanced();
 
-    // A durable write can take longer than a batch, and the next commit replaces the position at once.
+    // Wait for the store only if no further ack is about to follow, because a durable write can take longer than a batch.
     const isLarge = (scanner?.table.files.length ?? 0) > LARGE_TABLE_FILES;
     this.hasUnsavedAcks = hasBacklog && isLarge;
     if (!hasBacklog) await this.savePosition();
@@ -133,7 +133,7 @@ class FileSource implements FollowerHooks {
   }
 
   close(): Promise<void> {
-    // Another reader's compaction would replace the file behind a table that has left the compactor.
+    // Keep the table for a reconnect, unless the file is compacted: another reader could replace it in the meantime.
     return this.release(this.context.closing()?.reason === "reconnect" && !this.isCompacting);
   }
 
@@ -228,7 +228,7 @@ class FileSource implements FollowerHooks {
     };
   }
 
-  /** Runs the first scan, and applies a start that is no list of files to the file at the path. */
+  /** Runs the first scan, and applies a bare offset or `read_from_tail` to the file at the path. */
   private async startTable(scanner: Scanner, start: StoredPosition | undefined): Promise<void> {
     const { config, context } = this;
     const { table } = scanner;

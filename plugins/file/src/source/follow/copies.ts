@@ -38,7 +38,7 @@ export async function copyCandidates(files: readonly FollowedFile[], matches: re
     }
   }
 
-  // An archive is complete by the time that its original turns out to be gone.
+  // Archives whose originals still exist come last. One is chosen only if its original has been deleted since, and is then complete.
   const newestFirst = [...candidates.values()].sort((a, b) => Number(b.stats.mtimeNs - a.stats.mtimeNs));
   return [...newestFirst, ...unfinished];
 }
@@ -124,8 +124,8 @@ function mayMoveTo(file: FollowedFile, found: FoundFile): boolean {
 }
 
 /**
- * Lines that are written between a rotation's copy and the removal of the original may have been delivered, although the copy
- * lacks them. Such a copy must have every batch up to its end, and is continued after the last of them.
+ * Whether a copy may lack the last delivered lines. logrotate copies or compresses a log before it truncates or deletes it, and
+ * the follower delivers what is written in between. The entry then continues after the last batch that the copy has.
  */
 function mayBeShorter(file: FollowedFile, { path }: FoundFile): boolean {
   const isRotation = file.wasRewritten || codecOfPath(path) !== undefined;

@@ -19,7 +19,7 @@ export class DropFolder {
   }
 
   /**
-   * The table must be locked. A file that cannot be deleted keeps its entry, so it is not read again.
+   * Deletes the finished files. One that cannot be deleted keeps its entry, so it is not read again. The table must be locked.
    * @throws In a drain, a `config` error for such a file.
    */
   async deleteFinished(): Promise<void> {
@@ -40,7 +40,7 @@ export class DropFolder {
     this.problem = failure?.message;
   }
 
-  /** Leaves a file that has changed, which the next scan notices. */
+  /** Deletes a file unless it has changed, in which case the next scan continues it. */
   private async delete(file: FollowedFile): Promise<void> {
     const { table } = this;
     const version = versionOf(file.stats!);

@@ -53,7 +53,7 @@ export class FileTable {
   private drainedNames: ReadonlySet<string> | undefined;
   /** The names that the last update has skipped, which are not reported again. */
   private skipped: ReadonlySet<string> = new Set();
-  /** Before the first update of the first start, no rotation can be new. */
+  /** False until the first update of the first start, which need not look for rotations because all are older. */
   private hasStarted: boolean;
 
   /** @param position Undefined at the first start. */
@@ -80,7 +80,7 @@ export class FileTable {
 
   /** @throws At the start of a drain, a coded error for a dangling link or an unknown format. */
   async update(): Promise<void> {
-    // The file at the path is the compactor's replacement, to which it switches the entry itself.
+    // Skip the listing during a compaction. It would take the compactor's replacement for a new file.
     if (this.files.some((file) => file.finishCompaction)) {
       for (const file of this.files) if (file.isOpen) await file.observeDescriptor();
       return;
@@ -198,7 +198,7 @@ export class FileTable {
       if (found && !(hasBytesToCompare && file.needsComparison)) continue;
 
       if (!(await this.revalidate(file))) {
-        // Under another name, the inode was reused, and never was this entry's file.
+        // Undo `keepInode`. If the inode was found under another name, an unrelated file has reused it.
         Object.assign(file, { path, isRotated });
         await file.markLost(found?.path === path);
         this.revision += 1;
@@ -342,7 +342,7 @@ export class FileTable {
     }
   }
 
-  /** Rule 4, for rotations that are no match, or only have the format of their log. */
+  /** Rule 4, for rotations that are not matches, or whose own extension has no format, such as `orders.csv.1`. */
   private async addRotations(listing: Listing): Promise<void> {
     const { selection, followsRotations } = this.options;
     if (!followsRotations || !this.hasStarted) return;

@@ -13,9 +13,9 @@ import { RegularInput } from "./regular-input.ts";
 
 /** Worst-case granularity of modification times. Within it, a file can change again and keep its time. */
 const MTIME_GRANULARITY_MS = 2000;
-/** A file that is copied into a folder grows for a moment too. */
+/** Growth within this time after a file appears does not make it a log, because `cp` writes in several steps too. */
 const ARRIVAL_MS = 1000;
-/** A copy that lacks the last lines can be continued after one of the batches of this time, or after the one before them. */
+/** How long, and for how many batches, `marks` remembers the progress. */
 const MARKS_MS = 30_000;
 const MAX_MARKS = 1000;
 
@@ -63,7 +63,7 @@ export class FollowedFile {
   /** The end of the records that were passed to the route. */
   delivered: Progress;
   acked: Progress;
-  /** The progress after each recent batch, ending with `delivered`. */
+  /** The progress after each recent batch, ending with `delivered`. A copy that lacks the last lines continues at one of them. */
   marks: { readonly progress: Progress; readonly at: number }[];
   /** Bytes that the compactor has removed from the front: file position = offset - shift. */
   shift = 0;

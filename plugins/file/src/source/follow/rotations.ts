@@ -6,7 +6,7 @@ import { type FoundFile, findFile, type Listing, type Match, pathsIn, type Selec
 
 /** As in `app.log.1` and `app.log-20260131`. */
 const ROTATION_SUFFIX = /^[.-]\d[\d._-]*$/;
-/** From a number as long as a year on. */
+/** The first number with four or more digits, such as a year, and everything after it. */
 const DATE_AND_REST = /\d{4}.*/s;
 const STICKY_BIT = 0o1000;
 

@@ -97,7 +97,7 @@ export class TextReader implements FileReader {
     return this.chunks.hasEnded;
   }
 
-  /** `open` inspects the first bytes that follow, so a reader that has seen none is replaced. */
+  /** False until a byte was read, because only `open` checks the start of a file and a continued last line. */
   get isReusable(): boolean {
     return !this.hasEnded && this.fedOffset > this.startOffset;
   }
@@ -186,11 +186,10 @@ export class TextReader implements FileReader {
 /** Rejects data of another kind than configured, and returns the format that the first bytes imply. */
 async function inspectHead(file: FollowedFile): Promise<FileFormat> {
   const { config, settings } = file.format;
-  if (settings.isPacked && !config.infer_format && !file.isRotated) return file.format;
+  if (settings.isPacked && !config.infer_format) return file.format;
 
   const head = await readHead(file.bytes, HEAD_BYTES);
-  // A rotation can also have compressed a compressed log again.
-  if (!settings.isPacked || file.isRotated) checkHead(head.subarray(0, SNIFF_BYTES), file.size, file.label);
+  if (!settings.isPacked) checkHead(head.subarray(0, SNIFF_BYTES), file.size, file.label);
   if (!hasEnvelopes(config, file.name, head)) return file.format;
 
   const envelopes = { ...config, format: "normal" as const };
