@@ -9,6 +9,7 @@ import { http } from "./claims/http.ts";
 import { middlewares } from "./claims/middlewares.ts";
 import { sql } from "./claims/sql.ts";
 import { observe, PYTHON, ROOT } from "./lab.ts";
+import { longForm } from "./long-form/index.ts";
 
 beforeAll(() => void execFileSync(join(ROOT, "bench/peers/install.sh")), 600_000);
 
@@ -18,7 +19,10 @@ test("the page names the installed version of mq-bridge", () => {
   expect(page).toContain(`compares with mq-bridge ${version.toString().trim()}.`);
 });
 
-describe.each(Object.entries({ files, middlewares, http, sql, documents, brokers }))("%s", (_, claims) => {
+const differences = Object.entries({ files, middlewares, http, sql, documents, brokers });
+const agreements = Object.entries(longForm).map(([subject, claims]) => [`long form: ${subject}`, claims] as const);
+
+describe.each([...differences, ...agreements])("%s", (_, claims) => {
   for (const claim of claims)
     test.concurrent(claim.title, { timeout: 180_000 }, async ({ expect }) => {
       const theirs = await observe(claim, "mqBridge");

@@ -44,6 +44,10 @@ export const claim = (title: string, expected: Claim["expected"], run: Claim["ru
   run,
 });
 
+/** A claim that both programs give the same result. */
+export const same = (title: string, expected: unknown, run: Claim["run"]): Claim =>
+  claim(title, { mqBridge: expected, mqb: expected }, run);
+
 /** A file with one payload per line. */
 export const raw = (path: string, options: object = {}): Endpoint => ({ file: { path, format: "raw", ...options } });
 export const csv = (path: string, options: object = {}): Endpoint => raw(path, { format: "csv", ...options });

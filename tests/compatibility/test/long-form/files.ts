@@ -1,0 +1,3 @@
+import type { Claim } from "../lab.ts";
+
+export const files: Claim[] = [];
