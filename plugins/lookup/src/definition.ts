@@ -15,6 +15,7 @@ import { isMap, openAll, payloadPart, ReconnectingPublisher } from "@mqb/sdk/uns
 import { ResultCache } from "./cache.ts";
 import { check, parseInto } from "./check.ts";
 import { LookupClient } from "./client.ts";
+import { commands } from "./commands.ts";
 import { type ConfiguredLookup, configuredLookups, type LookupSettings, lookupSchema, pathOf } from "./config.ts";
 import type { Lookup } from "./enricher.ts";
 import { CacheKey } from "./key.ts";
@@ -35,6 +36,7 @@ const STATES = sessionKey<Map<string, LookupState>>("lookups");
 export const lookup = defineMiddleware({
   description: "Queries other endpoints for each message and writes the results into the payload",
   schema: lookupSchema,
+  commands,
   readOnly: true,
   effects,
   describe: (table, settings) =>

@@ -13,6 +13,7 @@ import { stateNames } from "./position.ts";
 import { stepTraitsOf, traitsOf, viewOf } from "./traits.ts";
 import {
   addedStep,
+  type Child,
   type Endpoint,
   isCodec,
   located,
@@ -49,7 +50,7 @@ export function sourceDefaults(tree: RouteTree, flags: Flags, scope: Scope): Sou
   return { source: endpoint, described };
 }
 
-/** Configures the target and the endpoints of dead letters for a source that has its defaults. */
+/** Configures the target, and the endpoints of dead letters and lookups, for a source that has its defaults. */
 export function targetDefaults(tree: RouteTree, described: CopySource | undefined, flags: Flags, scope: Scope) {
   const request = {
     ...flags,
@@ -60,14 +61,20 @@ export function targetDefaults(tree: RouteTree, described: CopySource | undefine
   const { endpoint, results } = configure("target", tree.target, tree.source, request, scope);
 
   const forLetters = (written: Endpoint) => configure("deadLetter", written, tree.source, request, scope).endpoint;
-  const withLetters = (step: Step): Step => {
-    if (!step.definition?.deadLetters) return step;
-    return { ...step, children: step.children.map((child) => ({ ...child, endpoint: forLetters(child.endpoint) })) };
+  const forStep = ({ definition, config }: Step, { at, endpoint: written }: Child): Endpoint => {
+    if (definition?.deadLetters) return forLetters(written);
+
+    const overrides = definition?.commands?.lookup?.(config, at);
+    return overrides ? configure("lookup", written, tree.source, { ...request, overrides }, scope).endpoint : written;
   };
+  const withNested = (step: Step): Step => ({
+    ...step,
+    children: step.children.map((child) => ({ ...child, endpoint: forStep(step, child) })),
+  });
   const deadLetter = tree.deadLetter && forLetters(tree.deadLetter);
 
   return {
-    tree: mapTree({ ...tree, target: endpoint, deadLetter }, { step: withLetters }),
+    tree: mapTree({ ...tree, target: endpoint, deadLetter }, { step: withNested }),
     notices: results.flatMap((result) => result?.notice ?? []),
   };
 }

@@ -20,6 +20,8 @@ export interface CopyRequest {
    * of a `part` are data for the endpoint around it: see `CopyTarget.usesRepliesOf`.
    */
   readonly nesting?: "branch" | "part";
+  /** For the hook `lookup`: what the step sends instead of the message's own payload and metadata. */
+  readonly overrides?: LookupOverrides | undefined;
   /** For a target: the source declares `CopySource.isStored`. */
   readonly isSourceStored?: boolean;
   /** `true` with `--drain` or `--wait`, `false` with `--follow`. Otherwise `CopySource.endsByDefault` decides, and a target gets the result. */
@@ -38,6 +40,12 @@ export interface CopyRequest {
   readonly overwrite?: boolean;
   /** `true` with `--resume`, `false` with `--no-resume`. `EndpointCommands.resume` is applied afterward. */
   readonly resume: boolean | undefined;
+}
+
+/** The parts of a lookup's request that the user wrote, as templates. */
+export interface LookupOverrides {
+  readonly payload?: unknown;
+  readonly metadata?: unknown;
 }
 
 /** The target of a copy. */
@@ -115,6 +123,8 @@ export interface CopyDefinition {
    * defaults without which a lost message would count as stored.
    */
   deadLetter?(written: RawConfig, request: CopyRequest): CopyTarget;
+  /** Called instead of `target` for an endpoint that a step reads from, such as `from` of `lookup`. */
+  lookup?(written: RawConfig, request: CopyRequest): CopyTarget;
 }
 
 /** A command that `mqb describe` shows. */

@@ -1,6 +1,6 @@
 import type { OpenContext, Side, StoreContext } from "@mqb/core/plugin";
 import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
-import type { CopyDefinition, Example, RawConfig } from "./copy.ts";
+import type { CopyDefinition, Example, LookupOverrides, RawConfig } from "./copy.ts";
 import type { ConsumingQueue, RetainedLog } from "./dead-letter.ts";
 import type { EndpointIdentity, IdentityContext } from "./identity.ts";
 import type { ProbeContext, ProbeResult } from "./probe.ts";
@@ -128,6 +128,11 @@ export interface MiddlewareCommands {
    * runs before it on a target. Default: `false`.
    */
   readonly packs?: boolean;
+  /**
+   * Declares that the middleware reads from its nested endpoints, which then get the defaults of `CopyDefinition.lookup`.
+   * @param at The path of one such endpoint in `written`.
+   */
+  lookup?(written: unknown, at: readonly (string | number)[]): LookupOverrides;
   /** Whether these options mask or remove values. As one of a route's `steps`, it then runs before a `dlq` sees the message. */
   conceals?(written: unknown): boolean;
   /**
