@@ -72,3 +72,16 @@ describe("a credential option", () => {
     expect(lines.join()).not.toContain("s3cret");
   });
 });
+
+it.each([
+  ["kafka://host/orders", "https://api/ping?method=GET", ""],
+  ["in.jsonl", "https://api/ping?method=HEAD", ""],
+  ["http://0.0.0.0:8080", "https://api/users/${payload:id}?method=GET", ""],
+  ["http://0.0.0.0:8080", "https://api/search?method=GET", undefined],
+  ["kafka://host/orders", "https://api?method=GET&allow_override=true", undefined],
+  ["kafka://host/orders", "https://api/search?method=GET&body=x", "x"],
+  ["kafka://host/orders", "https://api/users/${payload:id}", undefined],
+])("gives the requests from %s to %s the body %j", (from, to, body) => {
+  const { config } = expandRoute("r", { from, to }, registry);
+  expect(Object(config?.["output"]).http.body).toBe(body);
+});

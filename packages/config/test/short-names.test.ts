@@ -82,3 +82,30 @@ it.each(["mqb.src.my_bus2_topic", "mqb.src.s3_subject", "mqb.src.topic", "mqb.my
     expect(shortNamesOf("my_bus2", { originKeys: [key] }).get("topic")).toBe(key);
   },
 );
+
+const FIFO = "https://sqs.eu-west-1.amazonaws.com/123456789012/q.fifo";
+const lookupWith = (key: unknown) => ({ steps: [{ lookup: { from: "http://api", into: "a", cache: { key } } }] });
+const countBy = (key: unknown) => ({ steps: [{ aggregate: { key, into: "a", fields: { n: "count" } } }] });
+
+it.each<[object, string]>([
+  [lookupWith("id"), '"key":["${payload:id}"]'],
+  [lookupWith("shop, user.id"), '"key":["${payload:shop}","${payload:user.id}"]'],
+  [lookupWith(["id", SHORT]), `"key":["\${payload:id}","${FULL}"]`],
+  [{ steps: [{ deduplication: { key: "a,b" } }] }, '"key":["${payload:a}","${payload:b}"]'],
+  [countBy("id"), '"key":["id"]'],
+  [countBy("a, b"), '"key":["a","b"]'],
+  [countBy("${payload:a},${payload:b}"), '"key":"${payload:a},${payload:b}"'],
+  [{ steps: [{ id: "order.id" }] }, '"id":"${payload:order.id}"'],
+  [{ to: "nats://host/orders?msg_id=id" }, '"msg_id":"${payload:id}"'],
+  [{ dead_letter: { nats: { url: "nats://host", subject: "dead", msg_id: "id" } } }, '"msg_id":"${payload:id}"'],
+  [{ to: { uri: FIFO, message_deduplication_id: "id" } }, '"message_deduplication_id":"${payload:id}"'],
+  [{ to: { uri: FIFO, message_group_id: "all" } }, '"message_group_id":"all"'],
+])("reads a bare name in a key as a field: %j", (route, expected) => {
+  expect(longForm(route)).toContain(expected);
+});
+
+it("rejects several names for a key that is one value", () => {
+  expect(expand({ steps: [{ id: "shop,id" }] }).problems).toMatchObject([
+    { path: ["steps", 0, "id"], hint: expect.stringContaining("${payload:shop}:${payload:id}") },
+  ]);
+});

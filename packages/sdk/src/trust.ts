@@ -1,5 +1,5 @@
 import { codeOf, type Diagnostic, SOURCE_PREFIX, stripCredentials } from "@mqb/core/plugin";
-import { classify } from "@mqb/core/unstable";
+import { classify, isWebhookSignature } from "@mqb/core/unstable";
 import * as z from "zod";
 import { errors } from "./errors.ts";
 import { type FieldMeta, field } from "./fields.ts";
@@ -39,11 +39,12 @@ const BRIDGE_KEY = /^(?:mqb|mq_bridge)\./;
 
 /**
  * Adds a header that a listener received to `metadata`, without its credentials. If it had any, the whole value is kept
- * under {@link WITHHELD_PREFIX}.
+ * under {@link WITHHELD_PREFIX}. That includes a webhook signature, which is a credential if it signs no body, as in a
+ * WebSocket handshake, or if the listener itself accepts it.
  * @param key The metadata key, if it differs from the header's name.
  */
 export function addReceivedHeader(metadata: Map<string, string>, name: string, value: string, key = name): void {
-  const stripped = stripCredentials(name, value);
+  const stripped = isWebhookSignature(name) ? undefined : stripCredentials(name, value);
   if (stripped === value || BRIDGE_KEY.test(name)) {
     metadata.set(key, value);
     return;

@@ -67,6 +67,7 @@ export {
   stripCredentials,
   within,
 } from "@mqb/core/plugin";
+export { isWebhookSignature } from "@mqb/core/unstable";
 // Slabs and buffer recycling. Misuse corrupts payloads silently: see `@mqb/core/unstable`.
 // Error replies, for transports that have an error form of their own.
 export {

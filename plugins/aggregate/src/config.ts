@@ -4,12 +4,15 @@ import * as z from "zod";
 const text = (expected: string) =>
   z.string({ error: `expected ${expected}` }).min(1, { error: `expected ${expected}` });
 
-const keySchema = z.union([text("a template"), z.array(text("the path of a field")).min(1)], {
+/** The entries of a list are paths in both forms, so they do not become templates. */
+const pathSchema = text("the path of a field").meta({ "x-mqb-field-name": false });
+const keySchema = z.union([text("a template"), z.array(pathSchema).min(1)], {
   error: "expected a template such as ${payload:id}, or a list of payload fields",
 });
 const KEY_META = {
   description: "The grouping key: a template, or a list of payload fields that are compared individually",
   examples: ["${payload:sensor_id}", ["site", "sensor.id"]],
+  "x-mqb-field-name": true,
   "x-mqb-template": "required",
 };
 

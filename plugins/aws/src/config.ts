@@ -96,6 +96,7 @@ export const schema = z
     }),
     message_deduplication_id: z.string().min(1).nullish().meta({
       description: "FIFO only: a template for the deduplication id. Default: a hash of the message id and content.",
+      "x-mqb-field-name": true,
       "x-mqb-side": "output",
       "x-mqb-template": "required",
     }),

@@ -41,6 +41,7 @@ export const deduplicationSchema = z
         description:
           "The identity of a message: a template, or a list of templates that are compared individually. If a value is missing or null, the message id is used. Default: the message id, which most sources generate on each read.",
         examples: ["${payload:order_id}", ["${payload:tenant}", "${payload:order_id}"]],
+        "x-mqb-field-name": true,
         "x-mqb-template": "required",
       }),
     replay_response: z.boolean().nullish().meta({

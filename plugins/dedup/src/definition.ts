@@ -76,25 +76,17 @@ export const deduplication = defineMiddleware({
   check,
 });
 
-/** A copy compares whole payloads, or the fields of `a,b` or `[a, b]`, and remembers them in memory. A route keeps them on disk. */
+/** Without a `key`, a copy compares whole payloads. It remembers the keys in memory. A route keeps them on disk. */
 function copyDefaults(written: unknown, { state }: StepRequest): unknown {
   const options: Record<string, unknown> = {
     key: "${message:payload}",
     ttl_seconds: COPY_TTL_SECONDS,
     ...Object(written),
   };
-  const { key, sled_path } = options;
-  const parts = isFieldName(key) ? key.split(",") : key;
-  if (Array.isArray(parts))
-    options["key"] = parts.map((part) => (isFieldName(part) ? `\${payload:${part.trim()}}` : part));
-  if ((sled_path ?? options["store"]) != null) return options;
+  if ((options["sled_path"] ?? options["store"]) != null) return options;
 
   const { name, path } = state([options["key"]].flat());
   return { ...options, store: path ?? `memory:${STEP_PREFIX}${name}?max_keys=${COPY_MAX_KEYS}` };
-}
-
-function isFieldName(key: unknown): key is string {
-  return typeof key === "string" && !key.includes("${");
 }
 
 async function open(settings: DeduplicationSettings, context: MiddlewareContext<InputCapabilities>): Promise<Stage> {

@@ -1,4 +1,4 @@
-import { hasTokens, type Side } from "@mqb/sdk";
+import type { Side } from "@mqb/sdk";
 import type { CopyDefinition, EndpointTraits, RawConfig } from "@mqb/sdk/commands";
 
 const DECODES_FORMS = "; a form becomes JSON for the steps, unless you set decode_forms=false";
@@ -36,9 +36,9 @@ export const copy: CopyDefinition = {
     };
   },
   target(written, { drain, peer, sameType, nesting, isSourceStored }) {
-    // A row fills the URL of a GET request, and many servers reject one with a body.
-    const isGet =
-      isSourceStored && /^(?:get|head)$/i.test(String(written["method"])) && hasTokens(String(written["url"]));
+    // A proxy passes each request on as it came. A URL that is built from the payload makes another request.
+    const isProxy = sameType !== undefined && !String(written["url"]).includes("${payload:");
+    const isGet = !isProxy && written["allow_override"] !== true && hasNoBody(written["method"]);
     // The caller of a listener waits for the response, and retries by itself.
     const hasCaller = sameType !== undefined || (peer.replies && !drain);
     const isResponseUsed = nesting === "part";
@@ -48,13 +48,22 @@ export const copy: CopyDefinition = {
       ...(format && !/^\s*[^{[\s]/.test(String(written["body"] ?? "")) && { body_format: format }),
       ...(!hasCaller && !isResponseUsed && responseCheck(written)),
     };
-    const notice = isGet && !isResponseUsed ? DISCARDS_RESPONSES : batchSizeNotice(written);
+    const notice = isGet && isSourceStored && !isResponseUsed ? DISCARDS_RESPONSES : batchSizeNotice(written);
     return { config: { ...defaults, ...written }, ...(notice && { notice }) };
+  },
+  lookup(written, { overrides }) {
+    const method = Object(overrides?.metadata)["http_method"] ?? written["method"];
+    return { config: hasNoBody(method) && overrides?.payload == null ? { body: "", ...written } : written };
   },
   deadLetter: (written, { nesting }) => ({
     config: nesting === "part" ? written : { ...responseCheck(written), ...written },
   }),
 };
+
+/** Many servers reject a GET or HEAD request with a body, and the others would get fields that are not meant for them. */
+function hasNoBody(method: unknown): boolean {
+  return /^(?:get|head)$/i.test(String(method));
+}
 
 function responseCheck(written: RawConfig): RawConfig {
   return written["pass_through_status"] === true ? {} : { check_response: true };

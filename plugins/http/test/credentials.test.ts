@@ -1,3 +1,4 @@
+import { createHmac } from "node:crypto";
 import { createBridge, createRegistry } from "@mqb/core";
 import lookup from "@mqb/lookup";
 import { Message, outgoingMetadata } from "@mqb/sdk";
@@ -16,6 +17,12 @@ const HARMLESS = {
   "message-id": "7",
 };
 const SENT = { ...IDENTITY, ...HARMLESS };
+const SIGNATURES = Object.fromEntries(
+  `x-hub-signature-256 x-hub-signature stripe-signature x-slack-signature webhook-signature x-signature x-shopify-hmac-sha256
+  x-wc-webhook-signature x-gitea-signature linear-signature typeform-signature`
+    .split(/\s+/)
+    .map((name) => [name, "t=1,v1=ab"]),
+);
 const plugins = [transform, lookup];
 
 const sessionServer = () => httpStub(() => ({ body: "{}", headers: { "set-cookie": "sid=1" } }));
@@ -47,21 +54,44 @@ describe("a listener", () => {
   });
 
   it("keeps a credential that a step copies", async () => {
-    const edit = { metadata: { "x-hub-signature-256": "${metadata:mqb.src.http_x-hub-signature-256}" } };
-    const metadata = await written("/", { "x-hub-signature-256": "sha256=1" }, [{ edit }]);
-    expect(metadata["x-hub-signature-256"]).toBe("sha256=1");
+    const edit = { metadata: { "x-gitlab-token": "${metadata:mqb.src.http_x-gitlab-token}" } };
+    const metadata = await written("/", { "x-gitlab-token": "t" }, [{ edit }]);
+    expect(metadata["x-gitlab-token"]).toBe("t");
+  });
+
+  it("passes on the signatures of webhooks, but no other signature and none in a URL", async () => {
+    const others = { "x-amz-signature": "canary", signature: "canary" };
+    const metadata = await written("/?x-signature=canary&a=1", { ...SIGNATURES, ...others });
+
+    expect(metadata).toMatchObject({ ...SIGNATURES, http_query: "a=1" });
+    expect(JSON.stringify(metadata)).not.toContain("canary");
+  });
+
+  it.each([
+    [undefined, []],
+    [["*"], []],
+    [["*", "X-Hub-Signature-256"], ["x-hub-signature-256"]],
+  ])("that verifies signatures, with forward_headers %j on a proxy, relays %j", async (forward_headers, relayed) => {
+    await using backend = await sessionServer();
+    const input = { webhook_signature: { secret: "s" } };
+    await using server = await listening(input, { http: { url: backend.url, forward_headers } });
+    const valid = `sha256=${createHmac("sha256", "s").update("{}").digest("hex")}`;
+    await sendRequest(server.url, { body: "{}", headers: { ...SIGNATURES, "x-hub-signature-256": valid } });
+
+    expect(Object.keys(SIGNATURES).filter((name) => name in backend.requests[0]!.headers)).toEqual(relayed);
   });
 
   it.each([
     [undefined, "/a?b=1", undefined],
     [["*"], "/a?b=1", undefined],
-    [["*", "http_query", "X-Hub-Signature-256"], "/a?token=t&b=1", "sha256=1"],
-  ])("with forward_headers %j on a proxy, relays %s and %s", async (forward_headers, path, signature) => {
+    [["*", "http_query", "X-Gitlab-Token"], "/a?token=t&b=1", "t"],
+  ])("with forward_headers %j on a proxy, relays signatures, %s and %s", async (forward_headers, path, token) => {
     await using backend = await sessionServer();
     await using server = await listening({}, { http: { url: backend.url, forward_headers } });
-    await sendRequest(`${server.url}/a?token=t&b=1`, { body: "{}", headers: { "x-hub-signature-256": "sha256=1" } });
+    await sendRequest(`${server.url}/a?token=t&b=1`, { body: "{}", headers: { ...SIGNATURES, "x-gitlab-token": "t" } });
     expect(backend.requests[0]!.path).toBe(path);
-    expect(backend.requests[0]!.headers["x-hub-signature-256"]).toBe(signature);
+    expect(backend.requests[0]!.headers).toMatchObject(SIGNATURES);
+    expect(backend.requests[0]!.headers["x-gitlab-token"]).toBe(token);
   });
 
   it("does not restore a query that the output fixes", async () => {
@@ -90,6 +120,7 @@ describe("an output with credentials", () => {
     ["a secret path", (url) => ({ http: { url: `${url}/hooks/x7Kq9mZp2Lw8Rt4v` } })],
     ["a signing key", (url) => ({ http: { url, webhook_signature: { secret: "s" } } })],
     ["a step", (url) => ({ http: { url }, middlewares: [{ edit: { metadata: { "private-token": "t" } } }] })],
+    ["a step that signs", (url) => ({ http: { url }, middlewares: [{ edit: { metadata: { "x-signature": "t" } } }] })],
     ["a fanout", (url) => ({ fanout: [{ http: { url, basic_auth } }] })],
   ])("forwards only content and trace headers, and returns no cookie: %s", async (_, output) => {
     const { headers, cookies } = await relay(output);

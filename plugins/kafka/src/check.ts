@@ -87,9 +87,11 @@ function checkPlacement(config: KafkaConfig, { routeInput }: CheckContext, error
     error("preserve_partition", "records with a new key must be partitioned by that key", "remove one of the options");
   if (config.preserve_partition && config.partition != null)
     error("partition", "`partition` and `preserve_partition` cannot be combined");
+
+  // An invalid input is unknown, and has its own error.
+  const isOtherSystem = routeInput !== undefined && routeInput.system?.name !== "kafka";
   for (const name of ["preserve_partition", "copy_topic_config"] as const)
-    if (config[name] && routeInput?.system?.name !== "kafka")
-      error(name, `\`${name}\` requires a kafka input`, "remove it");
+    if (config[name] && isOtherSystem) error(name, `\`${name}\` requires a kafka input`, "remove it");
 }
 
 function checkLogin(config: KafkaConfig, options: ConnectionOptions, side: Side, error: ReportError): void {

@@ -15,7 +15,7 @@ export const GROUP_MIGRATION =
 
 /**
  * Errors of the kafka endpoint. `target` is a host and port. Unlike their common counterparts, `AUTH_FAILED`, `NO_TOPIC` and
- * `NOT_AUTHORIZED` fail the start of a route; see `asEnvironmentFault`.
+ * `NOT_AUTHORIZED` fail the start of a route; see `asEnvironmentFault` and `Subscription.open`.
  */
 export const kafkaErrors = defineErrors("MQB_KAFKA", {
   REQUEST_FAILED: errorRow<{ target: string; request: string; reason: string }>({
@@ -31,9 +31,7 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
     kind: "config",
     message: (p) => `Kafka has no topic "${p.topic}"`,
     hint: (p) =>
-      p.side === "output"
-        ? "create it, or set `create_topic: true`"
-        : "check the name, or create it before the route starts",
+      p.side === "output" ? "create it, or set `create_topic: true`" : "check the name, or create the topic",
   }),
   TOPIC_RECREATED: errorRow<TopicParams>({
     kind: "connection",

@@ -64,11 +64,6 @@ export function connectorOn(
       withKey: (message, key) => message.with({ metadata: { key } }),
       invalidConfigs: [
         {
-          name: "a topic that does not exist",
-          side: "input",
-          config: { url, topic: "no-such-topic", group_id: "g" },
-        },
-        {
           name: "a missing topic with create_topic: false",
           side: "output",
           config: { url, topic: "no-such-topic", create_topic: false },

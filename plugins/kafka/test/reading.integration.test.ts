@@ -132,6 +132,15 @@ await withKafka(() => {
     });
   });
 
+  it.each([
+    ["a service", {}, {}, "connection"],
+    ["a drain", {}, { drain: {} }, "config"],
+    ["a peek", { peek: true }, {}, "config"],
+  ])("classifies the missing topic of %s", async (_, options, context, kind) => {
+    const opening = openInput({ url: KAFKA_URL, topic: freshName(), ...options }, context);
+    await expect(opening).rejects.toMatchObject({ code: "MQB_KAFKA_NO_TOPIC", kind });
+  });
+
   describe("a topic pattern", () => {
     it("reads topics created later from their beginning", async () => {
       const stem = freshName();

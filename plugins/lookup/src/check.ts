@@ -64,13 +64,12 @@ function checkTargets(lookups: readonly ConfiguredLookup[], noInto: boolean): re
   return report.all;
 }
 
-/** Such a lookup fails for every message. mq-bridge does not check this. */
+/** Rejects an endpoint that does not reply. It would store each request, and so change the data that it should provide. */
 function checkReplies(lookups: readonly ConfiguredLookup[], children: CheckContext["children"]): readonly Diagnostic[] {
   return children.flatMap(({ path, type, output }) => {
     const lookup = lookups.find((item) => pathOf(item) === path);
     if (!lookup || !output || output.replies) return [];
-    const error = errors.NEVER_REPLIES({ path: `lookup.${path}`, type });
-    return [{ ...diagnosticOf([...lookup.at, "from"], error), level: "warning" as const }];
+    return [diagnosticOf([...lookup.at, "from"], errors.NEVER_REPLIES({ path: `lookup.${path}`, type }))];
   });
 }
 

@@ -45,6 +45,7 @@ const cache = z
       description:
         "The cache key: a template, or a list of templates that are compared individually. Numbers are compared by value and differ from strings. A message that lacks a value bypasses the cache.",
       examples: ["${payload:user_id}", ["${payload:shop}", "${metadata:region}"]],
+      "x-mqb-field-name": true,
       "x-mqb-template": true,
     }),
     ttl_ms: field(integer(0, MAX_TIMER_MS), 60_000, {

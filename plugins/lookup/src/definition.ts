@@ -16,7 +16,14 @@ import { ResultCache } from "./cache.ts";
 import { check, parseInto } from "./check.ts";
 import { LookupClient } from "./client.ts";
 import { commands } from "./commands.ts";
-import { type ConfiguredLookup, configuredLookups, type LookupSettings, lookupSchema, pathOf } from "./config.ts";
+import {
+  type ConfiguredLookup,
+  configuredLookups,
+  type EntrySettings,
+  type LookupSettings,
+  lookupSchema,
+  pathOf,
+} from "./config.ts";
 import type { Lookup } from "./enricher.ts";
 import { CacheKey } from "./key.ts";
 import { withTimedReads } from "./read-size.ts";
@@ -126,16 +133,16 @@ async function openLookup(
   const { clock, session, log } = context;
   const relative = pathOf(configured);
   const path = `${context.path}.${relative}`;
-  const { into, from, cache } = configured.settings;
+  const { into, cache } = configured.settings;
   const states = session.ensure(STATES, () => new Map());
   if (!states.has(relative))
     states.set(relative, { counter: { next: 0 }, results: cache ? new ResultCache(cache) : undefined });
   const { counter, results } = states.get(relative)!;
   const compile = compiler(clock, counter);
-  const requests = new RequestBuilder(configured.settings, compile);
+  const entry = adaptToHttp(configured.settings);
+  const requests = new RequestBuilder(entry, compile);
   const keys = cache == null ? undefined : new CacheKey(cache.key, compile);
-  const endpoint = withStatus(from);
-  const open = () => context.nested.openPublisher(endpoint, relative);
+  const open = () => context.nested.openPublisher(entry.from, relative);
   const first = await open();
   const toleratesOutages = on_error === "write_null" || on_error === "leave_out";
   const client = new LookupClient({
@@ -153,8 +160,15 @@ async function openLookup(
   return { into: parseInto(into), client };
 }
 
-/** Makes an http endpoint pass its status through, so that 404 is a result and not a failure. */
-function withStatus(endpoint: unknown): unknown {
-  if (!isMap(endpoint) || !isMap(endpoint["http"])) return endpoint;
-  return { ...endpoint, http: { ...endpoint["http"], pass_through_status: true } };
+/** Adapts a lookup whose endpoint is `http`, and returns any other unchanged. */
+function adaptToHttp(entry: EntrySettings): EntrySettings {
+  const { from, payload } = entry;
+  if (!isMap(from) || !isMap(from["http"])) return entry;
+
+  // Pass the status through, so that 404 is a result and not a failure.
+  const http: Record<string, unknown> = { ...from["http"], pass_through_status: true };
+  // The endpoint fills its URL from the request's payload, so it must get the message, and omit the body itself.
+  if (payload === "" && String(http["url"]).includes("${payload:"))
+    return { ...entry, payload: undefined, from: { ...from, http: { body: "", ...http } } };
+  return { ...entry, from: { ...from, http } };
 }

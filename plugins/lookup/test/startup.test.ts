@@ -73,8 +73,8 @@ describe("the check of a lookup", () => {
       "error lookup.cache.key MQB_INVALID_CONFIG",
       "is different each time",
     ],
-    [{ from: { silent: {} }, into: "a" }, "warning lookup.from MQB_LOOKUP_NEVER_REPLIES"],
-    [{ entries: [{ from: { silent: {} }, into: "a" }] }, "warning lookup.entries.0.from MQB_LOOKUP_NEVER_REPLIES"],
+    [{ from: { silent: {} }, into: "a" }, "error lookup.from MQB_LOOKUP_NEVER_REPLIES"],
+    [{ entries: [{ from: { silent: {} }, into: "a" }] }, "error lookup.entries.0.from MQB_LOOKUP_NEVER_REPLIES"],
   ])("of %j", (lookup, expected, reason = "") => {
     expect(problemsOf(lookup)).toEqual([expected]);
     expect(problemsIn(lookup)[0]!.message).toContain(reason);

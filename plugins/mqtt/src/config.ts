@@ -172,7 +172,7 @@ export function derivesReplicaId(config: Config, context: Lifecycle & Pick<Probe
   return isDefault && context.side === "input" && isShared(topicOf(config, context)) && !isJob(context);
 }
 
-function isBridge({ side, routeInput }: Pick<ProbeContext, "side" | "routeInput">): boolean {
+export function isBridge({ side, routeInput }: Pick<ProbeContext, "side" | "routeInput">): boolean {
   return side === "output" && routeInput?.system?.name === "mqtt";
 }
 
@@ -188,7 +188,9 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (broker?.password !== undefined && broker.username === undefined)
     report.error("password", "a password requires a user name", "set username");
   const topic = topicOf(config, context);
-  const validate = context.side === "input" || (isBridge(context) && wildcardsOf(topic)) ? filterProblem : topicProblem;
+  // An invalid input is unknown, and has its own error. The sink checks again when it opens.
+  const mayBeBridge = isBridge(context) || context.routeInput === undefined;
+  const validate = context.side === "input" || (mayBeBridge && wildcardsOf(topic)) ? filterProblem : topicProblem;
   const problem = context.side === "output" && hasTokens(topic) ? undefined : validate(topic);
   if (problem) report.error("topic", `invalid topic: ${problem}`, "use a topic such as sensors/1/temperature");
   const idProblem = stringProblem(config.client_id ?? "");

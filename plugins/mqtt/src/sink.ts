@@ -12,7 +12,7 @@ import {
 } from "@mqb/sdk";
 import type { Packet } from "mqtt";
 import type { Client, Publication } from "./client.ts";
-import { type Config, qosOf, topicOf } from "./config.ts";
+import { type Config, isBridge, qosOf, topicOf } from "./config.ts";
 import { Encoder, HOPS_PROPERTY, PROPERTY_OPTIONS, packetSize, TOPIC, wasRetained } from "./convert.ts";
 import { wildcardMismatch } from "./copy.ts";
 import { ECHO, ROUTE_INPUT, TrailWriter } from "./loops.ts";
@@ -101,7 +101,9 @@ function destinationOf(context: Context): Pick<Destination, "constant" | "resolv
   const allowsReserved = /^\$[^{]/.test(template);
   const problemOf = (topic: string): string | undefined =>
     topic.startsWith("$") && !allowsReserved ? "it is a reserved topic" : topicProblem(topic);
-  if (hasTokens(template) || wildcardsOf(template) === "") return new Destination(template, context, problemOf);
+  const mapsTopics = isBridge(context) && !hasTokens(template) && wildcardsOf(template) !== "";
+  if (!mapsTopics) return new Destination(template, context, problemOf);
+
   let map: ((topic: string) => string | undefined) | undefined;
   const resolve = (batch: MessageBatch, index: number): string => {
     // The input opens after the output.

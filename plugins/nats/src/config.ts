@@ -106,7 +106,9 @@ export const natsSchema = z
       description:
         "Send the metadata `Nats-Msg-Id`, or else the message id, as that header. The stream discards duplicates within its duplicate window (2 minutes by default).",
     }),
-    msg_id: messageField("The header `Nats-Msg-Id`, by which the stream discards duplicates. Implies `deduplicate`."),
+    msg_id: messageField(
+      "The header `Nats-Msg-Id`, by which the stream discards duplicates. Implies `deduplicate`.",
+    ).meta({ "x-mqb-field-name": true }),
     headers: headersField("Headers"),
     strip_prefix: text.meta({
       ...output,

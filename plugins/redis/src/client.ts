@@ -57,7 +57,7 @@ export function connectEndpoint(config: Config, context: ConnectContext): Promis
   const url = parseUrl(config.url);
   const isChannel = kindOf(config) === "channel";
   let purpose: ConnectOptions["purpose"];
-  if (side === "output" && !isChannel) purpose = "write";
+  if (side === "output" && !isChannel && !config.lookup) purpose = "write";
   if (side === "input" && isChannel) purpose = "subscribe";
   return connect(url, config, { baseDir, clock, fail, log, path, purpose, knownNodes: knownNodesOf(url, context) });
 }

@@ -63,6 +63,11 @@ const options = z.strictObject({
     ...KEY_TEMPLATE,
     description: "Like `key`, with `HSET`: each member of a JSON object sets a field, and a null removes it.",
   }),
+  lookup: field(z.boolean(), false, {
+    ...OUTPUT,
+    description:
+      "Read the `key` or `hash` and reply with it, instead of writing it. In the short form, `from` of a `lookup` step sets it.",
+  }),
   value: name.meta({ ...KEY_TEMPLATE, description: "With `key`: a template for the value, instead of the payload." }),
   ttl: integer(1, 2 ** 31 - 1)
     .nullish()
@@ -206,20 +211,21 @@ export function kindOf(config: Config): Kind {
 const WRITE_KEYS = "for one key per message, write key=user:${payload:id} or hash=user:${payload:id} in single quotes";
 const OPTIONS_OF: Partial<Record<Kind, readonly string[]>> = {
   list: ["delete_acked"],
-  key: ["value", "ttl"],
-  hash: ["ttl"],
+  key: ["lookup", "value", "ttl"],
+  hash: ["lookup", "ttl"],
 };
 
 /** The other kinds have none of the options of streams. */
 function checkWithoutStream(config: Config, { route, routeInput }: CheckContext, report: Diagnostics): Diagnostic[] {
   const kind = kindOf(config);
-  if ((kind === "key" || kind === "hash") && !isTemplate(config[kind]!))
+  const writesKeys = (kind === "key" || kind === "hash") && !config.lookup;
+  if (writesKeys && !isTemplate(config[kind]!))
     report.error(
       kind,
       `each message would replace the previous one in a constant ${kind}`,
       `${WRITE_KEYS}; to append, write stream=NAME or list=NAME`,
     );
-  if ((kind === "key" || kind === "hash") && routeInput?.changes && routeInput.advances)
+  if (writesKeys && routeInput?.changes && routeInput.advances)
     report.warning(
       kind,
       "this target does not delete keys, so it rejects the deletes of a change stream",
@@ -227,6 +233,9 @@ function checkWithoutStream(config: Config, { route, routeInput }: CheckContext,
     );
   if (config.value != null && !isTemplate(config.value))
     report.error("value", "value must be a template", "write value=${payload:FIELD} in single quotes");
+  for (const option of ["value", "ttl"] as const)
+    if (config.lookup && config[option] != null)
+      report.error(option, `a lookup writes nothing, so it has no ${option}`, "remove it");
   const allowed = [
     "url",
     "username",
@@ -247,6 +256,7 @@ function checkStreamOutput(config: Config, report: Diagnostics): Diagnostic[] {
   if (!config.keep_types && config.format === "normal")
     report.noEffect("keep_types", "keep_types has no effect with format: normal", "set format: fields");
   if (config.require_subscriber) report.error("require_subscriber", "require_subscriber needs a channel");
+  if (config.lookup) report.error("lookup", "a lookup needs a key or a hash", "write key=user:${payload:id}");
   for (const option of ["value", "ttl"] as const)
     if (config[option] != null) report.error(option, `${option} does not apply to a stream`, WRITE_KEYS);
   if (config.id != null && config.keep_entry_ids) report.error("id", "id cannot be combined with keep_entry_ids");

@@ -54,6 +54,9 @@ export const copy: CopyDefinition = {
       throw invalid("keep_entry_ids needs a Redis stream as the source", "remove it");
     return { config: { format: "auto", ...written } };
   },
+  lookup: (written) => ({
+    config: (written["key"] ?? written["hash"]) == null ? written : { lookup: true, ...written },
+  }),
   deadLetter: (written, { drain }) => ({
     config: drain && written["channel"] != null ? { require_subscriber: true, ...written } : written,
   }),

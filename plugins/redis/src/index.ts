@@ -27,6 +27,7 @@ import { type Client, close } from "./connection.ts";
 import { copy, examples } from "./copy.ts";
 import { classify } from "./errors.ts";
 import { identity, restartWarning } from "./identity.ts";
+import { keyLookup } from "./key-lookup.ts";
 import { keySink } from "./key-sink.ts";
 import { listSink, listSource } from "./list.ts";
 import { probe } from "./probe.ts";
@@ -69,7 +70,7 @@ const SINKS: Partial<Record<Kind, Sink<Config, Client>>> = {
   hash: keySink,
 };
 const sourceOf = (config: Config): Source<Config, Client> => SOURCES[kindOf(config)] ?? source;
-const sinkOf = (config: Config): Sink<Config, Client> => SINKS[kindOf(config)] ?? sink;
+const sinkOf = (config: Config): Sink<Config, Client> => (config.lookup ? keyLookup : (SINKS[kindOf(config)] ?? sink));
 
 /** The `redis_streams` endpoint and the Redis state store. */
 const plugin: Plugin = definePlugin({
@@ -120,6 +121,7 @@ const plugin: Plugin = definePlugin({
     },
     sink: {
       capabilities: (config, context) => sinkOf(config).capabilities(config, context),
+      hints: (config, context) => sinkOf(config).hints?.(config, context) ?? {},
       open: (config, ...rest) => sinkOf(config).open(config, ...rest),
     },
     commands: {

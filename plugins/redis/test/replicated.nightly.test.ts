@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { Address } from "@mqb/net";
-import { describeError, systemClock } from "@mqb/sdk";
+import { batchOf, describeError, Message, systemClock } from "@mqb/sdk";
 import { Cluster, Redis } from "ioredis";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../src/client.ts";
@@ -81,15 +81,21 @@ describe.each([
     expect(texts()).toEqual(rows.filter((row) => row.endsWith(":3}")));
   });
 
-  it.each(["key", "hash"])("writes each %s", async (option) => {
+  it.each(["key", "hash"])("writes and looks up each %s", async (option) => {
     const name = uniqueName();
-    const { drain } = testBridge();
+    const { bridge, drain } = testBridge();
     await drain({ input: await rowsInput(rows), output: { redis: { ...server, [option]: `${name}\${payload:n}` } } });
 
     const options = { baseDir: ".", clock: systemClock, path: "input" };
     const client = quiet(await connect(parseUrl(url), schema.parse(server), options));
     const types = await Promise.all(rows.map((_, n) => client.type(name + n)));
     expect(new Set(types)).toEqual(new Set([option === "key" ? "string" : "hash"]));
+
+    const lookup = await bridge.openPublisher({ redis: { ...server, [option]: `${name}\${payload:n}`, lookup: true } });
+    const outcomes = await lookup.send(batchOf(rows.map((row) => new Message(row))), AbortSignal.timeout(60_000));
+    await lookup.close();
+    const found = outcomes?.map((outcome) => outcome.type === "replied" && JSON.parse(outcome.message.text()).n);
+    expect(found?.map(Number)).toEqual(rows.map((_, n) => n));
   });
 
   it("publishes to a subscriber of any node", async () => {

@@ -22,6 +22,7 @@ const WARNED = sessionKey("warned about missing ids");
 export const idSchema = z.string({ error: "expected a string, the template of the id" }).meta({
   description: "Template for the id. A message that lacks one of its values gets no id.",
   examples: ["${payload:order_id}", "${metadata:tenant}/${payload:id}"],
+  "x-mqb-field-name": true,
   "x-mqb-template": "required",
 });
 

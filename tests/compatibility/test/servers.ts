@@ -1,6 +1,6 @@
 // Independent clients of the test servers. Each function creates something named `lab.name`, and removes it at the end.
 import { AMQPClient } from "@cloudamqp/amqp-client";
-import { eventually, httpStub, type StubRequest, type StubResponse } from "@mqb/testkit";
+import { eventually, freePort, httpStub, type StubRequest, type StubResponse } from "@mqb/testkit";
 import { Redis } from "ioredis";
 import { Kafka, type KafkaMessage, logLevel, type Message, Partitioners } from "kafkajs";
 import { MongoClient } from "mongodb";
@@ -9,7 +9,7 @@ import { createConnection } from "mysql2/promise";
 import { connect } from "nats";
 import pg from "pg";
 import { vi } from "vitest";
-import type { Lab } from "./lab.ts";
+import type { Endpoint, Lab } from "./lab.ts";
 
 export const variable = (name: string): string => process.env[`MQB_TEST_${name}`] ?? "";
 
@@ -153,4 +153,14 @@ export async function httpServer(lab: Lab, respond: (request: StubRequest) => St
   const stub = await httpStub(respond);
   lab.defer(() => stub[Symbol.asyncDispose]());
   return stub;
+}
+
+/** Starts a route from an `http` input, and returns a function that posts to it. */
+export async function listen(lab: Lab, output: Endpoint, middlewares: object[] = []) {
+  const address = `127.0.0.1:${await freePort()}`;
+  lab.start({ input: { http: { url: address, method: "POST" }, middlewares }, output });
+  const isListening = () => fetch(`http://${address}`).then(Boolean, () => false);
+  await eventually(isListening, "the listener", 30_000);
+  return (init: RequestInit = {}, path = "/") =>
+    fetch(`http://${address}${path}`, { method: "POST", body: "a", ...init });
 }

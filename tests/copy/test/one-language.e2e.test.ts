@@ -141,3 +141,23 @@ it("gives jobs that differ in one end different names in init", async () => {
   }
   expect(names.size).toBe(targets.length);
 });
+
+it("reports a mistake in a step, and nothing that only follows from it", async () => {
+  const { discoverPlugins } = await importSource("packages/host/src/plugins/discover.ts");
+  const { loadAll } = await importSource("packages/host/src/plugins/load.ts");
+  const { plugins } = await loadAll(discoverPlugins((await hostContexts())()));
+  const bridge = createBridge({ registry: createRegistry([...plugins, uris]) });
+  const errorsOf = (route: object) =>
+    bridge.check(NAME, route).problems.flatMap(({ level, message }) => (level === "error" ? [message] : []));
+
+  const falseErrors: string[] = [];
+  for (const from of Object.values(SOURCES)) {
+    for (const to of Object.values(TARGETS)) {
+      if (errorsOf({ from, steps: [{ filter: "total > 1" }], to }).length > 0) continue;
+
+      const errors = errorsOf({ from, steps: [{ filter: "total >" }], to });
+      if (errors.length !== 1) falseErrors.push(`${from} to ${to}: ${errors.join("; ")}`);
+    }
+  }
+  expect(falseErrors).toEqual([]);
+});

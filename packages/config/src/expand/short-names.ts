@@ -1,6 +1,6 @@
 /**
  * Gives the templates and expressions of a short route their meaning in the long form: `topic` becomes the key under which the
- * source stores it, which no sender can set, and expressions become `lenient`.
+ * source stores it, which no sender can set, a key such as `id` becomes `${payload:id}`, and expressions become `lenient`.
  * @module
  */
 
@@ -96,6 +96,7 @@ class Resolver {
     let hasExpression = false;
     let config = mapStrings(node.config, field, [], {}, (text, path, annotations) => {
       if (annotations["metadata-key"]) return names.get(text) ?? text;
+      if (isFieldName(text, annotations)) return fieldTemplate(text, [...node.configPath, ...path]);
       if (!annotations["expression"]) return resolveTemplate(text, names, [...node.configPath, ...path], annotations);
 
       hasExpression = true;
@@ -139,6 +140,21 @@ function requestKeys(node: Endpoint | Step, at: Path): string[] {
 
 type Annotations = Field["annotations"];
 
+/** Whether the value of a key is a bare name. As a constant, it would give every message the same key. */
+function isFieldName(text: string, annotations: Annotations): boolean {
+  return annotations["field-name"] === true && text !== "" && !text.includes("${");
+}
+
+/** @throws A `LocatedError` for several names, which only an option that accepts a list can compare individually. */
+function fieldTemplate(name: string, path: Path): string {
+  const tokens = name.split(",").map((field) => `\${payload:${field.trim()}}`);
+  if (tokens.length === 1) return tokens[0]!;
+
+  const message = `"${name}" names several fields, but this option takes one`;
+  const hint = `join them in a template, such as ${tokens.join(":")}`;
+  throw new LocatedError(path, configErrors.SHORT_FORM({ message }, { hint }));
+}
+
 /** `${header:topic}` is the way to a header that a short name hides. */
 function resolveTemplate(text: string, names: ShortNames, path: Path, annotations: Annotations): string {
   const resolved = mapTokens(text, (token) => {
@@ -164,7 +180,13 @@ function mapStrings(
   if (!field || field.annotations["endpoint"] !== undefined) return value;
 
   const annotations = { ...inherited, ...field.annotations };
-  if (typeof value === "string") return map(value, path, annotations);
+  if (typeof value === "string") {
+    if (!isFieldName(value, annotations) || !field.types.has("array")) return map(value, path, annotations);
+
+    // The option accepts a list, so `a,b` is short for `[a, b]`.
+    const names = value.split(",").map((name) => name.trim());
+    return mapStrings(names, field, path, inherited, map);
+  }
 
   // The annotations of the root describe its string shorthand, as in `filter: EXPRESSION`, and not its options.
   const passed = path.length === 0 ? {} : annotations;

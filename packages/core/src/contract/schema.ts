@@ -40,6 +40,8 @@ export interface SchemaIssue {
  * - `x-mqb-side`: the only side on which the field applies.
  * - `x-mqb-template`: a message template. The value `"required"` marks a destination or key, for which `check` verifies that
  *   the input can provide the metadata.
+ * - `x-mqb-field-name: true`: a template for a key. In a short route, a bare name such as `id` means `${payload:id}`, and `a,b`
+ *   a list of two, if the field accepts lists.
  * - `x-mqb-expression: true`: an expression. A short route sets the component's option `lenient`, if it has one.
  * - `x-mqb-metadata-key: true`: the name of a metadata key to read. A short route resolves short names such as `topic` in it,
  *   as it does in templates and expressions.

@@ -1,3 +1,5 @@
+import { isWebhookSignature } from "./webhook-signatures.ts";
+
 const MASK = "***";
 
 /** The one list of credential names: secret words anywhere in a name, and specific kinds of keys. */
@@ -38,14 +40,14 @@ const classifiedNames = new Map<string, boolean>();
 const MAX_CLASSIFIED_NAMES = 1024;
 const MAX_CLASSIFIED_LENGTH = 128;
 
-/** Whether a header, metadata key or query parameter holds a credential. `Idempotency-Key` and `page_token` do not. */
+/** Whether a header or metadata key holds a credential. `Idempotency-Key`, `page_token` and `Stripe-Signature` do not. */
 export function isCredentialName(name: string): boolean {
   const known = classifiedNames.get(name);
   if (known !== undefined) return known;
 
   // Forms nest their fields, as in `user[api_key]`.
   const words = toWords(name).replaceAll("]", "").replace(/[.[]/g, "_").replace(ORDINARY_DATA, "");
-  const isCredential = CREDENTIAL_NAME.test(words) || SESSION_NAME.test(words);
+  const isCredential = (CREDENTIAL_NAME.test(words) || SESSION_NAME.test(words)) && !isWebhookSignature(name);
   if (classifiedNames.size >= MAX_CLASSIFIED_NAMES) classifiedNames.clear();
   if (name.length <= MAX_CLASSIFIED_LENGTH) classifiedNames.set(name, isCredential);
   return isCredential;
@@ -148,7 +150,8 @@ function stripParameters(query: string, depth: number): string {
 function isCredentialParameter(parameter: string, depth: number): boolean {
   const [[name, value] = ["", ""]] = new URLSearchParams(parameter);
   if (value === "") return false;
-  if (isCredentialName(name) || hasToken(value)) return true;
+  // A signature in a URL signs that URL, so it grants access like a token.
+  if (isCredentialName(name) || isWebhookSignature(name) || hasToken(value)) return true;
   if (AMBIGUOUS_PARAMETER.test(name))
     return value.length >= MIN_AMBIGUOUS_LENGTH && !RECORD_ID.test(`${name}=${value}`);
   return depth < MAX_URL_DEPTH && stripUrl(value, depth + 1) !== value;

@@ -1,6 +1,6 @@
 import type { Target } from "@mqb/net/http-client";
 import { configuredValue, displayUrl, type Metadata, type OpenContext } from "@mqb/sdk";
-import { stripCredentials } from "@mqb/sdk/unstable";
+import { isWebhookSignature, stripCredentials } from "@mqb/sdk/unstable";
 import type { HttpConfig } from "../config.ts";
 import { urlOf } from "./target.ts";
 
@@ -27,8 +27,8 @@ function isSecretUrl(template: string, redact: OpenContext["redact"]): boolean {
   return stripCredentials("url", url) !== url || displayUrl(new URL(url)).includes("***");
 }
 
-/** Whether a handler or a middleware, such as `cookie_jar`, has put a credential in this key. */
+/** Whether a handler or a middleware, such as `cookie_jar`, has put a credential or a signature in this key. */
 export function isConfiguredCredential(metadata: Metadata, key: string): boolean {
   const value = key.startsWith("mqb.") ? undefined : configuredValue(metadata, key);
-  return value !== undefined && stripCredentials(key, value) !== value;
+  return value !== undefined && (isWebhookSignature(key) || stripCredentials(key, value) !== value);
 }

@@ -9,7 +9,14 @@ import {
   PACKED_METADATA,
   SOURCE_PREFIX,
 } from "@mqb/sdk";
-import { isCredentialName, maskTokens, RECEIVED_PREFIX, stripCredentials, WITHHELD_PREFIX } from "@mqb/sdk/unstable";
+import {
+  isCredentialName,
+  isWebhookSignature,
+  maskTokens,
+  RECEIVED_PREFIX,
+  stripCredentials,
+  WITHHELD_PREFIX,
+} from "@mqb/sdk/unstable";
 import { isForwarded } from "../wire/forwarded.ts";
 import { type DroppedHeaders, METHOD, PATH, QUERY, STATUS, TRAILER_PREFIX, VERSION } from "../wire/headers.ts";
 import { isConfiguredCredential } from "./credentials.ts";
@@ -215,6 +222,7 @@ export class RequestHeaders {
 /** What a listener left of a value in the metadata. */
 function withoutCredentials(name: string, original: string): string | undefined {
   if (name === PATH) return maskTokens(original);
+  if (isWebhookSignature(name)) return undefined;
   return stripCredentials(name, original) ?? (name === QUERY ? "" : undefined);
 }
 

@@ -1,7 +1,14 @@
 import { decodeValue } from "@mqb/net/http-client";
 import type { Request } from "@mqb/net/http-listener";
 import { acceptMetadata, unpackMetadata } from "@mqb/sdk";
-import { addReceivedHeader, isCredentialName, maskTokens, stripCredentials, WITHHELD_PREFIX } from "@mqb/sdk/unstable";
+import {
+  addReceivedHeader,
+  isCredentialName,
+  isWebhookSignature,
+  maskTokens,
+  stripCredentials,
+  WITHHELD_PREFIX,
+} from "@mqb/sdk/unstable";
 import { isForwarded } from "../wire/forwarded.ts";
 import { type DroppedHeaders, METHOD, OWN_KEYS, PATH, QUERY, TRAILER_PREFIX, VERSION } from "../wire/headers.ts";
 import type { SourceContext, TlsInfo } from "./context.ts";
@@ -28,6 +35,10 @@ export function requestMetadata(
       if (name.startsWith(TRAILER_PREFIX) || OWN_KEYS.has(name) || settings.required?.names.includes(name)) continue;
       if (settings.forwarded && !isForwarded(name.toLowerCase(), settings.forwarded)) continue;
       addReceivedHeader(metadata, name, value, prefix + name);
+
+      // A consumer may verify the signature. If this listener does, anyone who read it could send the request again.
+      const isForConsumer = !settings.signature && isWebhookSignature(name) && stripCredentials(name, value) === value;
+      if (isForConsumer) metadata.set(prefix + name, value);
     }
   };
   add(request.rawHeaders, "");

@@ -172,7 +172,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
 
   /** Checks the topics and starts to join. A subscriber waits for its assignment, so that it misses no later record. */
   async open(signal: AbortSignal): Promise<void> {
-    await this.subscription.open();
+    await this.subscription.open(this.settings.isReadOnly);
     // A transactional output decides itself when offsets are committed.
     if (this.commits instanceof MemberCommits) await this.generations.commitStart();
     const running = this.settings.isReadOnly ? this.generations.observe() : this.generations.run();

@@ -1,4 +1,5 @@
-import { type OpenContext, sessionKey } from "@mqb/sdk";
+import { codeOf, type OpenContext, sessionKey } from "@mqb/sdk";
+import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient, TopicInfo } from "../client/client.ts";
 import { findTopic, findTopicWithRetry } from "../client/topic.ts";
 import { isPattern } from "../config.ts";
@@ -33,26 +34,35 @@ export class Subscription {
     this.patterns = configured.filter(isPattern);
   }
 
-  /** @throws `MQB_KAFKA_NO_TOPIC` if a named topic is missing, or if a drain has no topic to read. */
-  async open(): Promise<void> {
+  /**
+   * @param isReadOnly The input only inspects its topics, like a copy without a group.
+   * @throws `MQB_KAFKA_NO_TOPIC` if a named topic is missing, or if a drain has no topic to read. For a service, that is an
+   * outage, because the producer may start later. In a drain or an inspection, the name is more likely misspelled.
+   */
+  async open(isReadOnly: boolean): Promise<void> {
     const { session, drain, log } = this.context;
-    const infos = await this.lookUp();
-    for (const [topic, { id }] of infos) this.identify(topic, id);
-
+    const { infos, missing } = await this.lookUp();
     const counts = countsOf(infos);
+
+    // Store the counts before waiting for a topic, so that its partitions count as added, and are read from their beginning.
+    session.ensure(INITIAL_PARTITIONS, () => counts);
+    if (missing) throw drain || isReadOnly ? missing : asEnvironmentFault(missing);
+
+    for (const [topic, { id }] of infos) this.identify(topic, id);
     this.topics = [...counts.keys()];
     if (counts.size === 0) {
       const topic = this.patterns.join(", ");
       if (drain) throw kafkaErrors.NO_TOPIC({ topic, side: "input" });
       log.warn(`no Kafka topic matches ${topic} yet`);
     }
-    session.ensure(INITIAL_PARTITIONS, () => counts);
     this.share(counts);
   }
 
   /** Looks up the topics, and changes no state. */
   async partitionCounts(): Promise<Map<string, number>> {
-    return countsOf(await this.lookUp());
+    const { infos, missing } = await this.lookUp();
+    if (missing) throw missing;
+    return countsOf(infos);
   }
 
   /**
@@ -113,10 +123,19 @@ export class Subscription {
       if (key === partitionKey(topic, Number.parseInt(key, 10))) positions.set(key, 0);
   }
 
-  private async lookUp(): Promise<Map<string, TopicInfo>> {
+  /** Returns the topics that exist, and the error for the first named one that does not. */
+  private async lookUp(): Promise<{ infos: Map<string, TopicInfo>; missing: unknown }> {
     const infos = await this.match();
-    for (const name of this.names) infos.set(name, await findTopic(this.client, name, "input"));
-    return infos;
+    let missing: unknown;
+    for (const name of this.names) {
+      try {
+        infos.set(name, await findTopic(this.client, name, "input"));
+      } catch (error) {
+        if (codeOf(error) !== kafkaErrors.NO_TOPIC.code) throw error;
+        missing ??= error;
+      }
+    }
+    return { infos, missing };
   }
 
   private share(counts: ReadonlyMap<string, number>): void {

@@ -1,17 +1,7 @@
 import { get, type IncomingMessage } from "node:http";
 import { eventually, freePort } from "@mqb/testkit";
-import { claim, type Endpoint, type Lab, OUT } from "../lab.ts";
-import { httpServer } from "../servers.ts";
-
-/** Starts a route from an `http` input, and returns a function that posts to it. */
-async function listen(lab: Lab, output: Endpoint, middlewares: object[] = []) {
-  const address = `127.0.0.1:${await freePort()}`;
-  lab.start({ input: { http: { url: address, method: "POST" }, middlewares }, output });
-  const isListening = () => fetch(`http://${address}`).then(Boolean, () => false);
-  await eventually(isListening, "the listener", 30_000);
-  return (init: RequestInit = {}, path = "/") =>
-    fetch(`http://${address}${path}`, { method: "POST", body: "a", ...init });
-}
+import { claim, type Lab, OUT } from "../lab.ts";
+import { httpServer, listen } from "../servers.ts";
 
 /** Counts the requests for two messages to a server that always responds with `status`. */
 const alwaysResponds = (status: number) => async (lab: Lab) => {
