@@ -214,15 +214,12 @@ export const brokers = [
   ),
   claim(
     "kafka: the metadata of a record",
-    { mqBridge: [], mqb: ["mqb.kafka.key", "mqb.kafka.timestamp"] },
+    { mqBridge: [[]], mqb: [["mqb.kafka.key", "mqb.kafka.timestamp"]] },
     async (lab) => {
       const { endpoint } = await kafka(lab, [{ key: "k", value: "a" }]);
       await lab.drain(endpoint({ group_id: lab.name }), ENVELOPES);
-      return Object.keys(lab.envelopes()[0]?.metadata ?? { missing: "" }).sort();
+      return lab.envelopes().map(({ metadata = {} }) => Object.keys(metadata).sort());
     },
-  ),
-  claim("kafka: a drain of a missing topic", { mqBridge: "fails", mqb: "fails", log: "has no topic" }, (lab) =>
-    lab.drain({ kafka: { url: variable("KAFKA_URL"), topic: lab.name, group_id: lab.name } }),
   ),
   claim("zeromq: a drain into pub without a subscriber", { mqBridge: "ends", mqb: "hangs" }, async (lab) =>
     lab.drain(lab.payloads("a"), {

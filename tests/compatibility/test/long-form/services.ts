@@ -35,4 +35,7 @@ export const services: Claim[] = [
   same("kafka: a service waits for its topic", ["a", "b"], (lab) => readLateTopic(lab, { group_id: lab.name })),
   // A subscriber starts at the end of a topic that exists, but these records are newer than its start.
   same("kafka: a subscriber waits for its topic", ["a", "b"], (lab) => readLateTopic(lab, {})),
+  same("kafka: a drain of a missing topic", "fails", (lab) =>
+    lab.drain({ kafka: { url: variable("KAFKA_URL"), topic: lab.name, group_id: lab.name } }),
+  ),
 ];
