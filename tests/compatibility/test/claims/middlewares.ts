@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import { claim, type Lab, OUT, through } from "../lab.ts";
+import { claim, type Lab, OUT, raw, through } from "../lab.ts";
 import { httpServer } from "../servers.ts";
 import { key } from "./files.ts";
 
@@ -59,6 +59,10 @@ export const middlewares = [
     { mqBridge: ["ends", '{"y":1}'], mqb: ["ends", '{"y":2}'] },
     apply({ transform: { mapping: { y: "$x" } } }, '{"x":1,"$x":2}'),
   ),
+  claim("a lookup from a file", { mqBridge: true, mqb: false, log: "would store the message" }, async (lab) => {
+    await lab.drain(lab.payloads("{}"), through(OUT, { lookup: { from: raw("customers"), into: "a" } }));
+    return lab.output("customers").includes("{}");
+  }),
   claim("two lookups into one field", { mqBridge: "ends", mqb: "fails", log: "same field" }, (lab) => {
     const entry = { from: { static: "1" }, into: "a" };
     return lab.drain(lab.payloads("{}"), through(OUT, { lookup: { entries: [entry, entry] } }));
